@@ -7,12 +7,14 @@ import { messageOf } from "@quorate/base";
 import { GrpcClient, type Metadata, type MethodDescriptor, NO_METADATA, StatusCode } from "@quorate/grpc";
 import {
   ClusterService,
+  KVService,
   MaintenanceService,
   newHashKVRequest,
   newMemberAddRequest,
   newMemberPromoteRequest,
   newMemberRemoveRequest,
   newMoveLeaderRequest,
+  newRangeRequest,
   newStatusRequest,
   type StatusResponse,
 } from "@quorate/proto";
@@ -168,12 +170,21 @@ export class MixedCluster {
       // A compaction came in between.
       if (found.some(({ compactRevision }) => compactRevision !== first?.compactRevision)) return undefined;
       if (found.some(({ hash }) => hash !== first?.hash)) {
+        // Without any key etcd's hash counts the rows that a compaction has yet to remove. A difference that stays ends the wait.
+        if (await this.#isEmptyAt(seats[0]!.place, revision)) return undefined;
         const each = found.map(({ hash }, i) => `${hash} on ${seats[i]!.place.name} (${seats[i]!.side})`);
         throw new Error(`PARTED: at revision ${revision} the keyspace hashes to ${each.join(", ")}`);
       }
       this.hashes++;
       return true;
     });
+  }
+
+  async #isEmptyAt(place: Place, revision: number): Promise<boolean> {
+    const all = newRangeRequest({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0), revision, countOnly: true });
+    // One that cannot say excuses nothing.
+    const answer = await this.ask(place, KVService.range, all).catch(() => undefined);
+    return answer?.count === 0;
   }
 
   /** Ends a member; its seat stays. */

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { minLeaseTtl } from "@quorate/member";
-import { newPutResponse, newResponseHeader } from "@quorate/proto";
+import { newPutResponse, newRangeRequest, newResponseHeader, newTxnRequest } from "@quorate/proto";
 import { drawPlan } from "../run/draw-plan.ts";
 import { judgeHistory } from "../run/judge-history.ts";
 import { PROFILES } from "../run/plan.ts";
@@ -41,6 +41,20 @@ describe("sim/explain", () => {
       assert.deepEqual(judged(seenFromOutside(100 + i, profile)), []);
     });
   }
+
+  it("does not take the branch that a refused transaction left out for compacted", () => {
+    const run = seenFromOutside(7, "uniform");
+    const { operations } = run.history;
+    const refused = operations.find(({ call, answer }) => call.kind === "range" && /compacted/.test(answer?.message));
+    const compactions = operations.filter(({ answer }) => answer?.kind === "compact");
+    assert.ok(refused.returned.order < compactions.at(-1).called.order);
+    const revision = compactions.at(-1).call.request.revision - 1;
+    const branch = (value) => [{ request: { kind: "requestRange", value } }];
+    const { request } = refused.call;
+    const branches = { success: branch(request), failure: branch(newRangeRequest({ ...request, revision })) };
+    refused.call = { kind: "txn", request: newTxnRequest(branches) };
+    assert.deepEqual(judged(run), []);
+  });
 
   it("explains no write that was acknowledged and is not in the log", () => {
     const run = seenFromOutside(7, "uniform");

@@ -5,7 +5,7 @@
  * `order` is that moment. Leases are judged by milliseconds, and not too hard: `proposed.ms` is that moment too, `committed.ms` the earliest
  * possible one.
  */
-import { EventType } from "@quorate/proto";
+import { latin1FromBytes } from "@quorate/base";
 import { askedRevisions, headerRevision, isRefused } from "../check/reads.ts";
 import { compactorOf, proposedAs, type Replay } from "../check/replay.ts";
 import type { History, LogEntry, Moment, Operation, WatchRecord } from "../history/history.ts";
@@ -69,8 +69,11 @@ class Told {
     if (returned === undefined || answer === undefined || answer.kind === "unknown") return;
     for (const place of proposedAs(this.#replay, proposals)) this.#tell(place, returned);
     this.#revision(headerRevision(answer), returned);
-    if (isRefused(operation, "compacted"))
-      for (const revision of askedRevisions(operation)) this.#compacted(revision, returned);
+    if (isRefused(operation, "compacted")) {
+      // Of the revisions in a transaction one is gone, and so the oldest is.
+      const asked = askedRevisions(operation);
+      if (asked.length > 0) this.#compacted(Math.min(...asked), returned);
+    }
     this.#tell(this.#endOfLease(operation), returned);
   }
 
@@ -94,10 +97,11 @@ class Told {
       if (delivery.kind === "canceled") this.#compacted(delivery.compactRevision - 1, at);
       else this.#revision(delivery.revision, at);
       if (delivery.kind !== "events" || !request.prevKv) continue;
-      for (const { type, kv, prevKv } of delivery.events) {
+      for (const { kv, prevKv } of delivery.events) {
         if (kv === undefined || prevKv !== undefined) continue;
         // What was there before is missing only where it was compacted.
-        if (type === EventType.DELETE || kv.version > 1) this.#compacted(kv.modRevision - 1, at);
+        const before = kv.modRevision - 1;
+        if (this.#replay.model.valueAt(latin1FromBytes(kv.key), before) !== undefined) this.#compacted(before, at);
       }
     }
   }

@@ -5,6 +5,7 @@
  */
 import { latin1FromBytes } from "@quorate/base";
 import { encodeInternalRaftRequest, type InternalRaftRequestBody, newInternalRaftRequest } from "@quorate/proto";
+import { answerDifference } from "../check/difference.ts";
 import { inTime } from "../check/in-time.ts";
 import { headerRevision } from "../check/reads.ts";
 import { isBefore, type Replay } from "../check/replay.ts";
@@ -120,6 +121,8 @@ function nameOf(member: bigint, body: InternalRaftRequestBody): string {
 function isToldOf({ answer: promised, revision }: ModelResult, answer: Answer | undefined): boolean {
   if (answer === undefined || answer.kind === "unknown") return true;
   if (answer.kind === "refused") return promised.kind === "refused" && promised.text === answer.message;
+  // Of two equal deletions the second ends at the revision of the first, with another answer.
+  if (answer.kind === "txn" || answer.kind === "deleteRange") return answerDifference(answer, promised) === undefined;
   const told = answer.response.header?.revision ?? 0;
   return promised.kind === answer.kind && (answer.kind === "compact" ? told >= revision : told === revision);
 }
