@@ -120,6 +120,17 @@ export class Cluster {
     return (this.#members[this.leader] as Member).clientPort;
   }
 
+  get followerPort(): number {
+    return (this.#members[this.leader === 0 ? 1 : 0] as Member).clientPort;
+  }
+
+  /** Settles when its process is gone. */
+  async killLeader(): Promise<void> {
+    const { child } = this.#members[this.leader] as Member;
+    child.kill("SIGKILL");
+    await once(child, "exit");
+  }
+
   get leaderSecurePort(): number {
     return (this.#members[this.leader] as Member).securePort;
   }

@@ -21,7 +21,9 @@ export type H2loadJob = {
   readonly seconds: number;
   /** For the files that pass between us. */
   readonly folder: string;
-  /** The port speaks TLS, and calls are made in the name of the user who has this token. */
+  /** The port speaks TLS. */
+  readonly isSecured?: boolean;
+  /** Calls are made in the name of the user who has this token. */
   readonly token?: string;
 };
 
@@ -47,8 +49,10 @@ export async function h2loadThroughput(job: H2loadJob): Promise<H2loadResult> {
   return { perSecond, answers, answerBytes: dataBytes / Math.max(1, answers) };
 }
 
-/** Median microseconds of one call at a time, the first part of the calls left out. */
-export async function h2loadLatency(job: H2loadJob): Promise<number> {
+export type Latency = { readonly p50Micros: number; readonly perSecond: number };
+
+/** How long calls take, the first part of the calls left out. */
+export async function h2loadLatency(job: H2loadJob): Promise<Latency> {
   const logPath = join(job.folder, "h2load.tsv");
   rmSync(logPath, { force: true });
   await invoke(job, [`-D${(job.warmUpSeconds + job.seconds) * 1_000}ms`, `--log-file=${logPath}`]);
@@ -61,7 +65,7 @@ export async function h2loadLatency(job: H2loadJob): Promise<number> {
     if (Number(at) >= startsAt) micros.push(Number(took));
   }
   if (micros.length === 0) throw new Error("h2load made no call");
-  return percentile(micros, 0.5);
+  return { p50Micros: percentile(micros, 0.5), perSecond: micros.length / job.seconds };
 }
 
 function invoke(job: H2loadJob, timing: readonly string[]): Promise<{ stdout: string }> {
@@ -70,7 +74,7 @@ function invoke(job: H2loadJob, timing: readonly string[]): Promise<{ stdout: st
   const load = [`-c${job.connections}`, `-m${job.streams}`, "-d", bodyPath];
   const limitMs = (job.warmUpSeconds + job.seconds + 30) * 1_000;
   const headers = job.token === undefined ? HEADERS : [...HEADERS, "-H", `token: ${job.token}`];
-  const url = `${job.token === undefined ? "http" : "https"}://127.0.0.1:${job.port}${job.path}`;
+  const url = `${job.isSecured ? "https" : "http"}://127.0.0.1:${job.port}${job.path}`;
   return run(job.h2load, [...load, ...timing, ...headers, url], { timeout: limitMs });
 }
 

@@ -5,6 +5,8 @@ import { join } from "node:path";
 import type { Job, LoadResult } from "./loads.ts";
 
 const MAIN = join(import.meta.dirname, "loader-main.js");
+/** Without it the collector searches all memory for every few megabytes of answers, on a core that the server needs. */
+const ROOM = "--initial-old-space-size=256";
 const LIMIT_MS = 300_000;
 
 /** `cores` is what the load itself took: near 1, it is the load that was measured. */
@@ -12,7 +14,7 @@ export type TimedResult = LoadResult & { readonly cores: number };
 
 /** @throws Error when the load failed; it has said why on standard error. */
 export async function runLoad(job: Job): Promise<TimedResult> {
-  const child = spawn(process.execPath, [MAIN, JSON.stringify(job)], { stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn(process.execPath, [ROOM, MAIN, JSON.stringify(job)], { stdio: ["ignore", "pipe", "inherit"] });
   const timer = setTimeout(() => child.kill("SIGKILL"), LIMIT_MS);
   let text = "";
   child.stdout.setEncoding("utf8").on("data", (chunk: string) => {

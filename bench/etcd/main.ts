@@ -1,16 +1,19 @@
 /**
  * `npm run bench:etcd`: etcd and ours in turns, the same load on both, each figure as a ratio.
  *
- *     npm run bench:etcd -- [--rows put3,get3] [--rounds N] [--quick] [--write]
+ *     npm run bench:etcd -- [--rows put3,get3] [--rounds N] [--quick] [--write] [--html FILE]
  *
  * One system runs at a time. QUORATE_ETCD_DIR names the folder of etcd, QUORATE_SUBJECT what stands for ours.
  */
-import { mkdirSync, mkdtempSync } from "node:fs";
+import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { chartPage } from "./chart.ts";
 import { memberLogs, removeFolder } from "./cluster.ts";
 import { Figures, ROWS, type RowName, type Side } from "./figures.ts";
+import { FRESH, fresh } from "./fresh.ts";
+import { LONG_VALUES, longValues } from "./long-values.ts";
 import { describeMachine, machineText, textTable, writePage } from "./report.ts";
 import {
   FULL,
@@ -44,22 +47,30 @@ const ROUND: readonly Scenario[] = [
   { name: "three members", rows: THREE, run: three },
   { name: "one member", rows: ONE, run: one },
   { name: "users and TLS", rows: SECURED, run: secured },
+  { name: "new members", rows: FRESH, run: fresh },
+  { name: "long values", rows: LONG_VALUES, run: longValues },
 ];
 /** Run once, behind the rounds: what fills the disk's write cache comes last. */
 const ONCE: readonly Scenario[] = [
   { name: "event loop", rows: LOOP, run: loop },
   { name: "memory", rows: MEMORY, run: memory },
-  { name: "new member", rows: JOIN, run: newMember },
+  { name: "a fourth member", rows: JOIN, run: newMember },
   { name: "restart", rows: START, run: start },
 ];
 
-type Options = { readonly rows: ReadonlySet<RowName>; readonly scale: Scale; readonly write: boolean };
+type Options = {
+  readonly rows: ReadonlySet<RowName>;
+  readonly scale: Scale;
+  readonly write: boolean;
+  readonly html: string | undefined;
+};
 
 function parseOptions(): Options {
   const { values } = parseArgs({
     options: {
       rows: { type: "string" },
       rounds: { type: "string" },
+      html: { type: "string" },
       quick: { type: "boolean", default: false },
       write: { type: "boolean", default: false },
     },
@@ -71,7 +82,7 @@ function parseOptions(): Options {
   const scale = values.quick ? QUICK : FULL;
   const rounds = Number(values.rounds ?? scale.rounds);
   if (!Number.isSafeInteger(rounds) || rounds < 1) throw new PlainError("--rounds takes a whole number from 1 on");
-  return { rows: new Set(asked as RowName[]), scale: { ...scale, rounds }, write: values.write };
+  return { rows: new Set(asked as RowName[]), scale: { ...scale, rounds }, write: values.write, html: values.html };
 }
 
 type Bench = {
@@ -128,10 +139,13 @@ async function main(): Promise<void> {
   log(`\n${machineText(machine)}\n${systems.etcd.name} and ${systems.ours.name}, medians of ${rounds} rounds\n`);
   log(textTable(figures));
   if (bench.failures.length > 0) throw new PlainError(`not everything was measured:\n${bench.failures.join("\n")}`);
-  if (!options.write) return;
   const command = `npm run bench:etcd -- ${process.argv.slice(2).join(" ")}`;
   const names = { etcd: systems.etcd.name, ours: systems.ours.name };
-  log(`\nwritten to ${writePage({ figures, machine, ...names, command, rounds, at: new Date() })}`);
+  const run = { figures, machine, ...names, command, rounds, at: new Date() };
+  if (options.write) log(`\nwritten to ${writePage(run)}`);
+  if (options.html === undefined) return;
+  writeFileSync(options.html, chartPage(run));
+  log(`\ndrawn in ${options.html}`);
 }
 
 // So that what is done at exit is done.

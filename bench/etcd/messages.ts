@@ -14,18 +14,20 @@ import {
 export const VALUE_BYTES = 256;
 const PREFIX = "key";
 const DIGITS = 8;
+/** "x". */
+const FILLER = 120;
 /** Coprime to any power of ten: consecutive puts go far apart, and every key has its turn. */
 const STRIDE = 7_919;
 
 const text = new TextEncoder();
-const VALUE = new Uint8Array(VALUE_BYTES).fill(120);
+const VALUE = new Uint8Array(VALUE_BYTES).fill(FILLER);
 
 function keyOf(number: number): Uint8Array {
   return text.encode(PREFIX + String(number).padStart(DIGITS, "0"));
 }
 
-export function putOf(key: number): Uint8Array {
-  return encodePutRequest(newPutRequest({ key: keyOf(key), value: VALUE }));
+export function putOf(key: number, valueBytes: number = VALUE_BYTES): Uint8Array {
+  return encodePutRequest(newPutRequest({ key: keyOf(key), value: new Uint8Array(valueBytes).fill(FILLER) }));
 }
 
 /** Puts over so many keys, for a load that makes one every few microseconds: a copy of one request with other digits. */

@@ -9,7 +9,18 @@ import { parseArgs } from "node:util";
 import { Cluster, removeFolder } from "./cluster.ts";
 import { selfTimes } from "./cpu-profile.ts";
 import { runLoad } from "./loader.ts";
-import { CONNECTIONS, filledAndStopped, getLoad, putLoad, QUICK, STREAMS, scanLoad, watchLoad } from "./scenarios.ts";
+import { PUT_1M, PUT_10K } from "./long-values.ts";
+import {
+  CONNECTIONS,
+  filledAndStopped,
+  getLoad,
+  lonePuts,
+  putLoad,
+  QUICK,
+  STREAMS,
+  scanLoad,
+  watchLoad,
+} from "./scenarios.ts";
 import { findH2load, findSubject, PlainError } from "./systems.ts";
 
 const DEFAULT_SECONDS = 10;
@@ -26,6 +37,9 @@ type Load = { readonly members: 1 | 3; readonly run: (turn: LoadTurn, cluster: C
 /** The loads by the names of the rows. "start" is not among them: it has none. */
 const LOADS: Readonly<Record<string, Load>> = {
   put3: { members: 3, run: putLoad },
+  lat3: { members: 3, run: lonePuts },
+  put10k: { members: 3, run: (turn, cluster) => putLoad(turn, cluster, PUT_10K) },
+  put1m: { members: 3, run: (turn, cluster) => putLoad(turn, cluster, PUT_1M) },
   keys3: { members: 3, run: putKeys },
   get3: { members: 3, run: (turn, cluster) => getLoad(turn, cluster, false) },
   sget3: { members: 3, run: (turn, cluster) => getLoad(turn, cluster, true) },

@@ -73,7 +73,7 @@ function cellsOf(row: Row, figures: Figures): string[][] {
   const etcd = figures.median("etcd", row.name);
   const ours = figures.median("ours", row.name);
   if (etcd === undefined && ours === undefined && row.name !== "loop") return [];
-  const ratio = etcd === undefined || ours === undefined ? undefined : ours / etcd;
+  const ratio = figures.ratio(row.name);
   const bound = row.isMoreBetter ? ">=" : "<=";
   const goal = (value: number | undefined): string => (value === undefined ? "-" : `${bound} ${value}x`);
   const must = row.mustBe === undefined ? goal(row.must) : `<= ${row.mustBe} ${row.unit}`;
@@ -94,7 +94,7 @@ function cellsOf(row: Row, figures: Figures): string[][] {
 }
 
 /** The median, and how far the rounds lie apart where that is more than a tenth. */
-function formatFigure(figures: Figures, side: Side, row: Row): string {
+export function formatFigure(figures: Figures, side: Side, row: Row): string {
   const median = figures.median(side, row.name);
   const spread = figures.spread(side, row.name);
   if (median === undefined || spread === undefined) return "-";

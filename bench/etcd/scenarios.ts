@@ -5,7 +5,7 @@ import { pathToFileURL } from "node:url";
 import { Caller } from "./caller.ts";
 import { Cluster } from "./cluster.ts";
 import type { Figures, RowName, Side } from "./figures.ts";
-import { type H2loadJob, h2loadLatency, h2loadThroughput } from "./h2load.ts";
+import { type H2loadJob, h2loadLatency, h2loadThroughput, type Latency } from "./h2load.ts";
 import { runLoad } from "./loader.ts";
 import { getOf, putOf } from "./messages.ts";
 import type { System } from "./systems.ts";
@@ -49,6 +49,8 @@ const WATCH_CONNECTIONS = 10;
 const SCAN_CONNECTIONS = 10;
 const RANGE_KEYS = 10_000;
 const RANGE_PAGE = 100;
+const LONG_PAGE = 1_000;
+const EARLY_PUTS = 100_000;
 const FILL_CONNECTIONS = 8;
 const JOIN_SNAPSHOT_COUNT = 1_000;
 const JOIN_LAST_PUTS = 7_000;
@@ -77,7 +79,7 @@ export type Turn = {
 };
 
 /** Rows that share a cluster of three members. */
-export const THREE: readonly RowName[] = ["put3", "cpu3", "get3", "sget3", "lat3", "p99"];
+export const THREE: readonly RowName[] = ["put3", "cpu3", "get3", "sget3", "lone3", "lat3", "p99"];
 
 export async function three(turn: Turn): Promise<void> {
   const { figures, wants, scale } = turn;
@@ -91,17 +93,11 @@ export async function three(turn: Turn): Promise<void> {
     }
     if (wants("get3")) add("get3", await getLoad(turn, cluster, false));
     if (wants("sget3")) add("sget3", await getLoad(turn, cluster, true));
-    if (wants("lat3"))
-      add(
-        "lat3",
-        await h2loadLatency({
-          ...h2loadJob(turn, cluster),
-          path: PUT_PATH,
-          request: putOf(0),
-          connections: 1,
-          streams: 1,
-        }),
-      );
+    if (wants("lone3") || wants("lat3")) {
+      const { perSecond, p50Micros } = await lonePuts(turn, cluster);
+      add("lone3", perSecond);
+      add("lat3", p50Micros);
+    }
     const peak = figures.first("etcd", "put3");
     if (wants("p99") && peak !== undefined) {
       const { warmUpSeconds, seconds } = scale;
@@ -125,7 +121,7 @@ export async function three(turn: Turn): Promise<void> {
 }
 
 /** Rows that share a single member. */
-export const ONE: readonly RowName[] = ["put1", "watch", "range"];
+export const ONE: readonly RowName[] = ["put1", "watch", "range", "range1k"];
 
 export async function one(turn: Turn): Promise<void> {
   const { wants, scale } = turn;
@@ -134,31 +130,38 @@ export async function one(turn: Turn): Promise<void> {
     const port = cluster.leaderPort;
     if (wants("put1")) record(turn, "put1", (await putLoad(turn, cluster)).perSecond);
     if (wants("range")) record(turn, "range", await scanLoad(turn, port, scale.seconds));
+    if (wants("range1k")) record(turn, "range1k", await scanLoad(turn, port, scale.seconds / 2, LONG_PAGE));
     if (wants("watch")) record(turn, "watch", await watchLoad(turn, port, scale.watchedEvents));
   } finally {
     await cluster.stop();
   }
 }
 
-export const MEMORY: readonly RowName[] = ["rss", "keys3"];
+export const MEMORY: readonly RowName[] = ["rss100k", "rss", "keys3"];
 
 /** Once a system, not once a round: a million puts take their time. */
 export async function memory(turn: Turn): Promise<void> {
   const cluster = await Cluster.start({ system: turn.system, members: 3, folder: turn.folder });
   try {
-    const { memoryPuts: count, memoryKeys: keys } = turn.scale;
-    const target = { port: cluster.leaderPort, connections: CONNECTIONS };
-    const { perSecond, cores, refused } = await runLoad({ kind: "put", ...target, streams: STREAMS, count, keys });
-    record(turn, "keys3", perSecond);
-    await new Promise((settled) => setTimeout(settled, SETTLE_MS));
-    const { residentMb, anonymousMb, peakMb } = cluster.leaderMemory();
-    record(turn, "rss", residentMb);
-    const parts = `${anonymousMb.toFixed(0)} MB without pages of files, at most ${peakMb.toFixed(0)} MB`;
-    turn.log(`    of these ${parts}; the load took ${cores.toFixed(2)} cores, ${refused} refused`);
+    await putAndWeigh(turn, cluster, "rss100k", EARLY_PUTS);
+    if (turn.wants("rss") || turn.wants("keys3"))
+      record(turn, "keys3", await putAndWeigh(turn, cluster, "rss", turn.scale.memoryPuts - EARLY_PUTS));
     await noteLeader(turn, cluster);
   } finally {
     await cluster.stop();
   }
+}
+
+/** Records the leader's memory after so many more puts. @returns their rate. */
+async function putAndWeigh(turn: Turn, cluster: Cluster, row: RowName, count: number): Promise<number> {
+  const load = { port: cluster.leaderPort, connections: CONNECTIONS, streams: STREAMS, keys: turn.scale.memoryKeys };
+  const { perSecond, cores, refused } = await runLoad({ kind: "put", ...load, count });
+  await new Promise((settled) => setTimeout(settled, SETTLE_MS));
+  const { residentMb, anonymousMb, peakMb } = cluster.leaderMemory();
+  record(turn, row, residentMb);
+  const parts = `${anonymousMb.toFixed(0)} MB without pages of files, at most ${peakMb.toFixed(0)} MB`;
+  turn.log(`    of these ${parts}; the load took ${cores.toFixed(2)} cores, ${refused} refused`);
+  return perSecond;
 }
 
 export const LOOP: readonly RowName[] = ["loop"];
@@ -241,14 +244,26 @@ export function h2loadJob({ scale, h2load, folder }: LoadTurn, cluster: Cluster)
   return { h2load, folder, port, connections: CONNECTIONS, streams: STREAMS, warmUpSeconds, seconds };
 }
 
+export function lonePuts(turn: LoadTurn, cluster: Cluster): Promise<Latency> {
+  return h2loadLatency({ ...h2loadJob(turn, cluster), path: PUT_PATH, request: putOf(0), connections: 1, streams: 1 });
+}
+
+/** What is put, and how many at a time. */
+export type PutShape = Pick<H2loadJob, "request" | "connections" | "streams">;
+
 /** Throughput of puts, and the CPU of all members for one. The puts are counted by the store's revision, warm-up included. */
-export async function putLoad(turn: LoadTurn, cluster: Cluster): Promise<{ perSecond: number; cpuMicros: number }> {
+export async function putLoad(
+  turn: LoadTurn,
+  cluster: Cluster,
+  shape?: PutShape,
+): Promise<{ perSecond: number; cpuMicros: number }> {
   const caller = new Caller("127.0.0.1", cluster.leaderPort);
   const before = { revision: await caller.revision(), cpu: cluster.cpuSeconds() };
   const { perSecond, answers } = await h2loadThroughput({
     ...h2loadJob(turn, cluster),
     path: PUT_PATH,
     request: putOf(0),
+    ...shape,
   });
   const cpu = cluster.cpuSeconds() - before.cpu;
   const puts = (await caller.revision()) - before.revision;
@@ -270,9 +285,14 @@ export async function getLoad(turn: LoadTurn, cluster: Cluster, isSerializable: 
   return perSecond;
 }
 
-export async function scanLoad(turn: LoadTurn, port: number, seconds: number): Promise<number> {
+export async function scanLoad(
+  turn: LoadTurn,
+  port: number,
+  seconds: number,
+  page: number = RANGE_PAGE,
+): Promise<number> {
   await runLoad({ kind: "fill", port, connections: FILL_CONNECTIONS, count: RANGE_KEYS });
-  const scan = { keys: RANGE_KEYS, page: RANGE_PAGE, seconds };
+  const scan = { keys: RANGE_KEYS, page, seconds };
   const { perSecond, cores } = await runLoad({ kind: "scan", port, connections: SCAN_CONNECTIONS, ...scan });
   turn.log(`    the reader took ${cores.toFixed(2)} cores`);
   return perSecond;
@@ -291,5 +311,5 @@ async function noteLeader({ log }: Turn, cluster: Cluster): Promise<void> {
 
 export function record({ figures, side, log }: Turn, row: RowName, value: number): void {
   figures.add(side, row, value);
-  log(`  ${side.padEnd(5)} ${row.padEnd(6)} ${value.toFixed(1)}`);
+  log(`  ${side.padEnd(5)} ${row.padEnd(8)} ${value.toFixed(1)}`);
 }

@@ -1,4 +1,4 @@
-/** What users and TLS cost: the same load without both and with both, on one cluster. */
+/** What users and TLS cost: the same load with TLS, without both and with both, on one cluster. */
 import {
   AuthService,
   decodeAuthenticateResponse,
@@ -20,35 +20,35 @@ import {
 import { Caller } from "./caller.ts";
 import { Cluster } from "./cluster.ts";
 import type { RowName } from "./figures.ts";
-import { h2loadThroughput } from "./h2load.ts";
+import { type H2loadJob, h2loadThroughput } from "./h2load.ts";
 import { getOf, putOf } from "./messages.ts";
 import { h2loadJob, PUT_PATH, RANGE_PATH, record, type Turn } from "./scenarios.ts";
 
-export const SECURED: readonly RowName[] = ["uput", "uget"];
+export const SECURED: readonly RowName[] = ["tput", "uput", "uget"];
 
 export async function secured(turn: Turn): Promise<void> {
   const { system, folder } = turn;
   const cluster = await Cluster.start({ system, members: 3, folder, isSecured: true });
   const caller = new Caller("127.0.0.1", cluster.leaderPort);
   try {
-    const puts = await rateOf(turn, cluster, caller, "put");
-    const gets = await rateOf(turn, cluster, caller, "get");
+    const plain = h2loadJob(turn, cluster);
+    const overTls = { ...plain, port: cluster.leaderSecurePort, isSecured: true };
+    // First, so that neither of the two rates of a share is that of members whose code is still being compiled.
+    record(turn, "tput", await rateOf(overTls, caller, "put"));
+    const puts = await rateOf(plain, caller, "put");
+    const gets = await rateOf(plain, caller, "get");
     caller.token = await logIn(caller);
-    record(turn, "uput", (100 * (await rateOf(turn, cluster, caller, "put"))) / puts);
-    record(turn, "uget", (100 * (await rateOf(turn, cluster, caller, "get"))) / gets);
+    const byUser = { ...overTls, token: caller.token };
+    record(turn, "uput", (100 * (await rateOf(byUser, caller, "put"))) / puts);
+    record(turn, "uget", (100 * (await rateOf(byUser, caller, "get"))) / gets);
   } finally {
     caller.close();
     await cluster.stop();
   }
 }
 
-/** Calls a second: of a user over TLS where the caller has a token. */
-async function rateOf(turn: Turn, cluster: Cluster, caller: Caller, what: "put" | "get"): Promise<number> {
-  const { token } = caller;
-  const job = {
-    ...h2loadJob(turn, cluster),
-    ...(token === undefined ? {} : { token, port: cluster.leaderSecurePort }),
-  };
+/** Calls a second. */
+async function rateOf(job: Omit<H2loadJob, "path" | "request">, caller: Caller, what: "put" | "get"): Promise<number> {
   const before = await caller.revision();
   const work = what === "put" ? { path: PUT_PATH, request: putOf(0) } : { path: RANGE_PATH, request: getOf(0, false) };
   const { perSecond, answers, answerBytes } = await h2loadThroughput({ ...job, ...work });

@@ -4,6 +4,7 @@
  * update is ever due within a run. Reads no header: a stream that ends, for whatever reason, fails the run.
  */
 import { connect, type Socket } from "node:net";
+import { Records } from "./records.ts";
 import { WatchTally } from "./watch-tally.ts";
 
 const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -17,21 +18,32 @@ const INITIAL_WINDOW_SIZE = 4;
 const FrameType = { Data: 0, Headers: 1, RstStream: 3, Settings: 4, Ping: 6, GoAway: 7, WindowUpdate: 8 } as const;
 const Flag = { EndStream: 1, Ack: 1, EndHeaders: 4, Padded: 8 } as const;
 const NOTHING: Buffer = Buffer.alloc(0);
+/** All streams read into this: new memory for each chunk costs more than the server takes to fill it. */
+const INPUT: Buffer = Buffer.alloc(256 * 1024);
 
 export class WatchStream {
   readonly tally: WatchTally = new WatchTally();
   readonly #socket: Socket;
-  readonly #onCount: () => void;
-  /** Octets of a frame, and of a message, whose rest is still to come. */
-  #frameRest: Buffer = NOTHING;
-  #messageRest: Buffer = NOTHING;
+  readonly #frames = new Records(
+    FRAME_HEAD_BYTES,
+    (bytes, at) => bytes.readUIntBE(at, 3),
+    (bytes, at, end) => this.#frame(bytes, at, end),
+  );
+  readonly #messages = new Records(
+    MESSAGE_HEAD_BYTES,
+    (bytes, at) => bytes.readUInt32BE(at + 1),
+    (bytes, at, end) => this.tally.add(bytes, at + MESSAGE_HEAD_BYTES, end),
+  );
 
   /** @param onCount after each chunk, when the tally may have changed. */
   constructor(port: number, path: string, onCount: () => void) {
-    this.#onCount = onCount;
-    const socket = connect({ host: "127.0.0.1", port, noDelay: true });
+    const callback = (length: number): boolean => {
+      this.#frames.push(INPUT, 0, length);
+      onCount();
+      return true;
+    };
+    const socket = connect({ host: "127.0.0.1", port, noDelay: true, onread: { buffer: INPUT, callback } });
     this.#socket = socket;
-    socket.on("data", (chunk) => this.#receive(chunk));
     socket.on("error", (error) => {
       throw error;
     });
@@ -60,24 +72,14 @@ export class WatchStream {
     this.#socket.write(Buffer.concat([head, payload]));
   }
 
-  #receive(chunk: Buffer): void {
-    const input = this.#frameRest.length === 0 ? chunk : Buffer.concat([this.#frameRest, chunk]);
-    let at = 0;
-    while (input.length - at >= FRAME_HEAD_BYTES) {
-      const end = at + FRAME_HEAD_BYTES + input.readUIntBE(at, 3);
-      if (end > input.length) break;
-      this.#frame(input[at + 3] as number, input[at + 4] as number, input.subarray(at + FRAME_HEAD_BYTES, end));
-      at = end;
-    }
-    this.#frameRest = input.subarray(at);
-    this.#onCount();
-  }
-
-  #frame(type: number, flags: number, payload: Buffer): void {
+  #frame(bytes: Buffer, at: number, end: number): void {
+    const type = bytes[at + 3] as number;
+    const flags = bytes[at + 4] as number;
+    const start = at + FRAME_HEAD_BYTES;
     switch (type) {
       case FrameType.Data:
         if ((flags & Flag.Padded) !== 0) throw new Error("padding in a watch");
-        this.#messages(payload);
+        this.#messages.push(bytes, start, end);
         break;
       case FrameType.Headers:
         if ((flags & Flag.EndStream) !== 0) throw new Error("a watch ended");
@@ -86,7 +88,7 @@ export class WatchStream {
         if ((flags & Flag.Ack) === 0) this.#write(FrameType.Settings, Flag.Ack, 0, NOTHING);
         break;
       case FrameType.Ping:
-        if ((flags & Flag.Ack) === 0) this.#write(FrameType.Ping, Flag.Ack, 0, payload);
+        if ((flags & Flag.Ack) === 0) this.#write(FrameType.Ping, Flag.Ack, 0, bytes.subarray(start, end));
         break;
       case FrameType.RstStream:
       case FrameType.GoAway:
@@ -94,19 +96,6 @@ export class WatchStream {
       default:
       // A window grew, or something that a client may ignore.
     }
-  }
-
-  #messages(payload: Buffer): void {
-    const input = this.#messageRest.length === 0 ? payload : Buffer.concat([this.#messageRest, payload]);
-    let at = 0;
-    while (input.length - at >= MESSAGE_HEAD_BYTES) {
-      const start = at + MESSAGE_HEAD_BYTES;
-      const end = start + input.readUInt32BE(at + 1);
-      if (end > input.length) break;
-      this.tally.add(input, start, end);
-      at = end;
-    }
-    this.#messageRest = input.subarray(at);
   }
 }
 

@@ -1,0 +1,49 @@
+/** Three members that have done nothing yet: their memory, their first second, and what the death of their leader costs. */
+import { setTimeout as delay } from "node:timers/promises";
+import { Caller } from "./caller.ts";
+import { Cluster } from "./cluster.ts";
+import type { RowName } from "./figures.ts";
+import { putOf } from "./messages.ts";
+import { lonePuts, PUT_PATH, record, type Turn } from "./scenarios.ts";
+
+/** Writes do not wait for each other: one that went down with the leader says nothing of when the next is taken. */
+const WRITE_EVERY_MS = 10;
+const GIVE_UP_MS = 30_000;
+
+export const FRESH: readonly RowName[] = ["idle", "first", "failover"];
+
+export async function fresh(turn: Turn): Promise<void> {
+  const cluster = await Cluster.start({ system: turn.system, members: 3, folder: turn.folder });
+  try {
+    const { residentMb, anonymousMb } = cluster.leaderMemory();
+    record(turn, "idle", residentMb);
+    turn.log(`    of these ${anonymousMb.toFixed(0)} MB without pages of files`);
+    const scale = { ...turn.scale, warmUpSeconds: 0, seconds: 1 };
+    record(turn, "first", (await lonePuts({ ...turn, scale }, cluster)).p50Micros);
+    record(turn, "failover", await failOver(cluster));
+  } finally {
+    await cluster.stop();
+  }
+}
+
+/** Milliseconds from the leader's death until a follower acknowledges a write. */
+async function failOver(cluster: Cluster): Promise<number> {
+  const caller = new Caller("127.0.0.1", cluster.followerPort);
+  try {
+    await caller.call(PUT_PATH, putOf(0));
+    const killedAt = performance.now();
+    await cluster.killLeader();
+    const acknowledged: number[] = [];
+    while (acknowledged[0] === undefined) {
+      if (performance.now() - killedAt > GIVE_UP_MS) throw new Error("no write was taken after the leader's death");
+      caller.call(PUT_PATH, putOf(0)).then(
+        () => acknowledged.push(performance.now()),
+        () => undefined,
+      );
+      await delay(WRITE_EVERY_MS);
+    }
+    return acknowledged[0] - killedAt;
+  } finally {
+    caller.close();
+  }
+}
