@@ -1,11 +1,13 @@
 /**
  * The second half of the build: joins each program, each library, and each thread that these may start, into one file of `dist/`, and lays
  * the libraries' types beside them. That is what the package holds; and Node takes half of a member's start to find and load its 350 modules
- * one by one. It joins what the compiler wrote and changes nothing of that.
+ * one by one. It joins what the compiler wrote and changes only how names are declared.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { build } from "esbuild";
+import { withLazyBuiltins } from "./package/builtins.ts";
+import { withConstants } from "./package/constants.ts";
 import { standaloneDeclarations } from "./package/declarations.ts";
 import { replaceFolder } from "./package/replace-folder.ts";
 
@@ -61,10 +63,13 @@ const types = standaloneDeclarations(
   Object.values(libraries).map((module) => `${module}.d.ts`),
   (path) => readFileSync(fileOf(path.slice(0, -".d.ts".length), "d.ts"), "utf8"),
 );
+const sources = Object.keys(metafile.inputs).map((path) => readFileSync(path, "utf8"));
 replaceFolder(
   outdir,
   new Map<string, string | Uint8Array>([
-    ...outputFiles.map(({ path, contents }) => [relative(outdir, path), contents] as const),
+    ...outputFiles.map(
+      ({ path, text }) => [relative(outdir, path), withLazyBuiltins(withConstants(text, sources))] as const,
+    ),
     ...[...types].map(([path, text]) => [join("types", path), text] as const),
   ]),
 );

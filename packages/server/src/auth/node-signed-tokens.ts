@@ -3,7 +3,6 @@ import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } fr
 import type { SignedTokens } from "@quorate/api";
 import { bytesFromLatin1 } from "@quorate/base";
 import type { Caller } from "@quorate/host";
-import { errors, jwtVerify, SignJWT } from "jose";
 import type { JwtTokens } from "../config/auth.ts";
 
 /** Tokens that were verified lately: a client sends the same one with each of its calls. */
@@ -15,6 +14,8 @@ export class NodeSignedTokens implements SignedTokens {
   readonly #options: JwtTokens;
   readonly #signing: KeyObject | undefined;
   readonly #verifying: KeyObject;
+  /** Most members have no use for it, and its many modules take their time. */
+  readonly #jose = import("jose");
   readonly #known = new Map<string, Known>();
 
   /** @param options whose keys the configuration has found to be fit. */
@@ -28,14 +29,9 @@ export class NodeSignedTokens implements SignedTokens {
     this.#verifying = isSecret ? readPrivate(privateKey) : createPublicKey(publicKey ?? privateKey);
   }
 
-  sign({ user: username, authRevision: revision }: Caller, done: (token: string | undefined) => void): void {
+  sign(caller: Caller, done: (token: string | undefined) => void): void {
     if (this.#signing === undefined) return done(undefined);
-    const { signMethod: alg, ttlMs } = this.#options;
-    new SignJWT({ username, revision })
-      .setProtectedHeader({ alg, typ: "JWT" })
-      .setExpirationTime(new Date(Date.now() + ttlMs))
-      .sign(this.#signing)
-      .then(done, () => done(undefined));
+    this.#write(caller, this.#signing).then(done, () => done(undefined));
   }
 
   verify(token: string, done: (caller: Caller | undefined) => void): void {
@@ -47,14 +43,25 @@ export class NodeSignedTokens implements SignedTokens {
         if (found !== undefined) this.#remember(token, found);
         done(found?.caller);
       },
-      (error: unknown) => {
+      async (error: unknown) => {
+        const { errors } = await this.#jose;
         if (!(error instanceof errors.JOSEError)) throw error;
         done(undefined);
       },
     );
   }
 
+  async #write({ user: username, authRevision: revision }: Caller, key: KeyObject): Promise<string> {
+    const { SignJWT } = await this.#jose;
+    const { signMethod: alg, ttlMs } = this.#options;
+    return new SignJWT({ username, revision })
+      .setProtectedHeader({ alg, typ: "JWT" })
+      .setExpirationTime(new Date(Date.now() + ttlMs))
+      .sign(key);
+  }
+
   async #read(token: string): Promise<Known | undefined> {
+    const { jwtVerify } = await this.#jose;
     const { payload } = await jwtVerify(token, this.#verifying, { algorithms: [this.#options.signMethod] });
     const { username: user, revision: authRevision, exp } = payload;
     if (typeof user !== "string" || typeof authRevision !== "number") return undefined;
