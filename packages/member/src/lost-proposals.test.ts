@@ -49,6 +49,17 @@ describe("member/lost-proposals", () => {
     assert.deepEqual(codes(sent), ["TimeoutDueToLeaderFail"]);
   });
 
+  it("tells them with the next leader's first entry where the old one's process has ended", () => {
+    const lone = follower();
+    const [sent, waiting] = [lone.request(put("sent")), lone.request(put("waiting"))];
+    lone.settle(sent.event);
+    lone.settle({ kind: "down", id: OLD });
+    lone.settle(waiting.event);
+    assert.deepEqual(codes(sent), [], "the next leader may have it");
+    follow(lone);
+    assert.deepEqual([codes(sent), codes(waiting)], [["TimeoutDueToLeaderFail"], []]);
+  });
+
   it("lets what the old leader passed on, and what went to the new one, come to its end", () => {
     const lone = follower();
     const passed = lone.request(put("passed on"));

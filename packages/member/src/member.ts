@@ -206,8 +206,10 @@ export class Member<W> {
 
   /** Without a pre-vote a campaign would disturb a leader that lives after all. */
   #down(id: bigint): void {
-    const { options, raft, leadership, confChanges, succession } = this.#parts;
-    if (leadership.lead !== id || leadership.isLeader || !options.preVote) return;
+    const { options, raft, leadership, confChanges, succession, proposer } = this.#parts;
+    if (leadership.lead !== id || leadership.isLeader) return;
+    proposer.leaderEnded();
+    if (!options.preVote) return;
     raft.forgetLeader();
     if (raft.disk !== "enough") return;
     const left = confChanges.confState.voters.filter((voter) => voter !== id);

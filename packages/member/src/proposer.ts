@@ -102,6 +102,12 @@ export class Proposer<W> {
   /** The first entry of a leader's term is applied. */
   leaderSettled(term: number, nowMs: number): void {
     this.#lost.settle(term, nowMs);
+    this.failLost(nowMs);
+  }
+
+  /** The process of the leader has ended: it will pass nothing on. */
+  leaderEnded(): void {
+    this.#lost.leaderEnded();
   }
 
   /** Tells clients whose requests went down with a leader. */
