@@ -4,12 +4,16 @@
  * holds on to its neighbours in the log, and to nothing else.
  */
 import { assert, EMPTY_BYTES } from "@quorate/base";
+import { Reader } from "@quorate/proto";
+
+const UINT64_BYTES = 8;
 
 export class ByteQueue {
   #chunks: Uint8Array[] = [];
   /** Bytes of the first chunk that were taken. */
   #start = 0;
   #length = 0;
+  #reader = new Reader(EMPTY_BYTES);
 
   get length(): number {
     return this.#length;
@@ -38,6 +42,17 @@ export class ByteQueue {
     return taken;
   }
 
+  /** `take` for who decodes the bytes at once: the frames of one piece share a reader, and need no view. */
+  takeReader(count: number): Reader {
+    const first = this.#chunks[0];
+    if (first === undefined || this.#start + count > first.length) return new Reader(this.take(count));
+    if (this.#reader.bytes !== first) this.#reader = new Reader(first);
+    this.#reader.pos = this.#start;
+    this.#reader.end = this.#start + count;
+    this.#skip(count);
+    return this.#reader;
+  }
+
   /** The next byte, which must have arrived. */
   takeByte(): number {
     assert(this.#length > 0, "a byte is taken once it is there");
@@ -48,8 +63,13 @@ export class ByteQueue {
 
   /** The next big-endian u64 as a number; Infinity where a number cannot hold it (no length may be that large). */
   takeUint64(): number {
+    const first = this.#chunks[0];
+    const start = this.#start;
     let value = 0;
-    for (let i = 0; i < 8; i++) value = value * 256 + this.takeByte();
+    if (first !== undefined && start + UINT64_BYTES <= first.length) {
+      for (let i = 0; i < UINT64_BYTES; i++) value = value * 256 + first[start + i]!;
+      this.#skip(UINT64_BYTES);
+    } else for (let i = 0; i < UINT64_BYTES; i++) value = value * 256 + this.takeByte();
     return Number.isSafeInteger(value) ? value : Number.POSITIVE_INFINITY;
   }
 

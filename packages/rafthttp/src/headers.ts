@@ -14,6 +14,12 @@ export const Header = {
   RaftTo: "X-Raft-To",
 } as const;
 
+/**
+ * Ours: who dials a stream with it gets a body without chunks, which ends with the connection. Both ends then use the socket itself, and spare
+ * each message the way through Node's HTTP. etcd neither sends it nor looks at it.
+ */
+export const BARE_STREAM = "X-Quorate-Bare-Stream";
+
 /** The oldest cluster version that this code can live with; etcd's own value. */
 export const MIN_CLUSTER_VERSION = "3.0.0";
 /** What a peer that names no version is taken for. */

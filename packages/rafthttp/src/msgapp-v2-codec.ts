@@ -9,12 +9,12 @@
  * follows index 5 at term 2 needs neither: the receiver knows.
  */
 import {
-  decodeEntry,
   type Entry,
   type Message,
   MessageType,
   newEntry,
   newMessage,
+  readEntry,
   sizeEntry,
   Writer,
   writeEntry,
@@ -128,7 +128,7 @@ export type MsgAppV2DecoderOptions = {
 
 export function createMsgAppV2Decoder(options: MsgAppV2DecoderOptions): StreamDecoder {
   const decoder = new MsgAppV2Decoder(options);
-  return { push: (chunk) => decoder.push(chunk) };
+  return { push: (chunk) => parse(() => decoder.push(chunk)) };
 }
 
 /** What is expected next. */
@@ -191,13 +191,11 @@ class MsgAppV2Decoder {
         this.#frameBytes = checkLength(this.#frameBytes + this.#length, this.#limit);
         this.#stage = "entry";
         return undefined;
-      case "entry": {
-        const bytes = queue.take(this.#length);
-        this.#entries.push(parse(() => decodeEntry(bytes)));
+      case "entry":
+        this.#entries.push(readEntry(queue.takeReader(this.#length)));
         this.#missing--;
         this.#stage = this.#missing === 0 ? "commit" : "entryLength";
         return undefined;
-      }
       case "commit":
         return this.#continued(queue.takeUint64());
     }

@@ -132,6 +132,15 @@ describe("rafthttp/node-handlers", () => {
       });
     }
 
+    it("leaves the chunks out for who asks for a bare stream", async () => {
+      const stream = await openStream(member, "msgapp", PEER, { "X-Quorate-Bare-Stream": "1" });
+      const { headers } = stream.response;
+      assert.deepEqual([headers["transfer-encoding"], headers.connection], [undefined, "close"]);
+      await until(() => stream.bytes().length > 1, "two link heartbeats");
+      assert.deepEqual([...stream.bytes().subarray(0, 2)], [0, 0]);
+      stream.close();
+    });
+
     it("answers 200 at once, chunked, with version and cluster, and does not end", async () => {
       const stream = await openStream(member, "message", PEER);
       const { headers, complete } = stream.response;

@@ -7,7 +7,7 @@ import { idFromHex, idToHex, type Logger, messageOf } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
 import { ByteQueue } from "./byte-queue.ts";
 import { RafthttpError } from "./errors.ts";
-import { checkRequest, Header, type Identity, one, remoteOf } from "./headers.ts";
+import { BARE_STREAM, checkRequest, Header, type Identity, one, remoteOf } from "./headers.ts";
 import { checkLength, parseMessage } from "./message-codec.ts";
 import { arrivals } from "./node-arrivals.ts";
 import { type Peer, STREAM_PATH, type StreamKind } from "./node-peer.ts";
@@ -87,6 +87,8 @@ function handleStream(deps: HandlerDeps, path: string, request: IncomingMessage,
     return refuse(response, 412, "to field mismatch\n");
   }
   response.socket?.setNoDelay(true);
+  if (one(request.headers, BARE_STREAM) !== undefined)
+    response.setHeader("connection", "close").removeHeader("transfer-encoding");
   response.writeHead(200);
   response.flushHeaders();
   peer.attachStream(match[1] as StreamKind, response);

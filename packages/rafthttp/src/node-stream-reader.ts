@@ -6,7 +6,15 @@ import type { ClientRequest, IncomingMessage } from "node:http";
 import { hasCode, messageOf } from "@quorate/base";
 import type { Message } from "@quorate/proto";
 import { RafthttpError } from "./errors.ts";
-import { Header, type Identity, isCompatible, MIN_CLUSTER_VERSION, one, requestHeaders } from "./headers.ts";
+import {
+  BARE_STREAM,
+  Header,
+  type Identity,
+  isCompatible,
+  MIN_CLUSTER_VERSION,
+  one,
+  requestHeaders,
+} from "./headers.ts";
 import type { StreamDecoder } from "./message-codec.ts";
 import { collectText, type Dialer } from "./node-request.ts";
 import type { Limits, PeerStats } from "./options.ts";
@@ -62,7 +70,7 @@ export class StreamReader {
     const options = {
       method: "GET",
       path: `${path}/${identity.id.toString(16)}`,
-      headers: requestHeaders(identity, peerId),
+      headers: { ...requestHeaders(identity, peerId), [BARE_STREAM]: "1" },
       signal: this.#stop.signal,
     };
     let request: ClientRequest;
@@ -127,7 +135,7 @@ export class StreamReader {
     response.socket.setNoDelay(true);
     response.socket.setTimeout(limits.readTimeoutMs);
     const decoder = createDecoder();
-    response.on("data", (chunk: Uint8Array) => {
+    readBody(response, (chunk) => {
       stats.receivedBytes += chunk.length;
       try {
         deliver(decoder.push(chunk));
@@ -156,4 +164,14 @@ export class StreamReader {
     const wait = Math.max(0, this.#lastDialAt + limits.redialMs - performance.now());
     this.#redial = setTimeout(() => this.#dial(), wait).unref();
   }
+}
+
+/** A body that ends with its connection has nothing to parse: once the parser holds none of it, the rest is taken from the socket. */
+function readBody(response: IncomingMessage, take: (chunk: Uint8Array) => void): void {
+  const { headers, socket } = response;
+  const isBare = headers["transfer-encoding"] === undefined && headers["content-length"] === undefined;
+  response.on("data", (chunk: Uint8Array) => {
+    if (isBare && response.readableLength === 0) socket.removeAllListeners("data").on("data", take).resume();
+    take(chunk);
+  });
 }

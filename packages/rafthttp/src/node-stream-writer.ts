@@ -3,6 +3,7 @@
  * into one buffer and writes it once. The connection is one that the peer dialled; a newer one replaces it, and the codec starts over.
  */
 import type { ServerResponse } from "node:http";
+import type { Writable } from "node:stream";
 import { RingQueue, type TracePoints } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
 import type { StreamEncoder } from "./message-codec.ts";
@@ -54,7 +55,7 @@ export class StreamWriter {
     };
     response.on("close", gone);
     response.on("error", gone);
-    response.on("drain", () => this.#unblock(response));
+    bodyOf(response).on("drain", () => this.#unblock(response));
     this.#heartbeat = setInterval(() => this.#beat(), this.#deps.limits.linkHeartbeatMs).unref();
     this.#deps.onAttached();
   }
@@ -97,12 +98,12 @@ export class StreamWriter {
   #flush(): void {
     this.#deps.stats.sentBytes += this.#out.length;
     const pieces = this.#out.pieces();
-    const response = this.#response;
-    if (response === undefined) return;
+    if (this.#response === undefined) return;
+    const body = bodyOf(this.#response);
     let hasRoom = true;
-    if (pieces.length > 1) response.cork();
-    for (const piece of pieces) hasRoom = response.write(piece) && hasRoom;
-    if (pieces.length > 1) response.uncork();
+    if (pieces.length > 1) body.cork();
+    for (const piece of pieces) hasRoom = body.write(piece) && hasRoom;
+    if (pieces.length > 1) body.uncork();
     if (!hasRoom) this.#blockedAt = performance.now();
   }
 
@@ -147,4 +148,9 @@ export class StreamWriter {
     const index = m.index + m.entries.length;
     this.#deps.trace.emit("streamWriter.run", this.#deps.localId, { to: m.to, term: m.term, index });
   }
+}
+
+/** A body without chunks is what its socket is given. */
+function bodyOf(response: ServerResponse): Writable {
+  return !response.chunkedEncoding && response.socket?.writable ? response.socket : response;
 }

@@ -2,12 +2,11 @@
  * A growing buffer that stream encoders append frames to, and that is handed to a socket as one write. Long values need not be copied into
  * it: they leave between the pieces around them.
  */
+import { EMPTY_BYTES } from "@quorate/base";
 
 const INITIAL_BYTES = 16 * 1024;
-/** The largest buffer that is made ahead of need. */
-const MAX_AHEAD_BYTES = 1024 * 1024;
 /** Shorter values are copied: a piece costs a socket more than these bytes do. */
-const SHARED_BYTES = 32 * 1024;
+const SHARED_BYTES = 8 * 1024;
 const TWO_32 = 2 ** 32;
 
 /** True for a value that `share` does not copy where it has a choice. */
@@ -44,7 +43,7 @@ export class OutputBuffer {
     const at = this.#length;
     const needed = at + count;
     if (needed > this.#bytes.length) {
-      const larger = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
+      const larger = new Uint8Array(Math.max(needed, 2 * at, this.#leastBytes));
       larger.set(this.#bytes.subarray(0, at));
       this.#bytes = larger;
     }
@@ -91,11 +90,12 @@ export class OutputBuffer {
     this.#length = 0;
   }
 
-  /** What was appended, given away: the next append starts a new buffer, as large as this one needed. */
+  /** What was appended, given away: the next append goes behind it, since a new buffer costs more than a short message. */
   take(): Uint8Array {
     const length = this.#length;
     const taken = this.#bytes.subarray(0, length);
-    this.#bytes = new Uint8Array(Math.min(Math.max(this.#leastBytes, length + length / 2), MAX_AHEAD_BYTES));
+    // The rest of a long one would keep all of it alive.
+    this.#bytes = length < this.#leastBytes ? this.#bytes.subarray(length) : EMPTY_BYTES;
     this.#length = 0;
     return taken;
   }

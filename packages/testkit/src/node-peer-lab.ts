@@ -201,9 +201,14 @@ export type RawStream = {
 };
 
 /** Dials a stream of `member` as peer `from`. */
-export async function openStream(member: PeerMember, kind: "msgapp" | "message", from: bigint): Promise<RawStream> {
+export async function openStream(
+  member: PeerMember,
+  kind: "msgapp" | "message",
+  from: bigint,
+  more: http.OutgoingHttpHeaders = {},
+): Promise<RawStream> {
   const request = http.request(`${member.url}/raft/stream/${kind}/${from.toString(16)}`, {
-    headers: peerHeaders(member, from),
+    headers: { ...peerHeaders(member, from), ...more },
     agent: false,
   });
   request.end();
