@@ -7,15 +7,15 @@ import { encodeRevision } from "./revision.ts";
 import { RowReader } from "./row-reader.ts";
 
 describe("mvcc/row-reader", () => {
-  it("gives each revision its own row, however many share a place", () => {
+  it("gives each revision its own row, kept or not, also when more are read than have room", () => {
     withSeed("mvcc/row-reader", ({ prng }) => {
       const backend = new MemoryBackend();
-      const revisions = Array.from({ length: 3_000 }, (_, i) => ({ main: 1 + prng.below(100_000), sub: i }));
+      const revisions = Array.from({ length: 20_000 }, (_, i) => ({ main: 1 + Math.floor(i / 150), sub: i % 150 }));
       // Some rows are too long to be kept.
-      const rowOf = ({ main, sub }) => new Uint8Array(sub % 7 === 0 ? 2_000 : 8).fill((main + sub) % 251);
+      const rowOf = ({ main, sub }) => new Uint8Array(sub % 7 === 0 ? 2_000 : 1_000).fill((main + sub) % 251);
       for (const revision of revisions) backend.put("key", encodeRevision(revision), rowOf(revision));
       const reader = new RowReader(backend);
-      for (let i = 0; i < 20_000; i++) {
+      for (let i = 0; i < 30_000; i++) {
         const revision = revisions[prng.below(revisions.length)];
         assert.deepEqual(reader.get(revision.main, revision.sub), rowOf(revision));
       }

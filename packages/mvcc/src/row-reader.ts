@@ -6,21 +6,21 @@ import { type Backend, Slab } from "@quorate/base";
 import { MvccError } from "./errors.ts";
 import { REVISION_BYTES, writeRevision } from "./revision.ts";
 
-/** Rows that are kept: one for each remainder of the revision, so that neighbours find room beside each other. */
-const SLOTS = 16 * 1024;
+/** With so much kept all of it goes, and what is still read comes back. */
+const MAX_BYTES = 8 * 1024 * 1024;
+/** What it takes to keep a row, beside its bytes. */
+const ENTRY_BYTES = 160;
 /** To copy a longer row costs more than to find it. */
 const MAX_KEPT_BYTES = 1024;
-/** One row that is kept holds on to so much. */
 const SLAB_BYTES = 32 * 1024;
-/** Changes of one transaction lie apart, too. */
-const SUB_STRIDE = 61;
+/** So many changes of a transaction share one number with their main revision: as many as etcd allows by default. */
+const SUBS = 128;
 
 export class RowReader {
   readonly #backend: Backend;
   readonly #slab = new Slab(SLAB_BYTES);
-  readonly #mains = new Float64Array(SLOTS);
-  readonly #subs = new Float64Array(SLOTS);
-  readonly #rows: (Uint8Array | undefined)[] = new Array<Uint8Array | undefined>(SLOTS).fill(undefined);
+  readonly #rows = new Map<number, Uint8Array>();
+  #keptBytes = 0;
   /** Of the row that is looked up; no backend keeps it. */
   readonly #key = new Uint8Array(REVISION_BYTES);
 
@@ -30,17 +30,27 @@ export class RowReader {
 
   /** The encoded KeyValue that was put at this revision. @throws MvccError `Corrupt` where the index knows it and the backend does not. */
   get(main: number, sub: number): Uint8Array {
-    const slot = (main + sub * SUB_STRIDE) % SLOTS;
-    const kept = this.#rows[slot];
-    if (kept !== undefined && this.#mains[slot] === main && this.#subs[slot] === sub) return kept;
+    const place = main * SUBS + sub;
+    if (sub >= SUBS || place > Number.MAX_SAFE_INTEGER) return this.#read(main, sub);
+    return this.#rows.get(place) ?? this.#keep(place, this.#read(main, sub));
+  }
+
+  #read(main: number, sub: number): Uint8Array {
     writeRevision(this.#key, main, sub);
     const row = this.#backend.get("key", this.#key);
     if (row === undefined) throw new MvccError("Corrupt", `mvcc: the backend has no row at revision ${main}/${sub}`);
+    return row;
+  }
+
+  #keep(place: number, row: Uint8Array): Uint8Array {
     if (row.length > MAX_KEPT_BYTES) return row;
+    if (this.#keptBytes >= MAX_BYTES) {
+      this.#rows.clear();
+      this.#keptBytes = 0;
+    }
     const copy = this.#slab.copy(row);
-    this.#rows[slot] = copy;
-    this.#mains[slot] = main;
-    this.#subs[slot] = sub;
+    this.#rows.set(place, copy);
+    this.#keptBytes += row.length + ENTRY_BYTES;
     return copy;
   }
 }

@@ -15,16 +15,20 @@ export function newRowSlab(): Slab {
   return new Slab(SLAB_BYTES);
 }
 
-/** Keys and short rows on their way to the backend, which copies them. */
+/** Keys and rows on their way to the backend, which copies them. */
 const REVISION = new Uint8Array(REVISION_BYTES);
 const TOMBSTONE = new Uint8Array(TOMBSTONE_BYTES);
-const SCRATCH_BYTES = 2048;
+/** Room for what a request may hold by default. Memory that no row has reached is not resident. */
+const SCRATCH_BYTES = 2 * 1024 * 1024;
+const MAX_KEPT_VIEW_BYTES = 2048;
 /** Of key and value, so that the numbers of a row have room too. */
 const MAX_PLAIN_BYTES = SCRATCH_BYTES - 64;
 const SCRATCH = new Uint8Array(SCRATCH_BYTES);
 const SCRATCH_WRITER = new Writer(SCRATCH);
 /** The first bytes of SCRATCH, by their number. */
-const SCRATCH_VIEWS: (Uint8Array | undefined)[] = new Array<Uint8Array | undefined>(SCRATCH_BYTES + 1).fill(undefined);
+const SCRATCH_VIEWS: (Uint8Array | undefined)[] = new Array<Uint8Array | undefined>(MAX_KEPT_VIEW_BYTES + 1).fill(
+  undefined,
+);
 
 /** What the index needs of a row; filled by `readRowHead`. */
 export type RowHead = { key: string; created: number; version: number; lease: bigint };
@@ -94,6 +98,7 @@ export function putPlainRow(backend: Backend, main: number, put: PlainPut, creat
 
 /** The first `size` bytes of the scratch. A view costs more than what is written through it, and lengths come again. */
 function scratchOf(size: number): Uint8Array {
+  if (size > MAX_KEPT_VIEW_BYTES) return SCRATCH.subarray(0, size);
   let view = SCRATCH_VIEWS[size];
   if (view === undefined) {
     view = SCRATCH.subarray(0, size);
