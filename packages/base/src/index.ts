@@ -22,6 +22,7 @@ export {
   type Logger,
   type OpenMode,
   type Random,
+  type RowScan,
   silentLogger,
   silentTrace,
   type Timers,

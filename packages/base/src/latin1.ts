@@ -25,9 +25,9 @@ function piece(bytes: Uint8Array, start: number, length: number): string {
   return String.fromCharCode.apply(undefined, codes);
 }
 
-/** The same string as one block of memory without a rope behind it: what an index keeps. */
+/** A string of `latin1FromBytes` as one block of memory without a rope behind it: what an index keeps. */
 export function flatLatin1(key: string): string {
-  if (key.length > MAX_ARGUMENTS) return key;
+  if (key.length <= MAX_PIECE || key.length > MAX_ARGUMENTS) return key;
   const codes = new Array<number>(key.length);
   for (let i = 0; i < codes.length; i++) codes[i] = key.charCodeAt(i);
   return String.fromCharCode.apply(undefined, codes);

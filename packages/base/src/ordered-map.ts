@@ -8,6 +8,9 @@
  *
  * Nodes that shrink are merged with a neighbour as soon as both fit into one. The map must not change during a scan.
  *
+ * The way to the leaf that was looked at last is kept, as a finger: a key that is looked up and then set, and keys that come in order, need no
+ * further walk down.
+ *
  * Where entries have weights, every node knows the sum of those below it, so that the weight of an interval costs two walks down.
  */
 import { assert } from "./assert.ts";
@@ -52,6 +55,11 @@ function lowerBound(keys: readonly string[], key: string): number {
   return low;
 }
 
+/** `lowerBound` in a leaf, at once for a key above all others. */
+function placeIn<V>({ keys }: Node<V>, key: string): number {
+  return keys.length === 0 || keys[keys.length - 1]! < key ? keys.length : lowerBound(keys, key);
+}
+
 /** The child that a key belongs to: the first place whose separator is above `key`. */
 function childAt(keys: readonly string[], key: string): number {
   let low = 0;
@@ -70,6 +78,12 @@ export class OrderedMap<V> {
   #size = 0;
   /** By how much the change under way alters the weight of the nodes on its path. */
   #gain = 0;
+  /** The leaf that was looked at last; undefined where nodes may have been split or merged since. */
+  #finger: Node<V> | undefined = undefined;
+  /** The inner nodes above the finger, and the interval of the keys that belong there. */
+  readonly #above: Node<V>[] = [];
+  #from = "";
+  #to: string | undefined = undefined;
 
   /** @param weigh where `weight` is asked for; a value that comes to weigh something else is told to `reweigh`. */
   constructor(weigh: Weigh<V> = weightless) {
@@ -88,12 +102,22 @@ export class OrderedMap<V> {
 
   get(key: string): V | undefined {
     const leaf = this.#leafOf(key);
-    const at = lowerBound(leaf.keys, key);
-    return leaf.keys[at] === key ? leaf.values![at] : undefined;
+    const at = placeIn(leaf, key);
+    return at < leaf.keys.length && leaf.keys[at] === key ? leaf.values![at] : undefined;
   }
 
   /** Sets the value of a key and gives back what it was. */
   set(key: string, value: V): V | undefined {
+    const leaf = this.#leafOf(key);
+    if (leaf.keys.length >= MAX_KEYS) return this.#setFromRoot(key, value);
+    const before = this.#insert(leaf, key, value);
+    for (const node of this.#above) node.weight += this.#gain;
+    return before;
+  }
+
+  /** `set` where nodes may have to be split. */
+  #setFromRoot(key: string, value: V): V | undefined {
+    this.#finger = undefined;
     const root = this.#root;
     const sizeBefore = this.#size;
     const before = this.#insert(root, key, value);
@@ -107,6 +131,7 @@ export class OrderedMap<V> {
 
   /** Takes a key out and gives back its value. */
   delete(key: string): V | undefined {
+    this.#finger = undefined;
     const before = this.#remove(this.#root, key);
     const { children } = this.#root;
     if (children !== undefined && children.length === 1) this.#root = children[0]!;
@@ -114,6 +139,7 @@ export class OrderedMap<V> {
   }
 
   clear(): void {
+    this.#finger = undefined;
     this.#root = newLeaf<V>([], [], undefined, 0);
     this.#size = 0;
   }
@@ -125,12 +151,9 @@ export class OrderedMap<V> {
 
   /** The value at `key`, which must be there, weighs `gain` more than it did. To be told before any other change. */
   reweigh(key: string, gain: number): void {
-    let node = this.#root;
+    const node = this.#leafOf(key);
     node.weight += gain;
-    while (node.children !== undefined) {
-      node = node.children[childAt(node.keys, key)]!;
-      node.weight += gain;
-    }
+    for (const above of this.#above) above.weight += gain;
     assert(node.keys[lowerBound(node.keys, key)] === key, "what weighs something else is in the map");
   }
 
@@ -176,17 +199,32 @@ export class OrderedMap<V> {
     return sum;
   }
 
+  /** Leaves the finger there. */
   #leafOf(key: string): Node<V> {
+    if (this.#finger !== undefined && key >= this.#from && (this.#to === undefined || key < this.#to))
+      return this.#finger;
+    this.#from = "";
+    this.#to = undefined;
     let node = this.#root;
-    while (node.children !== undefined) node = node.children[childAt(node.keys, key)]!;
+    let depth = 0;
+    while (node.children !== undefined) {
+      const { keys } = node;
+      const at = childAt(keys, key);
+      if (at > 0) this.#from = keys[at - 1]!;
+      if (at < keys.length) this.#to = keys[at];
+      this.#above[depth++] = node;
+      node = node.children[at]!;
+    }
+    if (this.#above.length > depth) this.#above.length = depth;
+    this.#finger = node;
     return node;
   }
 
   #insert(node: Node<V>, key: string, value: V): V | undefined {
     const { keys, values, children } = node;
     if (values !== undefined) {
-      const at = lowerBound(keys, key);
-      if (keys[at] === key) {
+      const at = placeIn(node, key);
+      if (at < keys.length && keys[at] === key) {
         const before = values[at]!;
         values[at] = value;
         this.#gain = this.#weigh(value) - this.#weigh(before);

@@ -143,6 +143,9 @@ export interface BackendReader {
   ): void;
 }
 
+/** All rows of a bucket in byte order: each call goes on behind the one before, visits up to `limit` rows, and is true at the end. */
+export type RowScan = (limit: number, visit: (key: Uint8Array, value: Uint8Array) => void) => boolean;
+
 /** What one finished commit holds, unchanged by whatever comes after it. For streaming out; close it. */
 export interface BackendSnapshot extends BackendReader {
   readonly applied: AppliedPosition;

@@ -2,7 +2,7 @@
  * Opens a machine on a backend's rows: leases, keyspace, members, alarms and users, in the order in which they need each other. The keyspace can
  * be large, so a host that serves others meanwhile reads it in slices.
  */
-import type { HostBackend } from "@quorate/base";
+import type { HostBackend, RowScan } from "@quorate/base";
 import { newStoreCounts, Restore, type StoreCounts } from "@quorate/mvcc";
 import { Alarms } from "./alarms.ts";
 import { Machine } from "./apply.ts";
@@ -33,11 +33,12 @@ export class MachineRestore {
   readonly #restore: Restore;
   readonly #tokens: SimpleTokens | undefined;
 
-  constructor(backend: HostBackend, { lessor, maxLearners, storeCounts, tokens }: MachineOptions) {
+  /** @param scan as `Restore` takes it. */
+  constructor(backend: HostBackend, { lessor, maxLearners, storeCounts, tokens }: MachineOptions, scan?: RowScan) {
     this.#backend = backend;
     this.#maxLearners = maxLearners;
     this.#lessor = new Lessor(backend, lessor);
-    this.#restore = new Restore(backend, this.#lessor, storeCounts);
+    this.#restore = new Restore(backend, this.#lessor, storeCounts, scan);
     this.#tokens = tokens;
   }
 

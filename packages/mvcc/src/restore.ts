@@ -3,7 +3,7 @@
  * revision comes from the rows and from the compaction records, whichever is higher: a compaction may have removed the
  * rows of the last revisions, and a revision is never given out twice.
  */
-import { assert, type Backend } from "@quorate/base";
+import { assert, type Backend, type RowScan } from "@quorate/base";
 import { newStoreCounts, type StoreCounts } from "./counts.ts";
 import { ReadHolds } from "./read-holds.ts";
 import { decodeRevision, encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
@@ -27,11 +27,18 @@ export class Restore {
   /** Leases of keys as of the last row seen; passed on to the lessor when all rows are read. */
   readonly #attached: Map<string, bigint> = new Map<string, bigint>();
   #attachments: Iterator<[string, bigint]> | undefined = undefined;
-  #cursor: Uint8Array = encodeRevision({ main: 0, sub: 0 });
+  readonly #scan: RowScan;
   #lastMain = FIRST_REVISION;
   #store: Store | undefined = undefined;
 
-  constructor(backend: Backend, leases: LeaseAttachments = noLeases, counts: StoreCounts = newStoreCounts()) {
+  /** @param scan of the bucket `key`, where there is a faster way than through the backend. */
+  constructor(
+    backend: Backend,
+    leases: LeaseAttachments = noLeases,
+    counts: StoreCounts = newStoreCounts(),
+    scan: RowScan = scanOf(backend),
+  ) {
+    this.#scan = scan;
     this.#backend = backend;
     this.#leases = leases;
     this.#counts = counts;
@@ -42,18 +49,7 @@ export class Restore {
     assert(budget > 0, "a slice does something");
     if (this.#store !== undefined) return true;
     if (this.#attachments !== undefined) return this.#attach(this.#attachments, budget);
-    let left = budget;
-    let end = true;
-    this.#backend.range("key", this.#cursor, undefined, (key, row) => {
-      if (left-- === 0) {
-        this.#cursor = key;
-        end = false;
-        return false;
-      }
-      this.#addRow(key, row);
-      return true;
-    });
-    if (end) this.#attachments = this.#attached.entries();
+    if (this.#scan(budget, (key, row) => this.#addRow(key, row))) this.#attachments = this.#attached.entries();
     return false;
   }
 
@@ -121,6 +117,19 @@ export class Restore {
 /** Opens a store at once: for tests and small backends. */
 export function openStore(backend: Backend, leases: LeaseAttachments = noLeases): Store {
   return new Restore(backend, leases).finish();
+}
+
+function scanOf(backend: Backend): RowScan {
+  let cursor = encodeRevision({ main: 0, sub: 0 });
+  return (limit, visit) => {
+    let left = limit;
+    backend.range("key", cursor, undefined, (key, row) => {
+      if (--left < 0) cursor = key;
+      else visit(key, row);
+      return left >= 0;
+    });
+    return left >= 0;
+  };
 }
 
 function readCompaction(backend: Backend, key: Uint8Array): number {

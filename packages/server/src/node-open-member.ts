@@ -21,6 +21,8 @@ import {
   mapBytes,
   newBackendFile,
   openLmdbBackend,
+  PinnedPages,
+  prefetch,
   type Restored,
   removeImagesAtStart,
   removeOtherBackends,
@@ -59,10 +61,17 @@ export async function openState(file: string, options: BackendOptions): Promise<
   }
 }
 
+/** Nothing is written to the backend meanwhile, so its rows are read from the pages of its file: faster, and they do not stay mapped. */
 async function restoreMachine(backend: LmdbBackend, options: MachineOptions): Promise<Machine> {
-  const restore = new MachineRestore(backend, options);
-  while (!restore.step(RESTORE_SLICE)) await nextTurn();
-  return restore.machine();
+  await prefetch(backend.file, backend.stats.sizeBytes);
+  const pages = new PinnedPages(backend.file, undefined);
+  try {
+    const restore = new MachineRestore(backend, options, pages.scan("key"));
+    while (!restore.step(RESTORE_SLICE)) await nextTurn();
+    return restore.machine();
+  } finally {
+    await pages.close();
+  }
 }
 
 /** Who a member is, where its data directory does not say so yet. */

@@ -28,8 +28,9 @@ export {
   type LmdbBackendOptions,
   openLmdbBackend,
 } from "./backend/node-lmdb-backend.ts";
+export { PinnedPages } from "./backend/node-pinned-pages.ts";
 export { BboltError, type BboltErrorCode } from "./bbolt/errors.ts";
-export { type FileSource, openFileSource } from "./bbolt/node-file-source.ts";
+export { type FileSource, openFileSource, prefetch } from "./bbolt/node-file-source.ts";
 export { type BucketSizes, type ImagePlan, ImagePlanner, type PairSizes, planImage } from "./bbolt/plan.ts";
 export { BboltImage, type BucketReader, type ReadOptions } from "./bbolt/reader.ts";
 export { hasDigest, openSnapshot, type Sha256, withDigest, withoutDigest } from "./bbolt/snapshot-save.ts";

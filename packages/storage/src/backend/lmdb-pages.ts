@@ -66,7 +66,7 @@ export class LmdbPages {
       throw this.damaged(`page ${number} is of a later commit than its tree`);
     const count = view.getUint16(PLACES_END_AT, true) / PLACE_BYTES;
     if (PAGE_HEADER_BYTES + count * PLACE_BYTES > pageBytes) throw this.damaged(`page ${number} has no end`);
-    return { offset, bytes, view, isLeaf: kind === PageKind.Leaf, count };
+    return { offset, bytes, buffer: bytes.buffer, view, isLeaf: kind === PageKind.Leaf, count };
   }
 
   /** @throws StorageError where the file ends before */
@@ -106,6 +106,8 @@ function rootOf(record: Uint8Array): number | undefined {
 type Page = {
   readonly offset: number;
   readonly bytes: Uint8Array;
+  /** Of `bytes`: to ask an array for it costs as much as to make a view. */
+  readonly buffer: ArrayBufferLike;
   readonly view: DataView;
   readonly isLeaf: boolean;
   readonly count: number;
@@ -152,7 +154,7 @@ export class LmdbWalk {
     const { valueBytes } = this;
     // A plain view costs a third of what `subarray` does.
     if (start >= 0 && start + valueBytes <= page.bytes.length)
-      return new Uint8Array(page.bytes.buffer, page.bytes.byteOffset + start, valueBytes);
+      return new Uint8Array(page.buffer, page.bytes.byteOffset + start, valueBytes);
     return this.#pages.read(this.valueAt, valueBytes);
   }
 
@@ -178,7 +180,7 @@ export class LmdbWalk {
     const isElsewhere = (flags & NodeFlag.Overflow) !== 0;
     if (valueAt + (isElsewhere ? 8 : valueBytes) > bytes.length)
       throw this.#pages.damaged("a row lies outside its page");
-    this.key = new Uint8Array(bytes.buffer, bytes.byteOffset + node + NODE_HEADER_BYTES, keyBytes);
+    this.key = new Uint8Array(page.buffer, bytes.byteOffset + node + NODE_HEADER_BYTES, keyBytes);
     this.valueBytes = valueBytes;
     this.valueAt = isElsewhere
       ? Number(view.getBigUint64(valueAt, true)) * this.#pages.header.pageBytes + PAGE_HEADER_BYTES

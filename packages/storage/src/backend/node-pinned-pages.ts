@@ -1,12 +1,12 @@
 /**
- * One commit of a backend's file, read from its pages by a thread that reads all of it, while the backend goes on. Every row is checked
+ * One commit of a backend's file, read from its pages by who reads all of it, while the backend may go on. Every row is checked
  * against its sum before it is given out.
  */
-import { type AppliedPosition, type BucketName, equalBytes } from "@quorate/base";
+import { type AppliedPosition, type BucketName, equalBytes, type RowScan } from "@quorate/base";
 import { type FileSource, openFileSource } from "../bbolt/node-file-source.ts";
 import type { Pair } from "../bbolt/writer.ts";
 import { type AllRows, FETCH_BYTES, FETCH_ROWS, type TellSizes } from "./image-content.ts";
-import { LmdbPages } from "./lmdb-pages.ts";
+import { LmdbPages, type LmdbWalk } from "./lmdb-pages.ts";
 import { appliedOf, CONF_STATE_KEY } from "./meta-rows.ts";
 import type { Transaction } from "./node-lmdb.ts";
 import { readHeader, unusable } from "./node-lmdb-file.ts";
@@ -16,13 +16,14 @@ import { BUCKET_NUMBER, CHECKSUM_BYTES } from "./row-layout.ts";
 
 export class PinnedPages {
   readonly rows: AllRows;
+  readonly scan: (bucket: BucketName) => RowScan;
   /** How far the rows are applied, and the row `confState` of that moment. */
   readonly applied: AppliedPosition;
   readonly confState: Uint8Array | undefined;
   readonly #pin: Pin | undefined;
   readonly #source: FileSource;
 
-  /** The newest commit. @param mapSizeBytes undefined where nobody has the file open. @throws StorageError */
+  /** The newest commit. @param mapSizeBytes undefined where nobody writes to the file. @throws StorageError */
   constructor(file: string, mapSizeBytes: number | undefined) {
     // No page that this transaction, or a later commit, can reach is used again while it lives: so the header is looked at behind it.
     this.#pin = mapSizeBytes === undefined ? undefined : pinNewest(file, mapSizeBytes);
@@ -33,6 +34,7 @@ export class PinnedPages {
         fetches: (bucket) => fetches(file, pages, bucket),
         sizes: (bucket, tell) => sizes(pages, bucket, tell),
       };
+      this.scan = (bucket) => scanOf(file, pages.walk(bucket), bucket);
       const meta = [...this.rows.fetches("meta")].flat();
       const get = (_: "meta", key: Uint8Array): Uint8Array | undefined =>
         meta.find((row) => equalBytes(row.key, key))?.value;
@@ -61,15 +63,29 @@ function pinNewest(file: string, mapSizeBytes: number): Pin {
   return { lmdb, transaction: lmdb.pin() };
 }
 
+function checkedValue(file: string, walk: LmdbWalk, bucket: BucketName): Uint8Array {
+  const value = intactValue(BUCKET_NUMBER[bucket], walk.key, walk.value());
+  if (value === undefined) throw damagedRow(file, bucket, walk.key);
+  return value;
+}
+
+function scanOf(file: string, walk: LmdbWalk, bucket: BucketName): RowScan {
+  return (limit, visit) => {
+    for (let left = limit; left > 0; left--) {
+      if (!walk.next()) return true;
+      visit(walk.key, checkedValue(file, walk, bucket));
+    }
+    return false;
+  };
+}
+
 function* fetches(file: string, pages: LmdbPages, bucket: BucketName): Generator<readonly Pair[], void, void> {
   const walk = pages.walk(bucket);
   let rows: Pair[] = [];
   let bytes = 0;
   while (walk.next()) {
-    const { key } = walk;
-    const value = intactValue(BUCKET_NUMBER[bucket], key, walk.value());
-    if (value === undefined) throw damagedRow(file, bucket, key);
-    rows.push({ key, value });
+    const value = checkedValue(file, walk, bucket);
+    rows.push({ key: walk.key, value });
     bytes += value.length;
     if (rows.length < FETCH_ROWS && bytes < FETCH_BYTES) continue;
     yield rows;

@@ -1,9 +1,12 @@
 /** An image in a file, read without holding it. For a thread that may block. */
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { open } from "node:fs/promises";
 import type { ImageSource } from "./source.ts";
 
-/** Read at once where reads follow one another, as those of an image that was written in one go do. */
+/** Read at once where reads follow one another, as those of an image that was written in one go do. It grows to this, so that short runs in a scattered file cost little. */
 const READ_AHEAD_BYTES = 256 * 1024;
+
+const PREFETCH_BYTES = 4 * 1024 * 1024;
 
 export type FileSource = ImageSource & { readonly close: () => void };
 
@@ -19,12 +22,24 @@ export function openFileSource(path: string): FileSource {
     expected = offset + length;
     if (offset < blockAt || offset + length > blockAt + block.length) {
       // Pages that were given out stay as they are: each block has memory of its own.
-      block = readAt(fd, offset, isNext ? Math.min(Math.max(length, READ_AHEAD_BYTES), size - offset) : length);
+      const ahead = Math.min(4 * block.length, READ_AHEAD_BYTES);
+      block = readAt(fd, offset, isNext ? Math.min(Math.max(length, ahead), size - offset) : length);
       blockAt = offset;
     }
     return block.subarray(offset - blockAt, offset - blockAt + length);
   };
   return { size, read, close: () => closeSync(fd) };
+}
+
+/** Brings the first `length` bytes of a file into the system's cache: a disk gives them far faster in order than page by page. */
+export async function prefetch(path: string, length: number): Promise<void> {
+  const file = await open(path, "r");
+  try {
+    const piece = new Uint8Array(Math.min(length, PREFETCH_BYTES));
+    for (let at = 0; at < length; at += piece.length) await file.read(piece, 0, piece.length, at);
+  } finally {
+    await file.close();
+  }
 }
 
 /** As many of these bytes as there are. */
