@@ -2,7 +2,7 @@
  * Events on their way to the next step of a member. One turn of the event loop is one step: everything that arrives in a turn is taken together. It
  * owns the queue and when the next step comes.
  */
-import type { Timers } from "@quorate/base";
+import type { Cancel, Timers } from "@quorate/base";
 import type { MemberEvent } from "@quorate/member";
 import type { Waiter } from "./ports.ts";
 
@@ -22,6 +22,7 @@ export class EventLine {
   #isScheduled = false;
   /** When the next alarm goes off. */
   #alarmMs = Number.POSITIVE_INFINITY;
+  #cancelAlarm: Cancel | undefined = undefined;
   #isClosed = false;
   readonly #turn = (): void => this.#run();
 
@@ -48,11 +49,19 @@ export class EventLine {
   wakeAfter(ms: number): void {
     const atMs = this.#deps.now() + ms;
     if (atMs >= this.#alarmMs) return;
+    this.#cancelAlarm?.();
     this.#alarmMs = atMs;
-    this.#deps.timers.after(ms, () => {
-      this.#alarmMs = Number.POSITIVE_INFINITY;
+    this.#cancelAlarm = this.#deps.timers.after(ms, () => {
+      this.sleep();
       this.wake();
     });
+  }
+
+  /** Nothing is due: no step before the next event. */
+  sleep(): void {
+    this.#cancelAlarm?.();
+    this.#cancelAlarm = undefined;
+    this.#alarmMs = Number.POSITIVE_INFINITY;
   }
 
   /** No more steps. @returns what no step will take. */

@@ -140,6 +140,7 @@ export class MemberHost<B extends HostBackend, I> {
       this.#perform(effects);
       if (effects.more) this.#events.wake();
       else if (effects.stepAgainMs !== undefined) this.#events.wakeAfter(effects.stepAgainMs);
+      else this.#events.sleep();
     } catch (error) {
       this.fail(error);
     }
@@ -150,10 +151,11 @@ export class MemberHost<B extends HostBackend, I> {
     const around = this.#around;
     around.stepped?.(effects);
     for (const change of effects.membership) this.#follow(change);
+    // Followers have the longer way to their disks.
+    if (effects.messages.length > 0) peers.send(effects.messages);
     for (const append of effects.appends) this.#appends.add(append);
     // A log may fail, and take the member with it.
     if (this.#isStopped) return;
-    if (effects.messages.length > 0) peers.send(effects.messages);
     for (const m of effects.snapshots) this.#sendSnapshot(m);
     this.#answer(effects);
     if (effects.leadChanged) around.leadChanged();

@@ -36,7 +36,8 @@ export class LogRequests {
   #lastId = 0;
   /** A HardState that nobody waits for, kept until something else wakes the thread. */
   #deferredState: HardState | undefined;
-  #cancelDeferred: Cancel = ignore;
+  /** The timer runs on where a write takes the state along: to set one for each put costs more. */
+  #cancelTimer: Cancel | undefined;
   #failure: { readonly error: unknown } | undefined;
 
   constructor(deps: LogRequestsDeps) {
@@ -78,6 +79,7 @@ export class LogRequests {
 
   close(done: Done, failed: Failed = ignore): void {
     this.#flushDeferred();
+    this.#cancelTimer?.();
     this.#request({ kind: "close" }, { done, failed });
   }
 
@@ -95,7 +97,8 @@ export class LogRequests {
   /** Nothing will be done any more. Whoever waits is told, and whoever asks later. */
   fail(error: unknown): void {
     this.#failure ??= { error };
-    this.#forgetDeferred();
+    this.#deferredState = undefined;
+    this.#cancelTimer?.();
     const waiting = [...this.#pending.drain(), ...this.#snapshots.values()];
     this.#snapshots.clear();
     for (const { failed } of waiting) failed(this.#failure.error);
@@ -107,7 +110,7 @@ export class LogRequests {
     mustSync: boolean,
     who: Omit<Pending, "id">,
   ): void {
-    this.#forgetDeferred();
+    this.#deferredState = undefined;
     this.#request({ kind: "append", batch: encodeBatch(hardState, entries, mustSync) }, who);
   }
 
@@ -117,9 +120,10 @@ export class LogRequests {
    */
   #defer(hardState: HardState | undefined): void {
     if (hardState === undefined) return;
-    if (this.#deferredState === undefined) {
-      this.#cancelDeferred = this.#deps.timers.after(DEFERRED_STATE_MS, () => this.#flushDeferred());
-    }
+    this.#cancelTimer ??= this.#deps.timers.after(DEFERRED_STATE_MS, () => {
+      this.#cancelTimer = undefined;
+      this.#flushDeferred();
+    });
     this.#deferredState = hardState;
   }
 
@@ -129,22 +133,16 @@ export class LogRequests {
     this.#append(this.#deferredState, [], false, { done: ignore, failed: ignore });
   }
 
-  #forgetDeferred(): void {
-    if (this.#deferredState === undefined) return;
-    this.#deferredState = undefined;
-    this.#cancelDeferred();
-  }
-
   #request(work: Work, who: Omit<Pending, "id">): void {
     if (this.#failure !== undefined) return who.failed(this.#failure.error);
     const id = ++this.#lastId;
-    const pending = { id, ...who };
+    const pending = { id, done: who.done, failed: who.failed };
     if (work.kind === "saveSnapshot") this.#snapshots.set(id, pending);
     else if (!this.#pending.push(pending)) {
       // Those before it are told, and so is this one.
       this.#deps.onFull();
       return this.#request(work, who);
     }
-    this.#deps.post({ ...work, id });
+    this.#deps.post(work.kind === "append" ? { kind: "append", id, batch: work.batch } : { ...work, id });
   }
 }

@@ -97,6 +97,11 @@ export class MemberStorage {
     this.#snapshotter.purge(this.#keepSnapshots);
   }
 
+  /** Whether `idle` has anything to do that is worth it. */
+  get hasIdleWork(): boolean {
+    return this.#wal.wantsRoom;
+  }
+
   /** Does a piece of work that need not be done now; true while there is more. */
   idle(): boolean {
     return this.#wal.prepareNext();

@@ -16,6 +16,7 @@ import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { hasCode, type Logger, silentLogger } from "@quorate/base";
+import { newEntry } from "@quorate/proto";
 import { entryIds, sampleEntries, sampleSnapshot, sampleState } from "@quorate/testkit";
 import { dataDir } from "./data-dir.ts";
 import type { DurableStorage } from "./durable-storage.ts";
@@ -59,6 +60,19 @@ describe("storage/node-storage-thread", () => {
       logger,
       segmentSizeBytes: 64 * 1024,
     });
+
+  it("keeps the order of short and long appends, which reach the thread in different ways", async () => {
+    const storage = await start("ways");
+    const entries = Array.from({ length: 300 }, (_, i) =>
+      newEntry({ index: i + 1, term: 1, data: new Uint8Array(i % 7 < 2 ? 20_000 : 20).fill(i) }),
+    );
+    for (let at = 0; at < entries.length; at += 5)
+      await Promise.all(entries.slice(at, at + 5).map((entry) => storage.save(undefined, [entry], true)));
+    await storage.close();
+    const again = await start("ways");
+    await again.close();
+    assert.deepEqual(again.restored.entries, entries);
+  });
 
   it("saves, takes snapshots, releases, closes, and restores all of it", async () => {
     const first = await start("a");

@@ -2,6 +2,7 @@
 
 import { Worker } from "node:worker_threads";
 import type { Cancel, Logger } from "@quorate/base";
+import { AppendSlot } from "./append-slot.ts";
 import type { DataDir } from "./data-dir.ts";
 import type { DurableStorage } from "./durable-storage.ts";
 import { StorageError, type StorageErrorCode } from "./errors.ts";
@@ -9,7 +10,7 @@ import { LogRequests } from "./log-requests.ts";
 import type { Restored } from "./member-storage.ts";
 import { threadArgv } from "./node-thread-argv.ts";
 import type { LogObserver } from "./observer.ts";
-import type { DiskTimes, StorageReply, StorageRequest, StorageThreadInit } from "./storage-protocol.ts";
+import type { DoneReply, StorageReply, StorageRequest, StorageThreadInit } from "./storage-protocol.ts";
 import { SEGMENT_SIZE_BYTES } from "./wal/segment.ts";
 import type { WalOptions, WalStats } from "./wal/wal.ts";
 
@@ -38,17 +39,20 @@ export function startStorageThread(options: StorageThreadOptions): Promise<Durab
     keepSnapshots: options.keepSnapshots ?? KEEP_SNAPSHOTS,
     waitsForRoom: options.waitsForRoom ?? false,
     signal,
+    slot: new AppendSlot().memory,
   };
   const worker = new Worker(new URL("./node-storage-worker-main.js", import.meta.url), {
     workerData: init,
     ...threadArgv(),
   });
-  return new StorageThread(worker, signal, options).opened();
+  return new StorageThread(worker, init, options).opened();
 }
 
 class StorageThread {
   readonly #worker: Worker;
   readonly #signal: Int32Array<SharedArrayBuffer>;
+  readonly #slot: AppendSlot;
+  readonly #wake = (): void => void Atomics.notify(this.#signal, 0);
   readonly #logger: Logger;
   readonly #observer: LogObserver | undefined;
   readonly #requests: LogRequests;
@@ -56,9 +60,10 @@ class StorageThread {
   #settleOpened: { resolve: (restored: Restored) => void; reject: (error: StorageError) => void } | undefined;
   #stats: WalStats = { fsyncs: 0, bytes: 0, entries: 0, saves: 0 };
 
-  constructor(worker: Worker, signal: Int32Array<SharedArrayBuffer>, { logger, dir, observer }: StorageThreadOptions) {
+  constructor(worker: Worker, { signal, slot }: StorageThreadInit, { logger, dir, observer }: StorageThreadOptions) {
     this.#worker = worker;
     this.#signal = signal;
+    this.#slot = new AppendSlot(slot);
     this.#logger = logger;
     this.#observer = observer;
     const failure = (code: StorageErrorCode, message: string, cause?: Error): StorageError =>
@@ -99,24 +104,22 @@ class StorageThread {
   }
 
   #post(request: StorageRequest): void {
-    if (request.kind === "append") this.#worker.postMessage(request, [request.batch.bytes.buffer as ArrayBuffer]);
-    else if (request.kind === "saveSnapshot" && request.data !== undefined) {
+    if (request.kind === "append") {
+      if (!this.#slot.offer(request)) this.#worker.postMessage(request, [request.batch.bytes.buffer as ArrayBuffer]);
+    } else if (request.kind === "saveSnapshot" && request.data !== undefined) {
       const data = ownsItsMemory(request.data) ? request.data : new Uint8Array(request.data);
       this.#worker.postMessage({ ...request, data }, [data.buffer as ArrayBuffer]);
     } else this.#worker.postMessage(request);
     Atomics.add(this.#signal, 0, 1);
-    Atomics.notify(this.#signal, 0);
+    // Behind the messages to peers of the same step: the thread that wakes may take the core.
+    queueMicrotask(this.#wake);
   }
 
   #take(reply: StorageReply): void {
+    if (Array.isArray(reply)) return this.#done(reply);
     switch (reply.kind) {
       case "opened":
         this.#settleOpened?.resolve(reply.restored);
-        return;
-      case "done":
-        this.#stats = reply.stats;
-        this.#observe(reply.times);
-        this.#requests.take(reply);
         return;
       case "snapshotSaved":
         this.#stats = reply.stats;
@@ -131,9 +134,11 @@ class StorageThread {
     }
   }
 
-  #observe({ write, sync }: DiskTimes): void {
+  #done([id, write, sync, fsyncs, bytes, entries, saves]: DoneReply): void {
+    this.#stats = { fsyncs, bytes, entries, saves };
     if (write !== undefined) this.#observer?.written(write);
     if (sync !== undefined) this.#observer?.synced(sync);
+    this.#requests.take({ kind: "done", id });
   }
 
   #fail(error: StorageError): void {

@@ -4,6 +4,7 @@
  */
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import { assert, hasCode, type Logger, messageOf } from "@quorate/base";
+import { AppendSlot } from "./append-slot.ts";
 import { StorageError, type StorageErrorCode } from "./errors.ts";
 import { type DiskStep, LogWork } from "./log-work.ts";
 import { MemberStorage, type Restored } from "./member-storage.ts";
@@ -54,7 +55,7 @@ function segmentsOf({ entries }: Restored): ArrayBuffer[] {
 
 function serve(
   port: MessagePort,
-  { signal, dir }: StorageThreadInit,
+  { signal, slot, dir }: StorageThreadInit,
   storage: MemberStorage,
   reply: (message: StorageReply) => void,
 ): void {
@@ -63,19 +64,22 @@ function serve(
     storage,
     () => performance.now(),
     (done) => {
-      const stats = { ...storage.stats };
-      reply(done.kind === "done" ? { ...done, stats, times: times.take() } : { ...done, stats });
+      const { stats } = storage;
+      if (done.kind === "snapshotSaved") return reply({ ...done, stats });
+      const { write, sync } = times.take();
+      reply([done.id, write, sync, stats.fsyncs, stats.bytes, stats.entries, stats.saves]);
     },
   );
+  const inbox = new Inbox(port, new AppendSlot(slot));
   let hasIdleWork = true;
   for (;;) {
     const seen = Atomics.load(signal, 0);
-    const step = work.next(() => drain(port));
+    const step = work.next(() => inbox.takeUpTo(seen));
     if (step !== undefined) {
       times.measure(step);
       hasIdleWork = true;
     } else if (work.isClosed) return;
-    else if (hasIdleWork) hasIdleWork = isRoomFor(0, dir.wal, SPARE_BYTES) && storage.idle();
+    else if (hasIdleWork) hasIdleWork = storage.hasIdleWork && isRoomFor(0, dir.wal, SPARE_BYTES) && storage.idle();
     else Atomics.wait(signal, 0, seen);
   }
 }
@@ -103,12 +107,27 @@ class Times {
   }
 }
 
-function drain(port: MessagePort): StorageRequest[] {
-  const requests: StorageRequest[] = [];
-  for (;;) {
-    const received = receiveMessageOnPort(port) as { message: StorageRequest } | undefined;
-    if (received === undefined) return requests;
-    requests.push(received.message);
+/** Requests in the order of their ids, whichever way each came. */
+class Inbox {
+  readonly #port: MessagePort;
+  readonly #slot: AppendSlot;
+  #lastId = 0;
+
+  constructor(port: MessagePort, slot: AppendSlot) {
+    this.#port = port;
+    this.#slot = slot;
+  }
+
+  /** @param posted how many there have been, in 32 bits that wrap around. */
+  takeUpTo(posted: number): StorageRequest[] {
+    const requests: StorageRequest[] = [];
+    while ((this.#lastId | 0) !== posted) {
+      const id = ++this.#lastId;
+      const request = this.#slot.take(id) ?? (receiveMessageOnPort(this.#port)?.message as StorageRequest | undefined);
+      assert(request?.id === id, "a request is there before it is counted");
+      requests.push(request);
+    }
+    return requests;
   }
 }
 

@@ -13,8 +13,10 @@ export type StorageThreadInit = {
   readonly keepSegments: number;
   readonly keepSnapshots: number;
   readonly waitsForRoom: boolean;
-  /** The first is raised and notified whenever a request was posted; the thread sleeps on it. The second is set when writes shall no longer wait for room. */
+  /** The first counts the requests that were posted, and is notified; the thread sleeps on it. The second is set when writes shall no longer wait for room. */
   readonly signal: Int32Array<SharedArrayBuffer>;
+  /** Of the `AppendSlot`. */
+  readonly slot: SharedArrayBuffer;
 };
 
 export type StorageRequest =
@@ -32,10 +34,20 @@ export type StorageRequest =
 /** How long the work behind a reply took, in seconds; undefined for what there was none of. */
 export type DiskTimes = { readonly write: number | undefined; readonly sync: number | undefined };
 
+/** Every request up to `id` is done, but snapshots that are still being written. A list, because it follows each write and is cloned far faster than a record. */
+export type DoneReply = [
+  id: number,
+  writeSeconds: number | undefined,
+  syncSeconds: number | undefined,
+  fsyncs: number,
+  bytes: number,
+  entries: number,
+  saves: number,
+];
+
 export type StorageReply =
   | { readonly kind: "opened"; readonly restored: Restored }
-  /** Every request up to `id` is done, but snapshots that are still being written. */
-  | { readonly kind: "done"; readonly id: number; readonly stats: WalStats; readonly times: DiskTimes }
+  | DoneReply
   /** The snapshot of this request is durable. */
   | { readonly kind: "snapshotSaved"; readonly id: number; readonly stats: WalStats; readonly seconds: number }
   | { readonly kind: "failed"; readonly message: string; readonly code: StorageErrorCode; readonly path: string }

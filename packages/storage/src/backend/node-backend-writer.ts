@@ -38,6 +38,8 @@ export class BackendWriter {
   readonly #tables: readonly LmdbTable[];
   /** The last key of each bucket: keys above it are appended, which is faster and fills pages whole. */
   readonly #lastKeys: (Uint8Array | undefined)[];
+  /** The pages of each bucket; undefined where it has changed since they were counted. */
+  readonly #pages: (number | undefined)[] = BUCKETS.map(() => undefined);
   #stats: BackendStats;
   #fileBytes: number;
 
@@ -85,6 +87,7 @@ export class BackendWriter {
 
   #write(bucket: number, key: Uint8Array, room: Uint8Array | undefined): void {
     const table = this.#tables[bucket]!;
+    this.#pages[bucket] = undefined;
     if (room === undefined) {
       // Where this was the last key, appending only above it stays right.
       table.removeSync(key);
@@ -117,7 +120,10 @@ export class BackendWriter {
     const { root } = this.#lmdb;
     const stats = root.getStats();
     let pages = 2 + pagesOf(stats) + pagesOf(stats.free);
-    for (const table of this.#tables) pages += pagesOf(table.getStats());
+    for (const [bucket, table] of this.#tables.entries()) {
+      this.#pages[bucket] ??= pagesOf(table.getStats());
+      pages += this.#pages[bucket];
+    }
     const filePages = stats.lastPageNumber + 1;
     if (pages > filePages) throw unusable(this.#file, "it counts more pages in use than it has");
     root.resetReadTxn();

@@ -34,13 +34,17 @@ export class SpareSegment {
     }
   }
 
+  /** Whether there are `goal` bytes of zeros, or a whole segment of them. */
+  has(goal: number): boolean {
+    return this.#written >= Math.min(goal, this.#size);
+  }
+
   /** Writes the next piece of zeros unless there are `goal` bytes of them; true while there is more to write. */
   prepare(goal: number): boolean {
-    const end = Math.min(goal, this.#size);
-    if (this.#written >= end) return false;
+    if (this.has(goal)) return false;
     this.#file ??= this.#disk.open(this.#path, "create");
     this.#written = this.#zeros.write(this.#file, this.#written);
-    return this.#written < end;
+    return !this.has(goal);
   }
 
   /** Puts `head` into the spare file, makes it durable and gives it its name. Returns it open for writing, and how far it is prepared. */

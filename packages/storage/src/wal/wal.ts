@@ -38,6 +38,8 @@ export type WalStats = { fsyncs: number; bytes: number; entries: number; saves: 
 const DEFAULT_KEEP_SEGMENTS = 5;
 /** Room kept ready ahead of the data: seconds of a full load, and little to write for a member that has just started. */
 const ROOM_AHEAD_BYTES = 8 * 1024 * 1024;
+/** Beside a write of so much the metadata of its sync costs little, and zeros ahead of it would double what the disk has to take. */
+const LONG_WRITE_BYTES = 512 * 1024;
 
 export class Wal {
   readonly stats: WalStats = { fsyncs: 0, bytes: 0, entries: 0, saves: 0 };
@@ -67,6 +69,7 @@ export class Wal {
   #isCommitHeldBack = false;
   #poison: StorageError | undefined;
   #closed = false;
+  #wasLastWriteLong = false;
 
   private constructor(init: {
     disk: Disk;
@@ -187,6 +190,7 @@ export class Wal {
       );
       this.#lastIndex = batch.lastIndex ?? this.#lastIndex;
       this.#state = batch.state ?? this.#state;
+      if (batch.entryCount > 0) this.#wasLastWriteLong = batch.bytes.length >= LONG_WRITE_BYTES;
       this.stats.saves++;
       this.stats.entries += batch.entryCount;
       this.#writeOut();
@@ -225,6 +229,13 @@ export class Wal {
         this.#disk.syncDir(this.#dir);
       }
     });
+  }
+
+  /** Whether room ahead is missing, and worth preparing. */
+  get wantsRoom(): boolean {
+    if (this.#wasLastWriteLong) return false;
+    const goal = this.#offset + ROOM_AHEAD_BYTES;
+    return this.#preparedTo < Math.min(goal, this.#segmentSize) || !this.#spare.has(goal - this.#segmentSize);
   }
 
   /** Prepares a piece of the room ahead, in this segment or in the next; true while there is more to prepare. For idle moments. */

@@ -1,0 +1,72 @@
+/**
+ * Room for one short append in memory that the storage thread shares with its owner. A lone write spends more time in a message between threads
+ * than on its own work; under load the slot is taken or too small, and one message carries many writes.
+ *
+ * Only the owner fills it, and only while it is free; only the thread frees it. The flag is atomic, so whoever sees it change sees the rest.
+ */
+import type { StorageRequest } from "./storage-protocol.ts";
+
+type AppendRequest = Extract<StorageRequest, { readonly kind: "append" }>;
+
+const Field = { Id: 0, Bytes: 1, StateBytes: 2, MustSync: 3, FirstIndex: 4, LastIndex: 5, Entries: 6 } as const;
+const FIELDS_AT = 8;
+const BYTES_AT = 64;
+/** A longer batch is handed over without a copy. */
+const MAX_BYTES = 16 * 1024;
+const NONE = -1;
+const FREE = 0;
+const FULL = 1;
+
+export class AppendSlot {
+  readonly memory: SharedArrayBuffer;
+  readonly #flag: Int32Array;
+  readonly #fields: Float64Array;
+  readonly #bytes: Uint8Array;
+
+  /** @param memory of the slot on the other side. */
+  constructor(memory: SharedArrayBuffer = new SharedArrayBuffer(BYTES_AT + MAX_BYTES)) {
+    this.memory = memory;
+    this.#flag = new Int32Array(memory, 0, 1);
+    this.#fields = new Float64Array(memory, FIELDS_AT, Object.keys(Field).length);
+    this.#bytes = new Uint8Array(memory, BYTES_AT);
+  }
+
+  /** False where the request has to go another way. */
+  offer({ id, batch }: AppendRequest): boolean {
+    if (batch.bytes.length > MAX_BYTES || Atomics.load(this.#flag, 0) !== FREE) return false;
+    const fields = this.#fields;
+    fields[Field.Id] = id;
+    fields[Field.Bytes] = batch.bytes.length;
+    fields[Field.StateBytes] = batch.state?.length ?? NONE;
+    fields[Field.MustSync] = batch.mustSync ? 1 : 0;
+    fields[Field.FirstIndex] = batch.firstIndex ?? NONE;
+    fields[Field.LastIndex] = batch.lastIndex ?? NONE;
+    fields[Field.Entries] = batch.entryCount;
+    this.#bytes.set(batch.bytes);
+    Atomics.store(this.#flag, 0, FULL);
+    return true;
+  }
+
+  /** The request with this id, in memory of its own; undefined where the slot has none or a later one. */
+  take(id: number): AppendRequest | undefined {
+    const fields = this.#fields;
+    if (Atomics.load(this.#flag, 0) !== FULL || fields[Field.Id] !== id) return undefined;
+    const bytes = this.#bytes.slice(0, fields[Field.Bytes]);
+    const stateBytes = optional(fields[Field.StateBytes]);
+    const batch = {
+      bytes,
+      mustSync: fields[Field.MustSync] === 1,
+      firstIndex: optional(fields[Field.FirstIndex]),
+      lastIndex: optional(fields[Field.LastIndex]),
+      // It is the last record of its batch.
+      state: stateBytes === undefined ? undefined : bytes.subarray(bytes.length - stateBytes),
+      entryCount: fields[Field.Entries]!,
+    };
+    Atomics.store(this.#flag, 0, FREE);
+    return { kind: "append", id, batch };
+  }
+}
+
+function optional(field: number | undefined): number | undefined {
+  return field === NONE ? undefined : field;
+}
