@@ -98,8 +98,8 @@ class Told {
       else this.#revision(delivery.revision, at);
       if (delivery.kind !== "events" || !request.prevKv) continue;
       for (const { kv, prevKv } of delivery.events) {
-        if (kv === undefined || prevKv !== undefined) continue;
-        // What was there before is missing only where it was compacted.
+        if (kv === undefined || prevKv !== undefined || kv.createRevision === kv.modRevision) continue;
+        // What was there before is missing only from a creation, and where it was compacted.
         const before = kv.modRevision - 1;
         if (this.#replay.model.valueAt(latin1FromBytes(kv.key), before) !== undefined) this.#compacted(before, at);
       }
