@@ -10,6 +10,7 @@ import {
   newDefragmentRequest,
   newDowngradeRequest,
   newPutRequest,
+  newTxnRequest,
 } from "@quorate/proto";
 import type { Side } from "./lines.ts";
 import type { IncidentKind } from "./plan.ts";
@@ -108,6 +109,7 @@ async function alarm(scene: Scene, side: Side): Promise<void> {
     const request = newAlarmRequest({ action, alarm: AlarmType.NOSPACE, memberID: id });
     return cluster.wait("the alarm is set", () => cluster.ask(place, MaintenanceService.alarm, request));
   };
+  await agreeOnVersion(scene);
   await set(AlarmAction.ACTIVATE);
   const put = async (): Promise<boolean> => {
     const request = newPutRequest({ key: encodeUtf8("alarm"), value: operator.values.next() });
@@ -115,8 +117,23 @@ async function alarm(scene: Scene, side: Side): Promise<void> {
     return answer.kind === "put";
   };
   await cluster.wait("writes are refused", async () => ((await put()) ? undefined : true));
+  // etcd 3.5 applies this all the same, and later versions do not.
+  const value = newPutRequest({ key: encodeUtf8("alarm"), value: operator.values.next() });
+  const inner = newTxnRequest({ success: [{ request: { kind: "requestPut", value } }] });
+  const request = newTxnRequest({ success: [{ request: { kind: "requestTxn", value: inner } }] });
+  await operator.ask({ kind: "txn", request });
   await set(AlarmAction.DEACTIVATE);
   await cluster.wait("writes are taken again", async () => ((await put()) ? true : undefined));
+}
+
+/** For some seconds after its start, and after a downgrade was cancelled, a cluster speaks an older version than its members. */
+async function agreeOnVersion({ cluster, line }: Scene): Promise<void> {
+  const { place } = await cluster.leader();
+  await cluster.wait(`the cluster speaks ${line}`, async () => {
+    const page = await fetch(`http://127.0.0.1:${place.clientPort}/version`);
+    const { etcdcluster } = (await page.json()) as { readonly etcdcluster: string };
+    return etcdcluster === `${line}.0` ? true : undefined;
+  });
 }
 
 /** Begun and taken back: every member has heard of both. */

@@ -261,6 +261,20 @@ describe("machine/apply", () => {
     assert.equal(codeOf(bench.put("b")), "ok");
   });
 
+  it("lets NOSPACE stop the put of a nested transaction from 3.6 on, as etcd does", () => {
+    const bench = new Bench();
+    bench.raise(AlarmType.NOSPACE);
+    const put = { request: { kind: "requestPut", value: newPutRequest({ key: ascii("x") }) } } as const;
+    const nested = { request: { kind: "requestTxn", value: newTxnRequest({ success: [put] }) } } as const;
+    const codeAt = (ver: string): unknown => {
+      bench.apply({ kind: "clusterVersionSet", value: newClusterVersionSetRequest({ ver }) });
+      return codeOf(bench.apply({ kind: "txn", value: newTxnRequest({ success: [nested] }) }));
+    };
+    assert.deepEqual(["3.5.0", "3.6.0"].map(codeAt), ["ok", "NoSpace"]);
+    bench.apply({ kind: "downgradeInfoSet", value: { enabled: true, ver: "3.5.0" } });
+    assert.equal(codeAt("3.5.0"), "NoSpace");
+  });
+
   it("refuses whatever touches keys or leases under CORRUPT, before NOSPACE is looked at", () => {
     const bench = new Bench();
     bench.grant(1n);

@@ -31,13 +31,15 @@ import { type ApplyContext, applyingTxn } from "./kv/txn.ts";
 import type { Work } from "./kv/work.ts";
 import type { Lessor } from "./lease/lessor.ts";
 import type { Cluster, ConfChangeOutcome } from "./membership/cluster.ts";
-import { compareMinor, parseVersion } from "./membership/version.ts";
-import { fitsQuota, putCost, quotaCost } from "./quota.ts";
+import { compareMinor, parseVersion, type Version } from "./membership/version.ts";
+import { fitsQuota, putCost, putsOnlyNested, quotaCost } from "./quota.ts";
 import { UnknownEntryError, unknownRequest } from "./unknown-entry.ts";
 import { isV2Request, readV2Change } from "./v2.ts";
 
 /** From this cluster version on, etcd writes checkpoints of leases to the backend. */
 const CHECKPOINTS_PERSIST = { major: 3, minor: 6, patch: 0 };
+/** From this one on, the alarm NOSPACE also stops the puts of nested transactions. */
+const NESTED_PUTS_COUNT = { major: 3, minor: 6, patch: 0 };
 
 export type MachineParts = {
   readonly store: Store;
@@ -211,10 +213,23 @@ export class Machine {
   }
 
   /** What alarms forbid: with CORRUPT all that touches keys or leases, with NOSPACE what makes the database grow. */
-  #checkAlarms({ kind }: InternalRaftRequestBody, cost: number): void {
+  #checkAlarms(body: InternalRaftRequestBody, cost: number): void {
     const { alarms } = this.#parts;
-    if (alarms.has(AlarmType.CORRUPT) && CORRUPT_REFUSES.has(kind)) throw new MachineError("Corrupt");
-    if (cost > 0 && alarms.has(AlarmType.NOSPACE)) throw new MachineError("NoSpace");
+    if (alarms.has(AlarmType.CORRUPT) && CORRUPT_REFUSES.has(body.kind)) throw new MachineError("Corrupt");
+    if (cost > 0 && alarms.has(AlarmType.NOSPACE) && !this.#isOverlooked(body)) throw new MachineError("NoSpace");
+  }
+
+  /** Members of etcd 3.5 apply it in spite of NOSPACE, so every member of their cluster must. A downgrade begins with newer ones. */
+  #isOverlooked(body: InternalRaftRequestBody): boolean {
+    if (this.#speaks(NESTED_PUTS_COUNT) || this.#parts.cluster.downgradeTo !== undefined) return false;
+    return body.kind === "txn" && putsOnlyNested(body.value);
+  }
+
+  /** Whether the cluster has agreed on this version or a later one. */
+  #speaks(least: Version): boolean {
+    const { cluster } = this.#parts;
+    const version = cluster.version === undefined ? undefined : parseVersion(cluster.version);
+    return version !== undefined && compareMinor(version, least) >= 0;
   }
 
   *#dispatch({ index, body, wanted }: Request): Work<Effect> {
@@ -313,9 +328,8 @@ export class Machine {
   }
 
   #checkpoint({ checkpoints }: LeaseCheckpointRequest): void {
-    const { lessor, cluster } = this.#parts;
-    const version = cluster.version === undefined ? undefined : parseVersion(cluster.version);
-    const persist = version !== undefined && compareMinor(version, CHECKPOINTS_PERSIST) >= 0;
+    const { lessor } = this.#parts;
+    const persist = this.#speaks(CHECKPOINTS_PERSIST);
     for (const checkpoint of checkpoints) lessor.checkpoint(checkpoint, persist);
   }
 

@@ -22,6 +22,11 @@ export function txnCost({ success, failure }: TxnRequest): number {
   return Math.max(opsCost(success), opsCost(failure));
 }
 
+/** Whether all puts of a transaction stand in others inside it. */
+export function putsOnlyNested({ success, failure }: TxnRequest): boolean {
+  return ![...success, ...failure].some(({ request }) => request?.kind === "requestPut");
+}
+
 /** Whether a request fits. @param quotaBytes Infinity for none. */
 export function fitsQuota(sizeBytes: number, cost: number, quotaBytes: number): boolean {
   return cost === 0 || sizeBytes + cost < quotaBytes;

@@ -86,7 +86,8 @@ function rangeRefusal({ revision: current, compactRevision }: Ground, steps: rea
 }
 
 /** Whether a transaction could put something, whichever way it goes: the quota asks. */
-export function mayPut(request: TxnRequest): boolean {
+export function mayPut(request: TxnRequest, countsNested: boolean): boolean {
+  if (!countsNested) return [...request.success, ...request.failure].some((op) => op.request?.kind === "requestPut");
   return writesIn({ kind: "txn", request }).some(({ kind }) => kind === "put");
 }
 

@@ -46,6 +46,8 @@ export class ReferenceModel {
   readonly #changes: (readonly Change[])[] = [[]];
   #compactRevision = -1;
   #lastIndex = 0;
+  /** Against the quota: from etcd 3.6 on. */
+  #countsNestedPuts = false;
 
   /** @param minTtlSeconds shorter leases are granted for this long. */
   constructor(minTtlSeconds = 0) {
@@ -124,6 +126,9 @@ export class ReferenceModel {
         return this.#grant(body.value);
       case "leaseRevoke":
         return this.#revoke(body.value);
+      case "clusterVersionSet":
+        this.#countsNestedPuts = !/^3\.[0-5]\./.test(body.value.ver);
+        return NONE;
       case "alarm":
         this.#alarm(body.value);
         return NONE;
@@ -137,7 +142,10 @@ export class ReferenceModel {
     if (this.#alarms.size === 0) return undefined;
     const isRaised = (type: AlarmType): boolean => [...this.#alarms].some((raised) => raised.startsWith(`${type} `));
     if (CLOSED_WHEN_CORRUPT.has(body.kind) && isRaised(AlarmType.CORRUPT)) return REFUSALS.corrupt;
-    const needsRoom = body.kind === "put" || body.kind === "leaseGrant" || (body.kind === "txn" && mayPut(body.value));
+    const needsRoom =
+      body.kind === "put" ||
+      body.kind === "leaseGrant" ||
+      (body.kind === "txn" && mayPut(body.value, this.#countsNestedPuts));
     return needsRoom && isRaised(AlarmType.NOSPACE) ? REFUSALS.noSpace : undefined;
   }
 
