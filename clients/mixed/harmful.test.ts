@@ -26,6 +26,7 @@ describe("mixed/harmful", () => {
       [put, past],
       [put, inner],
       [openDelete, put],
+      [op("requestPut", newPutRequest({ key, ignoreValue: true, lease: 1n }))],
     ])
       assert.notEqual(inTxn(...ops), undefined);
     for (const unfit of [{ sortOrder: 7 }, { sortTarget: SortTarget.VERSION }, { keysOnly: true }])

@@ -28,6 +28,9 @@ function harmInTxn(txn: TxnRequest): string | undefined {
   // Members that have not proposed it leave out its reads, and so do not refuse it.
   if (requests.some(({ kind, value }) => kind === "requestRange" && value.revision !== 0))
     return "a write together with a read of the past";
+  // Where both are missing, etcd 3.7 names the lease and older ones name the key.
+  if (requests.some(({ kind, value }) => kind === "requestPut" && value.ignoreValue && value.lease !== 0n))
+    return "a put that needs both its key and a lease";
   const isOpen = (end: Uint8Array | undefined): boolean => end?.length === 1 && end[0] === 0;
   const hasOpenDelete = requests.some(({ kind, value }) => kind === "requestDeleteRange" && isOpen(value.rangeEnd));
   if (hasOpenDelete && requests.some(({ kind }) => kind === "requestPut")) return "a put with an open delete";
