@@ -3,18 +3,24 @@
  * it never left only where it never did. What real members of etcd cannot take is refused here.
  */
 import { type ClientCall, GrpcClient, type MethodDescriptor, type Status, StatusCode } from "@quorate/grpc";
+import { type WatchRequest, type WatchResponse, WatchService } from "@quorate/proto";
 import { type CallEnd, type Connection, NEVER_SENT, type SimStream, type StreamHandlers } from "@quorate/sim";
+import { CancelledWatches } from "./cancelled-watches.ts";
 import { harmIn } from "./harmful.ts";
+import type { Side } from "./lines.ts";
+
+/** A member that clients may be told of. */
+export type Endpoint = { readonly id: bigint; readonly clientPort: number; readonly side: Side };
 
 export class RealConnection implements Connection {
   readonly member: bigint;
-  readonly #portOf: () => number | undefined;
+  readonly #find: () => Endpoint | undefined;
   #client: GrpcClient | undefined;
 
-  /** @param portOf undefined where the member is gone. */
-  constructor(member: bigint, portOf: () => number | undefined) {
+  /** @param find undefined where the member is gone. */
+  constructor(member: bigint, find: () => Endpoint | undefined) {
     this.member = member;
-    this.#portOf = portOf;
+    this.#find = find;
   }
 
   unary<Req, Res>(
@@ -55,9 +61,17 @@ export class RealConnection implements Connection {
       end({ code: StatusCode.Unavailable, message: NEVER_SENT });
       return { send() {}, cancel() {} };
     }
-    const call = client.stream(method, {}, { onMessage: (message) => isOver || onMessage(message), onStatus: end });
+    const isWatchOfEtcd = method.path === WatchService.watch.path && this.#find()?.side === "etcd";
+    const cancelled = isWatchOfEtcd ? new CancelledWatches() : undefined;
+    const take = (message: Res): void => {
+      if (!isOver && (cancelled?.passes(message as WatchResponse) ?? true)) onMessage(message);
+    };
+    const call = client.stream(method, {}, { onMessage: take, onStatus: end });
     return {
-      send: (request) => void call.write(request),
+      send: (request) => {
+        cancelled?.sent(request as WatchRequest);
+        call.write(request);
+      },
       cancel: () => {
         isOver = true;
         call.cancel();
@@ -71,7 +85,7 @@ export class RealConnection implements Connection {
   }
 
   #dial(): GrpcClient | undefined {
-    const port = this.#portOf();
+    const port = this.#find()?.clientPort;
     if (port === undefined) {
       this.close();
       return undefined;

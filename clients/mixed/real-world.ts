@@ -1,10 +1,7 @@
 /** The world of the simulator's clients, with real time and real sockets: the same clients work on clusters of real members. */
 import type { Cancel, Prng } from "@quorate/base";
 import { type ClientWorld, type Connection, type Recorder, silentTraceSink, type Timeline } from "@quorate/sim";
-import { RealConnection } from "./real-connection.ts";
-
-/** A member that clients may be told of. */
-export type Endpoint = { readonly id: bigint; readonly clientPort: number };
+import { type Endpoint, RealConnection } from "./real-connection.ts";
 
 /** The clock of this process. What is planned when it stops never happens. */
 export class RealTime implements Timeline {
@@ -72,8 +69,7 @@ export class RealWorld implements ClientWorld {
   }
 
   connect(member: bigint): Connection {
-    const portOf = (): number | undefined => this.#deps.endpoints().find(({ id }) => id === member)?.clientPort;
-    const connection = new RealConnection(member, portOf);
+    const connection = new RealConnection(member, () => this.#deps.endpoints().find(({ id }) => id === member));
     this.#connections.push(connection);
     return connection;
   }

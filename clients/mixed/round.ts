@@ -85,7 +85,7 @@ class Round {
     this.#parts = parts;
     this.#workload = { ...LOAD, profile: plan.profile };
     const random = new Prng(plan.seed).fork("clients");
-    const endpoints = () => cluster.seats.map(({ id, place }) => ({ id, clientPort: place.clientPort }));
+    const endpoints = () => cluster.seats.map(({ id, side, place }) => ({ id, side, clientPort: place.clientPort }));
     const world = new RealWorld({ time, history, random, endpoints });
     const operator = new Operator(world, random.fork("operator"));
     this.#scene = { cluster, world, history, operator, random: random.fork("incidents"), line };
