@@ -47,8 +47,10 @@ func usersAndRoles(l *lab) any {
 	_, noWrite := reader.Put(l.ctx, "users/a", "2")
 	_, noRead := reader.Get(l.ctx, "other")
 	_, noAdmin := writer.UserList(l.ctx)
-	// A watch does not log in again when its token is too old, so it gets a new one.
-	denied := <-l.open(as("reader")).Watch(l.ctx, "other")
+	// A watch does not log in again when its token is too old, so it gets a new one. Both at one member: another member of etcd
+	// refuses a token whose login it has not applied yet.
+	oneMember := func(config *clientv3.Config) { config.Endpoints = l.endpoints[:1] }
+	denied := <-l.open(as("reader"), oneMember).Watch(l.ctx, "other")
 	expect(errors.Is(noWrite, rpctypes.ErrPermissionDenied), "%v", noWrite)
 
 	// What a role may do changes under a client that has logged in.
