@@ -9,6 +9,7 @@ import { build } from "esbuild";
 import { withLazyBuiltins } from "./package/builtins.ts";
 import { withConstants } from "./package/constants.ts";
 import { standaloneDeclarations } from "./package/declarations.ts";
+import { withPlainFields } from "./package/fields.ts";
 import { replaceFolder } from "./package/replace-folder.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -67,12 +68,15 @@ const sources = Object.keys(metafile.inputs).map((path) => readFileSync(path, "u
 replaceFolder(
   outdir,
   new Map<string, string | Uint8Array>([
-    ...outputFiles.map(
-      ({ path, text }) => [relative(outdir, path), withLazyBuiltins(withConstants(text, sources))] as const,
-    ),
+    ...outputFiles.map(({ path, text }) => [relative(outdir, path), tuned(basename(path, ".js"), text)] as const),
     ...[...types].map(([path, text]) => [join("types", path), text] as const),
   ]),
 );
+
+function tuned(name: string, bundle: string): string {
+  const isOfMember = name === "server-main" || threads.some(([thread]) => thread === name);
+  return withLazyBuiltins(withConstants(isOfMember ? withPlainFields(bundle) : bundle, sources));
+}
 
 /** `raft/index` is packages/raft/dist/index.js. */
 function fileOf(module: string, extension: "js" | "d.ts"): string {
