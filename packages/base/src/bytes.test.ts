@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { compareBytes, concatBytes, EMPTY_BYTES, equalBytes, fromHex, toHex } from "./bytes.ts";
+import { compareBytes, concatBytes, EMPTY_BYTES, equalBytes, freeBytes, fromHex, toHex } from "./bytes.ts";
 import { Prng } from "./prng.ts";
 
 const SEED = process.env["SEED"] ?? "bytes";
@@ -62,4 +62,13 @@ describe("base/bytes", () => {
       assert.throws(() => fromHex(text), RangeError);
     });
   }
+});
+
+it("base/bytes frees a whole buffer where the runtime can, and never a part of one", () => {
+  const whole = new Uint8Array(100_000);
+  freeBytes(whole.subarray(1));
+  assert.equal(whole.length, 100_000);
+  freeBytes(whole);
+  freeBytes(whole);
+  assert.equal(whole.length, "transfer" in ArrayBuffer.prototype ? 0 : 100_000);
 });

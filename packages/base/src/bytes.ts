@@ -35,6 +35,19 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   return out;
 }
 
+/**
+ * Gives the memory of `bytes` back at once, where they are a whole buffer; nobody may look at it any more. The collector would let 64 MB of such buffers pile up, and then
+ * search all memory for them. Node 20 has no means for it, and leaves them to the collector.
+ */
+export function freeBytes(bytes: Uint8Array): void {
+  if (bytes.length < LEAST_FREED_BYTES || bytes.length < bytes.buffer.byteLength) return;
+  (bytes.buffer as Detachable).transfer?.(0);
+}
+
+type Detachable = { readonly transfer?: (length: number) => unknown };
+/** For less the call costs more than it saves. */
+const LEAST_FREED_BYTES = 16 * 1024;
+
 const HEX: readonly string[] = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 
 /** Lower-case hex, two digits a byte. */

@@ -1,8 +1,9 @@
 /** Public surface of base: the vocabulary that every other package shares. Nothing here knows about consensus. */
 export { assert, fail, InvariantViolation, unreachable } from "./assert.ts";
 export { base64Decode, base64Encode } from "./base64.ts";
-export { compareBytes, concatBytes, EMPTY_BYTES, equalBytes, fromHex, toHex } from "./bytes.ts";
+export { compareBytes, concatBytes, EMPTY_BYTES, equalBytes, freeBytes, fromHex, toHex } from "./bytes.ts";
 export { crc32c } from "./crc32c.ts";
+export { readDirectly } from "./direct-read.ts";
 export { CodedError, hasCode, messageOf } from "./errors.ts";
 export { bytesFromLatin1, flatLatin1, latin1FromBytes, writeLatin1 } from "./latin1.ts";
 export { BackendGoneError, MemoryBackend } from "./memory-backend.ts";
@@ -31,6 +32,7 @@ export {
 } from "./ports.ts";
 export { Prng } from "./prng.ts";
 export { RingQueue } from "./ring-queue.ts";
+export { SerialMap } from "./serial-map.ts";
 export { Slab } from "./slab.ts";
 export {
   bigFromHalves,

@@ -1,0 +1,102 @@
+/**
+ * A map for what comes and goes all the time under numbers that count up: streams, requests. A `Map` that is used so builds its table anew every few
+ * entries, and each old table keeps what it held alive until all memory is searched. Here a key has the slot of its low bits; one that loses it
+ * to a later key goes to a `Map` after all, so no choice of keys makes this slow.
+ */
+import { assert } from "./assert.ts";
+
+type Link<V> = { readonly key: number; readonly value: V; older: Link<V> | undefined; newer: Link<V> | undefined };
+
+/** A power of two. */
+const FIRST_SLOTS = 16;
+/** Keys may leave gaps: a client's streams have the odd numbers. */
+const SLOTS_A_KEY = 4;
+/** More are given back when the map is empty. */
+const KEPT_SLOTS = 8192;
+
+export class SerialMap<V> {
+  #slots: (Link<V> | undefined)[] = newSlots(FIRST_SLOTS);
+  readonly #crowded = new Map<number, Link<V>>();
+  #oldest: Link<V> | undefined = undefined;
+  #newest: Link<V> | undefined = undefined;
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  get oldest(): V | undefined {
+    return this.#oldest?.value;
+  }
+
+  get(key: number): V | undefined {
+    return this.#find(key)?.value;
+  }
+
+  /** @param key an integer that the map does not have. */
+  add(key: number, value: V): void {
+    assert(this.#find(key) === undefined, "a key is added once");
+    if (++this.#size * SLOTS_A_KEY > this.#slots.length) this.#resize(2 * this.#slots.length);
+    const link: Link<V> = { key, value, older: this.#newest, newer: undefined };
+    if (this.#newest === undefined) this.#oldest = link;
+    else this.#newest.newer = link;
+    this.#newest = link;
+    this.#place(link);
+  }
+
+  delete(key: number): void {
+    const link = this.#find(key);
+    if (link === undefined) return;
+    const at = this.#slotOf(key);
+    if (this.#slots[at] === link) this.#slots[at] = undefined;
+    else this.#crowded.delete(key);
+    const { older, newer } = link;
+    if (older === undefined) this.#oldest = newer;
+    else older.newer = newer;
+    if (newer === undefined) this.#newest = older;
+    else newer.older = older;
+    // A dead link among old objects would keep all later ones alive.
+    link.older = undefined;
+    link.newer = undefined;
+    if (--this.#size === 0 && this.#slots.length > KEPT_SLOTS) this.#resize(FIRST_SLOTS);
+  }
+
+  clear(): void {
+    while (this.#oldest !== undefined) this.delete(this.#oldest.key);
+  }
+
+  /** Oldest first. What is added or deleted on the way is left out. */
+  *values(): Generator<V, void, void> {
+    const links: Link<V>[] = [];
+    for (let link = this.#oldest; link !== undefined; link = link.newer) links.push(link);
+    for (const link of links) if (this.#find(link.key) === link) yield link.value;
+  }
+
+  #slotOf(key: number): number {
+    return key & (this.#slots.length - 1);
+  }
+
+  #find(key: number): Link<V> | undefined {
+    const link = this.#slots[this.#slotOf(key)];
+    if (link !== undefined && link.key === key) return link;
+    return this.#crowded.size === 0 ? undefined : this.#crowded.get(key);
+  }
+
+  /** Who has the slot makes way: it lives long, and would else be in the way once a round. */
+  #place(link: Link<V>): void {
+    const at = this.#slotOf(link.key);
+    const holder = this.#slots[at];
+    if (holder !== undefined) this.#crowded.set(holder.key, holder);
+    this.#slots[at] = link;
+  }
+
+  #resize(slots: number): void {
+    this.#slots = newSlots(slots);
+    this.#crowded.clear();
+    for (let link = this.#oldest; link !== undefined; link = link.newer) this.#place(link);
+  }
+}
+
+function newSlots(count: number): undefined[] {
+  return new Array<undefined>(count).fill(undefined);
+}
