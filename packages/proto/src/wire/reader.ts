@@ -25,7 +25,7 @@ export class Reader {
   depth = 0;
   /** Of `bytes`, once a view is asked for: the runtime gives a small array a buffer only then, and that costs more than reading it. */
   #buffer: ArrayBufferLike | undefined = undefined;
-  /** The last varint, as unsigned halves. */
+  /** The last varint, as signed halves: these the runtime keeps without an object for each. */
   #lo = 0;
   #hi = 0;
 
@@ -45,8 +45,7 @@ export class Reader {
       return first;
     }
     this.#varint();
-    if (this.#hi !== 0 || this.#lo > 0x7fffffff || this.#lo < 8)
-      throw new ProtoError("BadTag", "field number out of range");
+    if (this.#hi !== 0 || this.#lo < 8) throw new ProtoError("BadTag", "field number out of range");
     return this.#lo;
   }
 
@@ -58,7 +57,8 @@ export class Reader {
       return first;
     }
     this.#varint();
-    const value = safeFromHalves(this.#hi, this.#lo);
+    if (this.#hi === 0 && this.#lo >= 0) return this.#lo;
+    const value = safeFromHalves(this.#hi >>> 0, this.#lo >>> 0);
     if (value === undefined) throw new ProtoError("UnsafeInteger", "an integer is larger than 2^53 - 1");
     return value;
   }
@@ -71,7 +71,8 @@ export class Reader {
       return first;
     }
     this.#varint();
-    const value = safeFromHalves(this.#hi | 0, this.#lo);
+    if (this.#hi === 0 && this.#lo >= 0) return this.#lo;
+    const value = safeFromHalves(this.#hi, this.#lo >>> 0);
     if (value === undefined) throw new ProtoError("UnsafeInteger", "an integer is beyond 2^53 - 1");
     return value;
   }
@@ -84,26 +85,26 @@ export class Reader {
       return first;
     }
     this.#varint();
-    const value = (this.#hi | 0) * TWO_32 + this.#lo;
+    const value = this.#hi * TWO_32 + (this.#lo >>> 0);
     return Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, value));
   }
 
   /** A signed 32-bit number; higher bits are dropped, as protobuf has it. */
   int32(): number {
     this.#varint();
-    return this.#lo | 0;
+    return this.#lo;
   }
 
   /** An identity of up to 64 bits. */
   id(): bigint {
     this.#varint();
-    return bigFromHalves(this.#hi, this.#lo);
+    return bigFromHalves(this.#hi >>> 0, this.#lo >>> 0);
   }
 
   /** A signed identity: a lease. */
   signedId(): bigint {
     this.#varint();
-    return signedFromHalves(this.#hi, this.#lo);
+    return signedFromHalves(this.#hi >>> 0, this.#lo >>> 0);
   }
 
   /** 64 bits in eight bytes, least significant first. */
@@ -121,7 +122,7 @@ export class Reader {
   /** A 32-bit unsigned number; higher bits are dropped, as protobuf has it. */
   uint32(): number {
     this.#varint();
-    return this.#lo;
+    return this.#lo >>> 0;
   }
 
   bool(): boolean {
@@ -155,7 +156,8 @@ export class Reader {
   length(): number {
     this.#varint();
     const left = this.end - this.pos;
-    if (this.#hi !== 0 || this.#lo > left) throw new ProtoError("Truncated", "a field is longer than its message");
+    if (this.#hi !== 0 || this.#lo >>> 0 > left)
+      throw new ProtoError("Truncated", "a field is longer than its message");
     return this.#lo;
   }
 
@@ -217,8 +219,8 @@ export class Reader {
       if (byte < 0x80) {
         if (shift === 63 && byte > 1) break;
         this.pos = pos;
-        this.#lo = lo >>> 0;
-        this.#hi = hi >>> 0;
+        this.#lo = lo;
+        this.#hi = hi;
         return;
       }
     }

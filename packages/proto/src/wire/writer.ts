@@ -64,13 +64,15 @@ export class Writer {
 
   /** A non-negative safe integer as a varint. */
   number(value: number): void {
+    if (value < 0x80) this.bytes[this.pos++] = value;
+    else if (value < 0x80000000) this.#int31(value);
+    else this.#halves(Math.floor(value / TWO_32), value >>> 0);
+  }
+
+  #int31(value: number): void {
     const { bytes } = this;
     let pos = this.pos;
     let rest = value;
-    while (rest >= 0x80000000) {
-      bytes[pos++] = (rest % 0x80) | 0x80;
-      rest = Math.floor(rest / 0x80);
-    }
     while (rest >= 0x80) {
       bytes[pos++] = (rest & 0x7f) | 0x80;
       rest >>>= 7;
@@ -125,13 +127,13 @@ export class Writer {
     let pos = this.pos;
     let hi = high;
     let lo = low;
-    while (hi > 0) {
+    while (hi > 0 || lo >= 0x80000000) {
       bytes[pos++] = (lo & 0x7f) | 0x80;
       lo = ((lo >>> 7) | (hi << 25)) >>> 0;
       hi >>>= 7;
     }
     this.pos = pos;
-    this.number(lo);
+    this.#int31(lo | 0);
   }
 
   /** Length and bytes of a byte field. */
