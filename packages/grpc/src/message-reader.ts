@@ -8,7 +8,7 @@
  * A message that lies whole in one frame is a view of it. One that goes on is collected; its buffer grows with what has arrived, not with
  * what was promised, and the limit is checked before the first octet is kept.
  */
-import { assert } from "@quorate/base";
+import { assert, freeBytes } from "@quorate/base";
 import { GZIP } from "./gzip.ts";
 import { readUint32 } from "./http2/frame.ts";
 import { MESSAGE_PREFIX_BYTES } from "./http2/sender.ts";
@@ -28,6 +28,7 @@ export type Next =
 
 const MORE: Next = { kind: "more" };
 const FIRST_BUFFER_BYTES = 16 * 1024;
+const GROWTH = 4;
 
 export type MessageReaderOptions = {
   /** Octets of a message at most. */
@@ -74,7 +75,7 @@ export class MessageReader {
       if (end - from >= this.#expected)
         return this.#whole(bytes.subarray(from, from + this.#expected), from + this.#expected);
       if (end === from) return MORE;
-      this.#buffer = new Uint8Array(Math.min(this.#expected, Math.max(FIRST_BUFFER_BYTES, end - from)));
+      this.#buffer = new Uint8Array(this.#roomFor(end - from));
     }
     const take = Math.min(this.#expected - this.#filled, end - from);
     this.#fill(bytes.subarray(from, from + take));
@@ -87,13 +88,21 @@ export class MessageReader {
     const needed = this.#filled + part.length;
     assert(needed <= this.#expected, "a message is filled up to its length");
     if (needed > buffer.length) {
-      const larger = new Uint8Array(Math.min(this.#expected, Math.max(needed, buffer.length * 2)));
+      const larger = new Uint8Array(this.#roomFor(needed));
       larger.set(buffer.subarray(0, this.#filled));
+      freeBytes(buffer);
       buffer = larger;
       this.#buffer = larger;
     }
     buffer.set(part, this.#filled);
     this.#filled = needed;
+  }
+
+  /** Sizes go down from the whole message, so that what is copied again stays below a third of it. */
+  #roomFor(needed: number): number {
+    let room = this.#expected;
+    while (room > FIRST_BUFFER_BYTES && room >= GROWTH * needed) room = Math.ceil(room / GROWTH);
+    return room;
   }
 
   #whole(bytes: Uint8Array, at: number): Next {

@@ -3,6 +3,7 @@
  * moment it is made; decides nothing about HTTP/2.
  */
 import type { Socket } from "node:net";
+import { readDirectly } from "@quorate/base";
 import type { CloseReason, Connection } from "./http2/connection.ts";
 import { ErrorCode } from "./http2/frame.ts";
 import type { Limits } from "./http2/limits.ts";
@@ -42,7 +43,7 @@ export class Link<C, H> implements Flushable, Reader {
     this.#options = options;
     socket.setNoDelay(true);
     socket.setKeepAlive(true, TCP_KEEPALIVE_MS);
-    socket.on("data", (chunk: Buffer) => this.#arrived(chunk));
+    readDirectly(socket, (chunk: Buffer) => this.#arrived(chunk));
     socket.on("drain", () => this.#onDrain());
     socket.on("end", () => {
       this.readOn();

@@ -169,15 +169,16 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
    *     call.onCancel = () => dropTheRest();  // nobody waits for it
    *     call.respondSliced(byteLength);
    *     next();
+   * @param areGiven nobody looks at a slice again: its memory goes back when it is sent.
    */
-  respondSliced(byteLength: number): void {
+  respondSliced(byteLength: number, areGiven = false): void {
     assert(!this.#method.descriptor.isServerStreaming, "respondSliced answers a call with one message");
     assert(this.#sliceBytesLeft === 0 && byteLength > 0, "an answer in slices begins once, and is not empty");
     if (this.#finished) return this.#settle();
     this.#sliceBytesLeft = byteLength;
     this.#method.observer?.sent(byteLength);
     this.#sendHead();
-    this.#context.connection.sender.sliced(this.#stream, byteLength);
+    this.#context.connection.sender.sliced(this.#stream, byteLength, areGiven);
   }
 
   /**

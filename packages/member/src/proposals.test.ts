@@ -37,6 +37,13 @@ describe("member/proposals", () => {
     });
   });
 
+  it("does not take another member's request with the same count for its own", () => {
+    const proposals = new Proposals<string>(1);
+    const [own, other] = [(1n << 48n) | 7n, (2n << 48n) | 7n];
+    proposals.add(own, "own", 0);
+    assert.deepEqual([proposals.has(other), proposals.take(other), proposals.take(own)], [false, undefined, "own"]);
+  });
+
   it("is full at its bound", () => {
     const proposals = new Proposals<number>(1);
     for (let i = 0; i < MAX_PENDING_PROPOSALS; i++) {

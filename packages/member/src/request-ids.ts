@@ -5,24 +5,27 @@
  *     | low 16 bits of the member id | low 40 bits of the start in ms | 8 bits of counter |
  *                                     \_________ counted up as one number of 48 bits ____/
  */
-const SUFFIX_BITS = 48n;
+import { bigFromHalves } from "@quorate/base";
+
+const TWO_32 = 2 ** 32;
 const SUFFIX_LIMIT = 2 ** 48;
 const TIME_LIMIT = 2 ** 40;
 const COUNTER_LIMIT = 256;
 const MEMBER_MASK = 0xffffn;
 
 export class RequestIds {
-  readonly #prefix: bigint;
+  /** Its place in the upper half of an id. */
+  readonly #prefix: number;
   #suffix: number;
 
   /** @param startedAtMs milliseconds since 1970 at the start of the process. */
   constructor(memberId: bigint, startedAtMs: number) {
-    this.#prefix = (memberId & MEMBER_MASK) << SUFFIX_BITS;
+    this.#prefix = Number(memberId & MEMBER_MASK) * (SUFFIX_LIMIT / TWO_32);
     this.#suffix = (Math.floor(startedAtMs) % TIME_LIMIT) * COUNTER_LIMIT;
   }
 
   next(): bigint {
-    this.#suffix = (this.#suffix + 1) % SUFFIX_LIMIT;
-    return this.#prefix | BigInt(this.#suffix);
+    if (++this.#suffix === SUFFIX_LIMIT) this.#suffix = 0;
+    return bigFromHalves(this.#prefix + Math.floor(this.#suffix / TWO_32), this.#suffix >>> 0);
   }
 }

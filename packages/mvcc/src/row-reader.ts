@@ -2,24 +2,24 @@
  * Reads rows by their revision, and keeps those that are short and were read lately. What a revision wrote never changes, so what is kept here
  * is as good as what the backend would find, check and copy again. A store of its own comes with each snapshot.
  */
-import { type Backend, Slab } from "@quorate/base";
+import { type Backend, SerialMap, Slab } from "@quorate/base";
 import { MvccError } from "./errors.ts";
 import { REVISION_BYTES, writeRevision } from "./revision.ts";
 
 /** With so much kept all of it goes, and what is still read comes back. */
 const MAX_BYTES = 8 * 1024 * 1024;
 /** What it takes to keep a row, beside its bytes. */
-const ENTRY_BYTES = 160;
+const ENTRY_BYTES = 224;
 /** To copy a longer row costs more than to find it. */
 const MAX_KEPT_BYTES = 1024;
 const SLAB_BYTES = 32 * 1024;
-/** So many changes of a transaction share one number with their main revision: as many as etcd allows by default. */
-const SUBS = 128;
+/** So many changes of a transaction share one number with their main revision: what etcd allows by default, and odd, so that places differ in their low bits. */
+const SUBS = 129;
 
 export class RowReader {
   readonly #backend: Backend;
   readonly #slab = new Slab(SLAB_BYTES);
-  readonly #rows = new Map<number, Uint8Array>();
+  #rows = new SerialMap<Uint8Array>();
   #keptBytes = 0;
   /** Of the row that is looked up; no backend keeps it. */
   readonly #key = new Uint8Array(REVISION_BYTES);
@@ -45,11 +45,11 @@ export class RowReader {
   #keep(place: number, row: Uint8Array): Uint8Array {
     if (row.length > MAX_KEPT_BYTES) return row;
     if (this.#keptBytes >= MAX_BYTES) {
-      this.#rows.clear();
+      this.#rows = new SerialMap();
       this.#keptBytes = 0;
     }
     const copy = this.#slab.copy(row);
-    this.#rows.set(place, copy);
+    this.#rows.add(place, copy);
     this.#keptBytes += row.length + ENTRY_BYTES;
     return copy;
   }

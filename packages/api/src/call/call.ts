@@ -55,8 +55,8 @@ export interface Call<Req, Res> {
    * `again` is called when there is room.
    */
   waitsForRoom(byteLength: number, again: () => void): boolean;
-  /** Begins an only answer of `byteLength` octets that comes in slices. */
-  respondSliced(byteLength: number): void;
+  /** Begins an only answer of `byteLength` octets that comes in slices. @param areGiven nobody looks at a slice again. */
+  respondSliced(byteLength: number, areGiven?: boolean): void;
   /** The next slice, which must not change any more. False where no more are wanted now: after `onDrain`, or never. */
   writeSlice(bytes: Uint8Array): boolean;
   /** One answer of a stream. False where the next should wait for `onDrain`; this one is sent all the same. */

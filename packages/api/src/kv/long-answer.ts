@@ -59,6 +59,6 @@ export function respondInParts<Req, Res>(call: Call<Req, Res>, { byteLength, par
   call.onCancel = () => {
     parts.length = 0;
   };
-  call.respondSliced(byteLength);
+  call.respondSliced(byteLength, true);
   send();
 }

@@ -14,13 +14,18 @@ type Slot<V> = { bytes: Uint8Array; epoch: number; value: V | undefined /** Hash
 export class BlockCache<V> {
   readonly #slots: Slot<V>[] = [];
   #hash = 0;
+  /** The slot that was found last: most blocks are the one before, and need no hash. */
+  #last: Slot<V> | undefined = undefined;
 
   /** The value of the block [start, end) at `epoch`. */
   find(bytes: Uint8Array, start: number, end: number, epoch: number): V | undefined {
+    const last = this.#last;
+    if (last?.epoch === epoch && isSame(last.bytes, bytes, start, end)) return last.value;
     const hash = hashOf(bytes, start, end);
     this.#hash = hash;
     const slot = this.#slots[hash & (SLOTS - 1)];
     if (slot === undefined || slot.value === undefined || slot.epoch !== epoch) return undefined;
+    this.#last = slot;
     return isSame(slot.bytes, bytes, start, end) ? slot.value : undefined;
   }
 

@@ -3,7 +3,7 @@
  * rule of RFC 9113 that is not about what header fields mean, and hands whole events to its role. A fault of the connection ends it with a
  * GOAWAY; a fault of a stream ends that stream. Nothing here waits, and nothing throws out of `receive` but broken invariants.
  */
-import { assert } from "@quorate/base";
+import { assert, SerialMap } from "@quorate/base";
 import { type HeaderList, HpackDecoder, HpackError } from "../hpack/decoder.ts";
 import { ClosedStreams } from "./closed-streams.ts";
 import { ConnectionError } from "./connection-error.ts";
@@ -67,7 +67,7 @@ const DRAIN_PING: Uint8Array = Uint8Array.from([1, 0, 0, 0, 0, 0, 0, 0]);
 const KEEPALIVE_PING: Uint8Array = Uint8Array.from([2, 0, 0, 0, 0, 0, 0, 0]);
 
 export class Connection<C, H> implements FrameEvents {
-  readonly streams: Map<number, Stream<C>> = new Map();
+  readonly streams: SerialMap<Stream<C>> = new SerialMap();
   readonly sender: Sender<C>;
   readonly intake: Intake<C>;
   readonly guard: Guard;
@@ -429,7 +429,7 @@ export class Connection<C, H> implements FrameEvents {
 
   #newStream(id: number): Stream<C> {
     const stream = new Stream<C>(id, this.sender.peer.initialWindowSize, this.intake.initialWindow);
-    this.streams.set(id, stream);
+    this.streams.add(id, stream);
     return stream;
   }
 

@@ -6,6 +6,7 @@
  *
  *     wide --too much held: SETTINGS--> narrow --little held, nobody waits: SETTINGS--> wide
  */
+import type { SerialMap } from "@quorate/base";
 import { ConnectionError } from "./connection-error.ts";
 import { DEFAULT_WINDOW, ErrorCode, Setting } from "./frame.ts";
 import { type Holdings, newHoldings } from "./holdings.ts";
@@ -31,7 +32,7 @@ const MIN_HELD_BYTES = 4 * 1024 * 1024;
 export class Intake<C> {
   readonly #options: IntakeOptions;
   readonly #sender: Sender<C>;
-  readonly #streams: ReadonlyMap<number, Stream<C>>;
+  readonly #streams: Pick<SerialMap<Stream<C>>, "values">;
   #window: number;
   #credit = 0;
   /** SETTINGS of ours that the peer has not acknowledged. Until then it may send by the ones before: so much more on each stream. */
@@ -46,7 +47,7 @@ export class Intake<C> {
   readonly #admitted = new Set<Stream<C>>();
   readonly #waiting = new Set<Stream<C>>();
 
-  constructor(options: IntakeOptions, sender: Sender<C>, streams: ReadonlyMap<number, Stream<C>>) {
+  constructor(options: IntakeOptions, sender: Sender<C>, streams: Pick<SerialMap<Stream<C>>, "values">) {
     const { connectionWindowBytes, streamWindowBytes } = options.limits;
     this.#options = options;
     this.#holdings = options.holdings;

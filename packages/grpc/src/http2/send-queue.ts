@@ -3,6 +3,7 @@
  * a large read) take turns, a frame each, so that the small ones never wait for the large ones to end. A stream whose window is used up is
  * in no line until it opens. Whole answers wait here by reference; how many there may be is the caller's to bound, by `finishedBytes`.
  */
+import { freeBytes } from "@quorate/base";
 import type { Stream } from "./stream.ts";
 
 /** What one frame takes away: a stream with no more has little to say. */
@@ -78,6 +79,7 @@ export class SendQueue<C> {
       if (stream.queueOffset === chunk.length) {
         stream.queueOffset = 0;
         done++;
+        if (stream.ownsQueue) freeBytes(chunk);
       }
     }
     stream.queue.splice(0, done);

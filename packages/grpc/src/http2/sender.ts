@@ -86,9 +86,7 @@ export class Sender<C> {
   message(stream: Stream<C>, message: Uint8Array, isEnd: boolean): boolean {
     const length = message.length + MESSAGE_PREFIX_BYTES;
     if (!this.#fits(stream, length)) {
-      const prefix = new Uint8Array(MESSAGE_PREFIX_BYTES);
-      writeUint32(prefix, 1, message.length);
-      this.#enqueue(stream, prefix);
+      this.#prefix(stream, message.length, false);
       this.#enqueue(stream, message);
       stream.wantsDrain = true;
       if (isEnd) this.queue.finish(stream, []);
@@ -130,13 +128,18 @@ export class Sender<C> {
 
   /** A message that was compressed, or one that `isCompressed` says was not worth it. Whoever wrote it waits for `onDrained`. */
   compressed(stream: Stream<C>, bytes: Uint8Array, isCompressed: boolean): void {
-    this.sliced(stream, bytes.length, isCompressed);
+    this.#prefix(stream, bytes.length, isCompressed);
     this.#enqueue(stream, bytes);
     stream.wantsDrain = true;
   }
 
-  /** The prefix of a message of `length` octets that follow by `slice`. */
-  sliced(stream: Stream<C>, length: number, isCompressed = false): void {
+  /** The prefix of a message of `length` octets that follow by `slice`. @param areGiven each is freed when it is sent. */
+  sliced(stream: Stream<C>, length: number, areGiven: boolean): void {
+    stream.ownsQueue = areGiven;
+    this.#prefix(stream, length, false);
+  }
+
+  #prefix(stream: Stream<C>, length: number, isCompressed: boolean): void {
     const prefix = new Uint8Array(MESSAGE_PREFIX_BYTES);
     if (isCompressed) prefix[0] = 1;
     writeUint32(prefix, 1, length);

@@ -34,6 +34,8 @@ export class Stream<C> {
   /** Octets to send that wait for a window or for the socket; the first `queueOffset` of the first are gone. */
   queue: Uint8Array[] = NOTHING;
   queueOffset = 0;
+  /** Nobody else has what waits in the queue. */
+  ownsQueue = false;
   queuedBytes = 0;
   /** To be sent behind the queue, ending the stream; an empty list ends it with an empty DATA frame. */
   trailers: readonly HeaderField[] | undefined = undefined;
