@@ -125,7 +125,7 @@ export class Peer {
     }
     if (this.#recvScheduled || messages.length === 0) return;
     this.#recvScheduled = true;
-    queueMicrotask(() => {
+    void Promise.resolve().then(() => {
       this.#recvScheduled = false;
       this.#recvLoop();
     });

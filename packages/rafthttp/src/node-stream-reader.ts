@@ -3,7 +3,7 @@
  * connection ends or stays silent. Each dial starts a new decoder.
  */
 import type { ClientRequest, IncomingMessage } from "node:http";
-import { hasCode, messageOf } from "@quorate/base";
+import { hasCode, messageOf, readDirectly } from "@quorate/base";
 import type { Message } from "@quorate/proto";
 import { RafthttpError } from "./errors.ts";
 import {
@@ -171,7 +171,7 @@ function readBody(response: IncomingMessage, take: (chunk: Uint8Array) => void):
   const { headers, socket } = response;
   const isBare = headers["transfer-encoding"] === undefined && headers["content-length"] === undefined;
   response.on("data", (chunk: Uint8Array) => {
-    if (isBare && response.readableLength === 0) socket.removeAllListeners("data").on("data", take).resume();
+    if (isBare && response.readableLength === 0) readDirectly(socket.removeAllListeners("data").resume(), take);
     take(chunk);
   });
 }

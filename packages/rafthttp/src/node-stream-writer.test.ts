@@ -90,6 +90,17 @@ describe("rafthttp/node-stream-writer", () => {
     assert.deepEqual(hex(decodeMessages(stream)), hex(messages));
   });
 
+  for (const [kind, headers] of Object.entries({ chunked: {}, bare: { "X-Quorate-Bare-Stream": "1" } })) {
+    it(`writes over nothing that a full ${kind} stream has yet to take`, async () => {
+      const member = await start({ limits: { ...SILENT, flushMessages: 1 } });
+      const stream = await openStream(member, "message", PEER, headers);
+      const messages = Array.from({ length: 3000 }, (_, i) => vote(i + 1, new Uint8Array(4000).fill(i)));
+      member.transport.send(messages);
+      await until(() => decodeMessages(stream).length === messages.length, "all messages");
+      assert.ok(hex(decodeMessages(stream)).join() === hex(messages).join());
+    });
+  }
+
   it("sends appends on their own stream and all else on the other", async () => {
     const member = await start({ limits: SILENT });
     const message = await openStream(member, "message", PEER);

@@ -74,7 +74,8 @@ export class StreamWriter {
   #wake(): void {
     if (this.#scheduled || this.#blockedAt !== undefined) return;
     this.#scheduled = true;
-    queueMicrotask(() => {
+    // Cheaper than `queueMicrotask`, which makes an async resource.
+    void Promise.resolve().then(() => {
       this.#scheduled = false;
       this.#run();
     });
@@ -104,6 +105,8 @@ export class StreamWriter {
     if (pieces.length > 1) body.cork();
     for (const piece of pieces) hasRoom = body.write(piece) && hasRoom;
     if (pieces.length > 1) body.uncork();
+    // The kernel, or TLS, has copied all of it.
+    if (body.writableLength === 0) this.#out.reclaim();
     if (!hasRoom) this.#blockedAt = performance.now();
   }
 

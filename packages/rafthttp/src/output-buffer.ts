@@ -7,6 +7,8 @@ import { EMPTY_BYTES } from "@quorate/base";
 const INITIAL_BYTES = 16 * 1024;
 /** Shorter values are copied: a piece costs a socket more than these bytes do. */
 const SHARED_BYTES = 8 * 1024;
+/** A longer buffer is not used again. */
+const MAX_KEPT_BYTES = 1024 * 1024;
 const TWO_32 = 2 ** 32;
 
 /** True for a value that `share` does not copy where it has a choice. */
@@ -17,6 +19,8 @@ export function isShared(value: Uint8Array | undefined): value is Uint8Array {
 export class OutputBuffer {
   readonly #leastBytes: number;
   #bytes: Uint8Array;
+  /** The buffer of which `#bytes` is the unused end. */
+  #whole: Uint8Array;
   #length = 0;
   /** What left `#bytes` already, and shared values, in order. */
   #pieces: Uint8Array[] = [];
@@ -26,6 +30,7 @@ export class OutputBuffer {
   constructor(leastBytes: number = INITIAL_BYTES) {
     this.#leastBytes = leastBytes;
     this.#bytes = new Uint8Array(leastBytes);
+    this.#whole = this.#bytes;
   }
 
   /** Of all pieces. */
@@ -46,6 +51,7 @@ export class OutputBuffer {
       const larger = new Uint8Array(Math.max(needed, 2 * at, this.#leastBytes));
       larger.set(this.#bytes.subarray(0, at));
       this.#bytes = larger;
+      this.#whole = larger.length > MAX_KEPT_BYTES ? EMPTY_BYTES : larger;
     }
     this.#length = needed;
     return at;
@@ -76,6 +82,11 @@ export class OutputBuffer {
     this.#pieces = [];
     this.#piecesBytes = 0;
     return pieces;
+  }
+
+  /** Right after `pieces`: nobody needs anything that was given away, so its memory is used again. */
+  reclaim(): void {
+    this.#bytes = this.#whole;
   }
 
   #cut(): void {

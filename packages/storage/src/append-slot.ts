@@ -59,7 +59,7 @@ export class AppendSlot {
       firstIndex: optional(fields[Field.FirstIndex]),
       lastIndex: optional(fields[Field.LastIndex]),
       // It is the last record of its batch.
-      state: stateBytes === undefined ? undefined : bytes.subarray(bytes.length - stateBytes),
+      state: stateBytes === undefined ? undefined : bytes.slice(bytes.length - stateBytes),
       entryCount: fields[Field.Entries]!,
     };
     Atomics.store(this.#flag, 0, FREE);

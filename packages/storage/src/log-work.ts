@@ -3,6 +3,7 @@
  * a snapshot, one at the most between two batches. Whoever runs it takes one step after the other and decides how long each takes: the thread of a
  * process, or the simulator, whose power may go in the middle.
  */
+import { freeBytes } from "@quorate/base";
 import { decodeSnapshot } from "@quorate/proto";
 import type { MemberStorage } from "./member-storage.ts";
 import type { StorageRequest } from "./storage-protocol.ts";
@@ -99,7 +100,10 @@ export class LogWork {
   #appendStep(batches: readonly WalBatch[]): DiskStep {
     const storage = this.#storage;
     const write = (): void => {
-      for (const batch of batches) storage.append({ ...batch, mustSync: false });
+      for (const batch of batches) {
+        storage.append({ ...batch, mustSync: false });
+        freeBytes(batch.bytes);
+      }
     };
     const mustSync = batches.some((batch) => batch.mustSync);
     return { kind: "append", write, sync: mustSync ? () => storage.sync() : undefined, done: nothing };

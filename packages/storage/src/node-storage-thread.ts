@@ -112,7 +112,7 @@ class StorageThread {
     } else this.#worker.postMessage(request);
     Atomics.add(this.#signal, 0, 1);
     // Behind the messages to peers of the same step: the thread that wakes may take the core.
-    queueMicrotask(this.#wake);
+    void Promise.resolve().then(this.#wake);
   }
 
   #take(reply: StorageReply): void {

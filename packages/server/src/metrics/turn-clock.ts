@@ -20,7 +20,7 @@ export class TurnClock {
     if (!this.#isFresh) {
       this.#nowMs = this.#now();
       this.#isFresh = true;
-      queueMicrotask(this.#expire);
+      void Promise.resolve().then(this.#expire);
     }
     return this.#nowMs;
   }

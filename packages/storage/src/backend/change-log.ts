@@ -4,7 +4,7 @@
  *
  *     change = operation (1: bucket number, top bit set for a removal) | key length (2) | value length (4) | key | value | room for the checksum (4)
  */
-import { assert } from "@quorate/base";
+import { assert, freeBytes } from "@quorate/base";
 import { CHECKSUM_BYTES } from "./row-layout.ts";
 
 const HEAD_BYTES = 7;
@@ -49,6 +49,7 @@ export class ChangeLog {
   recycle(chunks: readonly Chunk[]): void {
     for (const { bytes } of chunks) {
       if (bytes.length === CHUNK_BYTES && this.#spare.length < MAX_SPARE_CHUNKS) this.#spare.push(bytes);
+      else freeBytes(bytes);
     }
   }
 

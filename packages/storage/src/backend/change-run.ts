@@ -1,19 +1,22 @@
 /**
  * Rows that were put in rising key order, as bytes: what nearly every change is, because the keyspace's rows are keyed by revision.
  * A row costs a place in one array of numbers and a copy of its bytes. As objects, buffered rows outlive a collection of garbage
- * or two, and moving them costs more than the put. Blocks are never written to again: what is read from here stays as it is.
+ * or two, and moving them costs more than the put. What is read from here is a copy, so that the blocks can go with their commit.
  */
+import { freeBytes, Slab } from "@quorate/base";
 
 /** Rows longer than a part of this get a block of their own. */
 const BLOCK_BYTES = 64 * 1024;
 const LARGE_FRACTION = 4;
 const FIRST_ROWS = 256;
+const COPIES_BYTES = 16 * 1024;
 
 /** Numbers per row: its block, where in it the key begins, and the lengths of key and value, which follow each other. */
 const STRIDE = 4;
 
 export class ChangeRun {
   readonly #blocks: Uint8Array[] = [];
+  readonly #copies = new Slab(COPIES_BYTES);
   #block: Uint8Array | undefined;
   #used = 0;
   #places: Int32Array | undefined;
@@ -46,7 +49,11 @@ export class ChangeRun {
     this.#size++;
   }
 
-  /** The value of a key, sharing the run's memory. */
+  /** Nothing is asked of it any more. */
+  free(): void {
+    for (const block of this.#blocks) freeBytes(block);
+  }
+
   get(key: Uint8Array): Uint8Array | undefined {
     const at = this.lowerBound(key);
     return at < this.#size && this.#compare(at, key) === 0 ? this.valueAt(at) : undefined;
@@ -67,17 +74,17 @@ export class ChangeRun {
   keyAt(row: number): Uint8Array {
     const places = this.#places!;
     const at = row * STRIDE;
-    return this.#view(places[at]!, places[at + 1]!, places[at + 2]!);
+    return this.#copy(places[at]!, places[at + 1]!, places[at + 2]!);
   }
 
   valueAt(row: number): Uint8Array {
     const places = this.#places!;
     const at = row * STRIDE;
-    return this.#view(places[at]!, places[at + 1]! + places[at + 2]!, places[at + 3]!);
+    return this.#copy(places[at]!, places[at + 1]! + places[at + 2]!, places[at + 3]!);
   }
 
-  #view(block: number, start: number, length: number): Uint8Array {
-    return new Uint8Array(this.#blocks[block]!.buffer, start, length);
+  #copy(block: number, start: number, length: number): Uint8Array {
+    return this.#copies.copy(new Uint8Array(this.#blocks[block]!.buffer, start, length));
   }
 
   /** The order of row `row` and `key`, without an array for the row's key. */

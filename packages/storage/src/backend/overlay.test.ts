@@ -89,3 +89,15 @@ describe("storage/backend/overlay", () => {
     assert.deepEqual(shown(overlay, "", undefined), [["a", "4"]]);
   });
 });
+
+it("storage/backend/overlay gives out rows that outlive their commit", () => {
+  for (const length of [10, 100_000]) {
+    const overlay = new Overlay();
+    const row = { key: bytes("k"), value: new Uint8Array(length).fill(7) };
+    overlay.set("key", row.key, row.value);
+    overlay.seal();
+    const read = [overlay.get("key", row.key), overlay.changes("key", row.key, undefined)?.current];
+    overlay.dropSealed();
+    assert.deepEqual(read, [row, row]);
+  }
+});

@@ -44,6 +44,7 @@ export class Overlay {
 
   /** The sealed changes are in the file, and reads see them there. */
   dropSealed(): void {
+    for (const bucket of BUCKETS) this.#sealed?.[bucket].run.free();
     this.#sealed = undefined;
   }
 

@@ -11,6 +11,7 @@ const ITEM_HEADER_BYTES = 5;
 
 /** What one `save` appends. */
 export type WalBatch = {
+  /** The storage thread frees them when they are written. */
   readonly bytes: Uint8Array;
   /** Something in it must be durable before the save is done. */
   readonly mustSync: boolean;
@@ -54,11 +55,12 @@ function writeItemHeader(w: Writer, type: number, length: number): void {
 
 /** Visits the records of a batch in order; `data` is a view of it. */
 export function forEachItem(bytes: Uint8Array, visit: (type: RecordType, data: Uint8Array) => void): void {
+  const { buffer, byteOffset } = bytes;
   for (let at = 0; at < bytes.length; ) {
     const type = bytes[at]! as RecordType;
     const length = ((bytes[at + 1]! << 24) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 8) | bytes[at + 4]!) >>> 0;
     at += ITEM_HEADER_BYTES;
-    visit(type, bytes.subarray(at, at + length));
+    visit(type, new Uint8Array(buffer, byteOffset + at, length));
     at += length;
   }
 }
