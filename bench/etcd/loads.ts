@@ -2,6 +2,7 @@
  * Our own loads, for what h2load cannot do: keys that vary, a fixed rate, pages, watches. Each runs in a process of its own (loader-main.ts),
  * makes its calls from bytes made before, and does not decode the answers.
  */
+import { freeBytes } from "@quorate/base";
 import { GrpcClient, type Status, StatusCode, Turn } from "@quorate/grpc";
 import { KVService, WatchService } from "@quorate/proto";
 import { percentile } from "../measure.ts";
@@ -183,8 +184,10 @@ function scan(job: Job & { readonly kind: "scan" }): Promise<LoadResult> {
         if (--open === 0) resolve(rate(read, elapsedMs));
         return;
       }
-      client.unary(RANGE, pages[page] as Uint8Array, {}, (status) => {
+      client.unary(RANGE, pages[page] as Uint8Array, {}, (status, answer) => {
         check(status);
+        // Left to the collector, long answers cost this process as much as they cost their server.
+        if (answer !== undefined) freeBytes(answer);
         read += job.page;
         next(client, (page + 1) % pages.length);
       });

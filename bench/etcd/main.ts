@@ -1,7 +1,7 @@
 /**
  * `npm run bench:etcd`: etcd and ours in turns, the same load on both, each figure as a ratio.
  *
- *     npm run bench:etcd -- [--rows put3,get3] [--rounds N] [--quick] [--write] [--html FILE]
+ *     npm run bench:etcd -- [--rows put3,get3] [--rounds N] [--warm-up SECONDS] [--quick] [--write] [--html FILE]
  *
  * One system runs at a time. QUORATE_ETCD_DIR names the folder of etcd, QUORATE_SUBJECT what stands for ours.
  */
@@ -70,6 +70,7 @@ function parseOptions(): Options {
     options: {
       rows: { type: "string" },
       rounds: { type: "string" },
+      "warm-up": { type: "string" },
       html: { type: "string" },
       quick: { type: "boolean", default: false },
       write: { type: "boolean", default: false },
@@ -82,7 +83,14 @@ function parseOptions(): Options {
   const scale = values.quick ? QUICK : FULL;
   const rounds = Number(values.rounds ?? scale.rounds);
   if (!Number.isSafeInteger(rounds) || rounds < 1) throw new PlainError("--rounds takes a whole number from 1 on");
-  return { rows: new Set(asked as RowName[]), scale: { ...scale, rounds }, write: values.write, html: values.html };
+  const warmUpSeconds = Number(values["warm-up"] ?? scale.warmUpSeconds);
+  if (!Number.isFinite(warmUpSeconds) || warmUpSeconds < 0) throw new PlainError("--warm-up takes seconds, from 0 on");
+  return {
+    rows: new Set(asked as RowName[]),
+    scale: { ...scale, rounds, warmUpSeconds },
+    write: values.write,
+    html: values.html,
+  };
 }
 
 type Bench = {
