@@ -155,10 +155,10 @@ export class Reader {
   /** The length of the next length-delimited field, checked against what is left. */
   length(): number {
     this.#varint();
+    const length = this.#lo >>> 0;
     const left = this.end - this.pos;
-    if (this.#hi !== 0 || this.#lo >>> 0 > left)
-      throw new ProtoError("Truncated", "a field is longer than its message");
-    return this.#lo;
+    if (this.#hi !== 0 || length > left) throw new ProtoError("Truncated", "a field is longer than its message");
+    return length;
   }
 
   /** Steps into a nested message; give what it returns to `leave`. */
