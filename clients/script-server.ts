@@ -56,10 +56,11 @@ get l/ --prefix
 del l --prefix
 
 # lock and elect
-lock mutex sh -c 'echo locked by $ETCD_LOCK_KEY | sed s,/.*,,; exit 7'
-lock mutex true
+# A lock around a program leaves its lease behind. It outlasts the script, since the snapshot below counts leases among its keys.
+lock mutex --ttl=600 -- sh -c 'echo locked by $ETCD_LOCK_KEY | sed s,/.*,,; exit 7'
+lock mutex true --ttl=600
 lock mutex sh -c 'exit 0' --ttl=5
-lock mutex no-such-program
+lock mutex no-such-program --ttl=600
 lock
 bg LOCK lock held --ttl=20
 until LOCK 'held/' 1
