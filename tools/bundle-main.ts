@@ -1,7 +1,7 @@
 /**
  * The second half of the build: joins each program, each library, and each thread that these may start, into one file of `dist/`, and lays
  * the libraries' types beside them. That is what the package holds; and Node takes half of a member's start to find and load its 350 modules
- * one by one. It joins what the compiler wrote and changes only how names are declared.
+ * one by one. It joins what the compiler wrote and changes only how names and fields are declared.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";

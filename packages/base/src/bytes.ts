@@ -1,5 +1,5 @@
 /**
- * Byte arrays: comparison, joining, text forms. Everything is `Uint8Array`; `subarray` shares memory, `slice` copies.
+ * Byte arrays: comparison, joining, text forms, freeing. Everything is `Uint8Array`; `subarray` shares memory, `slice` copies.
  */
 
 /** The one empty byte array; never written to because it has no bytes. */
