@@ -1,5 +1,5 @@
 /** The state of a store, which the parts of it share, and who else hears of its changes. */
-import type { Backend, Slab } from "@quorate/base";
+import { type Backend, latin1FromBytes, type Slab } from "@quorate/base";
 import type { Change } from "./change.ts";
 import type { StoreCounts } from "./counts.ts";
 import type { ReadHolds } from "./read-holds.ts";
@@ -10,6 +10,17 @@ import type { TreeIndex } from "./tree-index.ts";
 export interface LeaseAttachments {
   /** From now on `key` belongs to `lease` and to no other; 0n: to none. */
   setLease(key: string, lease: bigint): void;
+}
+
+/** `setLease` for the key `bytes[start, end)`. */
+export function setLeaseOfBytes(
+  leases: LeaseAttachments,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  lease: bigint,
+): void {
+  leases.setLease(latin1FromBytes(bytes, start, end), lease);
 }
 
 /** For a store without leases. */

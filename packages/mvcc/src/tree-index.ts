@@ -1,11 +1,17 @@
 /**
  * All keys in byte order, each with its revisions. It knows no values: those are in the backend, under the revision.
  */
-import { assert, flatLatin1, OrderedMap } from "@quorate/base";
+import { assert, flatLatin1, latin1FromBytes, OrderedMap } from "@quorate/base";
 import { KeyIndex } from "./key-index.ts";
 import type { KeyRange } from "./key-range.ts";
 
+/** What a put did to its key. `previousMain` is 0 if the key did not exist. */
+export type PutRecord = { created: number; version: number; previousMain: number; previousSub: number };
+
 export class TreeIndex {
+  /** Memory outside the heap, and the part of it that is free for reuse. */
+  readonly allocatedBytes: number = 0;
+  readonly freeBytes: number = 0;
   /** A living key weighs 1, a deleted one nothing. */
   readonly #keys: OrderedMap<KeyIndex> = new OrderedMap<KeyIndex>(lifeOf);
   /** The newest main revision of any key: a read at it or above finds the living keys, which need not be counted one by one. */
@@ -23,6 +29,18 @@ export class TreeIndex {
 
   get(key: string): KeyIndex | undefined {
     return this.#keys.get(key);
+  }
+
+  getBytes(bytes: Uint8Array, start: number, end: number): KeyIndex | undefined {
+    return this.get(latin1FromBytes(bytes, start, end));
+  }
+
+  /** Records a put of the key `bytes[start, end)`. The result is valid until the next put. */
+  putBytes(bytes: Uint8Array, start: number, end: number, main: number, sub: number): Readonly<PutRecord> {
+    const key = this.put(latin1FromBytes(bytes, start, end), main, sub);
+    const { created, version, length } = key;
+    if (version === 1) return { created, version, previousMain: 0, previousSub: 0 };
+    return { created, version, previousMain: key.mainAt(length - 2), previousSub: key.subAt(length - 2) };
   }
 
   /** Records a put and gives back the key's index. */
