@@ -3,7 +3,7 @@
  * each row. It sees the commit of the header that it is given. Where the file is in use, a read transaction of the library must keep that
  * commit's pages from being used again.
  */
-import { type BucketName, EMPTY_BYTES } from "@quorate/base";
+import { type BucketName, compareBytes, EMPTY_BYTES } from "@quorate/base";
 import type { ImageSource } from "../bbolt/source.ts";
 import { StorageError } from "../errors.ts";
 import type { LmdbHeader } from "./lmdb-header.ts";
@@ -48,9 +48,9 @@ export class LmdbPages {
     return place;
   }
 
-  /** Stands before the first row of a bucket. */
-  walk(bucket: BucketName): LmdbWalk {
-    return new LmdbWalk(this, rootOf(this.tree(bucket).record));
+  /** A cursor before the first row of a bucket, or before the first whose key is not below `from`. */
+  walk(bucket: BucketName, from?: Uint8Array): LmdbWalk {
+    return new LmdbWalk(this, rootOf(this.tree(bucket).record), from);
   }
 
   /** A page of a tree, checked to be what a parent takes it for. */
@@ -125,9 +125,11 @@ export class LmdbWalk {
   readonly #path: Page[] = [];
   readonly #at: number[] = [];
 
-  constructor(pages: LmdbPages, root: number | undefined) {
+  constructor(pages: LmdbPages, root: number | undefined, from?: Uint8Array) {
     this.#pages = pages;
-    if (root !== undefined) this.#descend(root);
+    if (root === undefined) return;
+    this.#descend(root);
+    if (from !== undefined) this.#seek(from);
   }
 
   /** Steps to the next row; false behind the last. */
@@ -156,6 +158,31 @@ export class LmdbWalk {
     if (start >= 0 && start + valueBytes <= page.bytes.length)
       return new Uint8Array(page.buffer, page.bytes.byteOffset + start, valueBytes);
     return this.#pages.read(this.valueAt, valueBytes);
+  }
+
+  #seek(from: Uint8Array): void {
+    for (let depth = 0; ; depth++) {
+      const page = this.#path[depth]!;
+      const at = this.#lastBelow(page, from);
+      this.#at[depth] = at;
+      if (page.isLeaf) return;
+      this.#descend(childOf(page, this.#nodeAt(page, at)));
+    }
+  }
+
+  /** The last node whose key is below `key`, or -1. The first node of a branch counts as below every key. */
+  #lastBelow(page: Page, key: Uint8Array): number {
+    let low = page.isLeaf ? 0 : 1;
+    let high = page.count;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      const node = this.#nodeAt(page, middle);
+      const start = node + NODE_HEADER_BYTES;
+      const own = page.bytes.subarray(start, start + page.view.getUint16(node + 6, true));
+      if (compareBytes(own, key) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low - 1;
   }
 
   #descend(number: number): void {

@@ -32,6 +32,24 @@ async function rowsOfPages(file: string): Promise<string[]> {
   return rows;
 }
 
+/** A scan from each key, and from just after it, starts where the model's does. */
+async function checkSeeks(file: string, model: BackendReader): Promise<void> {
+  const view = new PinnedPages(file, MAP_BYTES);
+  const keys: Uint8Array[] = [];
+  model.range("key", NOTHING, undefined, (key) => keys.push(key.slice()) > 0);
+  const firstFrom = (from: Uint8Array): Uint8Array | undefined => {
+    const found: Uint8Array[] = [];
+    view.scan("key", from)(1, (key) => void found.push(key));
+    return found[0];
+  };
+  assert.deepEqual(firstFrom(NOTHING), keys[0]);
+  for (const [at, key] of keys.entries()) {
+    assert.deepEqual(firstFrom(key), key);
+    assert.deepEqual(firstFrom(Uint8Array.of(...key, 0)), keys[at + 1]);
+  }
+  await view.close();
+}
+
 /** What the library says. */
 async function rowsOfLibrary(file: string): Promise<string[]> {
   const lmdb = new LmdbReader(file, MAP_BYTES);
@@ -66,6 +84,7 @@ describe("storage/node-backend-filler", () => {
           const expected = rowsOf(memory);
           assert.deepEqual(await rowsOfLibrary(file), expected);
           assert.deepEqual(await rowsOfPages(file), expected);
+          await checkSeeks(file, memory);
         };
         await check();
         // Until nothing is left: branches are merged, split and given up on the way.

@@ -16,7 +16,8 @@ import { BUCKET_NUMBER, CHECKSUM_BYTES } from "./row-layout.ts";
 
 export class PinnedPages {
   readonly rows: AllRows;
-  readonly scan: (bucket: BucketName) => RowScan;
+  /** The rows of a bucket in key order, starting at the first key that is not below `from`. */
+  readonly scan: (bucket: BucketName, from?: Uint8Array) => RowScan;
   /** How far the rows are applied, and the row `confState` of that moment. */
   readonly applied: AppliedPosition;
   readonly confState: Uint8Array | undefined;
@@ -34,7 +35,7 @@ export class PinnedPages {
         fetches: (bucket) => fetches(file, pages, bucket),
         sizes: (bucket, tell) => sizes(pages, bucket, tell),
       };
-      this.scan = (bucket) => scanOf(file, pages.walk(bucket), bucket);
+      this.scan = (bucket, from) => scanOf(file, pages.walk(bucket, from), bucket);
       const meta = [...this.rows.fetches("meta")].flat();
       const get = (_: "meta", key: Uint8Array): Uint8Array | undefined =>
         meta.find((row) => equalBytes(row.key, key))?.value;
