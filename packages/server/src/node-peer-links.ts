@@ -11,6 +11,9 @@ import { peerObserver } from "./metrics/observers.ts";
 import type { OpenedMember } from "./node-open-member.ts";
 import type { PeerClient } from "./node-peer-client.ts";
 
+/** The backend image that is sent with a snapshot. */
+export type PeerImage = ImageExport;
+
 export type PeerLinksOptions = {
   readonly version: string;
   readonly peerUrls: readonly string[];
@@ -20,7 +23,7 @@ export type PeerLinksOptions = {
 };
 
 export type PeerLinksDeps = {
-  readonly host: () => Pick<MemberHost<LmdbBackend, ImageExport>, "push" | "machine">;
+  readonly host: () => Pick<MemberHost<LmdbBackend, PeerImage>, "push" | "machine">;
   readonly peerClient: PeerClient;
   readonly metrics: Metrics;
   readonly logger: StructuredLogger;
