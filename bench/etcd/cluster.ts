@@ -7,15 +7,8 @@ import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import {
-  ClusterService,
-  decodeStatusResponse,
-  encodeMemberAddRequest,
-  MaintenanceService,
-  newMemberAddRequest,
-  type StatusResponse,
-} from "@quorate/proto";
-import { Caller } from "./caller.ts";
+import { ClusterService, encodeMemberAddRequest, newMemberAddRequest, type StatusResponse } from "@quorate/proto";
+import { Caller, withCaller } from "./caller.ts";
 import { cpuSeconds, type Memory, memoryOf } from "./process-figures.ts";
 import type { System } from "./systems.ts";
 
@@ -25,6 +18,9 @@ const STOPPED_WITHIN_MS = 20_000;
 const POLL_MS = 20;
 /** The end of a failed member's log that is worth showing. */
 const LOG_TAIL_CHARS = 2_000;
+
+/** Flags for loads that can exceed the default quota. */
+export const LARGE_QUOTA: readonly string[] = ["--quota-backend-bytes", String(32 * 2 ** 30)];
 
 export type ClusterOptions = {
   readonly system: System;
@@ -68,7 +64,7 @@ export class Cluster {
       for (const member of members) await untilHealthy(member);
       return new Cluster(options.system, members, await findLeader(members));
     } catch (error) {
-      await Promise.all(members.map(stopMember));
+      await killAll(members);
       throw error;
     }
   }
@@ -90,7 +86,7 @@ export class Cluster {
       });
       return { cluster: new Cluster(options.system, members, 0), elapsedMs: performance.now() - startedAt };
     } catch (error) {
-      await Promise.all(members.map(stopMember));
+      await killAll(members);
       throw error;
     }
   }
@@ -126,9 +122,7 @@ export class Cluster {
 
   /** Settles when its process is gone. */
   async killLeader(): Promise<void> {
-    const { child } = this.#members[this.leader] as Member;
-    child.kill("SIGKILL");
-    await once(child, "exit");
+    await stopMember(this.#members[this.leader] as Member, "SIGKILL");
   }
 
   get leaderSecurePort(): number {
@@ -155,7 +149,12 @@ export class Cluster {
 
   /** Ends all members, and with them whatever is to be written at exit. */
   async stop(): Promise<void> {
-    await Promise.all(this.#members.map(stopMember));
+    await Promise.all(this.#members.map((member) => stopMember(member, "SIGTERM")));
+  }
+
+  /** Ends all members at once, without a shutdown. */
+  async kill(): Promise<void> {
+    await killAll(this.#members);
   }
 }
 
@@ -225,13 +224,8 @@ async function poll(member: Member, probe: () => Promise<boolean>): Promise<void
   throw new Error(`a member did not get ready (exit code ${member.child.exitCode})`);
 }
 
-async function statusOf({ clientPort }: Member): Promise<StatusResponse> {
-  const caller = new Caller(HOST, clientPort);
-  try {
-    return decodeStatusResponse(await caller.call(MaintenanceService.status.path, new Uint8Array(0)));
-  } finally {
-    caller.close();
-  }
+function statusOf({ clientPort }: Member): Promise<StatusResponse> {
+  return withCaller(clientPort, (caller) => caller.status());
 }
 
 async function findLeader(members: readonly Member[]): Promise<number> {
@@ -242,10 +236,14 @@ async function findLeader(members: readonly Member[]): Promise<number> {
   throw new Error("no member says that it leads");
 }
 
-async function stopMember({ child }: Member): Promise<void> {
+function killAll(members: readonly Member[]): Promise<unknown> {
+  return Promise.all(members.map((member) => stopMember(member, "SIGKILL")));
+}
+
+async function stopMember({ child }: Member, signal: NodeJS.Signals): Promise<void> {
   if (hasExited(child) || child.pid === undefined) return;
   const exited = once(child, "exit");
-  child.kill("SIGTERM");
+  child.kill(signal);
   const timer = setTimeout(() => child.kill("SIGKILL"), STOPPED_WITHIN_MS);
   await exited;
   clearTimeout(timer);

@@ -2,6 +2,9 @@
 import { percentile } from "../measure.ts";
 
 export type RowName =
+  | "fill"
+  | "kube"
+  | "kubecpu"
   | "put3"
   | "cpu3"
   | "get3"
@@ -47,6 +50,9 @@ const MILLIS = { unit: "ms", isMoreBetter: false };
 const MEMORY = { unit: "MB", isMoreBetter: false };
 
 export const ROWS: readonly Row[] = [
+  { name: "fill", work: "fill", unit: "s", isMoreBetter: false, must: 0.5, aim: 0.3 },
+  { name: "kube", work: "Kubernetes write", ...RATE, must: 2.5, aim: 4 },
+  { name: "kubecpu", work: "the same: CPU per write", ...MICROS },
   { name: "put3", work: "put, 3 members, 100 connections x 10 streams", ...RATE, must: 3, aim: 4 },
   { name: "cpu3", work: "the same: CPU a put, all members", ...MICROS, must: 0.4, aim: 0.25 },
   { name: "get3", work: "linearizable get, the same load", ...RATE, must: 2, aim: 3.5 },

@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Caller } from "./caller.ts";
 import { Cluster } from "./cluster.ts";
 import type { RowName } from "./figures.ts";
-import { putOf } from "./messages.ts";
+import { singlePut } from "./messages.ts";
 import { lonePuts, PUT_PATH, record, type Turn } from "./scenarios.ts";
 
 /** Writes do not wait for each other: one that went down with the leader says nothing of when the next is taken. */
@@ -30,13 +30,13 @@ export async function fresh(turn: Turn): Promise<void> {
 async function failOver(cluster: Cluster): Promise<number> {
   const caller = new Caller("127.0.0.1", cluster.followerPort);
   try {
-    await caller.call(PUT_PATH, putOf(0));
+    await caller.call(PUT_PATH, singlePut());
     const killedAt = performance.now();
     await cluster.killLeader();
     const acknowledged: number[] = [];
     while (acknowledged[0] === undefined) {
       if (performance.now() - killedAt > GIVE_UP_MS) throw new Error("no write was taken after the leader's death");
-      caller.call(PUT_PATH, putOf(0)).then(
+      caller.call(PUT_PATH, singlePut()).then(
         () => acknowledged.push(performance.now()),
         () => undefined,
       );

@@ -1,10 +1,22 @@
-/** The process of one of our own loads: a job as JSON in, a result as JSON out. */
-import type { TimedResult } from "./loader.ts";
-import { type Job, runJob } from "./loads.ts";
+/** The process of one load. Its arguments are the load's name and its job as JSON; it prints the result as JSON. */
+import { kubernetesWrites, steadyState } from "./kubernetes-loads.ts";
+import { fill, put, putAtRate, scan, watch } from "./loads.ts";
 
+export type Loads = {
+  readonly fill: typeof fill;
+  readonly kubernetesWrites: typeof kubernetesWrites;
+  readonly put: typeof put;
+  readonly putAtRate: typeof putAtRate;
+  readonly scan: typeof scan;
+  readonly steadyState: typeof steadyState;
+  readonly watch: typeof watch;
+};
+
+const loads: Loads = { fill, kubernetesWrites, put, putAtRate, scan, steadyState, watch };
+const [name, job] = process.argv.slice(2) as [keyof Loads, string];
 const startedAt = performance.now();
 const before = process.cpuUsage();
-const result = await runJob(JSON.parse(process.argv[2] ?? "") as Job);
+const result = await loads[name](JSON.parse(job));
 const { user, system } = process.cpuUsage(before);
-const timed: TimedResult = { ...result, cores: (user + system) / 1_000 / (performance.now() - startedAt) };
-process.stdout.write(JSON.stringify(timed), () => process.exit(0));
+const cores = (user + system) / 1_000 / (performance.now() - startedAt);
+process.stdout.write(JSON.stringify({ result, cores }), () => process.exit(0));

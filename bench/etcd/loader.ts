@@ -1,27 +1,26 @@
-/** Runs one of our own loads in a process of its own. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
+/** Runs a load of our generator in its own process. */
+import { execFile } from "node:child_process";
 import { join } from "node:path";
-import type { Job, LoadResult } from "./loads.ts";
+import { promisify } from "node:util";
+import type { Loads } from "./loader-main.ts";
 
 const MAIN = join(import.meta.dirname, "loader-main.js");
-/** Without it the collector searches all memory for every few megabytes of answers, on a core that the server needs. */
-const ROOM = "--initial-old-space-size=256";
-const LIMIT_MS = 300_000;
+/** Without it, every few megabytes of responses cause a full collection, on a core that the server needs. */
+const HEAP_FLAG = "--initial-old-space-size=256";
+/** Ends a load that hangs. The largest fill must fit on a slow disk. */
+const LIMIT_MS = 3_600_000;
 
-/** `cores` is what the load itself took: near 1, it is the load that was measured. */
-export type TimedResult = LoadResult & { readonly cores: number };
+type Result<Name extends keyof Loads> = Awaited<ReturnType<Loads[Name]>>;
 
-/** @throws Error when the load failed; it has said why on standard error. */
-export async function runLoad(job: Job): Promise<TimedResult> {
-  const child = spawn(process.execPath, [ROOM, MAIN, JSON.stringify(job)], { stdio: ["ignore", "pipe", "inherit"] });
-  const timer = setTimeout(() => child.kill("SIGKILL"), LIMIT_MS);
-  let text = "";
-  child.stdout.setEncoding("utf8").on("data", (chunk: string) => {
-    text += chunk;
-  });
-  const [code] = (await once(child, "close")) as [number | null];
-  clearTimeout(timer);
-  if (code !== 0) throw new Error(`the load ${job.kind} failed`);
-  return JSON.parse(text) as TimedResult;
+/** Logs the CPU of the generator: near one core, it limits the result. @throws Error with the load's standard error if it fails. */
+export async function runLoad<Name extends keyof Loads>(
+  { log }: { readonly log: (line: string) => void },
+  name: Name,
+  job: Parameters<Loads[Name]>[0],
+): Promise<Result<Name>> {
+  const args = [HEAP_FLAG, MAIN, name, JSON.stringify(job)];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: LIMIT_MS });
+  const { result, cores } = JSON.parse(stdout) as { result: Result<Name>; cores: number };
+  log(`    ${name}: the generator used ${cores.toFixed(2)} cores, ${result.refused} calls were refused`);
+  return result;
 }

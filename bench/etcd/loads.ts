@@ -1,230 +1,127 @@
-/**
- * Our own loads, for what h2load cannot do: keys that vary, a fixed rate, pages, watches. Each runs in a process of its own (loader-main.ts),
- * makes its calls from bytes made before, and does not decode the answers.
- */
-import { freeBytes } from "@quorate/base";
-import { GrpcClient, type Status, StatusCode, Turn } from "@quorate/grpc";
-import { KVService, WatchService } from "@quorate/proto";
+/** The basic loads that h2load cannot generate: many keys, a fixed rate, pages and watches. Each runs in its own process (loader-main.ts). */
+import { compareBytes, freeBytes } from "@quorate/base";
 import { percentile } from "../measure.ts";
-import { unaryMethod } from "./caller.ts";
-import { fillOf, Puts, pageOf, watchAll } from "./messages.ts";
+import { Connections, PUT, RANGE, runWorkers, secondsSince, type Target, TXN } from "./connections.ts";
+import { KEY_BYTES, keyOf } from "./keys.ts";
+import { PutBatches, Puts, pageOf, singlePut, VALUE_BYTES, watchAll } from "./messages.ts";
 import { startPacer } from "./pacer-main.ts";
 import { WatchStream } from "./watch-stream.ts";
 
-export type Job = { readonly port: number; readonly connections: number } & (
-  | { readonly kind: "put"; readonly streams: number; readonly count: number; readonly keys: number }
-  | {
-      readonly kind: "put-rate";
-      readonly perSecond: number;
-      readonly warmUpSeconds: number;
-      readonly seconds: number;
-      readonly keys: number;
-    }
-  /** Fills with keys 0 to count - 1. */
-  | { readonly kind: "fill"; readonly count: number }
-  /** Each connection reads all `keys` over and over, a page after the other. */
-  | { readonly kind: "scan"; readonly keys: number; readonly page: number; readonly seconds: number }
-  | { readonly kind: "watch"; readonly watchers: number; readonly events: number }
-);
-
-export type LoadResult = {
-  /** Puts, keys, or events delivered. */
-  readonly perSecond: number;
-  /** Of a call at a fixed rate, from the moment it was due; 0 for other loads. */
-  readonly p50Micros: number;
-  readonly p99Micros: number;
-  /** p99 of how late this load itself was. */
-  readonly lateMicros: number;
-  /** Calls that the server refused; a closed loop made them again. */
-  readonly refused: number;
-};
-
-const HOST = "127.0.0.1";
-const PUT = unaryMethod(KVService.put.path);
-const RANGE = unaryMethod(KVService.range.path);
-const TXN = unaryMethod(KVService.txn.path);
-/** Puts of one transaction: etcd takes 128 by default. */
-const FILL_BATCH = 100;
+/** etcd accepts 128 operations in a transaction by default. */
+const FILL_BATCH_PUTS = 100;
+const FILL_BATCH_BYTES = 200_000;
 const FILL_STREAMS = 2;
-/** Puts under way beneath the watchers: enough to keep a member busy, few enough to leave it batches of a few events. */
+/** A prime above any number of keys, so steps of this size visit each key once. */
+const STRIDE = 2 ** 31 - 1;
+/** Enough concurrent puts to keep a member busy, and few enough that its batches have only a few events. */
 const WATCH_PUTS = 16;
-/** A load that sends at a fixed rate queues what the server does not take; this is 20 s of the fastest. */
-const MAX_WAITING_CALLS = 1_000_000;
-/** Refused calls after which a closed loop gives up: a few batches around an election, no more. */
-const MAX_REFUSED = 10_000;
-/** What a refused call counts as: longer than any that was served, as its client has to come again. */
+/** The latency that a refused call counts as: more than that of any served call, because its client must retry. */
 const REFUSED_MICROS = 10_000_000;
 
-export function runJob(job: Job): Promise<LoadResult> {
-  switch (job.kind) {
-    case "put": {
-      const puts = new Puts(job.keys);
-      return closedLoop(job, { method: PUT, streams: job.streams, calls: job.count, request: () => puts.next() });
+type Rate = { readonly perSecond: number; readonly refused: number };
+
+/** Makes `count` puts over `keys` keys, in a closed loop. */
+export async function put(job: Target & { streams: number; count: number; keys: number }): Promise<Rate> {
+  const connections = new Connections(job);
+  let sent = 0;
+  const seconds = await runWorkers(job.connections * job.streams, async (worker) => {
+    const puts = new Puts();
+    while (sent < job.count) await connections.call(worker, PUT, puts.request(sent++ % job.keys));
+  });
+  return { perSecond: job.count / seconds, refused: connections.refused };
+}
+
+/** Keys 0 to `keys` - 1, each written `passes` times. */
+export type DataSet = { readonly keys: number; readonly valueBytes: number; readonly passes: number };
+
+/** The key numbers of each transaction of a fill. A pass has a different order than the previous one. */
+export function* fillBatches({ keys, valueBytes, passes }: DataSet): Generator<number[]> {
+  const size = Math.min(FILL_BATCH_PUTS, Math.ceil(FILL_BATCH_BYTES / valueBytes));
+  for (let pass = 0, key = 0; pass < passes; pass++) {
+    const step = pass % 2 === 0 ? 1 : STRIDE % keys;
+    for (let left = keys; left > 0; left -= size) {
+      const batch: number[] = [];
+      for (; batch.length < Math.min(size, left); key = (key + step) % keys) batch.push(key);
+      yield batch;
     }
-    case "fill": {
-      const calls = Math.ceil(job.count / FILL_BATCH);
-      const request = (i: number): Uint8Array => fillOf(i * FILL_BATCH, FILL_BATCH);
-      return closedLoop(job, { method: TXN, streams: FILL_STREAMS, calls, request });
-    }
-    case "put-rate":
-      return putAtRate(job);
-    case "scan":
-      return scan(job);
-    case "watch":
-      return watch(job);
   }
 }
 
-type Target = { readonly port: number; readonly connections: number };
-
-function connect({ port, connections }: Target): GrpcClient[] {
-  const turn = new Turn();
-  return Array.from(
-    { length: connections },
-    () => new GrpcClient({ host: HOST, port, turn, maxWaitingCalls: MAX_WAITING_CALLS }),
-  );
-}
-
-/** The connection stands: a call came back. */
-function opened(client: GrpcClient): Promise<void> {
-  return new Promise((resolve) => {
-    client.unary(PUT, new Puts(1).next(), {}, (status) => {
-      check(status);
-      resolve();
-    });
+export async function fill(job: Target & DataSet): Promise<{ seconds: number; refused: number }> {
+  const connections = new Connections(job);
+  const batches = fillBatches(job);
+  const seconds = await runWorkers(job.connections * FILL_STREAMS, async (worker) => {
+    const requests = new PutBatches(job.valueBytes);
+    for (const batch of batches) await connections.call(worker, TXN, requests.request(batch));
   });
-}
-
-function check(status: Status): void {
-  if (status.code !== StatusCode.OK) throw new Error(`the load met status ${status.code}: ${status.message}`);
-}
-
-type Loop = {
-  readonly method: typeof PUT;
-  readonly streams: number;
-  readonly calls: number;
-  readonly request: (i: number) => Uint8Array;
-};
-
-/** Every stream sends its next call when the last one was answered. A refused call is made again: what counts is what was done. */
-function closedLoop(target: Target, { method, streams, calls, request }: Loop): Promise<LoadResult> {
-  return new Promise((resolve) => {
-    const clients = connect(target);
-    const startedAt = performance.now();
-    let sent = 0;
-    let answered = 0;
-    let refused = 0;
-    const send = (client: GrpcClient, bytes: Uint8Array): void => {
-      client.unary(method, bytes, {}, (status) => {
-        if (status.code !== StatusCode.OK) {
-          if (++refused > MAX_REFUSED) check(status);
-          return send(client, bytes);
-        }
-        if (++answered === calls) resolve({ ...rate(calls, performance.now() - startedAt), refused });
-        else next(client);
-      });
-    };
-    const next = (client: GrpcClient): void => {
-      if (sent < calls) send(client, request(sent++));
-    };
-    for (let i = 0; i < streams; i++) for (const client of clients) next(client);
-  });
+  return { seconds, refused: connections.refused };
 }
 
 /**
- * An open loop: a burst every millisecond, whatever became of the ones before. A call's latency counts from the moment its burst was due, so
- * that a server that stalls pays for all the calls that it kept waiting, and this process for its own delays.
+ * An open loop: a burst every millisecond, whether or not earlier calls have returned. Latency counts from the time a burst was due, so a
+ * stall counts for every call that it delayed. `lateMicros` is the p99 of this process's own delay.
  */
-async function putAtRate(job: Job & { readonly kind: "put-rate" }): Promise<LoadResult> {
-  const clients = connect(job);
-  await Promise.all(clients.map(opened));
-  const puts = new Puts(job.keys);
+export async function putAtRate(
+  job: Target & { perSecond: number; warmUpSeconds: number; seconds: number; keys: number },
+): Promise<{ p50Micros: number; p99Micros: number; lateMicros: number; refused: number }> {
+  const connections = new Connections(job);
+  await runWorkers(job.connections, (worker) => connections.call(worker, PUT, singlePut()));
+  const puts = new Puts();
   const warmUp = Math.floor(job.warmUpSeconds * job.perSecond);
   const calls = warmUp + Math.floor(job.seconds * job.perSecond);
-  const micros = new Float64Array(calls);
+  const latency = async (call: number, dueAt: number): Promise<number> => {
+    const outcome = await connections.attempt(call, PUT, puts.request(call % job.keys).slice());
+    return outcome instanceof Uint8Array ? (performance.now() - dueAt) * 1_000 : REFUSED_MICROS;
+  };
+  const sent: Promise<number>[] = [];
   const late: number[] = [];
-  return new Promise((resolve) => {
-    let sent = 0;
-    let answered = 0;
-    let refused = 0;
-    const send = (dueAt: number): void => {
-      const index = sent++;
-      const client = clients[index % clients.length] as GrpcClient;
-      client.unary(PUT, puts.next(), {}, (status) => {
-        if (status.code === StatusCode.OK) micros[index] = (performance.now() - dueAt) * 1_000;
-        else micros[index] = REFUSED_MICROS;
-        if (status.code !== StatusCode.OK) refused++;
-        if (++answered === calls) finish();
-      });
-    };
+  await new Promise<void>((resolve) => {
     const stop = startPacer((dueAt, elapsedMs) => {
       late.push((performance.now() - dueAt) * 1_000);
       const due = Math.min(calls, Math.floor((elapsedMs * job.perSecond) / 1_000));
-      while (sent < due) send(dueAt);
-      if (sent === calls) stop();
+      while (sent.length < due) sent.push(latency(sent.length, dueAt));
+      if (due < calls) return;
+      stop();
+      resolve();
     });
-    const finish = (): void => {
-      const sample = Array.from(micros.subarray(warmUp));
-      const [p50Micros, p99Micros] = [percentile(sample, 0.5), percentile(sample, 0.99)];
-      resolve({ perSecond: job.perSecond, p50Micros, p99Micros, lateMicros: percentile(late, 0.99), refused });
-    };
   });
+  const micros = await Promise.all(sent.slice(warmUp));
+  const [p50Micros, p99Micros] = [percentile(micros, 0.5), percentile(micros, 0.99)];
+  return { p50Micros, p99Micros, lateMicros: percentile(late, 0.99), refused: connections.refused };
 }
 
-function scan(job: Job & { readonly kind: "scan" }): Promise<LoadResult> {
-  const pages = Array.from({ length: job.keys / job.page }, (_, i) => pageOf(i * job.page, job.keys, job.page));
-  const clients = connect(job);
-  return new Promise((resolve) => {
+/** Each connection reads all `keys` repeatedly, page by page. The rate is in keys. */
+export async function scan(
+  job: Target & { keys: number; page: number; warmUpSeconds: number; seconds: number },
+): Promise<Rate> {
+  const sorted = Array.from({ length: job.keys }, (_, i) => keyOf(i)).sort(compareBytes);
+  const pages = sorted.filter((_, i) => i % job.page === 0).map((key) => pageOf(key, job.page));
+  const connections = new Connections(job);
+  const rateDuring = async (seconds: number): Promise<number> => {
     const startedAt = performance.now();
     let read = 0;
-    let open = clients.length;
-    const next = (client: GrpcClient, page: number): void => {
-      const elapsedMs = performance.now() - startedAt;
-      if (elapsedMs >= job.seconds * 1_000) {
-        if (--open === 0) resolve(rate(read, elapsedMs));
-        return;
+    await runWorkers(job.connections, async (worker) => {
+      for (let i = 0; secondsSince(startedAt) < seconds; i++, read += job.page) {
+        const response = await connections.call(worker, RANGE, pages[i % pages.length] as Uint8Array);
+        if (response.length < job.page * (KEY_BYTES + VALUE_BYTES)) throw new Error("a page is incomplete");
+        // Left to the collector, long responses cost this process as much as they cost the server.
+        freeBytes(response);
       }
-      client.unary(RANGE, pages[page] as Uint8Array, {}, (status, answer) => {
-        check(status);
-        // Left to the collector, long answers cost this process as much as they cost their server.
-        if (answer !== undefined) freeBytes(answer);
-        read += job.page;
-        next(client, (page + 1) % pages.length);
-      });
-    };
-    for (const client of clients) next(client, 0);
-  });
-}
-
-/** All watchers see every key; the clock runs from the first put to the last event. */
-async function watch(job: Job & { readonly kind: "watch" }): Promise<LoadResult> {
-  const { port, connections, watchers, events } = job;
-  const want = watchers * events;
-  let onCount = (): void => {};
-  const streams = Array.from(
-    { length: connections },
-    () => new WatchStream(port, WatchService.watch.path, () => onCount()),
-  );
-  const count = (of: "created" | "events"): number => streams.reduce((sum, { tally }) => sum + tally[of], 0);
-  const reached = (of: "created" | "events", goal: number): Promise<void> =>
-    new Promise((resolve) => {
-      onCount = () => {
-        if (count(of) >= goal) resolve();
-      };
     });
-  const created = reached("created", watchers);
-  const create = watchAll();
-  for (let i = 0; i < watchers; i++) (streams[i % connections] as WatchStream).send(create);
-  await created;
-  const puts = new Puts(events);
-  const delivered = reached("events", want);
-  const startedAt = performance.now();
-  const target = { port, connections: 1 };
-  await closedLoop(target, { method: PUT, streams: WATCH_PUTS, calls: events, request: () => puts.next() });
-  await delivered;
-  return rate(want, performance.now() - startedAt);
+    return read / secondsSince(startedAt);
+  };
+  await rateDuring(job.warmUpSeconds);
+  return { perSecond: await rateDuring(job.seconds), refused: connections.refused };
 }
 
-function rate(count: number, elapsedMs: number): LoadResult {
-  return { perSecond: (count * 1_000) / elapsedMs, p50Micros: 0, p99Micros: 0, lateMicros: 0, refused: 0 };
+/** Every watcher sees every put. The rate is in events, from the first put to the last event. */
+export async function watch(job: Target & { watchersEach: number; puts: number }): Promise<Rate> {
+  const { port, connections, watchersEach, puts } = job;
+  const streams = Array.from({ length: connections }, () => new WatchStream(port));
+  for (const stream of streams) for (let i = 0; i < watchersEach; i++) stream.send(watchAll(false));
+  for (const stream of streams) await stream.until("created", watchersEach);
+  const startedAt = performance.now();
+  const { refused } = await put({ port, connections: 1, streams: WATCH_PUTS, count: puts, keys: puts });
+  for (const stream of streams) await stream.until("events", watchersEach * puts);
+  return { perSecond: (connections * watchersEach * puts) / secondsSince(startedAt), refused };
 }

@@ -1,14 +1,14 @@
 /** Puts of long values, where copies, checksums and the disk count and the work for each call does not. */
 import { Cluster } from "./cluster.ts";
 import type { RowName } from "./figures.ts";
-import { putOf } from "./messages.ts";
+import { singlePut } from "./messages.ts";
 import { type PutShape, putLoad, record, type Turn } from "./scenarios.ts";
 
 /** A fast disk fills the default quota within the load. */
 const QUOTA_BYTES = 8 * 2 ** 30;
 
-export const PUT_10K: PutShape = { request: putOf(0, 10_000), connections: 100, streams: 1 };
-export const PUT_1M: PutShape = { request: putOf(0, 1_000_000), connections: 8, streams: 1 };
+export const PUT_10K: PutShape = { request: singlePut(10_000), connections: 100, streams: 1 };
+export const PUT_1M: PutShape = { request: singlePut(1_000_000), connections: 8, streams: 1 };
 
 export const LONG_VALUES: readonly RowName[] = ["put10k", "put1m"];
 

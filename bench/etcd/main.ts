@@ -13,6 +13,8 @@ import { chartPage } from "./chart.ts";
 import { memberLogs, removeFolder } from "./cluster.ts";
 import { Figures, ROWS, type RowName, type Side } from "./figures.ts";
 import { FRESH, fresh } from "./fresh.ts";
+import { kubernetes } from "./kubernetes.ts";
+import { largeStore } from "./large-store.ts";
 import { LONG_VALUES, longValues } from "./long-values.ts";
 import { describeMachine, machineText, textTable, writePage } from "./report.ts";
 import {
@@ -49,6 +51,8 @@ const ROUND: readonly Scenario[] = [
   { name: "users and TLS", rows: SECURED, run: secured },
   { name: "new members", rows: FRESH, run: fresh },
   { name: "long values", rows: LONG_VALUES, run: longValues },
+  { name: "Kubernetes writes", rows: ["kube", "kubecpu"], run: kubernetes },
+  { name: "large store", rows: ["fill"], run: largeStore },
 ];
 /** Run once, behind the rounds: what fills the disk's write cache comes last. */
 const ONCE: readonly Scenario[] = [

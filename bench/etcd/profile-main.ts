@@ -1,18 +1,21 @@
 /**
- * `npm run profile -- NAME [--seconds N] [--top N]`: ours under the load of one row, each member with Node's profiler, a follower like the
+ * `npm run profile -- NAME [--seconds N] [--keys N] [--top N]`: ours under the load of one row, each member with Node's profiler, a follower like the
  * leader. Leaves .cpuprofile files (Chrome's DevTools and speedscope open them) and prints where each thread's time went.
  */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { Cluster, removeFolder } from "./cluster.ts";
+import { Cluster, LARGE_QUOTA, removeFolder } from "./cluster.ts";
 import { selfTimes } from "./cpu-profile.ts";
+import { kubernetesLoad } from "./kubernetes.ts";
+import { writtenTwice } from "./large-store.ts";
 import { runLoad } from "./loader.ts";
 import { PUT_1M, PUT_10K } from "./long-values.ts";
 import {
   CONNECTIONS,
   filledAndStopped,
+  fillLoad,
   getLoad,
   lonePuts,
   putLoad,
@@ -25,7 +28,7 @@ import { findH2load, findSubject, PlainError } from "./systems.ts";
 
 const DEFAULT_SECONDS = 10;
 const DEFAULT_TOP = 25;
-const START_KEYS = 1_000_000;
+const DEFAULT_KEYS = 1_000_000;
 const WATCHED_EVENTS = 1_000;
 const KEYS = 100_000;
 /** Kept out of the repository. */
@@ -37,6 +40,8 @@ type Load = { readonly members: 1 | 3; readonly run: (turn: LoadTurn, cluster: C
 /** The loads by the names of the rows. "start" is not among them: it has none. */
 const LOADS: Readonly<Record<string, Load>> = {
   put3: { members: 3, run: putLoad },
+  kube: { members: 3, run: kubernetesLoad },
+  fill: { members: 1, run: (turn, cluster) => fillLoad(turn, cluster, writtenTwice(keys)) },
   lat3: { members: 3, run: lonePuts },
   put10k: { members: 3, run: (turn, cluster) => putLoad(turn, cluster, PUT_10K) },
   put1m: { members: 3, run: (turn, cluster) => putLoad(turn, cluster, PUT_1M) },
@@ -46,13 +51,13 @@ const LOADS: Readonly<Record<string, Load>> = {
   sget1: { members: 1, run: (turn, cluster) => getLoad(turn, cluster, true) },
   put1: { members: 1, run: putLoad },
   watch: { members: 1, run: watchers },
-  range: { members: 1, run: (turn, cluster) => scanLoad(turn, cluster.leaderPort, turn.scale.seconds) },
+  range: { members: 1, run: (turn, cluster) => scanLoad(turn, cluster, turn.scale.seconds) },
 };
 const NAMES = [...Object.keys(LOADS), "start"].join(", ");
 
 function putKeys(turn: LoadTurn, cluster: Cluster): Promise<void> {
   const target = { port: cluster.leaderPort, connections: CONNECTIONS };
-  return again(turn, () => runLoad({ kind: "put", ...target, streams: STREAMS, count: KEYS, keys: KEYS }));
+  return again(turn, () => runLoad(turn, "put", { ...target, streams: STREAMS, count: KEYS, keys: KEYS }));
 }
 
 function watchers(turn: LoadTurn, cluster: Cluster): Promise<void> {
@@ -76,7 +81,7 @@ async function profiled(
   const { members, data, folder } = options;
   const command = (member: number): ReturnType<typeof findSubject> =>
     findSubject(["--cpu-prof", `--cpu-prof-dir=${memberFolder(folder, member)}`]);
-  const cluster = await Cluster.start({ system: command(0), members, folder: data, command });
+  const cluster = await Cluster.start({ system: command(0), members, folder: data, command, flags: LARGE_QUOTA });
   try {
     await work(cluster);
   } finally {
@@ -129,7 +134,7 @@ async function main(name: string | undefined): Promise<void> {
   const folder = join(RESULTS, `${name}-${new Date().toISOString().slice(0, 19).replaceAll(/[-:]/g, "")}`);
   process.on("exit", () => removeFolder(data));
   if (load === undefined) {
-    await filledAndStopped({ system: findSubject(), members: 1, folder: data }, START_KEYS);
+    await filledAndStopped({ log: print }, { system: findSubject(), members: 1, folder: data }, keys);
     return await profiled({ members: 1, data, folder }, async () => {});
   }
   const h2load = findH2load();
@@ -146,10 +151,12 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     seconds: { type: "string", default: String(DEFAULT_SECONDS) },
+    keys: { type: "string", default: String(DEFAULT_KEYS) },
     top: { type: "string", default: String(DEFAULT_TOP) },
   },
 });
 const seconds = Number(values.seconds);
+const keys = Number(values.keys);
 const top = Number(values.top);
 // So that what is done at exit is done.
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => process.exit(1));

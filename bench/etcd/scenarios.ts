@@ -7,7 +7,8 @@ import { Cluster } from "./cluster.ts";
 import type { Figures, RowName, Side } from "./figures.ts";
 import { type H2loadJob, h2loadLatency, h2loadThroughput, type Latency } from "./h2load.ts";
 import { runLoad } from "./loader.ts";
-import { getOf, putOf } from "./messages.ts";
+import type { DataSet } from "./loads.ts";
+import { singleGet, singlePut, VALUE_BYTES } from "./messages.ts";
 import type { System } from "./systems.ts";
 
 /** How much of everything. */
@@ -19,6 +20,7 @@ export type Scale = {
   readonly memoryPuts: number;
   readonly memoryKeys: number;
   readonly startKeys: number;
+  readonly largeKeys: number;
 };
 
 export const FULL: Scale = {
@@ -29,6 +31,7 @@ export const FULL: Scale = {
   memoryPuts: 1_000_000,
   memoryKeys: 100_000,
   startKeys: 1_000_000,
+  largeKeys: 2_000_000,
 };
 
 /** Two rounds, a fifth of the keys: for a look in between. */
@@ -40,6 +43,7 @@ export const QUICK: Scale = {
   memoryPuts: 200_000,
   memoryKeys: 100_000,
   startKeys: 200_000,
+  largeKeys: 200_000,
 };
 
 export const CONNECTIONS = 100;
@@ -103,8 +107,7 @@ export async function three(turn: Turn): Promise<void> {
       const { warmUpSeconds, seconds } = scale;
       const rate = { perSecond: Math.floor(peak / 2), warmUpSeconds, seconds: seconds + TAIL_EXTRA_SECONDS };
       const keys = scale.memoryKeys;
-      const result = await runLoad({
-        kind: "put-rate",
+      const result = await runLoad(turn, "putAtRate", {
         port: cluster.leaderPort,
         connections: CONNECTIONS,
         keys,
@@ -112,7 +115,7 @@ export async function three(turn: Turn): Promise<void> {
       });
       add("p99", result.p99Micros);
       const late = `p50 ${result.p50Micros.toFixed(0)} us, the load's own delay p99 ${result.lateMicros.toFixed(0)} us`;
-      turn.log(`    at ${rate.perSecond}/s: ${late}, ${result.cores.toFixed(2)} cores, ${result.refused} refused`);
+      turn.log(`    at ${rate.perSecond}/s: ${late}`);
     }
     await noteLeader(turn, cluster);
   } finally {
@@ -129,8 +132,8 @@ export async function one(turn: Turn): Promise<void> {
   try {
     const port = cluster.leaderPort;
     if (wants("put1")) record(turn, "put1", (await putLoad(turn, cluster)).perSecond);
-    if (wants("range")) record(turn, "range", await scanLoad(turn, port, scale.seconds));
-    if (wants("range1k")) record(turn, "range1k", await scanLoad(turn, port, scale.seconds / 2, LONG_PAGE));
+    if (wants("range")) record(turn, "range", await scanLoad(turn, cluster, scale.seconds));
+    if (wants("range1k")) record(turn, "range1k", await scanLoad(turn, cluster, scale.seconds / 2, LONG_PAGE));
     if (wants("watch")) record(turn, "watch", await watchLoad(turn, port, scale.watchedEvents));
   } finally {
     await cluster.stop();
@@ -155,12 +158,12 @@ export async function memory(turn: Turn): Promise<void> {
 /** Records the leader's memory after so many more puts. @returns their rate. */
 async function putAndWeigh(turn: Turn, cluster: Cluster, row: RowName, count: number): Promise<number> {
   const load = { port: cluster.leaderPort, connections: CONNECTIONS, streams: STREAMS, keys: turn.scale.memoryKeys };
-  const { perSecond, cores, refused } = await runLoad({ kind: "put", ...load, count });
+  const { perSecond } = await runLoad(turn, "put", { ...load, count });
   await new Promise((settled) => setTimeout(settled, SETTLE_MS));
   const { residentMb, anonymousMb, peakMb } = cluster.leaderMemory();
   record(turn, row, residentMb);
   const parts = `${anonymousMb.toFixed(0)} MB without pages of files, at most ${peakMb.toFixed(0)} MB`;
-  turn.log(`    of these ${parts}; the load took ${cores.toFixed(2)} cores, ${refused} refused`);
+  turn.log(`    of these ${parts}`);
   return perSecond;
 }
 
@@ -200,9 +203,9 @@ export async function newMember(turn: Turn): Promise<void> {
   const cluster = await Cluster.start({ ...options, members: 3 });
   try {
     const target = { port: cluster.leaderPort, connections: FILL_CONNECTIONS };
-    await runLoad({ kind: "fill", ...target, count: turn.scale.startKeys });
+    await fillLoad(turn, cluster, writtenOnce(turn.scale.startKeys));
     // Behind the rows some entries that weigh nothing: both systems keep the last 5,000 for followers.
-    await runLoad({ kind: "put", ...target, streams: STREAMS, count: JOIN_LAST_PUTS, keys: 1 });
+    await runLoad(turn, "put", { ...target, streams: STREAMS, count: JOIN_LAST_PUTS, keys: 1 });
     await new Promise((settled) => setTimeout(settled, SETTLE_MS));
     const before = cluster.cpuSeconds();
     record(turn, "join", await cluster.join(options));
@@ -217,7 +220,7 @@ export const START: readonly RowName[] = ["start"];
 /** Fills once, then stops and starts the member once a round. */
 export async function start(turn: Turn): Promise<void> {
   const options = { system: turn.system, members: 1, folder: turn.folder };
-  await filledAndStopped(options, turn.scale.startKeys);
+  await filledAndStopped(turn, options, turn.scale.startKeys);
   for (let i = 0; i < turn.scale.rounds; i++) {
     const { cluster, elapsedMs } = await Cluster.startUntilRead(options);
     await cluster.stop();
@@ -226,17 +229,21 @@ export async function start(turn: Turn): Promise<void> {
 }
 
 /** A member with so many keys, ended in good order. */
-export async function filledAndStopped(options: Parameters<typeof Cluster.start>[0], count: number): Promise<void> {
+export async function filledAndStopped(
+  turn: Pick<Turn, "log">,
+  options: Parameters<typeof Cluster.start>[0],
+  count: number,
+): Promise<void> {
   const cluster = await Cluster.start(options);
   try {
-    await runLoad({ kind: "fill", port: cluster.leaderPort, connections: FILL_CONNECTIONS, count });
+    await fillLoad(turn, cluster, writtenOnce(count));
   } finally {
     await cluster.stop();
   }
 }
 
 /** What a load needs to know of a turn. */
-type LoadTurn = Pick<Turn, "scale" | "h2load" | "folder" | "log">;
+export type LoadTurn = Pick<Turn, "scale" | "h2load" | "folder" | "log">;
 
 export function h2loadJob({ scale, h2load, folder }: LoadTurn, cluster: Cluster): Omit<H2loadJob, "path" | "request"> {
   const { warmUpSeconds, seconds } = scale;
@@ -245,7 +252,13 @@ export function h2loadJob({ scale, h2load, folder }: LoadTurn, cluster: Cluster)
 }
 
 export function lonePuts(turn: LoadTurn, cluster: Cluster): Promise<Latency> {
-  return h2loadLatency({ ...h2loadJob(turn, cluster), path: PUT_PATH, request: putOf(0), connections: 1, streams: 1 });
+  return h2loadLatency({
+    ...h2loadJob(turn, cluster),
+    path: PUT_PATH,
+    request: singlePut(),
+    connections: 1,
+    streams: 1,
+  });
 }
 
 /** What is put, and how many at a time. */
@@ -262,7 +275,7 @@ export async function putLoad(
   const { perSecond, answers } = await h2loadThroughput({
     ...h2loadJob(turn, cluster),
     path: PUT_PATH,
-    request: putOf(0),
+    request: singlePut(),
     ...shape,
   });
   const cpu = cluster.cpuSeconds() - before.cpu;
@@ -275,8 +288,8 @@ export async function putLoad(
 /** Throughput of gets of one key of 256 octets. */
 export async function getLoad(turn: LoadTurn, cluster: Cluster, isSerializable: boolean): Promise<number> {
   const caller = new Caller("127.0.0.1", cluster.leaderPort);
-  await caller.call(PUT_PATH, putOf(0));
-  const request = getOf(0, isSerializable);
+  await caller.call(PUT_PATH, singlePut());
+  const request = singleGet(isSerializable);
   const right = (await caller.call(RANGE_PATH, request)).length;
   caller.close();
   const { perSecond, answerBytes } = await h2loadThroughput({ ...h2loadJob(turn, cluster), path: RANGE_PATH, request });
@@ -285,27 +298,36 @@ export async function getLoad(turn: LoadTurn, cluster: Cluster, isSerializable: 
   return perSecond;
 }
 
+export function writtenOnce(keys: number): DataSet {
+  return { keys, valueBytes: VALUE_BYTES, passes: 1 };
+}
+
+/** Returns the seconds that it took. */
+export async function fillLoad(turn: Pick<Turn, "log">, cluster: Cluster, data: DataSet): Promise<number> {
+  const before = cluster.cpuSeconds();
+  const { seconds } = await runLoad(turn, "fill", { port: cluster.leaderPort, connections: FILL_CONNECTIONS, ...data });
+  const cpuMicros = ((cluster.cpuSeconds() - before) * 1e6) / (data.keys * data.passes);
+  turn.log(`    ${data.keys} keys in ${seconds.toFixed(1)} s, ${cpuMicros.toFixed(1)} us of CPU per put`);
+  return seconds;
+}
+
 export async function scanLoad(
   turn: LoadTurn,
-  port: number,
+  cluster: Cluster,
   seconds: number,
   page: number = RANGE_PAGE,
 ): Promise<number> {
-  await runLoad({ kind: "fill", port, connections: FILL_CONNECTIONS, count: RANGE_KEYS });
-  const scan = { keys: RANGE_KEYS, page, seconds };
-  const { perSecond, cores } = await runLoad({ kind: "scan", port, connections: SCAN_CONNECTIONS, ...scan });
-  turn.log(`    the reader took ${cores.toFixed(2)} cores`);
-  return perSecond;
+  await fillLoad(turn, cluster, writtenOnce(RANGE_KEYS));
+  const scan = { keys: RANGE_KEYS, page, warmUpSeconds: turn.scale.warmUpSeconds, seconds };
+  return (await runLoad(turn, "scan", { port: cluster.leaderPort, connections: SCAN_CONNECTIONS, ...scan })).perSecond;
 }
 
-export async function watchLoad(turn: LoadTurn, port: number, events: number): Promise<number> {
-  const job = { kind: "watch", port, connections: WATCH_CONNECTIONS, watchers: WATCHERS, events } as const;
-  const { perSecond, cores } = await runLoad(job);
-  turn.log(`    the watchers took ${cores.toFixed(2)} cores`);
-  return perSecond;
+export async function watchLoad(turn: LoadTurn, port: number, puts: number): Promise<number> {
+  const job = { port, connections: WATCH_CONNECTIONS, watchersEach: WATCHERS / WATCH_CONNECTIONS, puts };
+  return (await runLoad(turn, "watch", job)).perSecond;
 }
 
-async function noteLeader({ log }: Turn, cluster: Cluster): Promise<void> {
+export async function noteLeader({ log }: Turn, cluster: Cluster): Promise<void> {
   if (!(await cluster.isLeaderTheSame())) log("    note: leadership moved meanwhile; run this again");
 }
 

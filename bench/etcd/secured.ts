@@ -21,7 +21,7 @@ import { Caller } from "./caller.ts";
 import { Cluster } from "./cluster.ts";
 import type { RowName } from "./figures.ts";
 import { type H2loadJob, h2loadThroughput } from "./h2load.ts";
-import { getOf, putOf } from "./messages.ts";
+import { singleGet, singlePut } from "./messages.ts";
 import { h2loadJob, PUT_PATH, RANGE_PATH, record, type Turn } from "./scenarios.ts";
 
 export const SECURED: readonly RowName[] = ["tput", "uput", "uget"];
@@ -50,7 +50,8 @@ export async function secured(turn: Turn): Promise<void> {
 /** Calls a second. */
 async function rateOf(job: Omit<H2loadJob, "path" | "request">, caller: Caller, what: "put" | "get"): Promise<number> {
   const before = await caller.revision();
-  const work = what === "put" ? { path: PUT_PATH, request: putOf(0) } : { path: RANGE_PATH, request: getOf(0, false) };
+  const work =
+    what === "put" ? { path: PUT_PATH, request: singlePut() } : { path: RANGE_PATH, request: singleGet(false) };
   const { perSecond, answers, answerBytes } = await h2loadThroughput({ ...job, ...work });
   // An error has no message.
   if (answerBytes < 1) throw new Error("the answers are empty");

@@ -1,11 +1,12 @@
 /**
  * A watch stream that counts: HTTP/2 with just enough in it for one call on one connection. packages/grpc takes about a microsecond a message,
- * which is more than a server should; a client that costs as much would be what is measured. Windows are as wide as they can be, so that no
- * update is ever due within a run. Reads no header: a stream that ends, for whatever reason, fails the run.
+ * which is more than a server should; a client that costs as much would be what is measured. Windows are as wide as they can be, so that
+ * updates are rare. Reads no header: a stream that ends, for whatever reason, fails the run.
  */
 import { connect, type Socket } from "node:net";
+import { WatchService } from "@quorate/proto";
 import { Records } from "./records.ts";
-import { WatchTally } from "./watch-tally.ts";
+import { type EventCheck, WatchTally } from "./watch-tally.ts";
 
 const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const FRAME_HEAD_BYTES = 9;
@@ -14,6 +15,8 @@ const STREAM = 1;
 const MAX_WINDOW = 2 ** 31 - 1;
 const DEFAULT_WINDOW = 65_535;
 const INITIAL_WINDOW_SIZE = 4;
+const WINDOW_UPDATE_BYTES = 16 * 2 ** 20;
+const WAIT_LIMIT_MS = 120_000;
 
 const FrameType = { Data: 0, Headers: 1, RstStream: 3, Settings: 4, Ping: 6, GoAway: 7, WindowUpdate: 8 } as const;
 const Flag = { EndStream: 1, Ack: 1, EndHeaders: 4, Padded: 8 } as const;
@@ -22,7 +25,10 @@ const NOTHING: Buffer = Buffer.alloc(0);
 const INPUT: Buffer = Buffer.alloc(256 * 1024);
 
 export class WatchStream {
-  readonly tally: WatchTally = new WatchTally();
+  readonly tally: WatchTally;
+  /** Bytes of DATA since the last window update. */
+  #received = 0;
+  #onChunk: (() => void) | undefined;
   readonly #socket: Socket;
   readonly #frames = new Records(
     FRAME_HEAD_BYTES,
@@ -35,11 +41,11 @@ export class WatchStream {
     (bytes, at, end) => this.tally.add(bytes, at + MESSAGE_HEAD_BYTES, end),
   );
 
-  /** @param onCount after each chunk, when the tally may have changed. */
-  constructor(port: number, path: string, onCount: () => void) {
+  constructor(port: number, check?: EventCheck) {
+    this.tally = new WatchTally(check);
     const callback = (length: number): boolean => {
       this.#frames.push(INPUT, 0, length);
-      onCount();
+      this.#onChunk?.();
       return true;
     };
     const socket = connect({ host: "127.0.0.1", port, noDelay: true, onread: { buffer: INPUT, callback } });
@@ -53,7 +59,7 @@ export class WatchStream {
     socket.write(PREFACE, "latin1");
     this.#write(FrameType.Settings, 0, 0, setting(INITIAL_WINDOW_SIZE, MAX_WINDOW));
     this.#write(FrameType.WindowUpdate, 0, 0, uint32(MAX_WINDOW - DEFAULT_WINDOW));
-    this.#write(FrameType.Headers, Flag.EndHeaders, STREAM, headerBlock(path, `127.0.0.1:${port}`));
+    this.#write(FrameType.Headers, Flag.EndHeaders, STREAM, headerBlock(WatchService.watch.path, `127.0.0.1:${port}`));
   }
 
   /** Sends one message, of at most one frame. */
@@ -61,6 +67,28 @@ export class WatchStream {
     const head = Buffer.alloc(MESSAGE_HEAD_BYTES);
     head.writeUInt32BE(message.length, 1);
     this.#write(FrameType.Data, 0, STREAM, Buffer.concat([head, message]));
+  }
+
+  /** Waits until the tally reaches `goal`. Only one caller may wait at a time. */
+  until(counter: "created" | "events", goal: number): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const fail = (): void => reject(new Error(`a watch stream has ${this.tally[counter]} of ${goal} ${counter}`));
+      const timer = setTimeout(fail, WAIT_LIMIT_MS);
+      this.#onChunk = () => {
+        if (this.tally[counter] < goal) return;
+        this.#onChunk = undefined;
+        clearTimeout(timer);
+        resolve();
+      };
+      this.#onChunk();
+    });
+  }
+
+  #replenishWindows(bytes: number): void {
+    this.#received += bytes;
+    if (this.#received < WINDOW_UPDATE_BYTES) return;
+    for (const stream of [0, STREAM]) this.#write(FrameType.WindowUpdate, 0, stream, uint32(this.#received));
+    this.#received = 0;
   }
 
   #write(type: number, flags: number, stream: number, payload: Buffer): void {
@@ -80,6 +108,7 @@ export class WatchStream {
       case FrameType.Data:
         if ((flags & Flag.Padded) !== 0) throw new Error("padding in a watch");
         this.#messages.push(bytes, start, end);
+        this.#replenishWindows(end - start);
         break;
       case FrameType.Headers:
         if ((flags & Flag.EndStream) !== 0) throw new Error("a watch ended");
