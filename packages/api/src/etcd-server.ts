@@ -87,6 +87,8 @@ export interface EtcdServer {
   readonly backendSize: { readonly sizeBytes: number; readonly sizeInUseBytes: number };
   /** Too little room is left, on the disks of most members, for anything that grows. */
   readonly isDiskLow: boolean;
+  /** Whether this member or another voter is near its memory limit, so that requests that add data are refused. */
+  readonly isMemoryLow?: boolean;
   /** Undefined where tokens are the simple ones that the machine keeps. */
   readonly signedTokens: SignedTokens | undefined;
   /** What services wait with: they have no other clock than this and `now`. */

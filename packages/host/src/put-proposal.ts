@@ -1,27 +1,40 @@
-/** A put on its way into the log: the bytes of the client's request go in as they came, and only who asks is written in front of the log's own codec. */
+/** Wraps an encoded put or transaction in an InternalRaftRequest: the client's bytes are copied unchanged, and the header is appended. */
 import { sizeNumber, sizeRequestHeader, Writer, writeRequestHeader } from "@quorate/proto";
 import { type Caller, NOBODY } from "./caller.ts";
 
 /** Tags of an InternalRaftRequest. */
 const PUT = 34;
+const TXN = 50;
 const REQUEST_HEADER = 802;
-const PUT_TAG_BYTES = 1;
+const BODY_TAG_BYTES = 1;
 const HEADER_TAG_BYTES = 2;
 
-/** What `encodeInternalRaftRequest` gives for a put with this id. @param allocate array of so many bytes. */
-export function encodePutProposal(
+type Allocator = { allocate(length: number): Uint8Array };
+
+/** What `encodeInternalRaftRequest` returns for a put with this id. */
+export function encodePutProposal(id: bigint, put: Uint8Array, memory: Allocator, caller: Caller = NOBODY): Uint8Array {
+  return encodeProposal(PUT, id, put, memory, caller);
+}
+
+/** The same for a transaction. */
+export function encodeTxnProposal(id: bigint, txn: Uint8Array, memory: Allocator, caller: Caller): Uint8Array {
+  return encodeProposal(TXN, id, txn, memory, caller);
+}
+
+function encodeProposal(
+  tag: number,
   id: bigint,
-  put: Uint8Array,
-  allocate: { allocate(length: number): Uint8Array },
-  { user: username, authRevision }: Caller = NOBODY,
+  body: Uint8Array,
+  memory: Allocator,
+  { user: username, authRevision }: Caller,
 ): Uint8Array {
   const header = { ID: id, username, authRevision };
   const headerBytes = sizeRequestHeader(header);
   const length =
-    PUT_TAG_BYTES + sizeNumber(put.length) + put.length + HEADER_TAG_BYTES + sizeNumber(headerBytes) + headerBytes;
-  const w = new Writer(allocate.allocate(length));
-  w.number(PUT);
-  w.view(put);
+    BODY_TAG_BYTES + sizeNumber(body.length) + body.length + HEADER_TAG_BYTES + sizeNumber(headerBytes) + headerBytes;
+  const w = new Writer(memory.allocate(length));
+  w.number(tag);
+  w.view(body);
   w.number(REQUEST_HEADER);
   w.number(headerBytes);
   writeRequestHeader(w, header);

@@ -18,7 +18,7 @@ import { ApplyWaits, type Confirmed } from "./apply-waits.ts";
 import type { Caller } from "./caller.ts";
 import type { MemberHost } from "./member-host.ts";
 import type { Waiter } from "./ports.ts";
-import { encodePutProposal } from "./put-proposal.ts";
+import { encodePutProposal, encodeTxnProposal } from "./put-proposal.ts";
 
 /** Bytes of one block that encoded proposals are cut from: neighbours leave the log together. */
 const PROPOSAL_BLOCK_BYTES = 256 * 1024;
@@ -75,6 +75,12 @@ export class ServedMember<B extends HostBackend, I> {
   proposePut(caller: Caller, request: Uint8Array, settle: Waiter): void {
     const id = this.newProposalId(caller);
     this.#push({ kind: "propose", id, data: encodePutProposal(id, request, this.#slab, caller), waiter: settle });
+  }
+
+  /** `proposePut` for a transaction. */
+  proposeTxn(caller: Caller, request: Uint8Array, settle: Waiter): void {
+    const id = this.newProposalId(caller);
+    this.#push({ kind: "propose", id, data: encodeTxnProposal(id, request, this.#slab, caller), waiter: settle });
   }
 
   confirmRead(confirmed: Confirmed): void {

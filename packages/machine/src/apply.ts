@@ -6,7 +6,7 @@
  * already holds. Its changes and the applied index are in the backend's buffer together; when they are committed, and
  * that they are committed together, is the host's promise (base, HostBackend).
  */
-import { assert, fail, latin1FromBytes, unreachable } from "@quorate/base";
+import { assert, fail, unreachable } from "@quorate/base";
 import { type Budget, endless, entryUnits, type Store } from "@quorate/mvcc";
 import {
   AlarmType,
@@ -23,16 +23,16 @@ import type { Alarms } from "./alarms.ts";
 import type { Applied, ApplyOptions, NormalEntry, Outcome } from "./applied.ts";
 import { applyAuthChange } from "./auth/auth-changes.ts";
 import { type AuthStore, isNameTooLong } from "./auth/auth-store.ts";
-import { checkMayApply, mayWriteKey, type Requester } from "./auth/permissions.ts";
+import { checkMayApply, type Requester } from "./auth/permissions.ts";
 import { failureCode, MachineError } from "./errors.ts";
 import { applyingDeleteRange, applyPut, deletingKeys } from "./kv/kv.ts";
-import { PlainPutReader } from "./kv/plain-put.ts";
+import { PlainApplier } from "./kv/plain-apply.ts";
 import { type ApplyContext, applyingTxn } from "./kv/txn.ts";
 import type { Work } from "./kv/work.ts";
 import type { Lessor } from "./lease/lessor.ts";
 import type { Cluster, ConfChangeOutcome } from "./membership/cluster.ts";
 import { compareMinor, parseVersion, type Version } from "./membership/version.ts";
-import { fitsQuota, putCost, putsOnlyNested, quotaCost } from "./quota.ts";
+import { fitsQuota, putsOnlyNested, quotaCost } from "./quota.ts";
 import { UnknownEntryError, unknownRequest } from "./unknown-entry.ts";
 import { isV2Request, readV2Change } from "./v2.ts";
 
@@ -74,7 +74,7 @@ const SKIPPED: Applied = { requestId: 0n, outcome: { kind: "skipped" }, overQuot
 export class Machine {
   readonly #parts: MachineParts;
   #appliedIndex: number;
-  readonly #plain: PlainPutReader = new PlainPutReader();
+  readonly #plain: PlainApplier;
   /** Of the step under way; work holds on to it. */
   readonly #budget: Budget = { left: 0 };
   #underWay: UnderWay | undefined = undefined;
@@ -82,6 +82,7 @@ export class Machine {
   /** @param appliedIndex the entry up to which the backend behind `parts` holds everything. */
   constructor(parts: MachineParts, appliedIndex: number) {
     this.#parts = parts;
+    this.#plain = new PlainApplier(parts, this.#budget);
     this.#appliedIndex = appliedIndex;
   }
 
@@ -148,11 +149,8 @@ export class Machine {
 
   /** Undefined where the entry is under way now. */
   #applyData(index: number, data: Uint8Array, options: ApplyOptions): Applied | undefined {
-    if (this.#plain.read(data) && this.#applyPlain(this.#plain, options)) {
-      const requestId = options.isAnyWanted?.() === false ? 0n : this.#plain.id;
-      const outcome = { kind: "put", revision: this.#parts.store.currentRev, prevRow: undefined } as const;
-      return { requestId, outcome, overQuota: false };
-    }
+    const plain = this.#plain.apply(data, options);
+    if (plain !== undefined) return plain;
     if (isV2Request(data)) return this.#applyV2(data);
     const request = decodeInternalRaftRequest(data);
     const { header, body } = request;
@@ -188,14 +186,6 @@ export class Machine {
       outcome: { kind: "failed", revision: outcome.revision, code: "NoSpace" },
       overQuota: true,
     };
-  }
-
-  /** False where nothing was done, because something is in the way: an alarm, the quota, a watcher, or what the user may not do. */
-  #applyPlain(put: PlainPutReader, { sizeBytes, quotaBytes }: ApplyOptions): boolean {
-    const { store, alarms, auth } = this.#parts;
-    if (alarms.isAnyRaised || (auth.isEnabled && !mayPut(auth, put))) return false;
-    const cost = putCost(put.keyEnd - put.keyStart + put.valueEnd - put.valueStart);
-    return fitsQuota(sizeBytes, cost, quotaBytes) && store.putPlain(put);
   }
 
   *#applyBody(request: Request): Work<Effect> {
@@ -343,10 +333,6 @@ export class Machine {
   #done(requestId: bigint): Applied {
     return { requestId, outcome: { kind: "done", revision: this.#parts.store.currentRev }, overQuota: false };
   }
-}
-
-function mayPut(auth: AuthStore, put: PlainPutReader): boolean {
-  return mayWriteKey(auth, put, latin1FromBytes(put.bytes, put.keyStart, put.keyEnd));
 }
 
 const CORRUPT_REFUSES: ReadonlySet<InternalRaftRequestBody["kind"]> = new Set<InternalRaftRequestBody["kind"]>([

@@ -18,6 +18,7 @@ export {
 export { SimpleTokens } from "./auth/simple-tokens.ts";
 export { failureCode, MACHINE_ERROR_TEXTS, MachineError, type MachineErrorCode } from "./errors.ts";
 export { checkDeleteRange, checkPut, checkRange, checkTxn } from "./kv/check.ts";
+export { FieldScanner } from "./kv/field-scanner.ts";
 export {
   type DeleteRangeOutcome,
   type OpOutcome,
@@ -30,6 +31,8 @@ export {
   toRangeResponse,
   toTxnResponse,
 } from "./kv/outcome.ts";
+export { permitsPlainTxn } from "./kv/plain-permissions.ts";
+export { type PlainBranch, PlainTxnLayout } from "./kv/plain-txn.ts";
 export {
   newPlainRows,
   type ReadHost,

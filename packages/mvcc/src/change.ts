@@ -1,4 +1,6 @@
 /** One change of one key, as it was stored. It is what a transaction reports and what watchers get. */
+import type { Revision } from "./revision.ts";
+
 export type Change = {
   readonly key: string;
   readonly main: number;
@@ -6,4 +8,6 @@ export type Change = {
   readonly tombstone: boolean;
   /** The encoded KeyValue; of a tombstone it holds the key only. */
   readonly row: Uint8Array;
+  /** The revision of the key's row before this transaction, if the writer knew it: `prev_kv` then needs no index lookup. */
+  readonly replaced?: Revision | undefined;
 };

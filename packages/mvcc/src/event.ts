@@ -4,7 +4,7 @@
  *
  *     0x5a len | 0x08 0x01 (deletions) | 0x12 len KeyValue | 0x1a len previous KeyValue (where asked for)
  */
-import { concatBytes, type Slab } from "@quorate/base";
+import type { Slab } from "@quorate/base";
 import { decodeEvent, type Event, Reader, sizeNumber, Writer } from "@quorate/proto";
 import type { Change } from "./change.ts";
 
@@ -21,11 +21,13 @@ export interface PreviousRows {
   previousRow(change: Change): Uint8Array | undefined;
 }
 
-/** One change, encoded at most once with the row before it and once without. */
+/** One change. The row that it replaced is read at most once. */
 export class WatchEvent {
   readonly change: Change;
   readonly #slab: Slab;
   readonly #previous: PreviousRows;
+  #previousRow: Uint8Array | undefined = undefined;
+  #isPreviousRead = false;
   #plain: Uint8Array | undefined = undefined;
   #withPrevious: Uint8Array | undefined = undefined;
 
@@ -37,15 +39,35 @@ export class WatchEvent {
 
   /** The event as an element of WatchResponse.events, with its tag and length. */
   encoded(prevKv: boolean): Uint8Array {
-    if (!prevKv) {
-      this.#plain ??= encodeEvent(this.change, undefined, this.#slab);
+    if (this.#previousIf(prevKv) === undefined) {
+      this.#plain ??= this.#encode(false);
       return this.#plain;
     }
-    if (this.#withPrevious === undefined) {
-      const row = this.#previous.previousRow(this.change);
-      this.#withPrevious = row === undefined ? this.encoded(false) : encodeEvent(this.change, row, this.#slab);
-    }
+    this.#withPrevious ??= this.#encode(true);
     return this.#withPrevious;
+  }
+
+  /** The length of `encoded`, without encoding. */
+  size(prevKv: boolean): number {
+    return fieldBytes(eventBytes(this.change, this.#previousIf(prevKv)));
+  }
+
+  /** Writes what `encoded` returns. */
+  write(w: Writer, prevKv: boolean): void {
+    writeEvent(w, this.change, this.#previousIf(prevKv));
+  }
+
+  #encode(prevKv: boolean): Uint8Array {
+    const w = new Writer(this.#slab.allocate(this.size(prevKv)));
+    this.write(w, prevKv);
+    return w.bytes;
+  }
+
+  #previousIf(prevKv: boolean): Uint8Array | undefined {
+    if (!prevKv) return undefined;
+    if (!this.#isPreviousRead) this.#previousRow = this.#previous.previousRow(this.change);
+    this.#isPreviousRead = true;
+    return this.#previousRow;
   }
 }
 
@@ -69,10 +91,7 @@ export class EventBatch {
 
   /** All events as they stand in a WatchResponse: append it to the encoded rest of the response. */
   encoded(): Uint8Array {
-    this.#encoded ??=
-      this.events.length === 1
-        ? this.events[0]!.encoded(this.#prevKv)
-        : concatBytes(this.events.map((event) => event.encoded(this.#prevKv)));
+    this.#encoded ??= this.events.length === 1 ? this.events[0]!.encoded(this.#prevKv) : this.#join();
     return this.#encoded;
   }
 
@@ -102,7 +121,7 @@ export class EventBatch {
     let part: WatchEvent[] = [];
     let bytes = 0;
     for (const event of this.events) {
-      const size = event.encoded(this.#prevKv).length;
+      const size = event.size(this.#prevKv);
       if (part.length > 0 && bytes + size >= maxBytes) {
         parts.push(new EventBatch(part, this.#prevKv));
         part = [];
@@ -115,10 +134,17 @@ export class EventBatch {
     return parts;
   }
 
+  /** Copies each row once, straight into the response. */
+  #join(): Uint8Array {
+    const w = new Writer(new Uint8Array(this.#bytes()));
+    for (const event of this.events) event.write(w, this.#prevKv);
+    return w.bytes;
+  }
+
   /** What `encoded` gives, without joining what may be long. */
   #bytes(): number {
     let bytes = 0;
-    for (const event of this.events) bytes += event.encoded(this.#prevKv).length;
+    for (const event of this.events) bytes += event.size(this.#prevKv);
     return bytes;
   }
 }
@@ -128,22 +154,26 @@ function decodeTagged(bytes: Uint8Array): Event {
   return decodeEvent(r.view());
 }
 
-function encodeEvent(change: Change, previous: Uint8Array | undefined, slab: Slab): Uint8Array {
+function kvBytes({ row, tombstone, main }: Change): number {
+  return tombstone ? row.length + 1 + sizeNumber(main) : row.length;
+}
+
+function eventBytes(change: Change, previous: Uint8Array | undefined): number {
+  const size = (change.tombstone ? TYPE_BYTES : 0) + fieldBytes(kvBytes(change));
+  return previous === undefined ? size : size + fieldBytes(previous.length);
+}
+
+function writeEvent(w: Writer, change: Change, previous: Uint8Array | undefined): void {
   const { row, tombstone, main } = change;
-  const kvBytes = tombstone ? row.length + 1 + sizeNumber(main) : row.length;
-  let size = (tombstone ? TYPE_BYTES : 0) + fieldBytes(kvBytes);
-  if (previous !== undefined) size += fieldBytes(previous.length);
-  const bytes = slab.allocate(fieldBytes(size));
-  const w = new Writer(bytes);
   w.number(TAG_EVENTS);
-  w.number(size);
+  w.number(eventBytes(change, previous));
   if (tombstone) {
     w.number(TAG_TYPE);
     w.number(TYPE_DELETE);
   }
   w.number(TAG_KV);
-  w.number(kvBytes);
-  bytes.set(row, w.pos);
+  w.number(kvBytes(change));
+  w.bytes.set(row, w.pos);
   w.pos += row.length;
   if (tombstone) {
     w.number(TAG_MOD_REVISION);
@@ -153,7 +183,6 @@ function encodeEvent(change: Change, previous: Uint8Array | undefined, slab: Sla
     w.number(TAG_PREV_KV);
     w.view(previous);
   }
-  return bytes;
 }
 
 /** Bytes of a field with a one-byte tag and this many bytes of content. */

@@ -3,7 +3,16 @@
  * responses and watch events contain, so rows travel as bytes and are decoded only where a field is needed.
  */
 import { type Backend, latin1FromBytes, Slab } from "@quorate/base";
-import { type KeyValue, ProtoError, Reader, sizeKeyValue, Writer, writeKeyValue } from "@quorate/proto";
+import {
+  type KeyValue,
+  ProtoError,
+  Reader,
+  sizeId,
+  sizeKeyValue,
+  sizeNumber,
+  Writer,
+  writeKeyValue,
+} from "@quorate/proto";
 import { MvccError } from "./errors.ts";
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 
@@ -21,8 +30,6 @@ const TOMBSTONE = new Uint8Array(TOMBSTONE_BYTES);
 /** Room for what a request may hold by default. Memory that no row has reached is not resident. */
 const SCRATCH_BYTES = 2 * 1024 * 1024;
 const MAX_KEPT_VIEW_BYTES = 2048;
-/** Of key and value, so that the numbers of a row have room too. */
-const MAX_PLAIN_BYTES = SCRATCH_BYTES - 64;
 const SCRATCH = new Uint8Array(SCRATCH_BYTES);
 const SCRATCH_WRITER = new Writer(SCRATCH);
 /** The first bytes of SCRATCH, by their number. */
@@ -59,29 +66,37 @@ export function putRowUnseen(store: RowStore, place: RowPlace, kv: KeyValue): vo
   putBytes(store.backend, place.tombstone ? TOMBSTONE : REVISION, place.main, place.sub, scratchOf(size));
 }
 
-/** Where a put of a key and a value, without a lease, lies in what was proposed. */
-export type PlainPut = {
-  readonly bytes: Uint8Array;
+/** Where the key and the value of a put are in a log entry. The key is not empty. */
+export type PutSpans = {
   readonly keyStart: number;
   readonly keyEnd: number;
   readonly valueStart: number;
   readonly valueEnd: number;
+  /** 0n for none. */
+  readonly lease: bigint;
 };
 
-/** Whether `putPlainRow` takes it. */
-export function isShort({ keyStart, keyEnd, valueStart, valueEnd }: PlainPut): boolean {
-  return keyEnd - keyStart + valueEnd - valueStart <= MAX_PLAIN_BYTES;
-}
+/** A put without a lease, and the bytes that hold it. */
+export type PlainPut = Omit<PutSpans, "lease"> & { readonly bytes: Uint8Array };
 
-/** As `putRowUnseen`, out of the proposer's bytes. */
-export function putPlainRow(backend: Backend, main: number, put: PlainPut, created: number, version: number): void {
-  const { bytes, keyStart, keyEnd, valueStart, valueEnd } = put;
-  const w = SCRATCH_WRITER;
-  w.pos = 0;
+/**
+ * Encodes the row of a put straight from the entry's bytes.
+ * @param slab memory for a row that is kept. Without it, the result is valid only until the next row is encoded.
+ */
+export function encodePlainRow(
+  bytes: Uint8Array,
+  put: PutSpans,
+  main: number,
+  { created, version }: Pick<RowHead, "created" | "version">,
+  slab: Slab | undefined,
+): Uint8Array {
+  const { keyStart, keyEnd, valueStart, valueEnd, lease } = put;
+  const w = rowWriter(sizeSpans(put) + 3 + sizeNumber(created) + sizeNumber(main) + sizeNumber(version), slab);
+  const row = w.bytes;
   w.number(10);
   w.number(keyEnd - keyStart);
   let at = w.pos;
-  for (let i = keyStart; i < keyEnd; i++) SCRATCH[at++] = bytes[i]!;
+  for (let i = keyStart; i < keyEnd; i++) row[at++] = bytes[i]!;
   w.pos = at;
   w.number(16);
   w.number(created);
@@ -93,7 +108,34 @@ export function putPlainRow(backend: Backend, main: number, put: PlainPut, creat
     w.number(42);
     w.view(new Uint8Array(bytes.buffer, bytes.byteOffset + valueStart, valueEnd - valueStart));
   }
-  putBytes(backend, REVISION, main, 0, scratchOf(w.pos));
+  if (lease !== 0n) {
+    w.number(48);
+    w.id(lease);
+  }
+  return row === SCRATCH ? scratchOf(w.pos) : row;
+}
+
+/** Stores the encoded row of a put. */
+export function putEncodedRow(backend: Backend, main: number, sub: number, row: Uint8Array): void {
+  putBytes(backend, REVISION, main, sub, row);
+}
+
+/** Bytes that key, value and lease take in a row. */
+function sizeSpans({ keyStart, keyEnd, valueStart, valueEnd, lease }: PutSpans): number {
+  return (
+    sizeBytesField(keyEnd - keyStart) + sizeBytesField(valueEnd - valueStart) + (lease === 0n ? 0 : 1 + sizeId(lease))
+  );
+}
+
+function sizeBytesField(length: number): number {
+  return length === 0 ? 0 : 1 + sizeNumber(length) + length;
+}
+
+function rowWriter(size: number, slab: Slab | undefined): Writer {
+  if (slab !== undefined) return new Writer(slab.allocate(size));
+  if (size > SCRATCH_BYTES) return new Writer(new Uint8Array(size));
+  SCRATCH_WRITER.pos = 0;
+  return SCRATCH_WRITER;
 }
 
 /** The first `size` bytes of the scratch. A view costs more than what is written through it, and lengths come again. */

@@ -3,7 +3,7 @@
  * rise: a transaction that changes nothing takes none. It never waits, and long work (restore, compaction, hashing) is handed
  * out in slices that the host steps.
  */
-import { assert, type Backend, latin1FromBytes } from "@quorate/base";
+import { assert, type Backend } from "@quorate/base";
 import { Compaction } from "./compaction.ts";
 import { compacted, futureRev } from "./errors.ts";
 import { type HashResult, HashRun } from "./hash.ts";
@@ -11,7 +11,7 @@ import { evaluateRange } from "./range.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 import { RangeRun, type RowSink } from "./range-run.ts";
 import { encodeRevision } from "./revision.ts";
-import { isShort, type PlainPut, putPlainRow } from "./row.ts";
+import type { PlainPut } from "./row.ts";
 import type { RowReader } from "./row-reader.ts";
 import { META_SCHEDULED_COMPACT } from "./schema.ts";
 import type { CommitListener, StoreState } from "./store-state.ts";
@@ -83,22 +83,11 @@ export class Store implements ReadView {
     return new WriteTxn(this.#state);
   }
 
-  /**
-   * A transaction of one plain put, straight from the proposer's bytes. False where it must be done the general way, because it is
-   * long or somebody listens; then nothing has changed.
-   */
-  putPlain(put: PlainPut): boolean {
-    const state = this.#state;
-    assert(!state.writing, "one write transaction at a time");
-    if (state.listener?.listening === true || !isShort(put)) return false;
-    const name = latin1FromBytes(put.bytes, put.keyStart, put.keyEnd);
-    const main = state.currentRev + 1;
-    const { created, version } = state.index.put(name, main, 0);
-    putPlainRow(state.backend, main, put, created, version);
-    state.leases.setLease(name, 0n);
-    state.currentRev = main;
-    state.counts.putTotal++;
-    state.counts.putSizeBytesTotal += put.keyEnd - put.keyStart + put.valueEnd - put.valueStart;
+  /** A transaction of one put without a lease. It accepts every put, and so returns true. */
+  putPlain({ bytes, keyStart, keyEnd, valueStart, valueEnd }: PlainPut): boolean {
+    const txn = this.write();
+    txn.putBytes(bytes, { keyStart, keyEnd, valueStart, valueEnd, lease: 0n }, false);
+    txn.end();
     return true;
   }
 

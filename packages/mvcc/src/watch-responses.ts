@@ -42,8 +42,7 @@ function joinRevisions(events: readonly WatchEvent[], prevKv: boolean): readonly
     const { main } = events[at]!.change;
     let end = at;
     let revisionBytes = 0;
-    for (; end < events.length && events[end]!.change.main === main; end++)
-      revisionBytes += events[end]!.encoded(prevKv).length;
+    for (; end < events.length && events[end]!.change.main === main; end++) revisionBytes += events[end]!.size(prevKv);
     if (at > start && bytes + revisionBytes > MAX_JOINED_BYTES) {
       batches.push(new EventBatch(events.slice(start, at), prevKv));
       start = at;

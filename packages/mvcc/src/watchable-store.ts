@@ -173,6 +173,7 @@ export class WatchableStore implements CommitListener, PreviousRows, WatchedStor
   previousRow(change: Change): Uint8Array | undefined {
     const before = change.main - 1;
     if (before < this.#store.compactRev) return undefined;
+    if (change.replaced !== undefined) return this.#store.rows.get(change.replaced.main, change.replaced.sub);
     if (!change.tombstone) {
       readRowHead(change.row, this.#head);
       if (this.#head.created === change.main) return undefined;

@@ -13,9 +13,9 @@ import type { KeyRange } from "./key-range.ts";
 import { evaluateRange } from "./range.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 import { RangeRun, type RowSink } from "./range-run.ts";
-import { putRow, putRowUnseen, type RowPlace } from "./row.ts";
+import { encodePlainRow, type PutSpans, putEncodedRow, putRow, putRowUnseen, type RowPlace } from "./row.ts";
 import type { RowReader } from "./row-reader.ts";
-import type { StoreState } from "./store-state.ts";
+import { type StoreState, setLeaseOfBytes } from "./store-state.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
 export type Put = {
@@ -114,6 +114,29 @@ export class WriteTxn implements ReadView {
     counts.putTotal++;
     counts.putSizeBytesTotal += put.key.length + value.length;
     return put.prevKv ? previous : undefined;
+  }
+
+  /** `put` for a key and a value inside `bytes`, which are not kept. Returns the replaced row if `prevKv` asks for it. */
+  putBytes(bytes: Uint8Array, put: PutSpans, prevKv: boolean): Uint8Array | undefined {
+    const { backend, slab, rows, index, leases, counts } = this.#state;
+    const { keyStart, keyEnd } = put;
+    const changes = this.#changes;
+    const main = this.#main;
+    const sub = this.#count++;
+    const record = index.putBytes(bytes, keyStart, keyEnd, main, sub);
+    const { previousMain, previousSub } = record;
+    const row = encodePlainRow(bytes, put, main, record, changes === undefined ? undefined : slab);
+    putEncodedRow(backend, main, sub, row);
+    setLeaseOfBytes(leases, bytes, keyStart, keyEnd, put.lease);
+    if (changes !== undefined) {
+      const replaced =
+        previousMain === 0 || previousMain === main ? undefined : { main: previousMain, sub: previousSub };
+      changes.push({ key: latin1FromBytes(bytes, keyStart, keyEnd), main, sub, tombstone: false, row, replaced });
+    }
+    this.#operations++;
+    counts.putTotal++;
+    counts.putSizeBytesTotal += keyEnd - keyStart + put.valueEnd - put.valueStart;
+    return prevKv && previousMain !== 0 ? rows.get(previousMain, previousSub) : undefined;
   }
 
   /** Deletes what is there in an interval, in byte order. */

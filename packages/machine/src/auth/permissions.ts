@@ -53,14 +53,6 @@ export function checkMayWrite({ auth }: Pick<Judging, "auth">, requester: Reques
   if (!isRoot && !writes.covers(range)) throw new MachineError("PermissionDenied");
 }
 
-/** Whether a key may be written. Why not, `checkMayWrite` says. */
-export function mayWriteKey(auth: AuthStore, { user, authRevision }: Requester, key: string): boolean {
-  if (!auth.isEnabled) return true;
-  if (authRevision === 0 || authRevision < auth.revision) return false;
-  const access = auth.accessOf(user);
-  return access !== undefined && (access.isRoot || access.writes.covers(oneKey(key)));
-}
-
 /** A lease is in the hands of who may write all its keys: revoking it deletes them. */
 export function checkMayUseLease(judging: Judging, requester: Requester, id: bigint): void {
   const { auth, leases } = judging;

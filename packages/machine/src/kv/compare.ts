@@ -58,17 +58,24 @@ function holdsOfNothing(compare: Compare): boolean {
 
 /** The common case without a look at the backend: versions and revisions of one key are in the index. */
 function compareIndexed(index: KeyIndex | undefined, { target, targetUnion }: Compare): number {
-  const lives = index !== undefined && index.version > 0;
+  const field = indexedField(index, target);
   switch (target) {
     case CompareTarget.VERSION:
-      return (lives ? index.version : 0) - (targetUnion?.kind === "version" ? targetUnion.value : 0);
+      return field - (targetUnion?.kind === "version" ? targetUnion.value : 0);
     case CompareTarget.CREATE:
-      return (lives ? index.created : 0) - (targetUnion?.kind === "createRevision" ? targetUnion.value : 0);
+      return field - (targetUnion?.kind === "createRevision" ? targetUnion.value : 0);
     case CompareTarget.MOD:
-      return (lives ? index.modMain : 0) - (targetUnion?.kind === "modRevision" ? targetUnion.value : 0);
+      return field - (targetUnion?.kind === "modRevision" ? targetUnion.value : 0);
     default:
       return 0;
   }
+}
+
+/** A key's version, create revision or mod revision; 0 if the key does not exist. */
+export function indexedField(index: KeyIndex | undefined, target: CompareTarget): number {
+  if (index === undefined || index.version === 0) return 0;
+  if (target === CompareTarget.MOD) return index.modMain;
+  return target === CompareTarget.CREATE ? index.created : index.version;
 }
 
 /** How a key's field stands to what the condition names; what it does not name is 0 or empty. */
@@ -92,7 +99,8 @@ function compareField(kv: KeyValue, { target, targetUnion: named }: Compare): nu
   }
 }
 
-function relates({ result }: Compare, order: number): boolean {
+/** Whether a compare holds. @param order negative if the key's field is less than the operand, positive if it is greater. */
+export function relates({ result }: Pick<Compare, "result">, order: number): boolean {
   switch (result) {
     case CompareResult.EQUAL:
       return order === 0;

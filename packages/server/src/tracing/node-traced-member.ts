@@ -24,6 +24,10 @@ export class TracedMember extends MemberServer {
     super.proposePut(caller, request, this.#proposed(settle));
   }
 
+  override proposeTxn(caller: Caller, request: Uint8Array, settle: Settle): void {
+    super.proposeTxn(caller, request, this.#proposed(settle));
+  }
+
   override confirmRead(confirmed: Confirmed): void {
     super.confirmRead(this.#tracer.waiting("read index", confirmed, (code) => code));
   }

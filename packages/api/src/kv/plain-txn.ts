@@ -1,0 +1,92 @@
+/**
+ * Transactions that go into the log as the client encoded them: plain ones (machine/kv/plain-txn.ts) that write, and write no key twice. Of
+ * the checks of `checkTxn`, only the limit on operations can fail for them.
+ */
+import { EMPTY_BYTES } from "@quorate/base";
+import {
+  type AuthStore,
+  FieldScanner,
+  type PlainBranch,
+  PlainTxnLayout,
+  permitsPlainTxn,
+  type Requester,
+} from "@quorate/machine";
+import { decodeTxnRequest, type TxnRequest } from "@quorate/proto";
+
+const FNV_OFFSET = 0x811c9dc5;
+const FNV_PRIME = 0x01000193;
+
+/** Scratch space, valid within one call. */
+const FIELDS = new FieldScanner();
+const LAYOUT = new PlainTxnLayout();
+const KEY_HASHES: number[] = [];
+
+/** A TxnRequest in its canonical encoding. */
+export class PlainTxn {
+  /** A view of the received bytes. */
+  readonly bytes: Uint8Array;
+  /** What it costs against the quota. */
+  readonly cost: number;
+  /** What counts against `--max-txn-ops`. */
+  readonly width: number;
+
+  constructor(bytes: Uint8Array, cost: number, width: number) {
+    this.bytes = bytes;
+    this.cost = cost;
+    this.width = width;
+  }
+
+  decode(): TxnRequest {
+    return decodeTxnRequest(this.bytes);
+  }
+
+  /** False if the decoded request has to be checked. */
+  isPermitted(auth: AuthStore, requester: Requester): boolean {
+    // Other requests may have used the layout while this one's token was verified.
+    return !auth.isEnabled || (readLayout(this.bytes) && permitsPlainTxn(auth, requester, this.bytes, LAYOUT));
+  }
+}
+
+/** @throws ProtoError. */
+export function decodeTxn(bytes: Uint8Array): PlainTxn | TxnRequest {
+  const { success, failure } = LAYOUT;
+  const isPlain =
+    readLayout(bytes) &&
+    (writes(success) || writes(failure)) &&
+    !mayRepeatKey(bytes, success) &&
+    !mayRepeatKey(bytes, failure);
+  return isPlain ? new PlainTxn(bytes, LAYOUT.cost, LAYOUT.width) : decodeTxnRequest(bytes);
+}
+
+function readLayout(bytes: Uint8Array): boolean {
+  FIELDS.reset(bytes);
+  const isPlain = LAYOUT.read(FIELDS, bytes.length);
+  FIELDS.reset(EMPTY_BYTES);
+  return isPlain;
+}
+
+function writes(ops: PlainBranch): boolean {
+  for (let i = 0; i < ops.length; i++) if (ops.at(i).kind !== "get") return true;
+  return false;
+}
+
+/** Whether two written keys have the same hash. A collision only sends the request to `checkTxn`. */
+function mayRepeatKey(bytes: Uint8Array, ops: PlainBranch): boolean {
+  if (ops.length < 2) return false;
+  let count = 0;
+  for (let i = 0; i < ops.length; i++) {
+    const { kind, keyStart, keyEnd } = ops.at(i);
+    if (kind === "get") continue;
+    const hash = hashOf(bytes, keyStart, keyEnd);
+    for (let earlier = 0; earlier < count; earlier++) if (KEY_HASHES[earlier] === hash) return true;
+    KEY_HASHES[count++] = hash;
+  }
+  return false;
+}
+
+/** FNV-1a. */
+function hashOf(bytes: Uint8Array, start: number, end: number): number {
+  let hash = FNV_OFFSET | 0;
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ bytes[at]!, FNV_PRIME);
+  return hash;
+}

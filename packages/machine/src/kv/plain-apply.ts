@@ -1,0 +1,128 @@
+/**
+ * The fast path of the state machine: applies plain puts and transactions straight from the entry's bytes. It handles success only. An entry
+ * that might fail or take long is declined before anything changes, and takes the general path. Members may decline different entries, so both
+ * paths must have exactly the same effect; the test compares them.
+ */
+import { type Budget, keyRange, rowUnits, type Store, WRITE_UNITS, type WriteTxn } from "@quorate/mvcc";
+import { newRangeRequest } from "@quorate/proto";
+import type { Alarms } from "../alarms.ts";
+import type { Applied, ApplyOptions } from "../applied.ts";
+import type { AuthStore } from "../auth/auth-store.ts";
+import { fitsQuota } from "../quota.ts";
+import { indexedField, relates } from "./compare.ts";
+import type { OpOutcome, PutOutcome, TxnOutcome } from "./outcome.ts";
+import { PlainEntry } from "./plain-entry.ts";
+import { permitsPlainPut, permitsPlainTxn } from "./plain-permissions.ts";
+import type { PlainBranch, PlainOp } from "./plain-txn.ts";
+import type { LeaseLookup } from "./txn.ts";
+
+/** Rows that one transaction reads without yielding. Their size is unknown beforehand. */
+const MAX_ROWS_READ = 4;
+
+type Parts = { readonly store: Store; readonly lessor: LeaseLookup; readonly alarms: Alarms; readonly auth: AuthStore };
+
+export class PlainApplier {
+  readonly #parts: Parts;
+  readonly #budget: Budget;
+  readonly #entry = new PlainEntry();
+
+  /** @param budget the machine's, which has been charged for the entry and its first change. */
+  constructor(parts: Parts, budget: Budget) {
+    this.#parts = parts;
+    this.#budget = budget;
+  }
+
+  /** Undefined if the entry is declined. */
+  apply(data: Uint8Array, options: ApplyOptions): Applied | undefined {
+    const entry = this.#entry;
+    const applied = entry.read(data) && !this.#parts.alarms.isAnyRaised ? this.#applyEntry(options) : undefined;
+    entry.release();
+    return applied;
+  }
+
+  #applyEntry(options: ApplyOptions): Applied | undefined {
+    const entry = this.#entry;
+    const isPut = entry.kind === "put";
+    if (!fitsQuota(options.sizeBytes, isPut ? entry.put.cost : entry.txn.cost, options.quotaBytes)) return undefined;
+    const requestId = options.isAnyWanted?.() === false ? 0n : entry.id;
+    const outcome = isPut ? this.#applyPut(requestId, options) : this.#applyTxn(requestId, options);
+    return outcome === undefined ? undefined : { requestId, outcome, overQuota: false };
+  }
+
+  #applyPut(requestId: bigint, options: ApplyOptions): PutOutcome | undefined {
+    const { store, auth } = this.#parts;
+    const { bytes, put } = this.#entry;
+    if (!permitsPlainPut(auth, this.#entry, bytes, put) || !this.#hasLease(put)) return undefined;
+    const write = store.write();
+    const outcome = this.#put(write, put, put.prevKv && options.isWanted(requestId));
+    write.end();
+    return outcome;
+  }
+
+  #applyTxn(requestId: bigint, options: ApplyOptions): TxnOutcome | undefined {
+    const { store, auth } = this.#parts;
+    const { bytes, txn } = this.#entry;
+    if (!permitsPlainTxn(auth, this.#entry, bytes, txn)) return undefined;
+    const succeeded = this.#comparesHold();
+    const ops = succeeded ? txn.success : txn.failure;
+    if (!this.#canRun(ops)) return undefined;
+    const write = store.write();
+    const outcomes = new Array<OpOutcome>(ops.length);
+    for (let i = 0; i < ops.length; i++) {
+      const op = ops.at(i);
+      const withRow = op.readsRow && options.isWanted(requestId);
+      outcomes[i] = op.kind === "put" ? this.#put(write, op, withRow) : this.#getOrDelete(write, op, withRow);
+    }
+    this.#budget.left -= WRITE_UNITS * (txn.width - 1);
+    return { kind: "txn", revision: write.end(), succeeded, outcomes };
+  }
+
+  #comparesHold(): boolean {
+    const { index } = this.#parts.store;
+    const { bytes, txn } = this.#entry;
+    for (let i = 0; i < txn.compare.length; i++) {
+      const compare = txn.compare.at(i);
+      const key = index.getBytes(bytes, compare.keyStart, compare.keyEnd);
+      if (!relates(compare, indexedField(key, compare.target) - compare.operand)) return false;
+    }
+    return true;
+  }
+
+  /** Whether the branch will succeed, and need not be applied in slices. */
+  #canRun(ops: PlainBranch): boolean {
+    if (ops.length > 1 && this.#budget.left <= 0) return false;
+    let rows = 0;
+    for (let i = 0; i < ops.length; i++) {
+      const op = ops.at(i);
+      if (!this.#hasLease(op)) return false;
+      if (op.readsRow) rows++;
+    }
+    return rows <= MAX_ROWS_READ;
+  }
+
+  #hasLease({ lease }: PlainOp): boolean {
+    return lease === 0n || this.#parts.lessor.has(lease);
+  }
+
+  #put(write: WriteTxn, op: PlainOp, withRow: boolean): PutOutcome {
+    const prevRow = write.putBytes(this.#entry.bytes, op, withRow);
+    this.#chargeFor(prevRow);
+    return { kind: "put", revision: write.currentRev, prevRow };
+  }
+
+  #getOrDelete(write: WriteTxn, op: PlainOp, withRow: boolean): OpOutcome {
+    const key = this.#entry.bytes.subarray(op.keyStart, op.keyEnd);
+    if (op.kind === "delete") {
+      const { deleted, prevRows } = write.deleteRange(keyRange(key), withRow);
+      this.#chargeFor(prevRows[0]);
+      return { kind: "deleteRange", revision: write.currentRev, deleted, prevRows };
+    }
+    const rows = withRow ? write.range(newRangeRequest({ key })).rows : [];
+    this.#chargeFor(rows[0]);
+    return { kind: "range", revision: write.currentRev, rows, more: false, count: rows.length };
+  }
+
+  #chargeFor(row: Uint8Array | undefined): void {
+    if (row !== undefined) this.#budget.left -= rowUnits(row);
+  }
+}

@@ -1,0 +1,165 @@
+/**
+ * Locates the parts of a plain transaction in its encoded form, without allocating. Every write of Kubernetes is plain:
+ *
+ *     compares     version, create_revision or mod_revision of one key
+ *     operations   put { key, value, lease, prev_kv }   delete { key, prev_kv }   get { key }
+ *
+ * Any other transaction, and any encoding but the canonical one, is left to the codec.
+ */
+import { CompareResult, CompareTarget, Reader } from "@quorate/proto";
+import { putCost } from "../quota.ts";
+import { ABSENT, type FieldScanner } from "./field-scanner.ts";
+
+/** Compares, and operations of each branch: etcd's default limit. A plain transaction is applied without yielding. */
+const MAX_WIDTH = 128;
+
+/** Tags, by message. */
+const TXN_COMPARE = 0x0a;
+const TXN_SUCCESS = 0x12;
+const TXN_FAILURE = 0x1a;
+const COMPARE_RESULT = 0x08;
+const COMPARE_TARGET = 0x10;
+const COMPARE_KEY = 0x1a;
+/** Indexed by CompareTarget. */
+const COMPARE_OPERANDS = [0x20, 0x28, 0x30] as const;
+const OP_RANGE = 0x0a;
+const OP_PUT = 0x12;
+const OP_DELETE = 0x1a;
+const KEY = 0x0a;
+const PUT_VALUE = 0x12;
+const PUT_LEASE = 0x18;
+const PUT_PREV_KV = 0x20;
+const DELETE_PREV_KV = 0x18;
+
+export class PlainCompare {
+  result: CompareResult = CompareResult.EQUAL;
+  target: CompareTarget = CompareTarget.VERSION;
+  keyStart = 0;
+  keyEnd = 0;
+  operand = 0;
+
+  /** Reads a Compare that ends at `end`; false if it is not plain. */
+  read(fields: FieldScanner, end: number): boolean {
+    const result = Math.max(0, fields.number(COMPARE_RESULT, end));
+    const target = Math.max(0, fields.number(COMPARE_TARGET, end));
+    if (result > CompareResult.NOT_EQUAL || target > CompareTarget.MOD) return false;
+    this.result = result as CompareResult;
+    this.target = target as CompareTarget;
+    this.keyStart = fields.skipBytes(COMPARE_KEY, end);
+    this.keyEnd = fields.pos;
+    this.operand = Math.max(0, fields.number(COMPARE_OPERANDS[target]!, end, 0));
+    return this.keyStart !== ABSENT && fields.pos === end;
+  }
+}
+
+export class PlainOp {
+  kind: "put" | "delete" | "get" = "put";
+  keyStart = 0;
+  keyEnd = 0;
+  valueStart = 0;
+  valueEnd = 0;
+  lease = 0n;
+  prevKv = false;
+
+  /** What it costs against the quota. */
+  get cost(): number {
+    return this.kind === "put" ? putCost(this.keyEnd - this.keyStart + this.valueEnd - this.valueStart) : 0;
+  }
+
+  /** Whether its response may contain a row. */
+  get readsRow(): boolean {
+    return this.prevKv || this.kind === "get";
+  }
+
+  /** Reads a RequestOp that ends at `end`; false if it is not plain. */
+  read(fields: FieldScanner, end: number): boolean {
+    const tag = fields.bytes[fields.pos]!;
+    if (fields.enter(tag, end) !== end) return false;
+    if (tag === OP_PUT) return this.readPut(fields, end);
+    if ((tag !== OP_RANGE && tag !== OP_DELETE) || !this.#readKey(fields, end)) return false;
+    this.kind = tag === OP_RANGE ? "get" : "delete";
+    this.lease = 0n;
+    this.prevKv = tag === OP_DELETE && fields.flag(DELETE_PREV_KV, end);
+    return fields.pos === end;
+  }
+
+  /** Reads a PutRequest that ends at `end`; false if it is not plain. */
+  readPut(fields: FieldScanner, end: number): boolean {
+    if (!this.#readKey(fields, end)) return false;
+    this.kind = "put";
+    const valueStart = fields.skipBytes(PUT_VALUE, end);
+    this.valueStart = valueStart === ABSENT ? fields.pos : valueStart;
+    this.valueEnd = fields.pos;
+    const leaseAt = fields.skipId(PUT_LEASE, end);
+    this.lease = leaseAt === ABSENT ? 0n : new Reader(fields.bytes, leaseAt).signedId();
+    this.prevKv = fields.flag(PUT_PREV_KV, end);
+    return fields.pos === end;
+  }
+
+  #readKey(fields: FieldScanner, end: number): boolean {
+    this.keyStart = fields.skipBytes(KEY, end);
+    this.keyEnd = fields.pos;
+    return this.keyStart !== ABSENT;
+  }
+}
+
+/** A repeated field. Its items are reused by the next `read`. */
+export class PlainList<Item extends PlainCompare | PlainOp> {
+  length = 0;
+  readonly #items: Item[] = [];
+  readonly #newItem: () => Item;
+
+  constructor(newItem: () => Item) {
+    this.#newItem = newItem;
+  }
+
+  at(i: number): Item {
+    return this.#items[i]!;
+  }
+
+  /** Reads consecutive fields with this tag; false if they are too many, or one is not plain. */
+  read(fields: FieldScanner, tag: number, end: number): boolean {
+    this.length = 0;
+    for (let itemEnd = fields.enter(tag, end); itemEnd !== ABSENT; itemEnd = fields.enter(tag, end)) {
+      if (this.length === MAX_WIDTH) return false;
+      if (this.length === this.#items.length) this.#items.push(this.#newItem());
+      if (!this.at(this.length++).read(fields, itemEnd)) return false;
+    }
+    return true;
+  }
+}
+
+export type PlainBranch = PlainList<PlainOp>;
+
+/** Positions in the transaction that was read last. It keeps no reference to the bytes. */
+export class PlainTxnLayout {
+  readonly compare: PlainList<PlainCompare> = new PlainList(() => new PlainCompare());
+  readonly success: PlainBranch = new PlainList(() => new PlainOp());
+  readonly failure: PlainBranch = new PlainList(() => new PlainOp());
+
+  /** What it costs against the quota; the same as `txnCost`. */
+  get cost(): number {
+    return Math.max(branchCost(this.success), branchCost(this.failure));
+  }
+
+  /** What counts against `--max-txn-ops`. */
+  get width(): number {
+    return Math.max(this.compare.length, this.success.length, this.failure.length);
+  }
+
+  /** Reads a TxnRequest that ends at `end`; false if it is not plain. */
+  read(fields: FieldScanner, end: number): boolean {
+    return (
+      this.compare.read(fields, TXN_COMPARE, end) &&
+      this.success.read(fields, TXN_SUCCESS, end) &&
+      this.failure.read(fields, TXN_FAILURE, end) &&
+      fields.pos === end
+    );
+  }
+}
+
+function branchCost(ops: PlainBranch): number {
+  let cost = 0;
+  for (let i = 0; i < ops.length; i++) cost += ops.at(i).cost;
+  return cost;
+}
