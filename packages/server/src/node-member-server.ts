@@ -17,7 +17,7 @@ import { MemberHost, ServedMember } from "@quorate/host";
 import type { MemberOptions } from "@quorate/member";
 import type { InternalRaftRequestBody } from "@quorate/proto";
 import type { Transport } from "@quorate/rafthttp";
-import { type DurableStorage, type ImageExport, type LmdbBackend, withCallbacks } from "@quorate/storage";
+import { type DurableStorage, type LmdbBackend, withCallbacks } from "@quorate/storage";
 import type { PromiseBook } from "./bootstrap/promises.ts";
 import type { DiskWatch } from "./disk-watch.ts";
 import { readerOf } from "./image-reader.ts";
@@ -30,7 +30,7 @@ import { DiskGuard } from "./node-disk-guard.ts";
 import { EtcdCopy } from "./node-etcd-copy.ts";
 import { handOver } from "./node-hand-over.ts";
 import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
-import { PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "./node-peer-links.ts";
+import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "./node-peer-links.ts";
 import { nodeTimers } from "./node-timers.ts";
 
 /** How long the leader may take to answer a request that was passed on to it. */
@@ -62,10 +62,10 @@ export type MemberServerDeps = Omit<PeerLinksDeps, "host"> & {
   readonly onFatal: (error: unknown) => void;
 };
 
-type Host = MemberHost<LmdbBackend, ImageExport>;
+type Host = MemberHost<LmdbBackend, PeerImage>;
 type Parts = { readonly host: Host; readonly links: PeerLinks; readonly backends: NodeBackends };
 
-export class MemberServer extends ServedMember<LmdbBackend, ImageExport> implements EtcdServer {
+export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implements EtcdServer {
   readonly clusterId: bigint;
   readonly version: string;
   readonly limits: ServiceLimits;
