@@ -2,12 +2,14 @@
 export { BackendDesk, StoppedError } from "./backend/backend-desk.ts";
 export type { BackendStats } from "./backend/backend-protocol.ts";
 export type { HashIgnores } from "./backend/image-content.ts";
-export type { ImageExport } from "./backend/image-protocol.ts";
+export type { ImageExport, PinnedImage } from "./backend/image-protocol.ts";
 export type { Imported, ImportOptions, ImportProgress, ImportRow } from "./backend/import-protocol.ts";
 export { mapSizeForQuota } from "./backend/map-size.ts";
 export { appliedOf } from "./backend/meta-rows.ts";
 export {
+  discardBackend,
   findBackend,
+  findNativeImage,
   type ImagePosition,
   imageFile,
   importSnapshot,
@@ -51,7 +53,14 @@ export { type StorageThreadOptions, startStorageThread } from "./node-storage-th
 export { type LogSource, openLogSource, readStoredLog, type StoredLog } from "./node-stored-log.ts";
 export { threadArgv } from "./node-thread-argv.ts";
 export type { BackendObserver, LogObserver } from "./observer.ts";
-export { type CleanOptions, cleanSnapDir, openImageSink, type SnapDbSink, snapDbSink } from "./snap/node-snap-db.ts";
+export {
+  type CleanOptions,
+  cleanSnapDir,
+  openImageSink,
+  openNativeSink,
+  type SnapDbSink,
+  snapDbSink,
+} from "./snap/node-snap-db.ts";
 export {
   decodeSnapshotFile,
   encodeSnapshotFile,

@@ -59,11 +59,11 @@ export class BackendDesk<B extends DeskBackend> {
   }
 
   /** Closes a replaced backend once nobody reads an image of it, and then calls `remove`. */
-  retire(old: B, remove: () => void): void {
+  retire(old: B, remove: () => unknown): void {
     const gone = old
       .whenRead()
       .then(() => old.close())
-      .then(remove)
+      .then(async () => void (await remove()))
       .finally(() => this.#retired.delete(old));
     this.#retired.set(old, gone);
   }

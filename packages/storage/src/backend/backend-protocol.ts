@@ -2,11 +2,13 @@
 import type { StorageErrorCode } from "../errors.ts";
 import type { Chunk } from "./change-log.ts";
 
+export type CopySource = { readonly file: string; readonly sizeInUseBytes: number };
+
 export type BackendWriterInit = {
   readonly file: string;
   readonly mapSizeBytes: number;
   /** The backend to copy first, without its free pages: then "opened" comes when all rows are there. The file is made anew. */
-  readonly copyOf?: { readonly file: string; readonly sizeInUseBytes: number };
+  readonly copyOf?: CopySource;
 };
 
 /** Figures of the file after a commit. */
@@ -19,7 +21,7 @@ export type BackendStats = {
 };
 
 export type BackendRequest =
-  /** Write these changes in one transaction. */
+  /** Write these changes in one transaction. A copy that is not open yet answers "followed", and has them when it opens. */
   | { readonly kind: "commit"; readonly chunks: Chunk[] }
   /** The file has another name from now on. */
   | { readonly kind: "renamed"; readonly file: string }
@@ -29,5 +31,6 @@ export type BackendReply =
   | { readonly kind: "opened"; readonly stats: BackendStats }
   /** Durable and visible. The chunks come back for reuse. */
   | { readonly kind: "committed"; readonly chunks: Chunk[]; readonly stats: BackendStats; readonly seconds: number }
+  | { readonly kind: "followed"; readonly chunks: Chunk[] }
   | { readonly kind: "closed" }
   | { readonly kind: "failed"; readonly code: StorageErrorCode; readonly message: string };

@@ -96,7 +96,7 @@ function* fetches(reader: BackendReader, bucket: BucketName): Generator<readonly
 }
 
 /** The first key behind `key`. */
-function successor(key: Uint8Array): Uint8Array {
+export function successor(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1);
   next.set(key);
   return next;

@@ -6,25 +6,39 @@ export type ImageJobInit = {
   readonly file: string;
   /** Undefined: nobody has the file open, and nothing is written beside it. */
   readonly mapSizeBytes: number | undefined;
-  /** The bbolt image, or only etcd's hash over the rows. */
-  readonly work: "image" | "hash";
+  /** An image, etcd's hash over the rows, or a throttled check of their checksums. */
+  readonly work: "image" | "hash" | "verify";
 };
 
+export type ImageFormat = "bbolt" | "native";
+
 export type ImageRequest =
+  | { readonly kind: "start"; readonly format: ImageFormat }
   /** One more chunk is wanted. */
-  { readonly kind: "pull" } | { readonly kind: "stop" };
+  | { readonly kind: "pull" }
+  | { readonly kind: "stop" };
 
 export type ImageReply =
   /** The view is taken: later commits do not change what comes. */
   | { readonly kind: "pinned"; readonly applied: AppliedPosition; readonly confState: Uint8Array | undefined }
   | { readonly kind: "planned"; readonly byteLength: number }
   | { readonly kind: "chunk"; readonly bytes: Uint8Array<ArrayBuffer> }
-  /** The image was whole. */
+  /** The image is complete, or all rows are verified. */
   | { readonly kind: "end" }
   | { readonly kind: "hash"; readonly hash: number }
   | { readonly kind: "failed"; readonly code: StorageErrorCode; readonly message: string };
 
-/** A bbolt image on its way out: every chunk is of one view of the backend. */
+/** One commit, held until it is known which format the receiver takes. */
+export type PinnedImage = {
+  readonly applied: AppliedPosition;
+  /** What a receiver must accept to be sent the native image. */
+  readonly nativeFormat: string;
+  /** At most once. @throws StorageError */
+  readonly encode: (format: ImageFormat) => Promise<ImageExport>;
+  readonly close: () => Promise<void>;
+};
+
+/** An image on its way out: every chunk is of one view of the backend. */
 export type ImageExport = {
   /** The last entry whose changes are in it. */
   readonly applied: AppliedPosition;
@@ -32,7 +46,7 @@ export type ImageExport = {
   readonly confState: Uint8Array | undefined;
   /** Bytes of all chunks, known before the first. */
   readonly byteLength: number;
-  /** The chunks, once; up to 256 KiB each unless a value is larger. Ending the iteration closes. @throws StorageError while it goes on */
+  /** The chunks, once; up to 256 KiB each (native: 1 MiB) unless a value is larger. Ending the iteration closes. @throws StorageError while it goes on */
   readonly chunks: AsyncIterable<Uint8Array>;
   /** Lets go of the view. Needed where the chunks are not iterated; harmless otherwise. */
   readonly close: () => Promise<void>;

@@ -5,11 +5,14 @@
  *     page header (24) | magic (4) | version (4) | address (8) | map size (8) | free tree (48, its first 4: page size) | main tree (48)
  *     | last page (8) | transaction (8) | ...          little-endian; the second header follows one page later
  */
+import { NO_PAGE, TREE_DEPTH_AT, TREE_ROOT_AT } from "./lmdb-layout.ts";
+
 const META_AT = 24;
+const FREE_TREE_AT = META_AT + 24;
 const MAIN_TREE_AT = META_AT + 72;
 const MAGIC = 0xbeefc0de;
 const DATA_VERSION = 2;
-const PAGE_SIZE_AT = META_AT + 24;
+const PAGE_SIZE_AT = FREE_TREE_AT;
 const LAST_PAGE_AT = META_AT + 120;
 const TRANSACTION_AT = LAST_PAGE_AT + 8;
 const HEADER_BYTES = TRANSACTION_AT + 8;
@@ -29,6 +32,8 @@ export type LmdbHeader = {
   readonly mainTree: Uint8Array;
   /** Where in the file the number of the last page stands. */
   readonly lastPageAt: number;
+  /** The header as it is stored. */
+  readonly bytes: Uint8Array;
 };
 
 /** The newest header, or what is wrong, as the end of a sentence. */
@@ -43,7 +48,36 @@ export function parseLmdbHeader(start: Uint8Array): LmdbHeader | string {
   const { pageBytes, lastPage, transaction } = newest;
   const at = newest === second ? pageBytes : 0;
   const mainTree = start.slice(at + MAIN_TREE_AT, at + LAST_PAGE_AT);
-  return { pageBytes, usedBytes: (lastPage + 1) * pageBytes, transaction, mainTree, lastPageAt: at + LAST_PAGE_AT };
+  const bytes = start.slice(at, at + HEADER_BYTES);
+  return {
+    bytes,
+    pageBytes,
+    usedBytes: (lastPage + 1) * pageBytes,
+    transaction,
+    mainTree,
+    lastPageAt: at + LAST_PAGE_AT,
+  };
+}
+
+/** Both header pages of a copy that has no free pages, and whose last page is the root of its main tree. */
+export function packedHeaderPages({ bytes, pageBytes }: LmdbHeader, lastPage: number): Uint8Array {
+  const pages = new Uint8Array(2 * pageBytes);
+  const view = new DataView(pages.buffer);
+  for (const number of [0, 1]) {
+    const at = number * pageBytes;
+    pages.set(bytes, at);
+    view.setBigUint64(at, BigInt(number), true);
+    pages.fill(0, at + FREE_TREE_AT + TREE_DEPTH_AT, at + MAIN_TREE_AT);
+    view.setBigUint64(at + FREE_TREE_AT + TREE_ROOT_AT, NO_PAGE, true);
+    view.setBigUint64(at + MAIN_TREE_AT + TREE_ROOT_AT, BigInt(lastPage), true);
+    view.setBigUint64(at + LAST_PAGE_AT, BigInt(lastPage), true);
+  }
+  return pages;
+}
+
+/** Names what two members must have in common to share a file. A change to the layout of rows needs a new name. */
+export function nativeFormatOf({ pageBytes }: LmdbHeader): string {
+  return `lmdb${DATA_VERSION}-${pageBytes}`;
 }
 
 type Meta = { readonly pageBytes: number; readonly lastPage: number; readonly transaction: bigint };

@@ -69,6 +69,13 @@ export class LmdbPages {
     return { offset, bytes, buffer: bytes.buffer, view, isLeaf: kind === PageKind.Leaf, count };
   }
 
+  /** Where in its page a node starts. */
+  nodeAt({ view, bytes }: Page, at: number): number {
+    const node = PAGE_HEADER_BYTES + view.getUint16(PAGE_HEADER_BYTES + at * PLACE_BYTES, true);
+    if (node + NODE_HEADER_BYTES > bytes.length) throw this.damaged("a row lies outside its page");
+    return node;
+  }
+
   /** @throws StorageError where the file ends before */
   read(offset: number, length: number): Uint8Array {
     const isThere = offset + length <= this.#source.size;
@@ -98,12 +105,12 @@ export class LmdbPages {
 }
 
 /** Undefined where the tree is empty. */
-function rootOf(record: Uint8Array): number | undefined {
+export function rootOf(record: Uint8Array): number | undefined {
   const root = new DataView(record.buffer, record.byteOffset, record.byteLength).getBigUint64(TREE_ROOT_AT, true);
   return root === NO_PAGE ? undefined : Number(root);
 }
 
-type Page = {
+export type Page = {
   readonly offset: number;
   readonly bytes: Uint8Array;
   /** Of `bytes`: to ask an array for it costs as much as to make a view. */
@@ -145,7 +152,7 @@ export class LmdbWalk {
       } else if (page.isLeaf) {
         this.#take(page, at);
         return true;
-      } else this.#descend(childOf(page, this.#nodeAt(page, at)));
+      } else this.#descend(childOf(page, this.#pages.nodeAt(page, at)));
     }
   }
 
@@ -166,7 +173,7 @@ export class LmdbWalk {
       const at = this.#lastBelow(page, from);
       this.#at[depth] = at;
       if (page.isLeaf) return;
-      this.#descend(childOf(page, this.#nodeAt(page, at)));
+      this.#descend(childOf(page, this.#pages.nodeAt(page, at)));
     }
   }
 
@@ -176,7 +183,7 @@ export class LmdbWalk {
     let high = page.count;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      const node = this.#nodeAt(page, middle);
+      const node = this.#pages.nodeAt(page, middle);
       const start = node + NODE_HEADER_BYTES;
       const own = page.bytes.subarray(start, start + page.view.getUint16(node + 6, true));
       if (compareBytes(own, key) < 0) low = middle + 1;
@@ -191,15 +198,9 @@ export class LmdbWalk {
     this.#at.push(-1);
   }
 
-  #nodeAt({ view, bytes }: Page, at: number): number {
-    const node = PAGE_HEADER_BYTES + view.getUint16(PAGE_HEADER_BYTES + at * PLACE_BYTES, true);
-    if (node + NODE_HEADER_BYTES > bytes.length) throw this.#pages.damaged("a row lies outside its page");
-    return node;
-  }
-
   #take(page: Page, at: number): void {
     const { view, bytes, offset } = page;
-    const node = this.#nodeAt(page, at);
+    const node = this.#pages.nodeAt(page, at);
     const flags = view.getUint16(node + 4, true);
     const keyBytes = view.getUint16(node + 6, true);
     const valueAt = node + NODE_HEADER_BYTES + keyBytes;
@@ -216,6 +217,6 @@ export class LmdbWalk {
 }
 
 /** Two bytes of the number stand where a leaf's node has its flags. */
-function childOf({ view }: Page, node: number): number {
+export function childOf({ view }: Page, node: number): number {
   return view.getUint32(node, true) + view.getUint16(node + 4, true) * 2 ** 32;
 }

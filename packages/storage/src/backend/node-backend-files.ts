@@ -6,15 +6,19 @@
  *     member/backend/00000000000186a0/db.lmdb     began with a snapshot at 100,000
  */
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
+import { copyFile, rename, rm, utimes } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { hasCode } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
 import type { DataDir } from "../data-dir.ts";
 import { createNodeDisk } from "../node-disk.ts";
+import { renameDurably, syncPath } from "../node-files.ts";
 import { cleanSnapDir } from "../snap/node-snap-db.ts";
-import { snapDbName } from "../snap/snap-file.ts";
+import { nativeImageName, snapDbName } from "../snap/snap-file.ts";
 import type { Imported, ImportOptions, ImportProgress } from "./import-protocol.ts";
 import { mapSizeForQuota } from "./map-size.ts";
 import { importImage } from "./node-image-import.ts";
+import { inspectLmdbFile, lmdbFailure } from "./node-lmdb-file.ts";
 
 /** The address space of a backend without a quota. */
 const UNLIMITED_MAP_BYTES = 2 ** 40;
@@ -61,18 +65,50 @@ export function removeBackend(file: string): void {
   rmSync(dirname(file), { recursive: true, force: true });
 }
 
+/** Like `removeBackend`, but in the thread pool: freeing a large file takes seconds. */
+export function discardBackend(file: string): Promise<void> {
+  return rm(dirname(file), { recursive: true, force: true });
+}
+
 /** Where the state of an image stands: its position in the log, and the configuration of raft as the backend's rows hold it. */
 export type ImagePosition = { readonly index: number; readonly term: number; readonly confState: string };
 
-/** The image that belongs to a received snapshot. */
+/** The image that belongs to a received snapshot: the native one if it exists, otherwise the bbolt one. */
 export function imageFile(dir: DataDir, { index }: Pick<ImagePosition, "index">): string {
-  return join(dir.snap, snapDbName(index));
+  return findNativeImage(dir, index) ?? join(dir.snap, snapDbName(index));
+}
+
+/** The received native image of the snapshot at `index`, which can be read like a closed backend. */
+export function findNativeImage(dir: DataDir, index: number): string | undefined {
+  const image = join(dir.snap, nativeImageName(index));
+  return existsSync(image) ? image : undefined;
 }
 
 /** Makes a backend out of a received image. Returns its path. */
 export async function importSnapshot(dir: DataDir, position: ImagePosition, quotaBytes: number): Promise<string> {
+  const native = findNativeImage(dir, position.index);
+  if (native !== undefined) return installNativeImage(native, newBackendFile(dir, position.index));
   const { file } = await makeBackendOf(imageFile(dir, position), { dir, position, quotaBytes });
   return file;
+}
+
+/** One rename, so a crash leaves the image or the backend. No row needs a change: the sender took the snapshot's metadata from these rows. */
+async function installNativeImage(image: string, file: string): Promise<string> {
+  try {
+    inspectLmdbFile(image);
+    // A start takes a copy for etcd that is newer than the backend for the work of an etcd.
+    const now = new Date();
+    await utimes(image, now, now);
+    await rename(image, file).catch(async (error: unknown) => {
+      if (!hasCode(error, "EXDEV")) throw error;
+      await copyFile(image, `${file}.tmp`);
+      await renameDurably(`${file}.tmp`, file, dirname(file));
+    });
+    for (const path of [file, image]) await syncPath(dirname(path));
+    return file;
+  } catch (error) {
+    throw lmdbFailure(image, "installing", error);
+  }
 }
 
 export type BackendOrigin = Pick<ImportOptions, "without" | "rows"> & {

@@ -4,15 +4,13 @@
  */
 import { dirname } from "node:path";
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
-import { assert, BUCKETS, unreachable } from "@quorate/base";
-import { StorageError } from "../errors.ts";
-import { checkRoomFor, isRoomFor } from "../node-disk-room.ts";
+import { assert, unreachable } from "@quorate/base";
+import { isRoomFor } from "../node-disk-room.ts";
 import type { BackendReply, BackendRequest, BackendWriterInit } from "./backend-protocol.ts";
-import { BackendFiller } from "./node-backend-filler.ts";
+import type { Chunk } from "./change-log.ts";
+import { BackendCopy } from "./node-backend-copy.ts";
 import { BackendWriter } from "./node-backend-writer.ts";
 import { lmdbFailure } from "./node-lmdb-file.ts";
-import { PinnedPages } from "./node-pinned-pages.ts";
-import { Slices } from "./node-slices.ts";
 
 const MS = 1_000;
 /** How often a commit that found the disk full is tried again. */
@@ -24,6 +22,7 @@ class WriterMain {
   readonly #port: MessagePort;
   #file: string;
   #writer: BackendWriter | undefined;
+  #copy: BackendCopy | undefined;
   #isClosing = false;
 
   constructor(port: MessagePort, file: string) {
@@ -34,10 +33,9 @@ class WriterMain {
 
   async open({ file, mapSizeBytes, copyOf }: BackendWriterInit): Promise<void> {
     try {
-      this.#writer =
-        copyOf === undefined
-          ? await BackendWriter.open(file, mapSizeBytes)
-          : await copyBackend(file, copyOf, mapSizeBytes, () => this.#isClosing);
+      if (copyOf !== undefined) this.#copy = new BackendCopy(file, copyOf, mapSizeBytes);
+      this.#writer = await (this.#copy?.run() ?? BackendWriter.open(file, mapSizeBytes));
+      this.#copy = undefined;
     } catch (error) {
       this.#fail(copyOf === undefined ? "opening" : "copying to", error);
       return;
@@ -50,13 +48,19 @@ class WriterMain {
     const writer = this.#writer;
     if (request.kind === "close") {
       this.#isClosing = true;
+      this.#copy?.stop();
       if (writer !== undefined) this.#close(writer);
+      return;
+    }
+    if (request.kind === "commit" && writer === undefined) {
+      this.#copy?.follow(request.chunks);
+      this.#reply({ kind: "followed", chunks: request.chunks });
       return;
     }
     assert(writer !== undefined, "nothing else is asked of a writer before it is open");
     switch (request.kind) {
       case "commit":
-        this.#commit(writer, request);
+        this.#commit(writer, request.chunks);
         return;
       case "renamed":
         this.#file = request.file;
@@ -67,12 +71,11 @@ class WriterMain {
     }
   }
 
-  #commit(writer: BackendWriter, request: BackendRequest & { readonly kind: "commit" }): void {
-    const { chunks } = request;
+  #commit(writer: BackendWriter, chunks: Chunk[]): void {
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
     // One that fails ends the backend, so it waits for room. Given up by a close it is no loss: the log has it.
     if (!isRoomFor(2 * bytes, dirname(this.#file), SPARE_BYTES)) {
-      setTimeout(() => this.#isClosing || this.#commit(writer, request), ROOM_POLL_MS);
+      setTimeout(() => this.#isClosing || this.#commit(writer, chunks), ROOM_POLL_MS);
       return;
     }
     const startedMs = performance.now();
@@ -82,10 +85,7 @@ class WriterMain {
       this.#fail("a commit to", error);
       return;
     }
-    this.#reply(
-      { kind: "committed", chunks, stats: writer.stats, seconds: (performance.now() - startedMs) / MS },
-      chunks.map(({ bytes }) => bytes.buffer),
-    );
+    this.#reply({ kind: "committed", chunks, stats: writer.stats, seconds: (performance.now() - startedMs) / MS });
   }
 
   #close(writer: BackendWriter): void {
@@ -104,39 +104,9 @@ class WriterMain {
     this.#port.close();
   }
 
-  #reply(message: BackendReply, transfer: ArrayBuffer[] = []): void {
+  #reply(message: BackendReply): void {
+    const transfer = "chunks" in message ? message.chunks.map(({ bytes }) => bytes.buffer) : [];
     this.#port.postMessage(message, transfer);
-  }
-}
-
-/** Makes `file` with the rows that `from` has now; every row is checked on the way. */
-async function copyBackend(
-  file: string,
-  from: { readonly file: string; readonly sizeInUseBytes: number },
-  mapSizeBytes: number,
-  isStopped: () => boolean,
-): Promise<BackendWriter> {
-  checkRoomFor(from.sizeInUseBytes, dirname(file));
-  const view = new PinnedPages(from.file, mapSizeBytes);
-  let filler: BackendFiller | undefined;
-  try {
-    filler = await BackendFiller.create(file, mapSizeBytes);
-    const slices = new Slices();
-    for (const bucket of BUCKETS) {
-      for (const rows of view.rows.fetches(bucket)) {
-        for (const { key, value } of rows) filler.put(bucket, key, value);
-        if (filler.isDue) await filler.pace();
-        if (!slices.isOver) continue;
-        await slices.pause();
-        if (isStopped()) throw new StorageError("Aborted", `${file}: the copy is given up`, { path: file });
-      }
-    }
-    return await filler.finish();
-  } catch (error) {
-    await filler?.discard();
-    throw error;
-  } finally {
-    await view.close();
   }
 }
 

@@ -1,15 +1,15 @@
 /**
  * Defragmentation: a copy of the backend without its free pages takes the backend's place, while reads and commits go on.
  *
- *     copy thread    view -> all rows -> new file      commits again what was committed since      goes on as the writer
+ *     copy thread    scan -> all rows -> new file      repeats the commits that the scan missed     goes on as the writer
  *     writer         commits ----------------------------------------------> |  held back  |
  *     event loop     reads: old file ----------------------------------------------------> | new file
  *                                                                     rename, sync of the directory
  *
- * Commits name final states, so it does no harm to repeat one that the view has already. Until the rename the old file is the backend, from
+ * Commits name final states, so it does no harm to repeat one that the scan has seen already. Until the rename the old file is the backend, from
  * then on the new one, and at that moment they hold the same.
  */
-import { type FileHandle, open, rename } from "node:fs/promises";
+import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { messageOf } from "@quorate/base";
 import { StorageError } from "../errors.ts";
@@ -18,14 +18,12 @@ import type { BackendStats } from "./backend-protocol.ts";
 import type { Chunk } from "./change-log.ts";
 import { lmdbFailure, removeLmdbFile } from "./node-lmdb-file.ts";
 import { LmdbReader } from "./node-lmdb-reader.ts";
-import { type Committed, WriterThread } from "./node-writer-thread.ts";
+import { WriterThread } from "./node-writer-thread.ts";
 
 /** Committed changes kept for the copy; beyond it commits come faster than it is made, and the attempt ends. */
 const MAX_KEPT_BYTES = 256 * 1024 * 1024;
 /** Changes whose replay may hold commits back: 10 ms. */
 const LAST_REPLAY_BYTES = 1024 * 1024;
-/** Replays beside commits; then the rest is replayed while they wait, however much it is. */
-const MAX_ROUNDS = 8;
 
 /** What it needs of the backend. */
 export type DefragmentHost = {
@@ -69,12 +67,16 @@ export class Defragmentation {
   readonly #mapSizeBytes: number;
   readonly #host: DefragmentHost;
   readonly #thread: WriterThread;
-  #kept: Chunk[] = [];
+  readonly #kept: Chunk[] = [];
   #keptBytes = 0;
   #failure: StorageError | undefined;
   /** It is too late to give up. */
   #isTakingPlace = false;
-  #replayed: { resolve: (reply: Committed) => void; reject: (error: StorageError) => void } | undefined;
+  /** Figures of the copy, once it is open. */
+  #stats: BackendStats | undefined;
+  /** The copy's thread has changes that it has not answered yet. */
+  #isReplaying = false;
+  #wake: (() => void) | undefined;
 
   constructor(file: string, { mapSizeBytes, sizeInUseBytes }: BackendStats, host: DefragmentHost) {
     this.#file = file;
@@ -84,7 +86,11 @@ export class Defragmentation {
     this.#thread = new WriterThread(
       { file: this.#fresh, mapSizeBytes, copyOf: { file, sizeInUseBytes } },
       {
-        onCommitted: (reply) => this.#replayed?.resolve(reply),
+        onCommitted: ({ chunks, stats }) => {
+          this.#stats = stats;
+          this.#replayed(chunks);
+        },
+        onFollowed: (chunks) => this.#replayed(chunks),
         onFailure: (error) => this.#fail(error),
       },
     );
@@ -101,6 +107,7 @@ export class Defragmentation {
       this.#keptBytes += chunk.bytes.length;
     }
     if (this.#keptBytes > MAX_KEPT_BYTES) this.abort("commits come faster than it is copied");
+    else if (this.#stats === undefined && !this.#isReplaying) this.#sendKept();
   }
 
   /** Ends the attempt; the backend stays as it is. Without effect once the copy takes its place. */
@@ -113,12 +120,12 @@ export class Defragmentation {
   /** Settles when the copy is the backend. @throws StorageError where the old file goes on */
   async run(): Promise<void> {
     try {
-      let stats = await this.#thread.whenOpen;
-      for (let round = 0; round < MAX_ROUNDS && this.#keptBytes > LAST_REPLAY_BYTES; round++)
-        stats = await this.#replay(stats);
+      this.#stats = await this.#thread.whenOpen;
+      await this.#catchUp();
       await this.#host.hold();
       try {
-        await this.#takePlace(await this.#replay(stats));
+        await this.#replay();
+        await this.#takePlace(this.#stats);
       } finally {
         this.#host.release();
       }
@@ -126,26 +133,46 @@ export class Defragmentation {
       this.#failure ??= lmdbFailure(this.#fresh, "defragmenting by", error);
       this.#host.recycle(this.#kept);
       await this.#thread.close();
-      removeLmdbFile(this.#fresh);
+      for (const file of [this.#fresh, `${this.#fresh}-lock`]) await rm(file, { force: true });
       throw this.#failure;
     }
   }
 
+  /** Replays beside new commits for as long as that shortens the backlog. */
+  async #catchUp(): Promise<void> {
+    await this.#whenReplayed();
+    let before = Number.POSITIVE_INFINITY;
+    while (this.#keptBytes > LAST_REPLAY_BYTES && this.#keptBytes < before) {
+      before = this.#keptBytes;
+      await this.#replay();
+    }
+  }
+
   /** Commits to the copy what was kept so far. */
-  async #replay(stats: BackendStats): Promise<BackendStats> {
-    if (this.#failure !== undefined) throw this.#failure;
-    const chunks = this.#kept;
-    this.#kept = [];
+  async #replay(): Promise<void> {
+    if (this.#failure === undefined && this.#kept.length > 0) this.#sendKept();
+    await this.#whenReplayed();
+  }
+
+  #sendKept(): void {
+    this.#isReplaying = true;
     this.#keptBytes = 0;
-    if (chunks.length === 0) return stats;
-    const replayed = new Promise<Committed>((resolve, reject) => {
-      this.#replayed = { resolve, reject };
-    });
-    this.#thread.commit(chunks);
-    const reply = await replayed;
-    this.#replayed = undefined;
-    this.#host.recycle(reply.chunks);
-    return reply.stats;
+    this.#thread.commit(this.#kept.splice(0));
+  }
+
+  #replayed(chunks: readonly Chunk[]): void {
+    this.#isReplaying = false;
+    this.#host.recycle(chunks);
+    this.#wake?.();
+  }
+
+  async #whenReplayed(): Promise<void> {
+    if (this.#isReplaying && this.#failure === undefined) {
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
+    }
+    if (this.#failure !== undefined) throw this.#failure;
   }
 
   /** The copy has all that is committed, and no commit is under way. */
@@ -181,6 +208,6 @@ export class Defragmentation {
 
   #fail(error: StorageError): void {
     this.#failure ??= error;
-    this.#replayed?.reject(this.#failure);
+    this.#wake?.();
   }
 }

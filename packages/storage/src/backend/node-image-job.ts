@@ -7,10 +7,10 @@ import { Worker } from "node:worker_threads";
 import { assert, RingQueue, unreachable } from "@quorate/base";
 import { StorageError } from "../errors.ts";
 import { threadArgv } from "../node-thread-argv.ts";
-import type { ImageExport, ImageJobInit, ImageReply, ImageRequest } from "./image-protocol.ts";
+import type { ImageExport, ImageFormat, ImageJobInit, ImageReply, ImageRequest } from "./image-protocol.ts";
 import { lmdbFailure } from "./node-lmdb-file.ts";
 
-/** Chunks made ahead of the consumer: 2 MiB where values are small. */
+/** Chunks made ahead of the consumer. */
 const WINDOW = 8;
 
 /** An image that nobody takes a chunk of for this long is given up: it keeps pages of the file from being used again. */
@@ -40,7 +40,7 @@ export class ImageJob {
   readonly #maxIdleMs: number;
   /** Who waits for the next reply. One at a time, the view aside. */
   #wake: (() => void) | undefined;
-  #wakePinned: (() => void) | undefined;
+  readonly #wakePinned: (() => void)[] = [];
 
   constructor(init: ImageJobInit, maxIdleMs: number = MAX_IDLE_MS) {
     this.#file = init.file;
@@ -65,12 +65,24 @@ export class ImageJob {
   async pinned(): Promise<void> {
     if (this.#pinned !== undefined || this.#hasEnded || this.#failure !== undefined) return;
     await new Promise<void>((resolve) => {
-      this.#wakePinned = resolve;
+      this.#wakePinned.push(resolve);
     });
   }
 
+  /** The position of the view. @throws StorageError */
+  async applied(): Promise<Pinned["applied"]> {
+    await this.#until(() => this.#pinned !== undefined);
+    return this.#view.applied;
+  }
+
+  /** Settles when all rows have been checked. @throws StorageError */
+  verified(): Promise<void> {
+    return this.#until(() => this.#isWhole);
+  }
+
   /** The image, once its size is known. @throws StorageError */
-  async image(): Promise<ImageExport> {
+  async image(format: ImageFormat = "bbolt"): Promise<ImageExport> {
+    this.#ask({ kind: "start", format });
     await this.#until(() => this.#byteLength !== undefined);
     const { applied, confState } = this.#view;
     for (let i = 0; i < WINDOW; i++) this.#ask({ kind: "pull" });
@@ -165,7 +177,7 @@ export class ImageJob {
   }
 
   #notify(): void {
-    this.#wakePinned?.();
+    for (const wake of this.#wakePinned.splice(0)) wake();
     this.#wake?.();
   }
 

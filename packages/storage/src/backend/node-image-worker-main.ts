@@ -1,52 +1,92 @@
 /**
- * Reads a whole backend on a thread of its own: the bbolt image, or the hash. Both passes see the view that was taken first. A chunk is made
+ * Reads a whole backend on a thread of its own: an image, the hash, or a check of all rows. Images and hashes see the view that was taken first. A chunk is made
  * only when it is pulled, so what is held is bounded by what was asked for.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { assert, unreachable } from "@quorate/base";
 import { encodeImage } from "../bbolt/writer.ts";
 import { type AllRows, contentOf, hashContent, planContent } from "./image-content.ts";
-import type { ImageJobInit, ImageReply, ImageRequest } from "./image-protocol.ts";
-import { lmdbFailure } from "./node-lmdb-file.ts";
+import type { ImageFormat, ImageJobInit, ImageReply, ImageRequest } from "./image-protocol.ts";
+import { LiveScan } from "./node-live-scan.ts";
+import { lmdbFailure, readHeader } from "./node-lmdb-file.ts";
+import type { EncodedImage } from "./node-native-image.ts";
 import { PinnedPages } from "./node-pinned-pages.ts";
 import { inSlices } from "./node-slices.ts";
 
 /** What crosses to the event loop at once: each crossing costs it the same. */
 const CHUNK_BYTES = 256 * 1024;
+/** After each step the check rests so many times as long as the step took, up to a limit: it takes a twentieth of a core, or of the disk. */
+const REST_FACTOR = 19;
+const MAX_REST_MS = 1_000;
 
-async function main(port: MessagePort, { file, mapSizeBytes, work }: ImageJobInit): Promise<void> {
-  const reply = (message: ImageReply, transfer: ArrayBuffer[] = []): void => port.postMessage(message, transfer);
+type Reply = (message: ImageReply, transfer?: ArrayBuffer[]) => void;
+
+async function main(port: MessagePort, init: ImageJobInit): Promise<void> {
+  const reply: Reply = (message, transfer = []) => port.postMessage(message, transfer);
   const requests = new Requests(port);
   try {
-    const view = new PinnedPages(file, mapSizeBytes);
-    try {
-      reply({ kind: "pinned", applied: view.applied, confState: view.confState });
-      if (work === "hash") await sendHash(view.rows, requests, reply);
-      else await sendImage(view.rows, requests, reply);
-    } finally {
-      await view.close();
-    }
+    await (init.work === "verify" ? verify : readOneCommit)(init, requests, reply);
   } catch (error) {
-    const { code, message } = lmdbFailure(file, "reading", error);
+    const { code, message } = lmdbFailure(init.file, "reading", error);
     reply({ kind: "failed", code, message });
   }
   port.close();
 }
 
-async function sendHash(rows: AllRows, requests: Requests, reply: (message: ImageReply) => void): Promise<void> {
+async function verify({ file, mapSizeBytes }: ImageJobInit, requests: Requests, reply: Reply): Promise<void> {
+  assert(mapSizeBytes !== undefined, "only an open backend is verified");
+  // Rows may be appended faster than they are checked. After so many bytes, all that were there at the start are done.
+  let left = readHeader(file).usedBytes;
+  const scan = new LiveScan(file, mapSizeBytes);
+  try {
+    while (!requests.isStopped) {
+      const startedMs = performance.now();
+      await scan.step((bucket, key, value) => {
+        if (bucket === "key") left -= key.length + value.length;
+      });
+      if (scan.isDone || left <= 0) return reply({ kind: "end" });
+      await requests.rest(Math.min(MAX_REST_MS, REST_FACTOR * (performance.now() - startedMs)));
+    }
+  } finally {
+    await scan.close();
+  }
+}
+
+async function readOneCommit(
+  { file, mapSizeBytes, work }: ImageJobInit,
+  requests: Requests,
+  reply: Reply,
+): Promise<void> {
+  const view = new PinnedPages(file, mapSizeBytes);
+  try {
+    reply({ kind: "pinned", applied: view.applied, confState: view.confState });
+    if (work === "hash") await sendHash(view.rows, requests, reply);
+    else await sendImage(view, requests, reply);
+  } finally {
+    await view.close();
+  }
+}
+
+async function sendHash(rows: AllRows, requests: Requests, reply: Reply): Promise<void> {
   const hash = await inSlices(hashContent(rows), () => requests.isStopped);
   if (hash !== undefined) reply({ kind: "hash", hash });
 }
 
-async function sendImage(
-  rows: AllRows,
-  requests: Requests,
-  reply: (message: ImageReply, transfer?: ArrayBuffer[]) => void,
-): Promise<void> {
-  const plan = await inSlices(planContent(rows), () => requests.isStopped);
-  if (plan === undefined) return;
-  reply({ kind: "planned", byteLength: plan.byteLength });
-  for (const chunk of encodeImage(plan, contentOf(rows), CHUNK_BYTES)) {
+/** Undefined if the job was stopped. */
+async function encode(view: PinnedPages, requests: Requests): Promise<EncodedImage | undefined> {
+  const format = await requests.format();
+  if (format === undefined) return undefined;
+  if (format === "native") return view.nativeImage();
+  const plan = await inSlices(planContent(view.rows), () => requests.isStopped);
+  return plan && { byteLength: plan.byteLength, chunks: encodeImage(plan, contentOf(view.rows), CHUNK_BYTES) };
+}
+
+async function sendImage(view: PinnedPages, requests: Requests, reply: Reply): Promise<void> {
+  const image = await encode(view, requests);
+  if (image === undefined) return;
+  reply({ kind: "planned", byteLength: image.byteLength });
+  for (const chunk of image.chunks) {
     if (!(await requests.next())) return;
     const { buffer } = chunk;
     assert(buffer instanceof ArrayBuffer, "a chunk has memory of its own");
@@ -58,12 +98,16 @@ async function sendImage(
 /** What the owner wants, in order. */
 class Requests {
   isStopped = false;
+  #format: ImageFormat | undefined;
   #pulls = 0;
   #wake: (() => void) | undefined;
 
   constructor(port: MessagePort) {
     port.on("message", (request: ImageRequest) => {
       switch (request.kind) {
+        case "start":
+          this.#format = request.format;
+          break;
         case "pull":
           this.#pulls++;
           break;
@@ -79,13 +123,26 @@ class Requests {
 
   /** Waits until a chunk is wanted; false when none will be. */
   async next(): Promise<boolean> {
-    while (this.#pulls === 0 && !this.isStopped) {
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
+    while (this.#pulls === 0 && !this.isStopped) await this.#nextRequest();
     this.#pulls--;
     return !this.isStopped;
+  }
+
+  /** Waits until the format is chosen; undefined if it never will be. */
+  async format(): Promise<ImageFormat | undefined> {
+    while (this.#format === undefined && !this.isStopped) await this.#nextRequest();
+    return this.#format;
+  }
+
+  /** A stop ends it early. */
+  async rest(ms: number): Promise<void> {
+    if (!this.isStopped) await Promise.race([sleep(ms, undefined, { ref: false }), this.#nextRequest()]);
+  }
+
+  #nextRequest(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+    });
   }
 }
 

@@ -15,26 +15,25 @@ import {
   type BucketName,
   compareBytes,
   type HostBackend,
-  RingQueue,
 } from "@quorate/base";
 import { StorageError } from "../errors.ts";
 import { type DataDirLock, lockDataDir } from "../node-lock.ts";
 import type { BackendObserver } from "../observer.ts";
 import type { BackendStats } from "./backend-protocol.ts";
 import { ChangeLog, type Chunk } from "./change-log.ts";
-import type { ImageExport, ImageJobInit } from "./image-protocol.ts";
+import type { ImageExport, ImageJobInit, PinnedImage } from "./image-protocol.ts";
+import { nativeFormatOf } from "./lmdb-header.ts";
 import { appliedOf, CONSISTENT_INDEX_KEY, TERM_KEY, uint64Bytes } from "./meta-rows.ts";
 import { Defragmentation, type DefragmentHost, removeUnfinishedCopy } from "./node-defragment.ts";
 import { ImageJob } from "./node-image-job.ts";
-import type { Transaction } from "./node-lmdb.ts";
-import { lmdbFailure, MAX_KEY_BYTES, unusable } from "./node-lmdb-file.ts";
-import { LmdbReader, type Row, type RowCursor, visitRows } from "./node-lmdb-reader.ts";
+import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./node-lmdb-file.ts";
+import { LmdbReader, overlaid, visitRows } from "./node-lmdb-reader.ts";
+import { RowCheck } from "./node-row-check.ts";
+import { SnapshotPins } from "./node-snapshot-pins.ts";
 import { type Committed, type WriterEvents, WriterThread } from "./node-writer-thread.ts";
-import { type ChangeCursor, Overlay } from "./overlay.ts";
+import { Overlay } from "./overlay.ts";
 import { BUCKET_NUMBER } from "./row-layout.ts";
 
-/** Snapshots that may be open; a lagging follower or an operator takes one each. */
-const MAX_SNAPSHOTS = 8;
 /** Images and hashes that may be under way, each with a thread of its own. */
 const MAX_IMAGE_JOBS = 4;
 /** A host that lets the buffer grow beyond this has lost the disk. */
@@ -67,12 +66,6 @@ export async function openLmdbBackend(options: LmdbBackendOptions): Promise<Lmdb
   }
 }
 
-type Pinned = {
-  readonly reader: LmdbReader;
-  readonly transaction: Transaction;
-  state: "open" | "expired" | "closed";
-};
-
 /** What reads a file that was replaced. */
 type Retired = {
   readonly writer: WriterThread;
@@ -90,13 +83,12 @@ class LmdbBackend implements HostBackend {
   #writer: WriterThread;
   readonly #log = new ChangeLog();
   readonly #overlay = new Overlay();
-  readonly #snapshots = new RingQueue<Pinned>(MAX_SNAPSHOTS);
+  readonly #snapshots: SnapshotPins;
   /** In the order in which they began. */
   readonly #jobs = new Set<ImageJob>();
   #reader: LmdbReader | undefined;
   /** Files that defragmentation has replaced, while snapshots still read them; settles when they are let go. */
   #retired: Promise<void> = Promise.resolve();
-  #wakeRetired: (() => void) | undefined;
   #stats: BackendStats = { sizeBytes: 0, sizeInUseBytes: 0, mapSizeBytes: 0 };
   #bufferedChanges = 0;
   #committed: AppliedPosition = { index: 0, term: 0 };
@@ -110,6 +102,9 @@ class LmdbBackend implements HostBackend {
   /** Told when no commit is at the writer any more. */
   #wakeIdle: (() => void)[] = [];
   #defragmentation: { readonly work: Defragmentation; readonly finished: Promise<void> } | undefined;
+  /** Set while defragmentation renames the file and its lock file, which no thread may open meanwhile: those who wait for that. */
+  #afterSwitch: (() => void)[] | undefined;
+  #rowCheck: RowCheck | undefined;
   #failure: StorageError | undefined;
   #closed: Promise<void> | undefined;
 
@@ -117,6 +112,7 @@ class LmdbBackend implements HostBackend {
     this.#options = options;
     this.#lock = lock;
     const { file, mapSizeBytes } = options;
+    this.#snapshots = new SnapshotPins(file);
     this.#writer = new WriterThread({ file, mapSizeBytes }, this.#events);
   }
 
@@ -131,6 +127,11 @@ class LmdbBackend implements HostBackend {
     return this.#options.file;
   }
 
+  /** Members with the same native format send each other their files without a conversion. */
+  get nativeFormat(): string {
+    return nativeFormatOf(readHeader(this.file));
+  }
+
   get bufferedChanges(): number {
     return this.#bufferedChanges;
   }
@@ -142,6 +143,14 @@ class LmdbBackend implements HostBackend {
 
   get committed(): AppliedPosition {
     return this.#committed;
+  }
+
+  get startedCommits(): number {
+    return this.#commits;
+  }
+
+  get finishedCommits(): number {
+    return this.#commits - (this.#underWay === undefined ? 0 : 1);
   }
 
   /** Figures of the file after the last commit. */
@@ -206,7 +215,7 @@ class LmdbBackend implements HostBackend {
   async flushed(): Promise<void> {
     this.#check();
     const wanted = this.#commits + (this.#bufferedChanges > 0 ? 1 : 0);
-    while (this.#failure === undefined && this.#commits - (this.#underWay === undefined ? 0 : 1) < wanted) {
+    while (this.#failure === undefined && this.finishedCommits < wanted) {
       await new Promise<void>((resolve) => {
         this.#wakeIdle.push(resolve);
       });
@@ -216,31 +225,9 @@ class LmdbBackend implements HostBackend {
 
   /** @throws StorageError `SnapshotExpired` where too many are open. */
   snapshot(): BackendSnapshot {
-    const reader = this.#check();
-    const pinned: Pinned = { reader, transaction: reader.pin(), state: "open" };
-    this.#forgetClosed();
-    if (!this.#snapshots.push(pinned)) {
-      reader.unpin(pinned.transaction);
-      throw this.#error("SnapshotExpired", `${MAX_SNAPSHOTS} snapshots are open already`);
-    }
-    const rows = reader.at(pinned.transaction);
-    const check = (): void => {
-      this.#check();
-      if (pinned.state !== "open") throw this.#error("SnapshotExpired", `the snapshot is ${pinned.state}`);
-    };
-    return {
-      // From the transaction itself: it may be newer than the last commit that was reported.
-      applied: this.#positionIn(rows),
-      get: (bucket, key) => {
-        check();
-        return rows.get(bucket, key);
-      },
-      range: (bucket, from, to, visit) => {
-        check();
-        rows.range(bucket, from, to, visit);
-      },
-      close: () => this.#unpin(pinned, "closed"),
-    };
+    const rows = this.#snapshots.open(this.#check(), () => this.#check());
+    // From the transaction itself: it may be newer than the last commit that was reported.
+    return { ...rows, applied: this.#positionIn(rows) };
   }
 
   /**
@@ -258,20 +245,36 @@ class LmdbBackend implements HostBackend {
    * @throws StorageError like `exportImage`
    */
   async exportSnapshot(): Promise<{ readonly snapshot: BackendSnapshot; readonly image: ImageExport }> {
+    const { snapshot, image } = await this.pinSnapshot();
+    try {
+      return { snapshot, image: await image.encode("bbolt") };
+    } catch (error) {
+      snapshot.close();
+      throw error;
+    }
+  }
+
+  /** Like `exportSnapshot`, but the image's format is chosen later. */
+  async pinSnapshot(): Promise<{ readonly snapshot: BackendSnapshot; readonly image: PinnedImage }> {
     this.#check();
-    let job: Promise<ImageJob>;
+    const { nativeFormat } = this;
+    let starting: Promise<ImageJob>;
     let snapshot: BackendSnapshot;
     await this.#hold();
     try {
       snapshot = this.snapshot();
-      job = this.#startJob("image");
+      starting = this.#startJob("image");
     } finally {
       this.#release();
     }
     try {
-      const image = await (await job).image();
-      assert(image.applied.index === snapshot.applied.index, "an image and its snapshot are of one commit");
-      return { snapshot, image };
+      const job = await starting;
+      const applied = await job.applied();
+      assert(applied.index === snapshot.applied.index, "an image and its snapshot are of one commit");
+      return {
+        snapshot,
+        image: { applied, nativeFormat, encode: (format) => job.image(format), close: () => job.close() },
+      };
     } catch (error) {
       snapshot.close();
       throw error;
@@ -308,6 +311,16 @@ class LmdbBackend implements HostBackend {
     return { sizeBytesBefore: before.sizeBytes, sizeBytesAfter: this.#stats.sizeBytes };
   }
 
+  /**
+   * Checks the checksums of all rows, once. Damage is reported through `onFailure`. `close` ends the check, and so does a defragmentation
+   * that has checked all rows itself. Settles when it has ended, and never rejects.
+   */
+  async verifyInBackground(): Promise<void> {
+    if (this.#closed !== undefined || this.#afterSwitch !== undefined) return;
+    this.#rowCheck ??= new RowCheck(this.file, this.#stats, (error) => this.#fail(error));
+    await this.#rowCheck.finished;
+  }
+
   /** Settles when the images and hashes that are under way now have ended. */
   async whenRead(): Promise<void> {
     await Promise.all(Array.from(this.#jobs, (job) => job.whenEnded));
@@ -321,8 +334,9 @@ class LmdbBackend implements HostBackend {
 
   async #close(): Promise<void> {
     this.#defragmentation?.work.abort("the backend is closed");
-    for (const pinned of this.#snapshots.drain()) this.#unpin(pinned, "closed");
+    this.#snapshots.closeAll();
     await Promise.all(Array.from(this.#jobs, (job) => job.close()));
+    await this.#rowCheck?.stop();
     await this.#defragmentation?.finished;
     this.#sendHeldBack();
     // The writer first: the last one to close takes the environment down, and that must be the thread that read through it.
@@ -352,17 +366,21 @@ class LmdbBackend implements HostBackend {
   }
 
   async #startJob(work: ImageJobInit["work"]): Promise<ImageJob> {
-    this.#check();
-    if (this.#jobs.size >= MAX_IMAGE_JOBS)
-      throw this.#error("SnapshotExpired", `${MAX_IMAGE_JOBS} images are under way already`);
-    const { file, mapSizeBytes } = this.#options;
-    const job = new ImageJob({ file, mapSizeBytes, work });
-    this.#jobs.add(job);
-    void job.whenEnded.then(() => this.#jobs.delete(job));
     this.#holds++;
-    await job.pinned();
-    this.#release();
-    return job;
+    try {
+      if (this.#afterSwitch !== undefined) await new Promise<void>((resolve) => this.#afterSwitch?.push(resolve));
+      this.#check();
+      if (this.#jobs.size >= MAX_IMAGE_JOBS)
+        throw this.#error("SnapshotExpired", `${MAX_IMAGE_JOBS} images are under way already`);
+      const { file, mapSizeBytes } = this.#options;
+      const job = new ImageJob({ file, mapSizeBytes, work });
+      this.#jobs.add(job);
+      void job.whenEnded.then(() => this.#jobs.delete(job));
+      await job.pinned();
+      return job;
+    } finally {
+      this.#release();
+    }
   }
 
   /** Holds commits back until `#release`; settles when none is at the writer. @throws StorageError where there is no backend any more */
@@ -397,23 +415,22 @@ class LmdbBackend implements HostBackend {
 
   /** Views keep pages from being used again; the oldest goes first. */
   #makeRoom(): void {
-    const oldest = this.#snapshots.shift();
-    if (oldest !== undefined) this.#unpin(oldest, "expired");
+    this.#snapshots.expireOldest();
     for (const job of this.#jobs) job.stop(this.#error("SnapshotExpired", "the image kept too much of the file alive"));
-    this.#defragmentation?.work.abort("the file grows too fast");
-  }
-
-  #unpin(pinned: Pinned, state: "expired" | "closed"): void {
-    if (pinned.state !== "open") return;
-    pinned.state = state;
-    pinned.reader.unpin(pinned.transaction);
-    this.#wakeRetired?.();
   }
 
   #defragmentHost(): DefragmentHost {
     return {
-      hold: () => this.#hold(),
-      release: () => this.#release(),
+      hold: async () => {
+        await this.#hold();
+        this.#afterSwitch = [];
+        await Promise.all([this.#rowCheck?.stop(), ...Array.from(this.#jobs, (job) => job.pinned())]);
+      },
+      release: () => {
+        for (const wake of this.#afterSwitch ?? []) wake();
+        this.#afterSwitch = undefined;
+        this.#release();
+      },
       recycle: (chunks) => this.#log.recycle(chunks),
       switchTo: ({ writer, reader, stats, oldFile }) => {
         assert(this.#reader !== undefined, "what is defragmented is open");
@@ -433,21 +450,13 @@ class LmdbBackend implements HostBackend {
   async #retire(old: Retired): Promise<void> {
     await old.writer.close();
     await Promise.all(old.jobs.map((job) => job.whenEnded));
-    while (old.reader.pins > 0) {
-      await new Promise<void>((resolve) => {
-        this.#wakeRetired = resolve;
-      });
-    }
+    await this.#snapshots.whenUnused(old.reader);
     await old.reader.close();
     await old.file.close();
   }
 
   get #events(): WriterEvents {
     return { onCommitted: (reply) => this.#finish(reply), onFailure: (error) => this.#fail(error) };
-  }
-
-  #forgetClosed(): void {
-    for (const pinned of this.#snapshots.drain()) if (pinned.state === "open") this.#snapshots.push(pinned);
   }
 
   #check(): LmdbReader {
@@ -478,23 +487,3 @@ class LmdbBackend implements HostBackend {
 }
 
 export type { LmdbBackend };
-
-/** Committed rows with newer changes over them. */
-function overlaid(rows: RowCursor, changes: ChangeCursor): RowCursor {
-  let row = rows.next();
-  const next = (): Row | undefined => {
-    for (;;) {
-      const change = changes.current;
-      if (change === undefined || (row !== undefined && compareBytes(row.key, change.key) < 0)) {
-        const out = row;
-        if (row !== undefined) row = rows.next();
-        return out;
-      }
-      if (row !== undefined && compareBytes(row.key, change.key) === 0) row = rows.next();
-      changes.next();
-      const { key, value } = change;
-      if (value !== undefined) return { key, value };
-    }
-  };
-  return { next, end: rows.end };
-}

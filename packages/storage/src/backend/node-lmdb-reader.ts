@@ -2,11 +2,12 @@
  * Reads of committed rows on the event-loop thread, through a handle of its own on the writer's environment. Each read sees one
  * finished commit; no transaction outlives the turn, but those of snapshots. Every row is checked against its sum before it is given out.
  */
-import { type BackendReader, type BucketName, messageOf, Slab } from "@quorate/base";
+import { type BackendReader, type BucketName, compareBytes, messageOf, Slab } from "@quorate/base";
 import { StorageError } from "../errors.ts";
 import type { Transaction } from "./node-lmdb.ts";
 import { type LmdbFile, openLmdbFile } from "./node-lmdb-file.ts";
 import { intactValue } from "./node-row-checksum.ts";
+import type { ChangeCursor } from "./overlay.ts";
 import { BUCKET_NUMBER } from "./row-layout.ts";
 
 /** Rows that are read together go together; one that is kept holds on to this much. */
@@ -136,6 +137,26 @@ export class LmdbReader {
     value.set(read);
     return value;
   }
+}
+
+/** Committed rows with newer changes over them. */
+export function overlaid(rows: RowCursor, changes: ChangeCursor): RowCursor {
+  let row = rows.next();
+  const next = (): Row | undefined => {
+    for (;;) {
+      const change = changes.current;
+      if (change === undefined || (row !== undefined && compareBytes(row.key, change.key) < 0)) {
+        const out = row;
+        if (row !== undefined) row = rows.next();
+        return out;
+      }
+      if (row !== undefined && compareBytes(row.key, change.key) === 0) row = rows.next();
+      changes.next();
+      const { key, value } = change;
+      if (value !== undefined) return { key, value };
+    }
+  };
+  return { next, end: rows.end };
 }
 
 /** Visits until `visit` says stop or the rows end; the cursor is ended either way. */

@@ -11,6 +11,7 @@ import { appliedOf, CONF_STATE_KEY } from "./meta-rows.ts";
 import type { Transaction } from "./node-lmdb.ts";
 import { readHeader, unusable } from "./node-lmdb-file.ts";
 import { damagedRow, LmdbReader } from "./node-lmdb-reader.ts";
+import { type EncodedImage, encodeNativeImage } from "./node-native-image.ts";
 import { intactValue } from "./node-row-checksum.ts";
 import { BUCKET_NUMBER, CHECKSUM_BYTES } from "./row-layout.ts";
 
@@ -18,19 +19,24 @@ export class PinnedPages {
   readonly rows: AllRows;
   /** The rows of a bucket in key order, starting at the first key that is not below `from`. */
   readonly scan: (bucket: BucketName, from?: Uint8Array) => RowScan;
+  /** The commit as a native image. Nothing else may be read from this view afterwards. */
+  readonly nativeImage: () => EncodedImage;
   /** How far the rows are applied, and the row `confState` of that moment. */
   readonly applied: AppliedPosition;
   readonly confState: Uint8Array | undefined;
   readonly #pin: Pin | undefined;
-  readonly #source: FileSource;
+  readonly #source: FileSource | undefined;
 
-  /** The newest commit. @param mapSizeBytes undefined where nobody writes to the file. @throws StorageError */
+  /** The newest commit. @param mapSizeBytes undefined if nobody writes to the file, or the caller has pinned it. @throws StorageError */
   constructor(file: string, mapSizeBytes: number | undefined) {
     // No page that this transaction, or a later commit, can reach is used again while it lives: so the header is looked at behind it.
     this.#pin = mapSizeBytes === undefined ? undefined : pinNewest(file, mapSizeBytes);
-    this.#source = openFileSource(file);
     try {
-      const pages = new LmdbPages(file, this.#source, readHeader(file));
+      // The header first: the source remembers the length of the file, which a later commit may exceed.
+      const header = readHeader(file);
+      this.#source = openFileSource(file);
+      const pages = new LmdbPages(file, this.#source, header);
+      this.nativeImage = () => encodeNativeImage(file, pages);
       this.rows = {
         fetches: (bucket) => fetches(file, pages, bucket),
         sizes: (bucket, tell) => sizes(pages, bucket, tell),
@@ -50,7 +56,7 @@ export class PinnedPages {
   }
 
   async close(): Promise<void> {
-    this.#source.close();
+    this.#source?.close();
     this.#pin?.lmdb.unpin(this.#pin.transaction);
     await this.#pin?.lmdb.close();
   }

@@ -13,6 +13,8 @@ export type Committed = BackendReply & { readonly kind: "committed" };
 /** Whom an open writer reports to. */
 export type WriterEvents = {
   readonly onCommitted: (reply: Committed) => void;
+  /** Instead of `onCommitted`, from a copy that is not open yet. */
+  readonly onFollowed?: (chunks: Chunk[]) => void;
   readonly onFailure: (error: StorageError) => void;
 };
 
@@ -78,6 +80,9 @@ export class WriterThread {
         return;
       case "committed":
         this.events.onCommitted(reply);
+        return;
+      case "followed":
+        this.events.onFollowed?.(reply.chunks);
         return;
       case "failed":
         this.#fail(new StorageError(reply.code, reply.message, { path: this.#file }));

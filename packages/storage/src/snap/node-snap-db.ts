@@ -1,15 +1,19 @@
 /**
- * The backends that are received with snapshots: `<index>.snap.db` in the directory of the snapshots. A file is there under its name
+ * The backends that are received with snapshots: `<index>.snap.db` or `.snap.lmdb` in the directory of the snapshots. A file is there under its name
  * whole and durable, or not at all. Written through the thread pool, a chunk at a time.
  */
 import { type FileHandle, open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { crc32 } from "node:zlib";
 import { messageOf } from "@quorate/base";
+import { inspectLmdbFile } from "../backend/node-lmdb-file.ts";
+import { INTACT_IMAGE_CRC } from "../backend/node-native-image.ts";
+import { PinnedPages } from "../backend/node-pinned-pages.ts";
 import { openFileSource } from "../bbolt/node-file-source.ts";
 import { BboltImage } from "../bbolt/reader.ts";
 import { StorageError } from "../errors.ts";
 import { syncPath } from "../node-files.ts";
-import { parseSnapDbName, snapDbName } from "./snap-file.ts";
+import { nativeImageName, parseSnapDbName, snapDbName } from "./snap-file.ts";
 
 /** etcd's prefix for unfinished images: either one's next start removes the other's. */
 const TEMPORARY = "tmp";
@@ -42,14 +46,36 @@ export function snapDbSink(dir: string): { readonly openSink: (index: number) =>
 let opened = 0;
 
 /** A sink for the image that will be `dir/name`. It has a temporary name of its own. */
-export async function openImageSink(dir: string, name: string): Promise<SnapDbSink> {
+export function openImageSink(dir: string, name: string): Promise<SnapDbSink> {
+  return openSink(dir, name, checkBbolt);
+}
+
+/** A sink for the native image of the snapshot at `index`. */
+export async function openNativeSink(dir: string, index: number): Promise<SnapDbSink> {
+  let crc = 0;
+  const sink = await openSink(dir, nativeImageName(index), (path) => checkNative(path, crc, index));
+  return {
+    write: (chunk) => {
+      if (chunk.length > 0) crc = crc32(chunk, crc);
+      return sink.write(chunk);
+    },
+    commit: (modified) => sink.commit(modified),
+    abort: () => sink.abort(),
+  };
+}
+
+/** Throws if the complete file is not a usable image, so that it is refused while its sender can still be told. */
+type ImageCheck = (path: string) => void | Promise<void>;
+
+async function openSink(dir: string, name: string, check: ImageCheck): Promise<SnapDbSink> {
   const temporary = join(dir, `${TEMPORARY}${process.pid}-${++opened}-${name}`);
   const file = await attempt(temporary, () => open(temporary, "wx", FILE_MODE));
-  return new Sink({ dir, path: join(dir, name), temporary }, file);
+  return new Sink({ dir, path: join(dir, name), temporary }, file, check);
 }
 
 class Sink implements SnapDbSink {
   readonly #names: { readonly dir: string; readonly path: string; readonly temporary: string };
+  readonly #check: ImageCheck;
   #file: FileHandle | undefined;
   #written = 0;
   #unsynced = 0;
@@ -60,8 +86,13 @@ class Sink implements SnapDbSink {
   #writing: Promise<void> = Promise.resolve();
   #syncing: Promise<void> = Promise.resolve();
 
-  constructor(names: { readonly dir: string; readonly path: string; readonly temporary: string }, file: FileHandle) {
+  constructor(
+    names: { readonly dir: string; readonly path: string; readonly temporary: string },
+    file: FileHandle,
+    check: ImageCheck,
+  ) {
     this.#names = names;
+    this.#check = check;
     this.#file = file;
   }
 
@@ -85,7 +116,7 @@ class Sink implements SnapDbSink {
       await this.#syncing;
       if (modified !== undefined) await attempt(temporary, () => file.utimes(modified, modified));
       await attempt(temporary, () => file.sync());
-      checkImage(temporary);
+      await checkImage(temporary, this.#check);
       await this.#close();
       await attempt(path, () => rename(temporary, path));
       await attempt(dir, () => syncPath(dir));
@@ -143,16 +174,30 @@ async function writeFully(file: FileHandle, chunks: readonly Uint8Array[], posit
   }
 }
 
-/** An image that was cut short is refused while its sender can still be told. Reads two pages. */
-function checkImage(path: string): void {
+async function checkImage(path: string, check: ImageCheck): Promise<void> {
+  try {
+    await check(path);
+  } catch (error) {
+    throw new StorageError("Corrupt", `the received ${path} is no image: ${messageOf(error)}`, { path }, error);
+  }
+}
+
+/** Finds an image that was cut short. Reads two pages. */
+function checkBbolt(path: string): void {
   const source = openFileSource(path);
   try {
     new BboltImage(source);
-  } catch (error) {
-    throw new StorageError("Corrupt", `the received ${path} is no image: ${messageOf(error)}`, { path }, error);
   } finally {
     source.close();
   }
+}
+
+async function checkNative(path: string, crc: number, index: number): Promise<void> {
+  if (crc !== INTACT_IMAGE_CRC) throw new Error("its checksum does not match");
+  inspectLmdbFile(path);
+  const view = new PinnedPages(path, undefined);
+  await view.close();
+  if (view.applied.index !== index) throw new Error(`it is at index ${view.applied.index}, its snapshot at ${index}`);
 }
 
 export type CleanOptions = {

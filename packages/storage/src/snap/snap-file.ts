@@ -21,9 +21,14 @@ export function snapDbName(index: number): string {
   return `${hex16(index)}.snap.db`;
 }
 
+/** `<index>.snap.lmdb`: the same as a native image. It has its own name so that no other program takes it for bbolt. */
+export function nativeImageName(index: number): string {
+  return `${hex16(index)}.snap.lmdb`;
+}
+
 /** Index of a received backend's name, or undefined for another file. */
 export function parseSnapDbName(name: string): number | undefined {
-  const match = /^([0-9a-f]{16})\.snap\.db$/.exec(name);
+  const match = /^([0-9a-f]{16})\.snap\.(?:db|lmdb)$/.exec(name);
   return match === null ? undefined : Number.parseInt(match[1]!, 16);
 }
 

@@ -1,0 +1,166 @@
+/**
+ * Copies one commit of an LMDB file, page by page, into a stream that is a complete file without free pages. Pages are renumbered, children
+ * before their parent, so the root is last and the header can be written first. The reader uses the result as it is, so rows, key order and
+ * counts are all validated here.
+ */
+import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
+import { packedHeaderPages } from "./lmdb-header.ts";
+import {
+  NODE_HEADER_BYTES,
+  NODES_START_AT,
+  NodeFlag,
+  OVERFLOW_PLACE_BYTES,
+  PAGE_HEADER_BYTES,
+  PLACE_BYTES,
+  RUN_PAGES_AT,
+  TREE_BRANCHES_AT,
+  TREE_DEPTH_AT,
+  TREE_LEAVES_AT,
+  TREE_OVERFLOW_AT,
+  TREE_ROOT_AT,
+  TREE_ROWS_AT,
+} from "./lmdb-layout.ts";
+import { childOf, type LmdbPages, type Page, rootOf } from "./lmdb-pages.ts";
+
+const HEADER_PAGES = 2;
+const CHUNK_BYTES = 1024 * 1024;
+
+/** Throws if a stored value does not match its checksum. */
+type RowCheck = (bucket: BucketName, key: Uint8Array, stored: Uint8Array) => void;
+/** Yields chunks; each has its own memory. */
+type Chunks<T> = Generator<Uint8Array, T, void>;
+/** The tree that is being copied. The main tree has no bucket. */
+type Tree = { readonly bucket: BucketName | undefined; lastKey: Uint8Array; rows: number };
+
+export class PagePacker {
+  readonly byteLength: number;
+  readonly #pages: LmdbPages;
+  readonly #check: RowCheck;
+  readonly #lastPage: number;
+  /** The new root page of each bucket that has rows. */
+  readonly #roots = new Map<string, number>();
+  #next = 0;
+  #chunk = new Uint8Array(CHUNK_BYTES);
+  #used = 0;
+  /** Filled chunks, yielded after each page of a tree and each long value. */
+  readonly #full: Uint8Array[] = [];
+
+  /** It changes the pages that it reads, so their source must not serve another reader afterwards. */
+  constructor(pages: LmdbPages, check: RowCheck) {
+    this.#pages = pages;
+    this.#check = check;
+    const records = [pages.header.mainTree, ...BUCKETS.map((bucket) => pages.tree(bucket).record)];
+    const count = records.reduce((sum, record) => sum + shapeOf(record).pages, HEADER_PAGES);
+    this.#lastPage = count - 1;
+    this.byteLength = count * pages.header.pageBytes;
+  }
+
+  /** @throws StorageError `Corrupt` */
+  *chunks(): Chunks<void> {
+    const { header } = this.#pages;
+    this.#append(packedHeaderPages(header, this.#lastPage));
+    for (const bucket of BUCKETS) yield* this.#copyTree(bucket, this.#pages.tree(bucket).record);
+    yield* this.#copyTree(undefined, header.mainTree);
+    if (this.#next - 1 !== this.#lastPage) throw this.#pages.damaged("its count of pages is wrong");
+    yield this.#chunk.subarray(0, this.#used);
+  }
+
+  *#copyTree(bucket: BucketName | undefined, record: Uint8Array): Chunks<void> {
+    const { depth, rows } = shapeOf(record);
+    const root = rootOf(record);
+    const tree: Tree = { bucket, lastKey: EMPTY_BYTES, rows: 0 };
+    if (root !== undefined) {
+      const copied = yield* this.#copyPage(tree, root, depth, EMPTY_BYTES);
+      if (bucket !== undefined) this.#roots.set(bucket, copied);
+    }
+    if (tree.rows !== rows) throw this.#pages.damaged(`a tree has ${tree.rows} of its ${rows} rows`);
+  }
+
+  /** Copies a page after everything under it, and returns its new number. No key in it may be below `floor`. */
+  *#copyPage(tree: Tree, number: number, height: number, floor: Uint8Array): Chunks<number> {
+    const page = this.#pages.page(number);
+    if (page.isLeaf !== (height === 1) || page.count === 0) throw this.#pages.damaged(`page ${number} is misplaced`);
+    for (let at = 0; at < page.count; at++) {
+      const node = this.#pages.nodeAt(page, at);
+      const isOpen = at === 0 && !page.isLeaf;
+      const key = isOpen ? floor : this.#slice(page, node + NODE_HEADER_BYTES, page.view.getUint16(node + 6, true));
+      if (!isOpen && (compareBytes(tree.lastKey, key) >= 0 || (at === 0 && compareBytes(key, floor) < 0)))
+        throw this.#pages.damaged(`the keys of page ${number} are out of order`);
+      if (page.isLeaf) this.#copyRow(tree, page, node, key);
+      else setChild(page, node, yield* this.#copyPage(tree, childOf(page, node), height - 1, key));
+      if (this.#full.length > 0) yield* this.#full.splice(0);
+    }
+    const copied = this.#append(page.bytes);
+    if (this.#full.length > 0) yield* this.#full.splice(0);
+    return copied;
+  }
+
+  #copyRow(tree: Tree, page: Page, node: number, key: Uint8Array): void {
+    const { view } = page;
+    const valueAt = node + NODE_HEADER_BYTES + key.length;
+    const length = view.getUint32(node, true);
+    const flags = view.getUint16(node + 4, true);
+    tree.lastKey = key;
+    tree.rows++;
+    if (tree.bucket === undefined) {
+      const root = this.#roots.get(latin1FromBytes(key.subarray(0, -1)));
+      if (root !== undefined) view.setBigUint64(valueAt + TREE_ROOT_AT, BigInt(root), true);
+    } else if (flags === NodeFlag.Overflow) {
+      const run = this.#copyOverflow(viewOf(this.#slice(page, valueAt, OVERFLOW_PLACE_BYTES)));
+      this.#check(tree.bucket, key, run.subarray(PAGE_HEADER_BYTES, PAGE_HEADER_BYTES + length));
+    } else if (flags === 0) this.#check(tree.bucket, key, this.#slice(page, valueAt, length));
+    else throw this.#pages.damaged("a row has unknown flags");
+  }
+
+  /** Copies the pages of a long value, points `place` at the copy, and returns them. */
+  #copyOverflow(place: DataView): Uint8Array {
+    const { pageBytes } = this.#pages.header;
+    const count = Number(place.getBigUint64(16, true));
+    const run = this.#pages.read(Number(place.getBigUint64(0, true)) * pageBytes, count * pageBytes);
+    if (count === 0 || viewOf(run).getUint32(RUN_PAGES_AT, true) !== count)
+      throw this.#pages.damaged("a long value has a wrong count of pages");
+    place.setBigUint64(0, BigInt(this.#append(run)), true);
+    return run;
+  }
+
+  /** Part of a node. It must not be in the gap of the page, where LMDB would put the next node. */
+  #slice({ view, bytes, buffer, count }: Page, start: number, length: number): Uint8Array {
+    const gapEnd = view.getUint16(NODES_START_AT, true);
+    const first = PAGE_HEADER_BYTES + gapEnd + NODE_HEADER_BYTES;
+    if (gapEnd < count * PLACE_BYTES || start < first || start + length > bytes.length)
+      throw this.#pages.damaged("a row lies outside its page");
+    return new Uint8Array(buffer, bytes.byteOffset + start, length);
+  }
+
+  /** Appends whole pages. Returns the number that the first one gets. */
+  #append(pages: Uint8Array): number {
+    if (this.#used + pages.length > this.#chunk.length) {
+      this.#full.push(this.#chunk.subarray(0, this.#used));
+      this.#chunk = new Uint8Array(Math.max(CHUNK_BYTES, pages.length));
+      this.#used = 0;
+    }
+    const number = this.#next;
+    this.#chunk.set(pages, this.#used);
+    viewOf(this.#chunk).setBigUint64(this.#used, BigInt(number), true);
+    this.#used += pages.length;
+    this.#next += pages.length / this.#pages.header.pageBytes;
+    return number;
+  }
+}
+
+function setChild({ view }: Page, node: number, child: number): void {
+  view.setUint32(node, child, true);
+  view.setUint16(node + 4, Math.floor(child / 2 ** 32), true);
+}
+
+/** What the record of a tree says about it. */
+function shapeOf(record: Uint8Array): { readonly depth: number; readonly pages: number; readonly rows: number } {
+  const view = viewOf(record);
+  const count = (at: number): number => Number(view.getBigUint64(at, true));
+  const pages = count(TREE_BRANCHES_AT) + count(TREE_LEAVES_AT) + count(TREE_OVERFLOW_AT);
+  return { depth: view.getUint16(TREE_DEPTH_AT, true), pages, rows: count(TREE_ROWS_AT) };
+}
+
+function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}

@@ -1,0 +1,88 @@
+/**
+ * Copies a backend that is being written to, on the thread that becomes the copy's writer. The scan picks up the changes ahead of it, which
+ * include all new revisions. Only changes to keys that it has passed are kept, and applied at the end.
+ */
+import { dirname } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { BUCKETS } from "@quorate/base";
+import { StorageError } from "../errors.ts";
+import { checkRoomFor } from "../node-disk-room.ts";
+import type { CopySource } from "./backend-protocol.ts";
+import { ChangeLog, type Chunk, readChanges } from "./change-log.ts";
+import { BackendFiller } from "./node-backend-filler.ts";
+import type { BackendWriter } from "./node-backend-writer.ts";
+import { LiveScan } from "./node-live-scan.ts";
+import { CHECKSUM_BYTES } from "./row-layout.ts";
+
+/** Bound of the changes that the scan has missed: enough for a compaction of 9 million revisions. */
+const MAX_MISSED_BYTES = 256 * 1024 * 1024;
+
+export class BackendCopy {
+  readonly #file: string;
+  readonly #source: CopySource;
+  readonly #mapSizeBytes: number;
+  readonly #scan: LiveScan;
+  readonly #missed = new ChangeLog();
+  #isStopped = false;
+
+  constructor(file: string, source: CopySource, mapSizeBytes: number) {
+    this.#file = file;
+    this.#source = source;
+    this.#mapSizeBytes = mapSizeBytes;
+    this.#scan = new LiveScan(source.file, mapSizeBytes);
+  }
+
+  /** Takes changes that the source has already committed, in order, until `run` settles. */
+  follow(chunks: readonly Chunk[]): void {
+    for (const chunk of chunks) {
+      readChanges(chunk, (bucket, key, stored) => {
+        if (!this.#scan.hasPassed(BUCKETS[bucket]!, key)) return;
+        if (stored === undefined) this.#missed.remove(bucket, key);
+        else this.#missed.put(bucket, key, stored.subarray(0, stored.length - CHECKSUM_BYTES));
+      });
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /** Returns the writer of a copy that has every change given to `follow`. @throws StorageError; the copy is then removed */
+  async run(): Promise<BackendWriter> {
+    let filler: BackendFiller | undefined;
+    try {
+      try {
+        checkRoomFor(this.#source.sizeInUseBytes, dirname(this.#file));
+        filler = await BackendFiller.create(this.#file, this.#mapSizeBytes);
+        await this.#fill(filler);
+      } finally {
+        await this.#scan.close();
+      }
+      const writer = await filler.finish();
+      // Small commits, because each needs a second copy of the pages that it changes. Nothing is awaited, so `follow` cannot add more.
+      for (const chunk of this.#missed.take()) writer.commit([chunk]);
+      return writer;
+    } catch (error) {
+      await filler?.discard();
+      throw error;
+    }
+  }
+
+  async #fill(filler: BackendFiller): Promise<void> {
+    while (!this.#scan.isDone) {
+      if (this.#isStopped) throw this.#aborted("it was stopped");
+      if (this.#missed.sizeBytes > MAX_MISSED_BYTES) throw this.#aborted("too many copied rows have changed");
+      await this.#scan.step((bucket, key, value) => filler.put(bucket, key, value));
+      if (filler.isDue) {
+        // The source may have grown since the first check.
+        checkRoomFor(0, dirname(this.#file));
+        await filler.pace();
+      }
+      await nextTurn();
+    }
+  }
+
+  #aborted(why: string): StorageError {
+    return new StorageError("Aborted", `${this.#file}: the copy is given up: ${why}`, { path: this.#file });
+  }
+}

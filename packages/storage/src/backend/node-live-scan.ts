@@ -1,0 +1,74 @@
+/**
+ * Reads every row of a backend that is being written to, verifying each checksum. Each step reads the newest commit and releases it again, so
+ * the scan never keeps free pages from being reused. It is not a snapshot: a change is seen only if the scan has not passed its key yet.
+ */
+import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES } from "@quorate/base";
+import { successor } from "./image-content.ts";
+import { LmdbReader } from "./node-lmdb-reader.ts";
+import { PinnedPages } from "./node-pinned-pages.ts";
+
+/** Bytes of keys and values in one step. */
+const STEP_BYTES = 2 * 1024 * 1024;
+/** Bucket `key` is last, so that the rows which are appended to it stay ahead of the scan. */
+const ORDER: readonly BucketName[] = [...BUCKETS.filter((bucket) => bucket !== "key"), "key"];
+
+type RowVisitor = (bucket: BucketName, key: Uint8Array, value: Uint8Array) => void;
+
+export class LiveScan {
+  readonly #file: string;
+  readonly #lmdb: LmdbReader;
+  /** Where the next step starts: an index into ORDER, and a key. */
+  #bucket = 0;
+  #from: Uint8Array = EMPTY_BYTES;
+
+  /** The file must keep its name until `close`. */
+  constructor(file: string, mapSizeBytes: number) {
+    this.#file = file;
+    this.#lmdb = new LmdbReader(file, mapSizeBytes);
+  }
+
+  get isDone(): boolean {
+    return this.#bucket === ORDER.length;
+  }
+
+  /** True if no later step reads this key. */
+  hasPassed(bucket: BucketName, key: Uint8Array): boolean {
+    const at = ORDER.indexOf(bucket);
+    return at < this.#bucket || (at === this.#bucket && compareBytes(key, this.#from) < 0);
+  }
+
+  /** Visits the next rows before it returns. @throws StorageError `Corrupt` */
+  async step(visit: RowVisitor): Promise<void> {
+    const transaction = this.#lmdb.pin();
+    let view: PinnedPages | undefined;
+    try {
+      view = new PinnedPages(this.#file, undefined);
+      for (let left = STEP_BYTES; left > 0 && !this.isDone; ) left -= this.#read(view, left, visit);
+    } finally {
+      this.#lmdb.unpin(transaction);
+      await view?.close();
+    }
+  }
+
+  close(): Promise<void> {
+    return this.#lmdb.close();
+  }
+
+  /** Reads about `limit` bytes, or to the end of the current bucket. Returns the bytes read. */
+  #read(view: PinnedPages, limit: number, visit: RowVisitor): number {
+    const bucket = ORDER[this.#bucket]!;
+    const scan = view.scan(bucket, this.#from);
+    let bytes = 0;
+    let last: Uint8Array = EMPTY_BYTES;
+    const take = (key: Uint8Array, value: Uint8Array): void => {
+      visit(bucket, key, value);
+      bytes += key.length + value.length;
+      last = key;
+    };
+    let isAtEnd = false;
+    while (bytes < limit && !isAtEnd) isAtEnd = scan(1, take);
+    this.#from = isAtEnd ? EMPTY_BYTES : successor(last);
+    if (isAtEnd) this.#bucket++;
+    return bytes;
+  }
+}

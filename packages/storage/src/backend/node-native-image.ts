@@ -1,0 +1,36 @@
+/**
+ * The native image, which Quorate members send to each other instead of bbolt. The receiver uses the file as its backend; LMDB ignores the
+ * bytes after the last page.
+ *
+ *     an LMDB file without free pages | CRC-32 of that file (4 bytes, little-endian)
+ */
+import { crc32 } from "node:zlib";
+import { PagePacker } from "./lmdb-pack.ts";
+import type { LmdbPages } from "./lmdb-pages.ts";
+import { damagedRow } from "./node-lmdb-reader.ts";
+import { intactValue, writeChecksum } from "./node-row-checksum.ts";
+import { BUCKET_NUMBER, CHECKSUM_BYTES } from "./row-layout.ts";
+
+/** The CRC-32 of any bytes followed by their own CRC-32, and so of every intact image. */
+export const INTACT_IMAGE_CRC = 0x2144df1c;
+
+export type EncodedImage = { readonly byteLength: number; readonly chunks: Iterable<Uint8Array> };
+
+/** Iterating the chunks throws StorageError `Corrupt` at the first damaged row or page. */
+export function encodeNativeImage(file: string, pages: LmdbPages): EncodedImage {
+  const packer = new PagePacker(pages, (bucket, key, stored) => {
+    if (intactValue(BUCKET_NUMBER[bucket], key, stored) === undefined) throw damagedRow(file, bucket, key);
+  });
+  return { byteLength: packer.byteLength + CHECKSUM_BYTES, chunks: withChecksum(packer.chunks()) };
+}
+
+function* withChecksum(chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, void> {
+  let crc = 0;
+  for (const chunk of chunks) {
+    crc = crc32(chunk, crc);
+    yield chunk;
+  }
+  const trailer = new Uint8Array(CHECKSUM_BYTES);
+  writeChecksum(trailer, 0, crc);
+  yield trailer;
+}
