@@ -10,17 +10,30 @@ const TABLES: Int32Array = buildTables();
 /** From here on a view of whole words pays for itself. */
 const LONG_BYTES = 1024;
 
+export type Crc32c = (bytes: Uint8Array, previous: number) => number;
+
+let loadAccelerated = (): Crc32c | undefined => undefined;
+let longCrc32c: Crc32c | undefined;
+
+/** Installs a faster implementation for long inputs. `load` is called once, on first use, and returns undefined if there is none. */
+export function accelerateCrc32c(load: () => Crc32c | undefined): void {
+  loadAccelerated = load;
+  longCrc32c = undefined;
+}
+
 /** CRC-32C of `bytes[start, end)` continuing from `previous` (0 at the start of a stream); an unsigned 32-bit number. */
 export function crc32c(bytes: Uint8Array, previous = 0, start = 0, end: number = bytes.length): number {
-  if (end - start >= LONG_BYTES) return ofLong(bytes, previous, start, end);
-  return ofShort(bytes, previous, start, end);
+  if (end - start < LONG_BYTES) return ofShort(bytes, previous, start, end);
+  longCrc32c ??= loadAccelerated() ?? ofLong;
+  return longCrc32c(end - start === bytes.length ? bytes : bytes.subarray(start, end), previous >>> 0);
 }
 
 /** The same with a quarter of the loads. */
-function ofLong(bytes: Uint8Array, previous: number, start: number, end: number): number {
+function ofLong(bytes: Uint8Array, previous: number): number {
+  const end = bytes.length;
   const words = new DataView(bytes.buffer, bytes.byteOffset, end);
   let crc = ~previous;
-  let i = start;
+  let i = 0;
   for (const last = end - 15; i < last; i += 16) {
     crc =
       ofWord(words.getInt32(i + 12, true), 0) ^

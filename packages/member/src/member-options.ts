@@ -4,10 +4,17 @@ import { type Machine, minLeaseTtlSeconds } from "@quorate/machine";
 import type { ConfState } from "@quorate/proto";
 import type { Config, MemoryStorage, Peer, TraceLogger } from "@quorate/raft";
 import type { AutoCompactionOptions } from "./auto-compaction.ts";
+import type { RetentionOptions } from "./log-retention.ts";
+import type { SnapshotPolicyOptions } from "./snapshots.ts";
 
 /** Entry bytes in one append, and handed out at once to be applied (etcd: maxSizePerMsg). */
 const MAX_SIZE_PER_MESSAGE = 1024 * 1024;
 const MAX_INFLIGHT_MESSAGES = 512;
+/** Bounds what the transport queues for a follower that has stopped reading. */
+const MAX_INFLIGHT_BYTES = 64 * 1024 * 1024;
+const DEFAULT_SNAPSHOT_BYTES = 32 * 1024 * 1024;
+/** How far a follower may lag, in multiples of `snapshotBytes`. */
+const MAX_LAG_SNAPSHOTS = 8;
 const MAX_UNCOMMITTED_BYTES = 1 << 30;
 
 export type MemberOptions = {
@@ -22,6 +29,8 @@ export type MemberOptions = {
   readonly preVote: boolean;
   readonly snapshotCount: number;
   readonly snapshotCatchUpEntries: number;
+  /** Bytes of entries that trigger a snapshot; 32 MiB by default. The limits of the in-memory log derive from it. */
+  readonly snapshotBytes?: number;
   readonly maxRequestBytes: number;
   /** Infinity for none. */
   readonly quotaBytes: number;
@@ -84,6 +93,13 @@ export function minLeaseTtl({ electionTicks, tickMs }: Pick<MemberOptions, "elec
   return minLeaseTtlSeconds(electionTicks, tickMs);
 }
 
+/** When a snapshot is due, and how much of the log stays in memory. */
+export function logLimits(options: MemberOptions): SnapshotPolicyOptions & Omit<RetentionOptions, "backendBytes"> {
+  const { snapshotCount, snapshotCatchUpEntries: catchUpEntries, snapshotBytes = DEFAULT_SNAPSHOT_BYTES } = options;
+  const maxLagBytes = MAX_LAG_SNAPSHOTS * snapshotBytes;
+  return { snapshotCount, snapshotBytes, catchUpEntries, catchUpBytes: snapshotBytes, maxLagBytes };
+}
+
 /** @param applied the last entry that the machine holds. */
 export function raftConfig(options: MemberOptions, storage: MemoryStorage, applied: number): Config {
   return {
@@ -95,6 +111,7 @@ export function raftConfig(options: MemberOptions, storage: MemoryStorage, appli
     asyncStorageWrites: true,
     maxSizePerMsg: MAX_SIZE_PER_MESSAGE,
     maxInflightMsgs: MAX_INFLIGHT_MESSAGES,
+    maxInflightBytes: MAX_INFLIGHT_BYTES,
     maxUncommittedEntriesSize: MAX_UNCOMMITTED_BYTES,
     checkQuorum: true,
     preVote: options.preVote,

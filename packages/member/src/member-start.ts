@@ -12,9 +12,10 @@ import {
   newSnapshotMetadata,
   type SnapshotMetadata,
 } from "@quorate/proto";
-import { MemoryStorage, type Peer } from "@quorate/raft";
+import type { Peer } from "@quorate/raft";
 import type { ReplicatedState } from "./applier.ts";
 import type { MemberStart } from "./member-options.ts";
+import { PackedLog } from "./packed-log.ts";
 
 /** What the log on disk holds. */
 export type FoundLog = {
@@ -57,10 +58,11 @@ export function memberStart(
   assert(backend.committed.index <= lastIndex, "the backend holds nothing that the log does not");
   assert(backend.committed.index >= snapshot.index, "the backend reaches back to where the log begins");
   const confState = confStateOf(log, state);
-  const memory = new MemoryStorage();
+  const memory = new PackedLog();
   memory.applySnapshot(newSnapshot({ metadata: { ...snapshot, confState } }));
   memory.setHardState(hardStateOf(log, state));
   memory.append(log.entries);
+  memory.evict(backend.committed.index);
   const isEmpty = lastIndex === 0 && log.hardState.term === 0;
   return {
     log: memory,

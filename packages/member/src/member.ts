@@ -107,6 +107,11 @@ export class Member<W> {
     return this.#parts.raft.logBounds;
   }
 
+  /** The size of the entries in memory. */
+  get logBytes(): number {
+    return this.#parts.raft.logBytes;
+  }
+
   /**
    * Takes what happened, in order, and says what is to be done.
    * @param nowMs monotonic; never less than the last time.
@@ -159,7 +164,7 @@ export class Member<W> {
       case "moveLeader":
         return this.#moveLeader(event.target, event.waiter, nowMs);
       case "snapshotSaved":
-        return raft.snapshotSaved(event.metadata, maintenance.snapshotSaved(event.metadata, nowMs));
+        return maintenance.snapshotSaved(event.metadata, nowMs);
       case "installed":
         raft.respond(applier.install(event, event.metadata), effects);
         return confChanges.install(event.metadata.confState);
@@ -168,8 +173,7 @@ export class Member<W> {
       case "down":
         return this.#down(event.id);
       case "snapshotSent":
-        maintenance.snapshotSent(event.id, nowMs);
-        return raft.reportSnapshot(event.id, event.outcome);
+        return raft.reportSnapshot(event.id, event.outcome, nowMs);
       case "disk":
         raft.disk = event.space;
         return;
@@ -192,6 +196,7 @@ export class Member<W> {
     if (leadership.lead !== NONE) succession.end();
     else if (succession.tick()) this.#loop.askCampaign();
     raft.tick();
+    raft.compactLog(nowMs);
     for (const { waiter, startedMs } of proposals.takeExpired(nowMs))
       answers.fail(waiter, leadership.timeoutCode(startedMs, parts.cluster.members.keys()));
     proposer.failLost(nowMs);

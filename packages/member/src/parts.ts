@@ -44,7 +44,7 @@ export function newParts<W>(options: MemberOptions, start: MemberStart, ports: M
   const applied = { index, term: index === 0 ? 0 : start.backend.committed.term };
   const { quotaBytes, maxRequestBytes } = options;
   const ids = new RequestIds(options.id, options.startedAtMs);
-  const raft = new RaftDriver(options, start);
+  const raft = new RaftDriver(options, start, ports.backendBytes);
   const proposals = new Proposals<W>(timeoutMs);
   const applier = new Applier(proposals, { quotaBytes, backendBytes: ports.backendBytes }, start, applied);
   const answers = new Answers(applier);
@@ -73,6 +73,6 @@ export function newParts<W>(options: MemberOptions, start: MemberStart, ports: M
     answers,
     confChanges: new ConfChanges(options.id, raft, start.confState),
     duties: new Duties(options),
-    maintenance: new Maintenance(options, start.snapshotIndex),
+    maintenance: new Maintenance(options, start.snapshotIndex, raft),
   };
 }

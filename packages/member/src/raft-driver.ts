@@ -14,8 +14,8 @@ import {
 } from "@quorate/proto";
 import {
   LogBacklog,
-  type MemoryStorage,
   NONE,
+  ProgressState,
   RaftError,
   RawNode,
   type ReadState,
@@ -30,7 +30,9 @@ import type { CommittedBatch } from "./applier.ts";
 import { DeferredCommits } from "./deferred-commits.ts";
 import type { Append, DiskSpace, Effects } from "./events.ts";
 import { HeldProposals } from "./held-proposals.ts";
-import { type MemberOptions, type MemberStart, raftConfig } from "./member-options.ts";
+import { type FollowerProgress, LogRetention } from "./log-retention.ts";
+import { logLimits, type MemberOptions, type MemberStart, raftConfig } from "./member-options.ts";
+import { PackedLog } from "./packed-log.ts";
 
 const REQUEST_ID_BYTES = 8;
 /** How long proposals of others are held, in election timeouts: after an election that was tied once. */
@@ -57,7 +59,11 @@ export class RaftDriver {
   #patientTicks = 0;
   readonly #id: bigint;
   readonly #logger: Logger;
-  readonly #log: MemoryStorage;
+  readonly #log: PackedLog;
+  readonly #retention: LogRetention;
+  readonly #maxLagBytes: number;
+  /** The last entry that raft has handed out to be applied. */
+  #applyingIndex: number;
   readonly #node: RawNode;
   #term: number;
   #commitIndex: number;
@@ -68,13 +74,17 @@ export class RaftDriver {
   #softState: SoftState = { lead: NONE, raftState: StateType.Follower };
 
   /** @throws RaftError `InvalidConfig`. */
-  constructor(options: MemberOptions, start: MemberStart) {
+  constructor(options: MemberOptions, start: MemberStart, backendBytes: () => number) {
     this.#id = options.id;
     this.#logger = options.logger ?? silentLogger;
-    this.#log = start.log;
+    const limits = logLimits(options);
+    this.#log = PackedLog.from(start.log);
+    this.#retention = new LogRetention({ ...limits, backendBytes }, this.#log);
+    this.#maxLagBytes = limits.maxLagBytes;
+    this.#applyingIndex = start.machine.appliedIndex;
     this.#held = new HeldProposals(MAX_HELD_ELECTIONS * options.electionTicks);
     this.#backlog = new LogBacklog(options.electionTicks);
-    this.#node = new RawNode(raftConfig(options, start.log, start.machine.appliedIndex));
+    this.#node = new RawNode(raftConfig(options, this.#log, start.machine.appliedIndex));
     if (start.bootstrap !== undefined) this.#node.bootstrap(start.bootstrap);
     const { term, commit } = this.#node.basicStatus().hardState;
     this.#term = term;
@@ -92,6 +102,15 @@ export class RaftDriver {
   /** Entries in memory: first and last index. */
   get logBounds(): { readonly first: number; readonly last: number } {
     return { first: this.#log.firstIndex(), last: this.#log.lastIndex() };
+  }
+
+  get logBytes(): number {
+    return this.#log.bytesAfter(0);
+  }
+
+  /** The size of the entries after the newest snapshot that are applied or being applied. */
+  get bytesSinceSnapshot(): number {
+    return this.#bytesBetween(this.#log.snapshot().metadata.index, this.#applyingIndex);
   }
 
   status(): Status {
@@ -159,7 +178,8 @@ export class RaftDriver {
     this.#node.reportUnreachable(id);
   }
 
-  reportSnapshot(id: bigint, outcome: SnapshotStatus): void {
+  reportSnapshot(id: bigint, outcome: SnapshotStatus, nowMs: number): void {
+    this.#retention.sent(id, nowMs);
     this.#node.reportSnapshot(id, outcome);
   }
 
@@ -175,7 +195,17 @@ export class RaftDriver {
       this.#commits.proposedBy(message.from);
       if (!this.takesProposals) return this.#held.add(message);
     }
+    // Unapplied entries cannot be compacted, so they wait on the leader, which sends them again.
+    if (message.type === MessageType.MsgApp && message.entries.length > 0 && this.#isApplyFarBehind) return;
     this.#stepPeer(message);
+  }
+
+  get #isApplyFarBehind(): boolean {
+    return this.#bytesBetween(this.#applyingIndex, this.#commitIndex) > this.#maxLagBytes;
+  }
+
+  #bytesBetween(after: number, last: number): number {
+    return after >= last ? 0 : this.#log.bytesAfter(after) - this.#log.bytesAfter(last);
   }
 
   #stepPeer(message: Message): void {
@@ -236,10 +266,22 @@ export class RaftDriver {
     this.#commits.release(nowMs, effects);
   }
 
-  /** A snapshot file is durable. @param compactIndex before it the log may go; undefined while somebody may need it. */
-  snapshotSaved({ index, confState }: SnapshotMetadata, compactIndex: number | undefined): void {
+  /** A snapshot file is durable. */
+  snapshotSaved({ index, confState }: SnapshotMetadata, nowMs: number): void {
     if (index > this.#log.snapshot().metadata.index) this.#log.createSnapshot(index, confState, EMPTY_BYTES);
-    if (compactIndex !== undefined && compactIndex >= this.#log.firstIndex()) this.#log.compact(compactIndex);
+    this.compactLog(nowMs);
+  }
+
+  /** Drops the entries that need not stay in memory. */
+  compactLog(nowMs: number): void {
+    const followers: FollowerProgress[] = [];
+    if (this.#softState.raftState === StateType.Leader) {
+      this.#node.withProgress((id, { match, recentActive, state }) => {
+        // `recentActive` is false for a moment after each quorum check.
+        if (id !== this.#id) followers.push({ id, match, isActive: recentActive || state === ProgressState.Replicate });
+      });
+    }
+    this.#retention.compact(followers, nowMs);
   }
 
   #take(ready: Ready, effects: RaftEffects): RaftUpdate {
@@ -250,8 +292,14 @@ export class RaftDriver {
     }
     const { append, apply, messages } = splitReady(ready);
     for (const m of messages) {
-      if (m.type === MessageType.MsgSnap) effects.snapshots.push(m);
-      else this.#commits.post(m, effects.messages);
+      if (m.type === MessageType.MsgSnap) {
+        this.#retention.sending(m.to, m.snapshot?.metadata.index ?? 0);
+        effects.snapshots.push(m);
+      } else this.#commits.post(m, effects.messages);
+    }
+    if (apply !== undefined) {
+      this.#applyingIndex = apply.entries[apply.entries.length - 1]!.index;
+      this.#log.evict(this.#applyingIndex);
     }
     if (append !== undefined) {
       this.#backlog.add(append);

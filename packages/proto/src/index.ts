@@ -1,4 +1,5 @@
 /** Public surface of proto: etcd's messages as plain objects, and their codec. Bytes in, objects out; nothing else. */
+export * from "./entry-batch.ts";
 export * from "./gen/auth.ts";
 export * from "./gen/authpb.ts";
 export * from "./gen/cluster.ts";

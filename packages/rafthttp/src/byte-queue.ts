@@ -14,6 +14,9 @@ export class ByteQueue {
   #start = 0;
   #length = 0;
   #reader = new Reader(EMPTY_BYTES);
+  /** While recording: the chunks that were consumed, and where the recording starts in the first of `#chunks`. */
+  #recorded: Uint8Array[] | undefined;
+  #recordedFrom = 0;
 
   get length(): number {
     return this.#length;
@@ -73,6 +76,19 @@ export class ByteQueue {
     return Number.isSafeInteger(value) ? value : Number.POSITIVE_INFINITY;
   }
 
+  startRecording(): void {
+    this.#recorded = [];
+    this.#recordedFrom = this.#start;
+  }
+
+  /** Returns the bytes taken since `startRecording`, as views of the chunks. */
+  endRecording(): Uint8Array[] {
+    const pieces = this.#recorded ?? [];
+    this.#recorded = undefined;
+    if (this.#start > this.#recordedFrom) pieces.push(this.#chunks[0]!.subarray(this.#recordedFrom, this.#start));
+    return pieces;
+  }
+
   /** A frame that lies in several pieces. */
   #gather(count: number): Uint8Array {
     const out = new Uint8Array(count);
@@ -91,7 +107,9 @@ export class ByteQueue {
     this.#start += count;
     this.#length -= count;
     if (this.#start < this.#chunks[0]!.length) return;
-    this.#chunks.shift();
+    const chunk = this.#chunks.shift()!;
+    this.#recorded?.push(chunk.subarray(this.#recordedFrom));
+    this.#recordedFrom = 0;
     this.#start = 0;
   }
 }

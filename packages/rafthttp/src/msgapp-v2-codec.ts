@@ -10,14 +10,12 @@
  */
 import {
   type Entry,
+  entryBatches,
   type Message,
   MessageType,
-  newEntry,
   newMessage,
   readEntry,
-  sizeEntry,
-  Writer,
-  writeEntry,
+  registerEntryBatch,
 } from "@quorate/proto";
 import { ByteQueue } from "./byte-queue.ts";
 import { RafthttpError } from "./errors.ts";
@@ -30,13 +28,9 @@ import {
   type StreamDecoder,
   type StreamEncoder,
 } from "./message-codec.ts";
-import { isShared, type OutputBuffer, writeUint64 } from "./output-buffer.ts";
+import { isShared, type OutputBuffer } from "./output-buffer.ts";
 
 const FrameType = { LinkHeartbeat: 0, AppEntries: 1, App: 2 } as const;
-
-const UINT64_BYTES = 8;
-/** Of field 4 of raftpb.Entry, which is bytes. */
-const ENTRY_DATA_TAG = 34;
 
 /** Entries in one frame; far above what a size-limited append holds. */
 const MAX_ENTRIES = 1_000_000;
@@ -52,8 +46,7 @@ export function createMsgAppV2Encoder(shares = false): StreamEncoder {
       if (m === undefined) {
         out.uint8(FrameType.LinkHeartbeat);
       } else if (m.index === position.index && m.logTerm === position.term && m.logTerm === m.term) {
-        if (shares && m.entries.some(({ data }) => isShared(data))) shareEntries(out, m);
-        else appendEntries(out, m);
+        appendEntries(out, m, shares);
         position.index += m.entries.length;
       } else {
         out.uint8(FrameType.App);
@@ -64,54 +57,18 @@ export function createMsgAppV2Encoder(shares = false): StreamEncoder {
   };
 }
 
-/** The whole frame in one piece: appends under load hold hundreds of entries. */
-function appendEntries(out: OutputBuffer, m: Message): void {
-  const { entries } = m;
-  const sizes = new Array<number>(entries.length);
-  let total = 1 + UINT64_BYTES + UINT64_BYTES;
-  for (let i = 0; i < entries.length; i++) {
-    const size = sizeEntry(entries[i]!);
-    sizes[i] = size;
-    total += UINT64_BYTES + size;
-  }
-  const start = out.reserve(total);
-  const w = new Writer(out.bytes, start);
-  w.bytes[w.pos++] = FrameType.AppEntries;
-  putUint64(w, entries.length);
-  for (let i = 0; i < entries.length; i++) {
-    putUint64(w, sizes[i]!);
-    writeEntry(w, entries[i]!);
-  }
-  putUint64(w, m.commit);
-}
-
-/** The same frame, with long values by themselves. */
-function shareEntries(out: OutputBuffer, m: Message): void {
+function appendEntries(out: OutputBuffer, m: Message, shares: boolean): void {
   out.uint8(FrameType.AppEntries);
   out.uint64(m.entries.length);
-  for (const entry of m.entries) {
-    const size = sizeEntry(entry);
-    out.uint64(size);
-    const { data } = entry;
-    const isLong = isShared(data);
-    const at = out.reserve(isLong ? size - data.length : size);
-    const w = new Writer(out.bytes, at);
-    if (!isLong) {
-      writeEntry(w, entry);
-      continue;
+  const batches = entryBatches(m.entries);
+  for (let i = 0; i < batches.length; i++) {
+    const { pieces } = batches[i]!;
+    for (let k = 0; k < pieces.length; k++) {
+      if (shares && isShared(pieces[k]!)) out.share(pieces[k]!);
+      else out.copy(pieces[k]!);
     }
-    // The value is an entry's last field: what stands before it is the rest, its tag and its length.
-    writeEntry(w, newEntry({ ...entry, data: undefined }));
-    w.number(ENTRY_DATA_TAG);
-    w.number(data.length);
-    out.share(data);
   }
   out.uint64(m.commit);
-}
-
-function putUint64(w: Writer, value: number): void {
-  writeUint64(w.bytes, w.pos, value);
-  w.pos += UINT64_BYTES;
 }
 
 function follow(position: Position, m: Message): void {
@@ -184,6 +141,7 @@ class MsgAppV2Decoder {
       case "count":
         this.#missing = checkLength(queue.takeUint64(), MAX_ENTRIES);
         this.#entries = [];
+        if (this.#missing > 0) queue.startRecording();
         this.#stage = this.#missing === 0 ? "commit" : "entryLength";
         return undefined;
       case "entryLength":
@@ -193,7 +151,7 @@ class MsgAppV2Decoder {
         return undefined;
       case "entry":
         this.#entries.push(readEntry(queue.takeReader(this.#length)));
-        this.#missing--;
+        if (--this.#missing === 0) registerEntryBatch(this.#entries, queue.endRecording());
         this.#stage = this.#missing === 0 ? "commit" : "entryLength";
         return undefined;
       case "commit":

@@ -12,8 +12,8 @@ const MAX_KEPT_BYTES = 1024 * 1024;
 const TWO_32 = 2 ** 32;
 
 /** True for a value that `share` does not copy where it has a choice. */
-export function isShared(value: Uint8Array | undefined): value is Uint8Array {
-  return value !== undefined && value.length >= SHARED_BYTES;
+export function isShared(value: Uint8Array): boolean {
+  return value.length >= SHARED_BYTES;
 }
 
 export class OutputBuffer {
@@ -66,6 +66,11 @@ export class OutputBuffer {
   uint64(value: number): void {
     const at = this.reserve(8);
     writeUint64(this.#bytes, at, value);
+  }
+
+  copy(value: Uint8Array): void {
+    const at = this.reserve(value.length);
+    this.#bytes.set(value, at);
   }
 
   /** Appends a value that stays as it is until the socket has taken it, without a copy: only for who takes `pieces`. */

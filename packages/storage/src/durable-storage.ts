@@ -10,6 +10,8 @@ import type { WalStats } from "./wal/wal.ts";
 /** After a rejection every later call is rejected too, and the process must end. */
 export type DurableStorage = {
   readonly restored: Restored;
+  /** Empties `restored.entries`, which would otherwise stay in memory while the storage is open. */
+  readonly dropRestoredEntries?: () => void;
   /** Resolves once saved; synced first if `mustSync`. */
   readonly save: (hardState: HardState | undefined, entries: readonly Entry[], mustSync: boolean) => Promise<void>;
   /**

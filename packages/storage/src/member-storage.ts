@@ -2,13 +2,14 @@
  * Log and snapshots of one member as one thing: opened together, kept in step. Synchronous over the Disk port: hosts run it on a
  * thread of its own (node-storage-thread.ts), tests and simulators in place.
  */
-import type { Disk, Logger } from "@quorate/base";
-import type { Entry, HardState, Snapshot } from "@quorate/proto";
+import { type Disk, freeBytes, hasCode, type Logger } from "@quorate/base";
+import type { Entry, HardState, Snapshot, WalSnapshot } from "@quorate/proto";
 import { type DataDir, hasWal, prepareDataDir } from "./data-dir.ts";
 import { noSnapshot } from "./errors.ts";
+import { parseSnapFileName } from "./snap/snap-file.ts";
 import { Snapshotter } from "./snap/snapshotter.ts";
 import type { WalBatch } from "./wal/batch.ts";
-import { isFromStart, readWal, validOf } from "./wal/reader.ts";
+import { isFromStart, readWal, validOf, type WalRead } from "./wal/reader.ts";
 import { Wal, type WalOptions, type WalStats } from "./wal/wal.ts";
 
 /** What a member finds when it starts. */
@@ -50,14 +51,11 @@ export class MemberStorage {
       this.restored = { isNew: true, metadata, snapshot: undefined, hardState, entries: [] };
       return;
     }
-    const whole = readWal(disk, dir.wal, undefined);
-    const snapshot = this.#snapshotter.loadNewestAvailable(validOf(whole));
-    if (snapshot === undefined && !isFromStart(whole)) throw noSnapshot(dir);
-    const { index, term } = snapshot?.metadata ?? { index: 0, term: 0 };
-    const start = { index, term, confState: undefined, explicitZeros: 0 };
-    // A long log without a snapshot is not read twice.
-    const read = snapshot === undefined ? whole : undefined;
-    const { wal, content } = Wal.open(disk, dir.wal, start, options, read);
+    const { snapshot, read } =
+      readFromNewestSnapshot(disk, dir, this.#snapshotter) ?? readFromAnySnapshot(disk, dir, this.#snapshotter);
+    const { wal, content } = Wal.open(disk, dir.wal, startAt(snapshot?.metadata), options, read);
+    // An idle thread may not collect garbage for a long time.
+    freeBytes(new Uint8Array(read.lastBytes.buffer));
     this.#wal = wal;
     this.restored = { isNew: false, snapshot, ...content };
   }
@@ -110,4 +108,35 @@ export class MemberStorage {
   close(): void {
     this.#wal.close();
   }
+}
+
+type SnapshotAndLog = { readonly snapshot: Snapshot | undefined; readonly read: WalRead };
+
+/** The usual start, which reads no segment before the newest snapshot file. Returns undefined if the log cannot be opened at that snapshot. */
+function readFromNewestSnapshot(disk: Disk, dir: DataDir, snapshotter: Snapshotter): SnapshotAndLog | undefined {
+  const newest = disk
+    .list(dir.snap)
+    .flatMap((name) => parseSnapFileName(name) ?? [])
+    .at(-1);
+  if (newest === undefined) return undefined;
+  try {
+    const read = readWal(disk, dir.wal, startAt(newest));
+    const snapshot = snapshotter.loadNewestAvailable(validOf(read).filter(({ index }) => index === newest.index));
+    return snapshot && { snapshot, read };
+  } catch (error) {
+    if (hasCode(error, "SnapshotNotFound") || hasCode(error, "Corrupt")) return undefined;
+    throw error;
+  }
+}
+
+/** Searches all segments for the newest usable snapshot. */
+function readFromAnySnapshot(disk: Disk, dir: DataDir, snapshotter: Snapshotter): SnapshotAndLog {
+  const whole = readWal(disk, dir.wal, undefined);
+  const snapshot = snapshotter.loadNewestAvailable(validOf(whole));
+  if (snapshot === undefined && !isFromStart(whole)) throw noSnapshot(dir);
+  return { snapshot, read: snapshot === undefined ? whole : readWal(disk, dir.wal, startAt(snapshot.metadata)) };
+}
+
+function startAt({ index, term } = { index: 0, term: 0 }): WalSnapshot {
+  return { index, term, confState: undefined, explicitZeros: 0 };
 }

@@ -8,6 +8,7 @@ import type { DurableStorage } from "./durable-storage.ts";
 import { StorageError, type StorageErrorCode } from "./errors.ts";
 import { LogRequests } from "./log-requests.ts";
 import type { Restored } from "./member-storage.ts";
+import { useNativeCrc32c } from "./node-crc32c.ts";
 import { threadArgv } from "./node-thread-argv.ts";
 import type { LogObserver } from "./observer.ts";
 import type { DoneReply, StorageReply, StorageRequest, StorageThreadInit } from "./storage-protocol.ts";
@@ -30,6 +31,8 @@ export type StorageThreadOptions = WalOptions & {
 
 /** Opens or starts a member's storage on a thread of its own. @throws StorageError as MemberStorage does. */
 export function startStorageThread(options: StorageThreadOptions): Promise<DurableStorage> {
+  // For the checksums of the calling thread, such as HashKV.
+  useNativeCrc32c();
   const signal = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
   const init: StorageThreadInit = {
     dir: options.dir,
@@ -90,6 +93,7 @@ class StorageThread {
     const requests = this.#requests;
     return {
       restored,
+      dropRestoredEntries: () => void Object.assign(restored, { entries: [] }),
       save: (hardState, entries, mustSync) =>
         new Promise((resolve, reject) => requests.save(hardState, entries, mustSync, resolve, reject)),
       saveSnapshot: (snapshot) => new Promise((resolve, reject) => requests.saveSnapshot(snapshot, resolve, reject)),

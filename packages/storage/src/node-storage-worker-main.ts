@@ -8,6 +8,7 @@ import { AppendSlot } from "./append-slot.ts";
 import { StorageError, type StorageErrorCode } from "./errors.ts";
 import { type DiskStep, LogWork } from "./log-work.ts";
 import { MemberStorage, type Restored } from "./member-storage.ts";
+import { useNativeCrc32c } from "./node-crc32c.ts";
 import { createNodeDisk } from "./node-disk.ts";
 import { isRoomFor } from "./node-disk-room.ts";
 import type { DiskTimes, StorageReply, StorageRequest, StorageThreadInit } from "./storage-protocol.ts";
@@ -38,7 +39,7 @@ function main(port: MessagePort, init: StorageThreadInit): void {
     const storage = new MemberStorage(createNodeDisk(awaitRoom), { ...init, logger });
     isOpen = true;
     const { restored } = storage;
-    port.postMessage({ kind: "opened", restored } satisfies StorageReply, segmentsOf(restored));
+    port.postMessage({ kind: "opened", restored } satisfies StorageReply, buffersOf(restored));
     serve(port, init, storage, reply);
   } catch (error) {
     reply({ kind: "failed", message: messageOf(error), code: codeOf(error), path: init.dir.root });
@@ -46,11 +47,11 @@ function main(port: MessagePort, init: StorageThreadInit): void {
   port.close();
 }
 
-/** What the entries lie in. It goes over as it is, because nobody here needs it any more. */
-function segmentsOf({ entries }: Restored): ArrayBuffer[] {
-  const segments = new Set<ArrayBuffer>();
-  for (const { data } of entries) if (data !== undefined) segments.add(data.buffer as ArrayBuffer);
-  return [...segments];
+/** The memory of the entries, which is transferred because this thread does not need it. */
+function buffersOf({ entries }: Restored): ArrayBuffer[] {
+  const buffers = new Set<ArrayBuffer>();
+  for (const { data } of entries) if (data !== undefined && data.length > 0) buffers.add(data.buffer as ArrayBuffer);
+  return [...buffers];
 }
 
 function serve(
@@ -148,4 +149,5 @@ function codeOf(error: unknown): StorageErrorCode {
 }
 
 assert(parentPort !== null, "this file runs as a worker");
+useNativeCrc32c();
 main(parentPort, workerData as StorageThreadInit);

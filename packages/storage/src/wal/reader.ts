@@ -1,7 +1,7 @@
 /**
  * Reads a whole log from the segment that a snapshot points into: what `Wal.open` and the offline checks share. It changes nothing on disk.
  */
-import { type Disk, equalBytes } from "@quorate/base";
+import { type Disk, equalBytes, freeBytes, Slab } from "@quorate/base";
 import {
   decodeEntry,
   decodeHardState,
@@ -74,7 +74,8 @@ export function readWal(disk: Disk, dir: string, start: WalSnapshot | undefined)
     if (!hasHead) throw corrupt(path, decoded.end, "the head of the segment is gone");
     if (decoded.torn) state.checkTorn(path, decoded.end, committedBehind(bytes, decoded.end, zerosFrom));
     ({ crc, torn } = decoded);
-    lastBytes = bytes.subarray(0, decoded.end);
+    if (isLast) lastBytes = bytes.subarray(0, decoded.end);
+    else freeBytes(bytes);
     // Reading for a snapshot starts at a segment found by index. It may be behind the record, if the snapshot did not count
     // when it was recorded and entries below it were still to come.
     const isFound = ({ index }: WalSnapshot): boolean => (all[searchIndex(all, index)]?.sequence ?? 0) <= sequence;
@@ -87,6 +88,8 @@ export function readWal(disk: Disk, dir: string, start: WalSnapshot | undefined)
 class ReadState {
   readonly snapshots: WalSnapshot[] = [];
   readonly #start: WalSnapshot | undefined;
+  /** Payloads are copied here: a view would keep its whole segment in memory. */
+  readonly #payloads = new Slab(PIECE_BYTES);
   #metadata: Uint8Array | undefined;
   #hardState: HardState = newHardState();
   #entries: Entry[] = [];
@@ -164,6 +167,7 @@ class ReadState {
       this.#entries = [];
       return;
     }
+    if (entry.data !== undefined && entry.data.length > 0) entry.data = this.#payloads.copy(entry.data);
     if (at > this.#entries.length) {
       if (!this.#isBehindSnapshot(entry))
         throw corrupt(path, offset, `entry ${entry.index} follows entry ${base + this.#entries.length}`);

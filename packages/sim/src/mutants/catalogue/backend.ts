@@ -54,16 +54,9 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
     name: "log-compacted-beyond-applied",
     bug: "etcd #11888: the log was compacted further than what the backend, and so a snapshot of it, holds.",
     expects: "a member that stops by itself; C6 equal hashes",
-    module: "member/dist/snapshots.js",
-    find: "const index = this.#lastIndex - this.#options.catchUpEntries;",
-    replace: "const index = this.#lastIndex + this.#options.catchUpEntries;",
-    also: [
-      {
-        module: "member/dist/raft-driver.js",
-        find: "this.#log.compact(compactIndex);",
-        replace: "this.#log.compact(Math.min(compactIndex, this.#log.lastIndex()));",
-      },
-    ],
+    module: "member/dist/log-retention.js",
+    find: "this.#snapshotIndex - this.#options.catchUpEntries;",
+    replace: "Math.min(this.#snapshotIndex + this.#options.catchUpEntries, log.lastIndex());",
     hint: { member: { snapshotCount: 10, catchUpEntries: 20 } },
   },
   {
@@ -103,8 +96,8 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
     bug: "etcd #11935: entries that the backend already held were applied again after a restart.",
     expects: "C6 equal hashes; C9 applied index monotone",
     module: "member/dist/raft-driver.js",
-    find: "raftConfig(options, start.log, start.machine.appliedIndex)",
-    replace: "raftConfig(options, start.log, start.snapshotIndex)",
+    find: "raftConfig(options, this.#log, start.machine.appliedIndex)",
+    replace: "raftConfig(options, this.#log, start.snapshotIndex)",
     also: [
       { module: "machine/dist/apply.js", find: "if (index <= this.#appliedIndex) return false;", replace: "" },
       {

@@ -1,0 +1,110 @@
+/**
+ * The encoded entries of the in-memory raft log, in blocks. A large batch becomes a block without a copy; small batches are copied into a common one.
+ * Bytes are never overwritten, so decoded entries stay valid after a truncation or a compaction.
+ */
+import { copyEntryBatch, decodeEntryBatch, type Entry, type EntryBatch, entryBatches } from "@quorate/proto";
+
+type Block = {
+  readonly firstIndex: number;
+  /** Bytes of all earlier blocks, including those that were dropped. */
+  readonly position: number;
+  readonly pieces: readonly Uint8Array[];
+  readonly capacity: number;
+  byteLength: number;
+  count: number;
+};
+
+export class LogBlocks {
+  readonly #blockBytes: number;
+  readonly #blocks: Block[] = [];
+  /** The buffer for small batches, and how much of it is used. */
+  #buffer = new Uint8Array(0);
+  #used = 0;
+  #end = 0;
+
+  /** @param blockBytes size of a block of small batches. */
+  constructor(blockBytes: number) {
+    this.#blockBytes = blockBytes;
+  }
+
+  /** Appends entries that follow the last one. */
+  append(entries: readonly Entry[]): void {
+    const batches = entryBatches(entries);
+    for (let i = 0, from = 0; i < batches.length; from += batches[i++]!.count) {
+      this.#add(batches[i]!, entries[from]!.index);
+    }
+  }
+
+  /** Decodes the entries from `lo` to the end of their block, or to `hi` (exclusive) if that comes first. */
+  read(lo: number, hi: number): Entry[] {
+    const block = this.#blocks[this.#search(lo)]!;
+    return decodeEntryBatch(block, lo - block.firstIndex, Math.min(block.count, hi - block.firstIndex));
+  }
+
+  /** Removes the entry at `index`, which must exist, and all after it. */
+  truncate(index: number): void {
+    const block = this.#blocks.splice(this.#search(index))[0]!;
+    this.#end = block.position;
+    this.#used = this.#buffer.length;
+    this.append(decodeEntryBatch(block, 0, index - block.firstIndex));
+  }
+
+  /** Drops the blocks that have no entry after `index`. */
+  compact(index: number): void {
+    this.#blocks.splice(0, this.#search(index + 1));
+  }
+
+  /** The size of the entries after `index`. Entries within one block count as equally large. */
+  bytesAfter(index: number): number {
+    const at = this.#search(index + 1);
+    if (at === this.#blocks.length) return 0;
+    const { firstIndex, position, byteLength, count } = this.#blocks[at]!;
+    return this.#end - position - Math.floor((Math.max(0, index + 1 - firstIndex) * byteLength) / count);
+  }
+
+  /** The lowest index for which `bytesAfter` is at most `bytes`; 0 if that holds for all. */
+  indexWithin(bytes: number): number {
+    const cut = this.#end - bytes;
+    const block = this.#blocks.findLast(({ position }) => position < cut);
+    if (block === undefined) return 0;
+    return block.firstIndex - 1 + Math.ceil(((cut - block.position) * block.count) / block.byteLength);
+  }
+
+  #add(batch: EntryBatch, firstIndex: number): void {
+    const { pieces, byteLength, count } = batch;
+    if (byteLength > this.#blockBytes / 4) {
+      this.#blocks.push({ firstIndex, position: this.#end, pieces, capacity: byteLength, byteLength, count });
+    } else {
+      const block = this.#blockWithSpace(byteLength, firstIndex);
+      this.#used = copyEntryBatch(batch, this.#buffer, this.#used);
+      block.byteLength += byteLength;
+      block.count += count;
+    }
+    this.#end += byteLength;
+  }
+
+  /** The last block if it can grow by `bytes` in the buffer, otherwise a new one. */
+  #blockWithSpace(bytes: number, firstIndex: number): Block {
+    const last = this.#blocks.at(-1);
+    if (this.#used + bytes > this.#buffer.length) {
+      this.#buffer = new Uint8Array(this.#blockBytes);
+      this.#used = 0;
+    } else if (last !== undefined && last.byteLength < last.capacity) return last;
+    const free = this.#buffer.subarray(this.#used);
+    const block = { firstIndex, position: this.#end, pieces: [free], capacity: free.length, byteLength: 0, count: 0 };
+    this.#blocks.push(block);
+    return block;
+  }
+
+  /** The position in the list of the first block that has an entry at or after `index`. */
+  #search(index: number): number {
+    let low = 0;
+    for (let high = this.#blocks.length; low < high; ) {
+      const middle = (low + high) >>> 1;
+      const { firstIndex, count } = this.#blocks[middle]!;
+      if (firstIndex + count <= index) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}

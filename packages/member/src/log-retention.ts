@@ -1,0 +1,97 @@
+/**
+ * Decides how much of the in-memory raft log is kept before the newest snapshot. Every member keeps a short tail, limited in entries and in bytes. A
+ * leader keeps more for a follower that is making progress, because the alternative is to send it the whole backend.
+ */
+import type { PackedLog } from "./packed-log.ts";
+
+/** How long the log is kept for a follower that received a snapshot, after it was last seen catching up (etcd: 30 s after sending). */
+export const KEEP_LOG_AFTER_SEND_MS = 30_000;
+
+export type RetentionOptions = {
+  /** The tail that every member keeps ends at whichever of these limits comes first. */
+  readonly catchUpEntries: number;
+  readonly catchUpBytes: number;
+  /** How far an active follower may lag before it needs a snapshot. */
+  readonly maxLagBytes: number;
+  readonly backendBytes: () => number;
+};
+
+export type FollowerProgress = { readonly id: bigint; readonly match: number; readonly isActive: boolean };
+
+/** A follower that needs the log after the snapshot at `index`. The deadline is infinite during the transfer. */
+type Recovery = { readonly index: number; deadlineMs: number };
+
+export class LogRetention {
+  readonly #options: RetentionOptions;
+  readonly #log: PackedLog;
+  readonly #recoveries = new Map<bigint, Recovery>();
+
+  constructor(options: RetentionOptions, log: PackedLog) {
+    this.#options = options;
+    this.#log = log;
+  }
+
+  /** The snapshot at `index` is being sent to a follower. */
+  sending(id: bigint, index: number): void {
+    this.#recoveries.set(id, { index, deadlineMs: Number.POSITIVE_INFINITY });
+  }
+
+  /** The transfer has ended. One that is reported as failed may have arrived all the same. */
+  sent(id: bigint, nowMs: number): void {
+    const recovery = this.#recoveries.get(id);
+    if (recovery !== undefined) recovery.deadlineMs = nowMs + KEEP_LOG_AFTER_SEND_MS;
+  }
+
+  /** Compacts the log as far as allowed. @param followers empty unless this member is the leader. */
+  compact(followers: readonly FollowerProgress[], nowMs: number): void {
+    const log = this.#log;
+    this.#updateRecoveries(followers, nowMs);
+    const byCount = this.#snapshotIndex - this.#options.catchUpEntries;
+    const index = Math.min(Math.max(byCount, this.#indexByBytes(followers)), this.#recoveryIndex(followers));
+    if (index >= log.firstIndex()) log.compact(index);
+  }
+
+  get #snapshotIndex(): number {
+    return this.#log.snapshot().metadata.index;
+  }
+
+  #updateRecoveries(followers: readonly FollowerProgress[], nowMs: number): void {
+    for (const [id, recovery] of this.#recoveries) {
+      const follower = followers.find((candidate) => candidate.id === id);
+      if (follower === undefined || nowMs >= recovery.deadlineMs) this.#recoveries.delete(id);
+      else if (follower.isActive && follower.match < this.#snapshotIndex) {
+        recovery.deadlineMs = Math.max(recovery.deadlineMs, nowMs + KEEP_LOG_AFTER_SEND_MS);
+      }
+    }
+  }
+
+  #indexByBytes(followers: readonly FollowerProgress[]): number {
+    const { catchUpBytes, maxLagBytes } = this.#options;
+    let index = Math.min(this.#snapshotIndex, this.#log.indexWithin(catchUpBytes));
+    for (const { match, isActive } of followers) {
+      if (isActive && this.#canServe(match, maxLagBytes)) index = Math.min(index, match);
+    }
+    return index;
+  }
+
+  /**
+   * A transfer takes time in proportion to the backend, so with a fixed limit a large backend would be sent again and again. A log that outgrows the
+   * backend is written faster than the follower receives, and keeping it would not help.
+   */
+  #recoveryIndex(followers: readonly FollowerProgress[]): number {
+    const { maxLagBytes, backendBytes } = this.#options;
+    let index = Number.POSITIVE_INFINITY;
+    for (const { id, match } of followers) {
+      const recovery = this.#recoveries.get(id);
+      if (recovery === undefined) continue;
+      const reached = Math.max(recovery.index, match);
+      if (this.#canServe(reached, maxLagBytes + backendBytes())) index = Math.min(index, reached);
+    }
+    return index;
+  }
+
+  /** Whether the log still has everything after `index`, within `maxBytes`. */
+  #canServe(index: number, maxBytes: number): boolean {
+    return index + 1 >= this.#log.firstIndex() && this.#log.bytesAfter(index) <= maxBytes;
+  }
+}

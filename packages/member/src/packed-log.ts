@@ -1,0 +1,125 @@
+/**
+ * A member's in-memory raft log: a `MemoryStorage` that stores its entries as bytes. Only entries that are waiting to be applied also exist as objects;
+ * older ones are decoded when a lagging follower needs them.
+ */
+import { assert } from "@quorate/base";
+import type { Entry, Snapshot } from "@quorate/proto";
+import { type EntryId, entriesSize, limitSize, MemoryStorage, RaftError } from "@quorate/raft";
+import { LogBlocks } from "./log-blocks.ts";
+
+const BLOCK_BYTES = 64 * 1024;
+/** If more entries are waiting to be applied, they are decoded again then. */
+const MAX_CACHED_ENTRIES = 8_192;
+
+export class PackedLog extends MemoryStorage {
+  readonly #blocks: LogBlocks;
+  /** The first entry of each term. Never empty: [0] is the last compacted entry. */
+  #terms: EntryId[] = [{ index: 0, term: 0 }];
+  #lastIndex = 0;
+  /** A suffix of the log. */
+  #cached: Entry[] = [];
+
+  constructor(blockBytes: number = BLOCK_BYTES) {
+    super();
+    this.#blocks = new LogBlocks(blockBytes);
+  }
+
+  /** Returns `log` if it is packed, otherwise a packed copy that starts at its snapshot. */
+  static from(log: MemoryStorage): PackedLog {
+    if (log instanceof PackedLog) return log;
+    const packed = new PackedLog();
+    const [lo, hi] = [log.firstIndex(), log.lastIndex() + 1];
+    const entries = lo < hi ? log.entries(lo, hi, Number.POSITIVE_INFINITY) : [];
+    packed.save({ hardState: log.initialState().hardState, snapshot: log.snapshot(), entries });
+    return packed;
+  }
+
+  override firstIndex(): number {
+    return this.#terms[0]!.index + 1;
+  }
+
+  override lastIndex(): number {
+    return this.#lastIndex;
+  }
+
+  override term(index: number): number {
+    this.#checkRange(index + 1, index);
+    let at = this.#terms.length - 1;
+    while (this.#terms[at]!.index > index) at--;
+    return this.#terms[at]!.term;
+  }
+
+  override entries(lo: number, hi: number, maxSize: number): Entry[] {
+    this.#checkRange(lo, hi - 1);
+    const firstCached = this.#lastIndex + 1 - this.#cached.length;
+    if (lo >= firstCached) return limitSize(this.#cached.slice(lo - firstCached, hi - firstCached), maxSize);
+    const entries: Entry[] = [];
+    for (let size = 0; lo + entries.length < hi && size <= maxSize; ) {
+      const decoded = this.#blocks.read(lo + entries.length, hi);
+      size += entriesSize(decoded);
+      for (const entry of decoded) entries.push(entry);
+    }
+    return limitSize(entries, maxSize);
+  }
+
+  override append(entries: readonly Entry[]): void {
+    if (entries.length === 0) return;
+    const { index } = entries[0]!;
+    if (index < this.firstIndex()) return this.append(entries.slice(this.firstIndex() - index));
+    assert(index <= this.#lastIndex + 1, "the log has no gaps");
+    if (index <= this.#lastIndex) this.#truncate(index);
+    this.#blocks.append(entries);
+    this.#lastIndex = index + entries.length - 1;
+    const terms = this.#terms;
+    for (let i = 0; i < entries.length; i++) {
+      const entry = entries[i]!;
+      if (entry.term !== terms[terms.length - 1]!.term) terms.push({ index: entry.index, term: entry.term });
+      this.#cached.push(entry);
+    }
+    if (this.#cached.length > MAX_CACHED_ENTRIES) this.#cached = [];
+  }
+
+  override applySnapshot(snapshot: Snapshot): void {
+    super.applySnapshot(snapshot);
+    const { index, term } = snapshot.metadata;
+    this.#blocks.compact(this.#lastIndex);
+    this.#terms = [{ index, term }];
+    this.#lastIndex = index;
+    this.#cached = [];
+  }
+
+  override compact(index: number): void {
+    this.#checkRange(index, index);
+    this.#terms = [{ index, term: this.term(index) }, ...this.#terms.filter((first) => first.index > index)];
+    this.#blocks.compact(index);
+    this.evict(index);
+  }
+
+  /** Keeps the entries up to `index` as bytes only. */
+  evict(index: number): void {
+    const count = this.#cached.length - (this.#lastIndex - index);
+    if (count > 0) this.#cached = this.#cached.slice(count);
+  }
+
+  /** The size of the log after `index`, accurate to one block. */
+  bytesAfter(index: number): number {
+    return this.#blocks.bytesAfter(index);
+  }
+
+  /** The index to compact to so that at most `bytes` remain; 0 if the whole log fits. */
+  indexWithin(bytes: number): number {
+    return this.#blocks.indexWithin(bytes);
+  }
+
+  #truncate(index: number): void {
+    this.#blocks.truncate(index);
+    this.#terms = this.#terms.filter((first) => first.index < index);
+    this.#cached = [];
+  }
+
+  #checkRange(first: number, last: number): void {
+    if (first < this.firstIndex())
+      throw new RaftError("Compacted", `entries before ${this.firstIndex()} are compacted`);
+    if (last > this.#lastIndex) throw new RaftError("Unavailable", `the log ends at ${this.#lastIndex}`);
+  }
+}

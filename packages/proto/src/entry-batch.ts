@@ -1,0 +1,138 @@
+/**
+ * Consecutive raft entries as bytes. A member encodes an entry at most once: the same bytes go to every follower, to the WAL thread and into the
+ * in-memory log, and a follower passes on the bytes that it received. The layout is that of etcd's msgappv2 stream:
+ *
+ *   | length, big-endian u64 | raftpb.Entry | length | raftpb.Entry | ...
+ *
+ * Raft's API takes arrays of `Entry`, so a batch is found through its first entry for as long as that object lives. An entry must not be modified once
+ * it is in a log.
+ */
+import { concatBytes, Slab } from "@quorate/base";
+import { type Entry, readEntry, sizeEntry, writeEntry } from "./gen/raftpb.ts";
+import { Reader } from "./wire/reader.ts";
+import { Writer } from "./wire/writer.ts";
+
+export const ENTRY_PREFIX_BYTES = 8;
+/** The size of a full MsgApp, so that batches and messages end at the same entries. */
+const MAX_BATCH_BYTES = 1024 * 1024;
+/** A payload of this size becomes a piece of its batch instead of being copied. */
+const SHARED_PAYLOAD_BYTES = 8 * 1024;
+/** Field 4 of raftpb.Entry, its last. */
+const DATA_TAG = 34;
+
+export type EntryBatch = {
+  /** The bytes in order, split at arbitrary offsets. Shared and read-only. */
+  readonly pieces: readonly Uint8Array[];
+  readonly byteLength: number;
+  readonly count: number;
+};
+
+/** Identifies the last entry by its fields: a reference to a key of the WeakMap would keep it alive through minor collections. */
+type KnownBatch = EntryBatch & Readonly<Pick<Entry, "index" | "term" | "data">>;
+
+const known = new WeakMap<Entry, KnownBatch>();
+const slab = new Slab(64 * 1024);
+
+/** Returns `entries` as batches, and encodes only those that have no batch yet. */
+export function entryBatches(entries: readonly Entry[]): EntryBatch[] {
+  const batches: EntryBatch[] = [];
+  for (let from = 0; from < entries.length; ) {
+    const batch = findBatch(entries, from) ?? encodeNextBatch(entries, from);
+    batches.push(batch);
+    from += batch.count;
+  }
+  return batches;
+}
+
+/** Records that `pieces` are the encoding of `entries`, which must not be empty. */
+export function registerEntryBatch(entries: readonly Entry[], pieces: readonly Uint8Array[]): EntryBatch {
+  let byteLength = 0;
+  for (let i = 0; i < pieces.length; i++) byteLength += pieces[i]!.length;
+  const { index, term, data } = entries[entries.length - 1]!;
+  const batch = { pieces, byteLength, count: entries.length, index, term, data };
+  known.set(entries[0]!, batch);
+  return batch;
+}
+
+/** Copies a batch to `target` at `offset`, and returns the offset after it. */
+export function copyEntryBatch({ pieces }: EntryBatch, target: Uint8Array, offset: number): number {
+  let at = offset;
+  for (let i = 0; i < pieces.length; i++) {
+    target.set(pieces[i]!, at);
+    at += pieces[i]!.length;
+  }
+  return at;
+}
+
+/** Decodes the entries at positions [from, to) of a batch. Their payloads may share its memory. */
+export function decodeEntryBatch({ pieces }: EntryBatch, from: number, to: number): Entry[] {
+  const r = new Reader(pieces.length === 1 ? pieces[0]! : concatBytes(pieces), 0, 0);
+  const entries: Entry[] = [];
+  for (let i = 0; i < to; i++) {
+    r.pos = r.end + ENTRY_PREFIX_BYTES;
+    r.end = r.pos + readEntryPrefix(r.bytes, r.end);
+    if (i >= from) entries.push(readEntry(r));
+  }
+  return entries;
+}
+
+/** The length in the prefix at `at`. No entry needs the upper half. */
+export function readEntryPrefix(bytes: Uint8Array, at: number): number {
+  return ((bytes[at + 4]! << 24) | (bytes[at + 5]! << 16) | (bytes[at + 6]! << 8) | bytes[at + 7]!) >>> 0;
+}
+
+/** Writes a prefix over zero bytes. */
+export function writeEntryPrefix(bytes: Uint8Array, at: number, length: number): void {
+  bytes[at + 4] = length >>> 24;
+  bytes[at + 5] = length >>> 16;
+  bytes[at + 6] = length >>> 8;
+  bytes[at + 7] = length;
+}
+
+/** By raft's log matching property, two runs with the same first and last entry are equal. */
+function findBatch(entries: readonly Entry[], from: number): EntryBatch | undefined {
+  const batch = known.get(entries[from]!);
+  if (batch === undefined || from + batch.count > entries.length) return undefined;
+  const { index, term, data } = entries[from + batch.count - 1]!;
+  return index === batch.index && term === batch.term && data === batch.data ? batch : undefined;
+}
+
+function encodeNextBatch(entries: readonly Entry[], from: number): EntryBatch {
+  let to = from;
+  let copiedBytes = 0;
+  for (let total = 0; to < entries.length; to++) {
+    const entry = entries[to]!;
+    const size = sizeEntry(entry);
+    total += size;
+    if (total > MAX_BATCH_BYTES && to > from) break;
+    copiedBytes += ENTRY_PREFIX_BYTES + size - (isShared(entry.data) ? entry.data.length : 0);
+  }
+  const run = to - from === entries.length ? entries : entries.slice(from, to);
+  return registerEntryBatch(run, encodePieces(run, slab.allocate(copiedBytes)));
+}
+
+function encodePieces(entries: readonly Entry[], bytes: Uint8Array): Uint8Array[] {
+  const w = new Writer(bytes);
+  const pieces: Uint8Array[] = [];
+  let pieceStart = 0;
+  for (let i = 0; i < entries.length; i++) {
+    const entry = entries[i]!;
+    writeEntryPrefix(bytes, w.pos, sizeEntry(entry));
+    w.pos += ENTRY_PREFIX_BYTES;
+    if (!isShared(entry.data)) {
+      writeEntry(w, entry);
+      continue;
+    }
+    writeEntry(w, { ...entry, data: undefined });
+    w.number(DATA_TAG);
+    w.number(entry.data.length);
+    pieces.push(bytes.subarray(pieceStart, w.pos), entry.data);
+    pieceStart = w.pos;
+  }
+  if (pieceStart < bytes.length) pieces.push(pieceStart === 0 ? bytes : bytes.subarray(pieceStart));
+  return pieces;
+}
+
+function isShared(data: Uint8Array | undefined): data is Uint8Array {
+  return data !== undefined && data.length >= SHARED_PAYLOAD_BYTES;
+}
