@@ -37,6 +37,7 @@ export class MemoryBackend implements HostBackend {
   readonly #slab: Slab = new Slab(SLAB_BYTES);
   #buffered: Change[] = [];
   #sealed: Sealed | undefined;
+  #commits = 0;
   #committed: AppliedPosition;
   #gone: string | undefined;
 
@@ -91,7 +92,16 @@ export class MemoryBackend implements HostBackend {
     this.put("meta", TERM_KEY, uint64Bytes(applied.term));
     this.#sealed = { changes: this.#buffered, applied };
     this.#buffered = [];
+    this.#commits++;
     return true;
+  }
+
+  get startedCommits(): number {
+    return this.#commits;
+  }
+
+  get finishedCommits(): number {
+    return this.#commits - (this.#sealed === undefined ? 0 : 1);
   }
 
   /** The commit under way has reached the disk. */

@@ -167,6 +167,8 @@ export interface Backend extends BackendReader {
 export interface HostBackend extends Backend {
   /** Changes that no commit holds yet; the host starts a commit when they are many (etcd: 10,000) or old (etcd: 100 ms). */
   readonly bufferedChanges: number;
+  /** The size of those changes, if the backend tracks it. */
+  readonly bufferedBytes?: number;
   /** What the last finished commit says. */
   readonly committed: AppliedPosition;
   /**

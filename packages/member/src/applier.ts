@@ -25,6 +25,8 @@ import type { Proposals } from "./proposals.ts";
 
 /** What is applied in one step, in units of mvcc's budgets: about 1,000 small puts. A turn must not take more than a few milliseconds. */
 const APPLY_BUDGET = 50_000;
+/** No further entry is applied while the write buffer of the backend holds this much. */
+const MAX_BUFFERED_BYTES = 64 * 1024 * 1024;
 
 /** The replicated state: rows, and the machine over them. Replaced as a whole when a snapshot is installed. */
 export type ReplicatedState = { readonly machine: Machine; readonly backend: HostBackend };
@@ -109,7 +111,12 @@ export class Applier<W> {
   }
 
   get hasWork(): boolean {
-    return this.#installing === undefined && this.#queue.length > 0;
+    return this.#installing === undefined && this.#queue.length > 0 && !this.isBackendBehind;
+  }
+
+  /** Applying must wait for a commit. An entry that has begun is finished first, because no commit starts in the middle of one. */
+  get isBackendBehind(): boolean {
+    return (this.#state.backend.bufferedBytes ?? 0) >= MAX_BUFFERED_BYTES && !this.isMidEntry;
   }
 
   /** An entry is applied in part: what is there now is no state to keep. */
@@ -136,7 +143,7 @@ export class Applier<W> {
       const first = this.#queue[0]!;
       const { entries, responses } = first.batch;
       while (first.next < entries.length) {
-        if (budget.left <= 0) return undefined;
+        if (budget.left <= 0 || this.isBackendBehind) return undefined;
         const entry = entries[first.next]!;
         const isNormal = entry.type === EntryType.EntryNormal;
         const applied = isNormal ? this.#state.machine.applyWithin(entry, this.#options, budget) : undefined;

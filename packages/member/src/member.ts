@@ -21,6 +21,9 @@ import type { MemberOptions, MemberPorts, MemberStart } from "./member-options.t
 import { newParts, type Parts } from "./parts.ts";
 import { ReadyLoop } from "./ready-loop.ts";
 
+/** How soon a member that waits for its backend checks again. */
+const BACKEND_POLL_MS = 2;
+
 export class Member<W> {
   readonly #parts: Parts<W>;
   readonly #loop: ReadyLoop<W>;
@@ -128,8 +131,10 @@ export class Member<W> {
     auth.tokens?.advance(nowMs);
     for (let i = 0; i < events.length; i++) this.#take(events[i]!, nowMs, effects);
     this.#loop.run();
+    const isBackendBehind = applier.isBackendBehind;
     const compactedMs = maintenance.step(applier, confChanges.confState, nowMs, effects);
     if (compactedMs !== undefined) ports.figures?.compacted(compactedMs);
+    if (isBackendBehind) effects.stepAgainMs = BACKEND_POLL_MS;
     raft.releaseCommits(nowMs, effects);
     return effects;
   }
