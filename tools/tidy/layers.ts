@@ -10,6 +10,7 @@ export const PURE_PACKAGES: ReadonlySet<string> = new Set([
   "member",
   "host",
   "api",
+  "control",
 ]);
 
 /** Allowed imports of source files. Tests may import testkit besides. */
@@ -26,8 +27,23 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   rafthttp: ["base", "proto", "tls"],
   grpc: ["base", "tls"],
   api: ["base", "proto", "mvcc", "machine", "member", "host"],
+  control: ["base", "host"],
   testkit: ["base", "proto", "raft", "tls", "rafthttp"],
-  server: ["base", "proto", "raft", "mvcc", "machine", "member", "host", "api", "storage", "tls", "rafthttp", "grpc"],
+  server: [
+    "base",
+    "proto",
+    "raft",
+    "mvcc",
+    "machine",
+    "member",
+    "host",
+    "api",
+    "control",
+    "storage",
+    "tls",
+    "rafthttp",
+    "grpc",
+  ],
   sim: [
     "base",
     "proto",
@@ -37,6 +53,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "member",
     "host",
     "api",
+    "control",
     "storage",
     "rafthttp",
     "grpc",

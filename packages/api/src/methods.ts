@@ -2,7 +2,7 @@
  * Every method of etcd, and what a call of it needs. The compiler refuses a method without a row, and the registry one without needs, so
  * nothing is served that nobody has thought about. That a client may want a leader is the same for all, and stands in none of the rows.
  */
-import { putCost, quotaCost } from "@quorate/machine";
+import { putCost, quotaCost, txnCost } from "@quorate/machine";
 import type {
   AuthService,
   ClusterService,
@@ -14,9 +14,12 @@ import type {
   MaintenanceService,
   Method,
   PutRequest,
+  TxnRequest,
   WatchService,
 } from "@quorate/proto";
+import { txnNeedsMemory } from "./gates/memory-gate.ts";
 import { PlainPut } from "./kv/plain-put.ts";
+import { PlainTxn } from "./kv/plain-txn.ts";
 
 /**
  * Who may call while users are asked for: anybody; a user who said who they are, though a service may ask for more, such as a right to the keys of a
@@ -30,6 +33,8 @@ export type Needs<Req> = {
   readonly onLearner?: (request: Req) => boolean;
   /** Octets that a request adds to the database, which its quota must have left. */
   readonly growth?: (request: Req) => number;
+  /** Which requests are refused while memory is low; without it none. */
+  readonly needsMemory?: (request: Req) => boolean;
 };
 
 type NeedsOf<Service> = {
@@ -39,7 +44,10 @@ type NeedsOf<Service> = {
 const always = (): boolean => true;
 
 export const METHODS: {
-  readonly kv: Omit<NeedsOf<typeof KVService>, "put"> & { readonly put: Needs<PlainPut | PutRequest> };
+  readonly kv: Omit<NeedsOf<typeof KVService>, "put" | "txn"> & {
+    readonly put: Needs<PlainPut | PutRequest>;
+    readonly txn: Needs<PlainTxn | TxnRequest>;
+  };
   readonly watch: NeedsOf<typeof WatchService>;
   readonly lease: NeedsOf<typeof LeaseService>;
   readonly cluster: NeedsOf<typeof ClusterService>;
@@ -52,16 +60,24 @@ export const METHODS: {
   kv: {
     range: { permission: "keys", onLearner: ({ serializable }) => serializable },
     rangeStream: { permission: "keys" },
-    put: { permission: "keys", growth: growthOfPut },
+    put: { permission: "keys", growth: growthOfPut, needsMemory: always },
     deleteRange: { permission: "keys" },
-    txn: { permission: "keys", growth: (value) => quotaCost({ kind: "txn", value }) },
+    txn: {
+      permission: "keys",
+      needsMemory: (txn) => txnNeedsMemory(txn instanceof PlainTxn ? txn.decode() : txn),
+      growth: (txn) => (txn instanceof PlainTxn ? txn.cost : txnCost(txn)),
+    },
     compact: { permission: "root" },
   },
   watch: {
     watch: { permission: "keys" },
   },
   lease: {
-    leaseGrant: { permission: "user", growth: (value) => quotaCost({ kind: "leaseGrant", value }) },
+    leaseGrant: {
+      permission: "user",
+      needsMemory: always,
+      growth: (value) => quotaCost({ kind: "leaseGrant", value }),
+    },
     leaseRevoke: { permission: "user" },
     leaseKeepAlive: { permission: "user" },
     leaseTimeToLive: { permission: "user" },
@@ -89,18 +105,18 @@ export const METHODS: {
     authDisable: { permission: "root" },
     authStatus: { permission: "root" },
     authenticate: { permission: "anybody" },
-    userAdd: { permission: "root" },
+    userAdd: { permission: "root", needsMemory: always },
     userGet: { permission: "user" },
     userList: { permission: "root" },
     userDelete: { permission: "root" },
     userChangePassword: { permission: "root" },
-    userGrantRole: { permission: "root" },
+    userGrantRole: { permission: "root", needsMemory: always },
     userRevokeRole: { permission: "root" },
-    roleAdd: { permission: "root" },
+    roleAdd: { permission: "root", needsMemory: always },
     roleGet: { permission: "user" },
     roleList: { permission: "root" },
     roleDelete: { permission: "root" },
-    roleGrantPermission: { permission: "root" },
+    roleGrantPermission: { permission: "root", needsMemory: always },
     roleRevokePermission: { permission: "root" },
   },
   health: {

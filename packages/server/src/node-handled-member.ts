@@ -42,6 +42,7 @@ export function handledMember(
     alarms: () => alarmsOf(server),
     shortDisk: () => server.disk.shortDir,
     isRoomShort: () => server.isDiskLow || server.isAway,
+    memberStatus: () => server.controller.status,
     members: () => cluster().list(),
     raftStatus: () => raftStatusOf(server),
     serializableRead: (done) => done(undefined),
@@ -107,6 +108,12 @@ function metricsSourcesOf(
     // -1 is no limit, as in the flag.
     quotaBytes: () => (Number.isFinite(quotaBytes) ? quotaBytes : -1),
     diskFreeBytes: () => server.disk.freeBytes,
+    control: () => ({
+      memory: server.memory.sample(),
+      level: server.controller.status.memory,
+      isRefusing: server.isMemoryLow,
+      autoDefrags: server.controller.defragmenter.counts,
+    }),
     backendSizeBytes: () => server.backendSize.sizeBytes,
     backendSizeInUseBytes: () => server.backendSize.sizeInUseBytes,
     openReadTransactions: () => 0,

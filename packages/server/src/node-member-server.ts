@@ -2,6 +2,7 @@
  * The running member of a server: the host with files, sockets and a clock under it, and what services ask of the process around it. It decides
  * nothing that another member would have to agree with.
  */
+import { randomInt } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type {
   EtcdServer,
@@ -13,11 +14,12 @@ import type {
   SignedTokens,
 } from "@quorate/api";
 import { type AppliedPosition, idToHex, messageOf, type Timers } from "@quorate/base";
+import { Controller, clusterPortOf, DEFAULT_DEFRAG_OPTIONS, STATUS_PATH } from "@quorate/control";
 import { MemberHost, ServedMember } from "@quorate/host";
 import type { MemberOptions } from "@quorate/member";
 import type { InternalRaftRequestBody } from "@quorate/proto";
 import type { Transport } from "@quorate/rafthttp";
-import { type DurableStorage, type LmdbBackend, withCallbacks } from "@quorate/storage";
+import { type DurableStorage, type LmdbBackend, LOW_DISK_BYTES, withCallbacks } from "@quorate/storage";
 import type { PromiseBook } from "./bootstrap/promises.ts";
 import type { DiskWatch } from "./disk-watch.ts";
 import { readerOf } from "./image-reader.ts";
@@ -29,12 +31,14 @@ import { NodeBackends } from "./node-backends.ts";
 import { DiskGuard } from "./node-disk-guard.ts";
 import { EtcdCopy } from "./node-etcd-copy.ts";
 import { handOver } from "./node-hand-over.ts";
+import { NodeMemory } from "./node-memory.ts";
 import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
+import type { PeerRequest } from "./node-peer-client.ts";
 import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "./node-peer-links.ts";
 import { nodeTimers } from "./node-timers.ts";
 
-/** How long the leader may take to answer a request that was passed on to it. */
-const ASK_LEADER_TIMEOUT_MS = 5_000;
+/** How long a peer may take to respond to a forwarded request or a request for its status. */
+const PEER_TIMEOUT_MS = 5_000;
 /** A removed member goes on this long, so that the others learn from it that its removal is committed (etcd: one second). */
 const LINGER_AFTER_REMOVAL_MS = 1_000;
 /** The longest that slices of background work hold the event loop. */
@@ -49,6 +53,9 @@ export type MemberServerOptions = PeerLinksOptions & {
   /** Etcd's feature gate PriorityRequest: leases are revoked even where other requests find too many before them. */
   readonly priorityRequests: boolean;
   readonly initialElectionTickAdvance: boolean;
+  readonly autoDefrag: boolean;
+  /** As `--memory-limit-bytes`. */
+  readonly memoryLimitBytes: number;
 };
 
 export type MemberServerDeps = Omit<PeerLinksDeps, "host"> & {
@@ -72,6 +79,8 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   readonly signedTokens: SignedTokens | undefined;
   readonly storage: DurableStorage;
   readonly timers: Timers = nodeTimers;
+  readonly memory: NodeMemory;
+  readonly controller: Controller;
   readonly #options: MemberServerOptions;
   readonly #deps: MemberServerDeps;
   readonly #links: PeerLinks;
@@ -112,6 +121,32 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       hasRoom: () => this.disk.room === "enough",
       logger: deps.logger,
     });
+    this.memory = new NodeMemory(() => this.machine, options.memoryLimitBytes);
+    this.controller = this.#newController();
+  }
+
+  #newController(): Controller {
+    const { memoryLimitBytes, autoDefrag } = this.#options;
+    return new Controller(
+      { guardsMemory: memoryLimitBytes >= 0, autoDefrag: autoDefrag ? DEFAULT_DEFRAG_OPTIONS : undefined },
+      {
+        now: () => this.now(),
+        timers: this.timers,
+        random: { below: (bound) => randomInt(bound) },
+        logger: this.#deps.logger,
+        memory: this.memory,
+        cluster: clusterPortOf(this, (id, done) => {
+          if (this.activeSince(id) === undefined) done(undefined);
+          else void this.#askPeer(id, { method: "GET", path: STATUS_PATH }).then(done, () => done(undefined));
+        }),
+        backend: {
+          size: () => this.backendSize,
+          isCompacting: () => this.machine.parts.store.compacting,
+          spareDiskBytes: () => (this.disk.freeBytes ?? Number.POSITIVE_INFINITY) - LOW_DISK_BYTES,
+          defragment: (done, failed) => this.#defragmentBackend(done, failed),
+        },
+      },
+    );
   }
 
   /** Begins to live: ticks, and peers that are known. */
@@ -131,6 +166,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     });
     if (this.#options.initialElectionTickAdvance) void this.#advanceTicks(peers.map(([id]) => id));
     this.#guard.start();
+    this.controller.start();
     const { member, metrics, logger } = { ...this.#options, ...this.#deps };
     const lines = new TickLines(member.tickMs, logger);
     this.#ticker = setInterval(() => {
@@ -156,6 +192,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.#isStopping = true;
     clearInterval(this.#ticker);
     this.#guard.stop();
+    this.controller.stop();
     this.endWaits();
     this.storage.endWaits?.();
     await new Promise<void>((done) => this.host.stop(done));
@@ -195,6 +232,10 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     return this.#guard.isLow;
   }
 
+  get isMemoryLow(): boolean {
+    return this.controller.isMemoryLow;
+  }
+
   get isAway(): boolean {
     return this.#guard.isAway;
   }
@@ -215,12 +256,17 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     return this.#options.priorityRequests && kind === "leaseRevoke";
   }
 
-  askLeader(request: LeaderRequest, answer: (answer: PeerAnswer | undefined) => void): void {
-    const urls = this.machine.parts.cluster.members.get(this.raft.lead)?.peerUrls ?? [];
-    void this.#askOne(urls, request).then(answer);
+  askLeader({ path, contentType, body, token }: LeaderRequest, answer: (answer: PeerAnswer | undefined) => void): void {
+    const known = { "content-type": contentType, "x-etcd-cluster-id": idToHex(this.clusterId) };
+    const headers = token === undefined ? known : { ...known, authorization: token };
+    void this.#askPeer(this.raft.lead, { method: "POST", path, headers, body }).then(answer);
   }
 
   defragment(done: () => void, failed: Failed): void {
+    this.controller.defragmenter.runManually(done, failed);
+  }
+
+  #defragmentBackend(done: () => void, failed: Failed): void {
     const { disk } = this.#deps.metrics;
     disk.defragInflight++;
     timed(disk.backendDefragSeconds, () => this.#backends.desk.defragment())
@@ -256,15 +302,9 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.#etcdCopy.committed();
   }
 
-  async #askOne(
-    urls: readonly string[],
-    { path, contentType, body, token }: LeaderRequest,
-  ): Promise<PeerAnswer | undefined> {
-    const known = { "content-type": contentType, "x-etcd-cluster-id": idToHex(this.clusterId) };
-    const headers = token === undefined ? known : { ...known, authorization: token };
-    for (const url of urls) {
-      const request = { method: "POST", url, path, headers, body, timeoutMs: ASK_LEADER_TIMEOUT_MS } as const;
-      const reply = await this.#deps.peerClient.ask(request);
+  async #askPeer(id: bigint, request: Omit<PeerRequest, "url" | "timeoutMs">): Promise<PeerAnswer | undefined> {
+    for (const url of this.machine.parts.cluster.members.get(id)?.peerUrls ?? []) {
+      const reply = await this.#deps.peerClient.ask({ ...request, url, timeoutMs: PEER_TIMEOUT_MS });
       if (reply !== undefined) return reply;
     }
     return undefined;

@@ -293,6 +293,8 @@ class QuorateServer implements RunningServer {
       peerTls,
       dir,
       backend: this.#backendOptions(),
+      autoDefrag: options.autoDefrag ?? true,
+      memoryLimitBytes: options.memoryLimitBytes ?? 0,
       priorityRequests: options.featureGates.PriorityRequest,
       initialElectionTickAdvance: options.initialElectionTickAdvance,
       peerLimits: {

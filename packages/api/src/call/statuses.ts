@@ -30,6 +30,9 @@ const SERVICE_ERROR_TEXTS = {
   VerifyOnly: "auth: token signing attempted with verify-only key",
   // Ours: etcd's backend takes longer keys.
   NameTooLong: "quorate: the name of a user or role has at most 1978 octets",
+  NoMemory:
+    "quorate: a member is near its memory limit: delete keys and compact, revoke leases, or give it more memory",
+  TooManyLeases: "quorate: too many leases: revoke some, or let keys share a lease",
 } as const;
 
 /** Everything that a service may answer with instead of a response. */
@@ -112,6 +115,8 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   InvalidAuthToken: StatusCode.Unauthenticated,
   VerifyOnly: Unknown,
   NameTooLong: InvalidArgument,
+  NoMemory: ResourceExhausted,
+  TooManyLeases: ResourceExhausted,
 };
 
 const TEXTS: Readonly<Record<ServiceErrorCode, string>> = {

@@ -1,6 +1,6 @@
 /**
  * The methods that are served, each behind the same gates: what a learner serves, the client's word on its version, clients that want a
- * leader or nothing, who calls and whether they may, the quota. Services register here, and fronts hand calls to what they find here, so no call comes past the gates.
+ * leader or nothing, who calls and whether they may, memory, the quota. Services register here, and fronts hand calls to what they find here, so no call comes past the gates.
  */
 import { assert } from "@quorate/base";
 import type { Method } from "@quorate/proto";
@@ -72,10 +72,11 @@ export class MethodRegistry {
 
   /** A method with one request: with one answer (`call.respond`), or with a stream of them (`call.write`, `call.end`). */
   unary<Req, Res>(definition: MethodDefinition<Req, Res>, needs: Needs<Req>, handle: RequestHandler<Req, Res>): this {
-    const { onLearner, growth, permission } = needs;
+    const { onLearner, growth, needsMemory, permission } = needs;
     const isStream = definition.isServerStreaming;
     const serve: RequestHandler<Req, Res> = (request, call) => {
-      if (growth === undefined || this.#quota.fits(growth(request))) handle(request, call);
+      if (this.#server.isMemoryLow && needsMemory?.(request)) failCall(call, "NoMemory");
+      else if (growth === undefined || this.#quota.fits(growth(request))) handle(request, call);
       else this.#quota.raise(() => failCall(call, "NoSpace"));
     };
     const onRequest: RequestHandler<Req, Res> = (request, call) => {

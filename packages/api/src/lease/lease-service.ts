@@ -32,6 +32,8 @@ import type { LeaseKeeper } from "./keeper.ts";
 
 /** The ids that the server draws are positive numbers of 63 bits. */
 const POSITIVE_ID = (1n << 63n) - 1n;
+/** The lessor keeps leases in a Map. Above 2^23 entries V8 may fail to grow one, which would stop every member at the same entry. */
+const MAX_LEASES = 8_000_000;
 
 export class LeaseService {
   readonly #server: EtcdServer;
@@ -57,6 +59,7 @@ export class LeaseService {
 
   #grant({ ID, TTL }: LeaseGrantRequest, call: Call<LeaseGrantRequest, LeaseGrantResponse>): void {
     const server = this.#server;
+    if (server.machine.parts.lessor.size >= MAX_LEASES) return failCall(call, "TooManyLeases");
     const body = { kind: "leaseGrant", value: { ID: ID === 0n ? this.#drawId() : ID, TTL } } as const;
     server.propose(call.client.caller, body, (settled) => {
       if (settled.kind === "failed") return failCall(call, settled.code);

@@ -24,6 +24,8 @@ export function failInner(call: Pick<Call<never, unknown>, "fail">, code: InnerF
   if (isOwn(code)) call.fail(StatusCode.Unknown, TEXTS[code]);
   // This member goes away: the client should try another one, which it does for this status only.
   else if (code === "Stopped") failCall(call, code);
+  // etcd has no such error, so no client expects it to lose its status.
+  else if (code === "NoMemory") failCall(call, code);
   else call.fail(StatusCode.Unknown, statusOf(code).message);
 }
 

@@ -4,7 +4,7 @@
  */
 import { fail } from "@quorate/base";
 import type { Caller } from "@quorate/host";
-import { checkDeleteRange, checkTxn, type MachineErrorCode, quotaCost } from "@quorate/machine";
+import { checkDeleteRange, checkTxn, quotaCost } from "@quorate/machine";
 import {
   CompareTarget,
   type InternalRaftRequestBody,
@@ -16,13 +16,16 @@ import {
   type TxnRequest,
 } from "@quorate/proto";
 import { faultOf } from "../call/checks.ts";
+import type { ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer, Settled } from "../etcd-server.ts";
 import { QuotaGate } from "../gates/quota-gate.ts";
 
 /** What is asked for, and what it comes to, have the same name. */
 type Kind = "txn" | "deleteRange" | "leaseGrant";
 type InnerRequest = Extract<InternalRaftRequestBody, { readonly kind: Kind }>;
-type Answer<K extends Kind> = Extract<Settled, { readonly kind: K | "failed" }>;
+type Answer<K extends Kind> =
+  | Extract<Settled, { readonly kind: K }>
+  | { readonly kind: "failed"; readonly code: ServiceErrorCode };
 
 export class InnerRequests {
   readonly #server: EtcdServer;
@@ -42,10 +45,10 @@ export class InnerRequests {
       if (settled.kind !== request.kind && settled.kind !== "failed") fail(`${request.kind} came to ${settled.kind}`);
       done(settled as Answer<K>);
     };
-    const refuse = (code: MachineErrorCode): void => {
-      settle({ kind: "failed", code, revision: this.#server.machine.parts.store.currentRev });
-    };
-    if (!this.#quota.fits(quotaCost(request))) return this.#quota.raise(() => refuse("NoSpace"));
+    const refuse = (code: ServiceErrorCode): void => done({ kind: "failed", code });
+    const cost = quotaCost(request);
+    if (cost > 0 && this.#server.isMemoryLow) return refuse("NoMemory");
+    if (!this.#quota.fits(cost)) return this.#quota.raise(() => refuse("NoSpace"));
     const fault = faultOf(() => checkInner(request));
     if (fault === undefined) this.#server.propose(caller, request, settle);
     else refuse(fault);

@@ -12,6 +12,7 @@ import {
   type ConfChange,
   ConfChangeType,
   decodePutRequest,
+  decodeTxnRequest,
   encodeInternalRaftRequest,
   type InternalRaftRequestBody,
   newConfChange,
@@ -199,6 +200,10 @@ export class SingleMember implements EtcdServer {
     this.callers.push(caller);
     const data = encodeInternalRaftRequest(request);
     this.#run(() => settle(this.#apply(data)));
+  }
+
+  proposeTxn(caller: Caller, request: Uint8Array, settle: (settled: Settled) => void): void {
+    this.propose(caller, { kind: "txn", value: decodeTxnRequest(request) }, settle);
   }
 
   proposePut(caller: Caller, request: Uint8Array, settle: (settled: Settled) => void): void {

@@ -119,6 +119,8 @@ function limits(values: FlagValues) {
     maxConcurrentStreams: values.number("max-concurrent-streams"),
     compactionBatchLimit: values.number("compaction-batch-limit") || 1_000,
     bootstrapDefragThresholdMegabytes: values.number("bootstrap-defrag-threshold-megabytes"),
+    autoDefrag: values.isOn("auto-defrag"),
+    memoryLimitBytes: values.number("memory-limit-bytes"),
     maxLearners: values.number("max-learners"),
   } satisfies Partial<Config>;
 }

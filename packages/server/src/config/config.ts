@@ -99,6 +99,10 @@ export type Config = {
   readonly watchProgressNotifyIntervalMs: number;
   /** 0: no defragmentation on boot. */
   readonly bootstrapDefragThresholdMegabytes: number;
+  /** On unless false. */
+  readonly autoDefrag?: boolean;
+  /** 0 or absent: the limit of the container or machine. Below 0: no memory guard. */
+  readonly memoryLimitBytes?: number;
   readonly maxLearners: number;
   readonly forceNewCluster: boolean;
   /** N.N.N, the version of etcd that this member claims to be; undefined: the one that its cluster speaks. */

@@ -166,6 +166,13 @@ const UNSAFE: readonly FlagRow[] = [
 
 const QUORATE: readonly FlagRow[] = [
   ["advertise-version", "word", "3.5.30", "The version of etcd to claim, N.N.N; without it the cluster's."],
+  ["auto-defrag", "bool", "true", "Defragment online, one member at a time, when much of the database is free."],
+  [
+    "memory-limit-bytes",
+    "int",
+    "0",
+    "Memory near which writes are refused: 0 detects the limit, below 0 never refuses.",
+  ],
 ];
 
 /** What etcd 3.5 has and later ones have not. */

@@ -15,6 +15,7 @@ const STATUSES: ReadonlyMap<string, number> = new Map(
       ["RequestTooLarge", 413],
       ["TooManyRequests", 429],
       ["NoSpace", 507],
+      ["NoMemory", 507],
     ] as const satisfies readonly (readonly [ServiceErrorCode, number])[]
   ).map(([code, status]) => [statusOf(code).message, status]),
 );

@@ -2,6 +2,7 @@
  * What the handlers need of the server that they speak for. Ids are bigints; a failure is a code, whose sentence the handlers know. Callbacks come
  * once, at once or in a later turn, and always: the server puts a deadline on each.
  */
+import type { MemberStatus } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 import { MACHINE_ERROR_TEXTS } from "@quorate/machine";
 import { type FailureCode, MEMBER_ERROR_TEXTS } from "@quorate/member";
@@ -76,6 +77,8 @@ export interface HandledServer {
   shortDisk?(): string | undefined;
   /** Requests that grow the store are refused for want of room, or clients are sent elsewhere. */
   isRoomShort?(): boolean;
+  /** What peers need for their memory guard and automatic defragmentation. */
+  memberStatus?(): MemberStatus;
   /** All members, by id. */
   members(): readonly ClusterMember[];
   raftStatus(): RaftStatus;

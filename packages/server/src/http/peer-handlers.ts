@@ -2,7 +2,9 @@
  * The handlers of the peer port that are not rafthttp's: what members ask of each other beside raft messages. A member of etcd's own may be the
  * one who asks, so that every byte and status counts.
  */
+
 import { idFromHex, idToHex, UINT64_MAX } from "@quorate/base";
+import { STATUS_PATH } from "@quorate/control";
 import { formatMember } from "@quorate/machine";
 import {
   decodeLeaseInternalRequest,
@@ -38,6 +40,7 @@ export type PeerHandledServer = Pick<
   | "clusterVersion"
   | "storageVersion"
   | "members"
+  | "memberStatus"
   | "promote"
   | "hashKv"
   | "renewLease"
@@ -55,6 +58,7 @@ export function peerHandlers(server: PeerHandledServer): Handler {
       ["/leases", leasesHandler(server)],
       ["/leases/internal", leasesInternalHandler(server)],
       ["/downgrade/enabled", downgradeHandler(server)],
+      [STATUS_PATH, getOnly((_request, respond) => respond(json(200, JSON.stringify(server.memberStatus?.() ?? {}))))],
     ]),
   );
   const promote = promoteHandler(server);

@@ -1,4 +1,5 @@
 /** The page of metrics as a whole. */
+import { writeControlFamilies } from "./control-families.ts";
 import { Exposition } from "./exposition.ts";
 import type { Metrics } from "./metrics.ts";
 import { writePeerFamilies, writeServerFamilies } from "./server-families.ts";
@@ -12,6 +13,7 @@ export function renderMetrics(metrics: Metrics, sources: MetricsSources, figures
   writeStoreFamilies(out, metrics, sources);
   writePeerFamilies(out, metrics, sources);
   metrics.grpc.writeTo(out);
+  if (sources.control !== undefined) writeControlFamilies(out, sources.control());
   writeProcessFamilies(out, figures);
   writeScrapeFamilies(out, metrics);
   return out.text();

@@ -1,4 +1,5 @@
 /** What metrics need to ask of a server at a scrape: a port of functions that answer at once, from memory. */
+import type { MemoryLevel, MemorySample } from "@quorate/control";
 
 export type PeerFigures = {
   readonly id: bigint;
@@ -36,6 +37,7 @@ export interface MetricsSources {
   quotaBytes(): number;
   /** On the fullest disk that this member writes to; undefined while nobody has looked. */
   diskFreeBytes?(): number | undefined;
+  control?(): ControlFigures;
   backendSizeBytes(): number;
   backendSizeInUseBytes(): number;
   openReadTransactions(): number;
@@ -76,4 +78,11 @@ export type EventLoopDelay = {
   readonly quantiles: readonly { readonly quantile: number; readonly seconds: number }[];
   readonly sum: number;
   readonly count: number;
+};
+
+export type ControlFigures = {
+  readonly memory: MemorySample;
+  readonly level: MemoryLevel;
+  readonly isRefusing: boolean;
+  readonly autoDefrags: { readonly succeeded: number; readonly failed: number };
 };

@@ -4,6 +4,7 @@
  */
 import { type CallSink, MethodRegistry, Services, StatusCode } from "@quorate/api";
 import { fail, type Prng, type Timers } from "@quorate/base";
+import { type Controller, clusterPortOf, STATUS_PATH } from "@quorate/control";
 import { type Caller, ServedMember } from "@quorate/host";
 import { requestTimeoutMs } from "@quorate/member";
 import {
@@ -17,11 +18,17 @@ import {
   sha1,
 } from "@quorate/server";
 import type { Process } from "./process.ts";
+import { type ControlWorld, controllerOf } from "./process-control.ts";
 import type { SimBackend } from "./sim-backend.ts";
 import { isSimCaller, SimCall } from "./sim-call.ts";
 
 /** A request to another member's peer port. */
-export type PeerRequest = { readonly path: string; readonly contentType: string; readonly body: Uint8Array };
+export type PeerRequest = {
+  readonly method?: "GET";
+  readonly path: string;
+  readonly contentType: string;
+  readonly body: Uint8Array;
+};
 
 export type ProcessServerDeps = {
   readonly clusterId: bigint;
@@ -29,10 +36,12 @@ export type ProcessServerDeps = {
   readonly random: Prng;
   /** Seconds of the world's calendar. */
   readonly unixSeconds: () => number;
+  readonly control: ControlWorld;
   readonly askPeer: (to: bigint, request: PeerRequest, answer: (answer: PeerAnswer | undefined) => void) => void;
 };
 
 const MAX_REQUEST_BYTES = 1_572_864;
+const STATUS_REQUEST: PeerRequest = { method: "GET", path: STATUS_PATH, contentType: "", body: new Uint8Array(0) };
 
 export class ProcessServer extends ServedMember<SimBackend, SimBackend> implements EtcdServer {
   readonly clusterId: bigint;
@@ -45,6 +54,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly #deps: ProcessServerDeps;
   readonly #registry = new MethodRegistry(this);
   readonly #services: Services;
+  readonly #controller: Controller;
   readonly #pages: ReturnType<typeof peerPages>;
 
   constructor(process: Process, deps: ProcessServerDeps) {
@@ -78,6 +88,8 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       unixSeconds: deps.unixSeconds,
       random: () => deps.random.below(1_000) / 1_000,
     });
+    const cluster = clusterPortOf(this, (id, done) => deps.askPeer(id, STATUS_REQUEST, done));
+    this.#controller = controllerOf(process, cluster, deps.control, deps.random.fork("control"));
     this.#pages = peerPages(this.#pagesOf());
     process.clock.every(this.limits.electionTimeoutMs, () => this.#services.pollLeader());
   }
@@ -87,6 +99,11 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       this.afterStep();
       this.#services.afterStep();
     });
+    if (this.#process.settings.memoryBytes !== undefined) this.#controller.start();
+  }
+
+  get isMemoryLow(): boolean {
+    return this.#controller.isMemoryLow;
   }
 
   /** Begins a call; undefined where the path is nobody's. @param proposals gets the ids of what is proposed for it. */
@@ -102,9 +119,9 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   }
 
   /** Another member asks. */
-  servePeer({ path, body }: PeerRequest, respond: (answer: PeerAnswer) => void): void {
+  servePeer({ method, path, body }: PeerRequest, respond: (answer: PeerAnswer) => void): void {
     const request = {
-      method: "POST",
+      method: method ?? "POST",
       target: path,
       path,
       query: new URLSearchParams(),
@@ -120,6 +137,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
 
   /** Ends in good order: who waits is told. What the log still does, the end of the process cuts off. */
   stop(): void {
+    this.#controller.stop();
     this.endWaits();
     this.#services.stop();
     this.host.stop(() => undefined);
@@ -173,6 +191,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       clusterVersion: () => this.machine.parts.cluster.version,
       storageVersion: () => undefined,
       members: () => this.machine.parts.cluster.list(),
+      memberStatus: () => this.#controller.status,
       promote: (id, _token, done) =>
         promoteMember(this, id, (code) => done(code === undefined ? { kind: "promoted" } : { kind: "failed", code })),
       hashKv: () => fail("nobody asks for hashes over the peer port"),

@@ -127,13 +127,14 @@ export class SimMember {
       { id: this.id, clock, log: opened, random, settings, start: { ...start, backend } },
       world,
     );
-    const { unixSeconds, askPeer } = this.#deps;
+    const { unixSeconds, askPeer, control } = this.#deps;
     const server = new ProcessServer(process, {
       clusterId: this.options.clusterId,
       version: this.version,
       random: random.fork("services"),
       unixSeconds,
       askPeer,
+      control,
     });
     this.#running = { process, host: process.host, server, clock, log: opened };
     server.start();

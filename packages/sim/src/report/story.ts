@@ -15,6 +15,7 @@ const PROMISES: Readonly<Record<string, string>> = {
   C9: "Raft keeps its invariants: one leader a term, equal logs, nothing committed that can be lost.",
   C11: "Once enough members are healthy and connected, every operation ends and all agree.",
   C13: "A member goes on, unless its disk or its process was broken on purpose.",
+  C14: "Only one member at a time defragments automatically.",
 };
 const OTHER_PROMISE = "The rule holds at every moment of every run.";
 

@@ -14,6 +14,7 @@ import type { TraceKind, TraceSink } from "../trace/trace-event.ts";
 import type { EventQueue } from "../world/event-queue.ts";
 import { FaultAtlas } from "../world/fault-atlas.ts";
 import { type NetworkHost, SimNetwork } from "../world/network.ts";
+import { DefragCheck } from "./defrag-check.ts";
 import { PeerRequests } from "./peer-requests.ts";
 import type { Loss, Plan, Slot } from "./plan.ts";
 import { Roster } from "./roster.ts";
@@ -71,6 +72,9 @@ export class Cluster {
   readonly #deps: ClusterDeps;
   readonly #random: Prng;
   readonly #peerRequests: PeerRequests;
+  readonly #defragCheck = new DefragCheck(
+    (id) => this.#configuration.voters.has(id) || this.#configuration.learners.has(id),
+  );
   /** Streams that were given out, by label. */
   readonly #forks = new Map<string, number>();
   #configuration: Configuration;
@@ -271,7 +275,7 @@ export class Cluster {
     const { options } = this.#plan;
     const { queue: timeline } = this;
     const deps = this.#deps;
-    const member = new SimMember(
+    const member: SimMember = new SimMember(
       {
         id,
         slot,
@@ -288,6 +292,10 @@ export class Cluster {
         worldOf: (own) => this.#worldOf(own),
         unixSeconds: () => EPOCH_SECONDS + Math.floor(timeline.nowMs / 1_000),
         askPeer: (to, request, answer) => this.#peerRequests.ask({ from: id, to, request }, answer),
+        control: {
+          memoryLimitBytes: () => (this.isHealing ? Infinity : (slot + 1) * (options.member.memoryBytes ?? Infinity)),
+          defragmenting: () => this.#defragCheck.begin(member),
+        },
       },
     );
     this.roster.place(member);

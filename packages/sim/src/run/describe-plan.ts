@@ -41,6 +41,7 @@ function describeMember({ member }: SimOptions): string[] {
     member.sliceUnits === undefined ? "" : `slices of ${counted(member.sliceUnits, "unit")}`,
     member.checkpointIntervalMs === undefined ? "" : `lease checkpoints every ${member.checkpointIntervalMs} ms`,
     member.autoCompactionMs === undefined ? "" : `compaction every ${member.autoCompactionMs} ms`,
+    member.memoryBytes === undefined ? "" : `memory ${kib(member.memoryBytes)}, automatic defragmentation`,
     member.quotaBytes === undefined ? "" : `quota ${kib(member.quotaBytes)}`,
   ].filter((text) => text !== "");
   return [

@@ -90,6 +90,11 @@ export type MemberSettings = {
   readonly checkpointIntervalMs: number | undefined;
   readonly autoCompactionMs: number | undefined;
   readonly quotaBytes: number | undefined;
+  /**
+   * Turns on the memory guard and automatic defragmentation. The first member has this much memory, the second twice as much, and so on,
+   * until the healing lifts the limits.
+   */
+  readonly memoryBytes?: number | undefined;
   /** The clock of slot i runs this much faster than the world's (1: exact). */
   readonly clockRates: readonly number[];
   /** Version of each slot's first start. */

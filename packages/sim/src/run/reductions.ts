@@ -122,6 +122,7 @@ function plainerMembers(plan: Plan): Plan[] {
     { checkpointIntervalMs: undefined },
     { autoCompactionMs: undefined },
     { quotaBytes: undefined },
+    { memoryBytes: undefined },
     { sliceUnits: undefined },
   ];
   return changed(member, plain).map((plainer) => withOptions(plan, { member: { ...member, ...plainer } }));

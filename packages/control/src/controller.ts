@@ -1,0 +1,65 @@
+/** Drives a member's memory guard and automatic defragmentation from one timer, and tells services and peers the result. */
+import type { Cancel } from "@quorate/base";
+import type { DefragOptions } from "./defrag-policy.ts";
+import { Defragmenter, type DefragmenterDeps } from "./defragmenter.ts";
+import type { MemberStatus } from "./member-status.ts";
+import { MemoryGuard } from "./memory-guard.ts";
+import { PeerMemory } from "./peer-memory.ts";
+import type { MemoryPort } from "./ports.ts";
+
+const TICK_MS = 100;
+
+export type ControllerOptions = {
+  /** False: this member's own memory never causes a refusal. */
+  readonly guardsMemory: boolean;
+  /** Undefined turns automatic defragmentation off. */
+  readonly autoDefrag: DefragOptions | undefined;
+};
+
+export type ControllerDeps = DefragmenterDeps & { readonly memory: MemoryPort };
+
+export class Controller {
+  readonly defragmenter: Defragmenter;
+  readonly #guard: MemoryGuard | undefined;
+  readonly #peers: PeerMemory;
+  readonly #timers: ControllerDeps["timers"];
+  #isMemoryLow = false;
+  #cancel: Cancel | undefined;
+
+  constructor({ guardsMemory, autoDefrag }: ControllerOptions, deps: ControllerDeps) {
+    this.defragmenter = new Defragmenter(autoDefrag, deps);
+    this.#guard = guardsMemory ? new MemoryGuard(deps.memory, deps) : undefined;
+    this.#peers = new PeerMemory(deps.cluster, deps);
+    this.#timers = deps.timers;
+  }
+
+  /** Whether requests that add data must be refused, for this member's sake or another voter's. */
+  get isMemoryLow(): boolean {
+    return this.#isMemoryLow;
+  }
+
+  get status(): MemberStatus {
+    return { memory: this.#guard?.level ?? "ok", claimsDefrag: this.defragmenter.hasClaim };
+  }
+
+  start(): void {
+    // A measurement takes two ticks, and a member that restarts at its limit must refuse from the first request on.
+    this.#guard?.tick();
+    this.#tick();
+    this.#cancel = this.#timers.every(TICK_MS, () => this.#tick());
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.defragmenter.stop();
+  }
+
+  #tick(): void {
+    this.#guard?.tick();
+    this.#peers.tick();
+    const isExhausted = this.#guard?.level === "exhausted";
+    this.#isMemoryLow = isExhausted || this.#peers.isAnyExhausted;
+    // A defragmentation needs memory for its thread and its buffers.
+    if (!isExhausted) this.defragmenter.tick();
+  }
+}

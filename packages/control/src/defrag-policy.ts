@@ -1,0 +1,79 @@
+/** Decides whether defragmenting the backend is worthwhile: much of the file is free, and writes are not about to reuse that space. */
+import type { BackendSize } from "./ports.ts";
+
+export type DefragOptions = {
+  /** Both this many bytes and this share of the file must be free. */
+  readonly minFreeBytes: number;
+  readonly minFreeShare: number;
+  /** How long the rate of growth is observed first. */
+  readonly settleMs: number;
+  /** Replaces `settleMs` if the file has grown back since a recent defragmentation, as it does when writes come in bursts. */
+  readonly regrownSettleMs: number;
+  /** Free space that writes will reuse within this time is kept. */
+  readonly horizonMs: number;
+  /** The pause after a failure. It doubles with each further one, up to `horizonMs`. */
+  readonly backoffMs: number;
+};
+
+export const DEFAULT_DEFRAG_OPTIONS: DefragOptions = {
+  minFreeBytes: 32 * 1024 * 1024,
+  minFreeShare: 0.3,
+  settleMs: 10_000,
+  regrownSettleMs: 600_000,
+  horizonMs: 3_600_000,
+  backoffMs: 60_000,
+};
+
+/** If this share of the file is freed, the observation starts again, because the deletion would hide growth. */
+const RESTART_SHARE = 0.01;
+
+type TimedSize = BackendSize & { readonly atMs: number };
+
+export class DefragPolicy {
+  readonly #options: DefragOptions;
+  /** Much of the file has been free without interruption since this sample. */
+  #baseline: TimedSize | undefined;
+  #lastResult: TimedSize | undefined;
+  #failures = 0;
+  #notBeforeMs = 0;
+
+  constructor(options: DefragOptions) {
+    this.#options = options;
+  }
+
+  /** Takes a sample from outside a compaction. Returns whether a defragmentation is due. */
+  observe(size: BackendSize, nowMs: number): boolean {
+    const { minFreeBytes, minFreeShare, horizonMs } = this.#options;
+    const { sizeBytes, sizeInUseBytes } = size;
+    const surplus = sizeBytes - sizeInUseBytes - Math.max(minFreeBytes, minFreeShare * sizeBytes);
+    if (surplus < 0) {
+      this.#baseline = undefined;
+      return false;
+    }
+    if (this.#baseline === undefined || sizeInUseBytes < this.#baseline.sizeInUseBytes - RESTART_SHARE * sizeBytes)
+      this.#baseline = { ...size, atMs: nowMs };
+    const elapsedMs = nowMs - this.#baseline.atMs;
+    if (nowMs < this.#notBeforeMs || elapsedMs < this.#settleMs(sizeBytes, nowMs)) return false;
+    const bytesPerMs = (sizeInUseBytes - this.#baseline.sizeInUseBytes) / elapsedMs;
+    return bytesPerMs * Math.max(0, horizonMs - elapsedMs) <= surplus;
+  }
+
+  succeeded(size: BackendSize, nowMs: number): void {
+    this.#lastResult = { ...size, atMs: nowMs };
+    this.#baseline = undefined;
+    this.#failures = 0;
+  }
+
+  failed(nowMs: number): void {
+    const { backoffMs, horizonMs } = this.#options;
+    this.#notBeforeMs = nowMs + Math.min(horizonMs, backoffMs * 2 ** this.#failures++);
+  }
+
+  #settleMs(sizeBytes: number, nowMs: number): number {
+    const { settleMs, regrownSettleMs, horizonMs, minFreeBytes } = this.#options;
+    const last = this.#lastResult;
+    const hasRegrown =
+      last !== undefined && nowMs - last.atMs < horizonMs && sizeBytes >= last.sizeBytes + minFreeBytes;
+    return hasRegrown ? regrownSettleMs : settleMs;
+  }
+}

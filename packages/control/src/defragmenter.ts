@@ -1,0 +1,132 @@
+/**
+ * Runs this member's defragmentations, and starts automatic ones on one member at a time.
+ *
+ * A member first shows a claim in its status, then reads the status of every other member, and starts only if none shows a claim. Of two
+ * members, the one that claims later always sees the other's claim. This needs neither a coordinator nor a clock, and a claim ends with
+ * its process. A member that does not respond may be defragmenting, so it blocks the others.
+ */
+import { idToHex, messageOf } from "@quorate/base";
+import { type DefragOptions, DefragPolicy } from "./defrag-policy.ts";
+import { parseStatus } from "./member-status.ts";
+import type { BackendPort, ClusterPort, Runtime } from "./ports.ts";
+
+/** A withdrawn claim is repeated after one to three times this long, at random, so that two do not collide again. */
+const RETRY_MS = 500;
+/** The copy also receives what is written while it is made. */
+const COPY_MARGIN = 1.25;
+
+export type DefragmenterDeps = Runtime & { readonly cluster: ClusterPort; readonly backend: BackendPort };
+
+export class Defragmenter {
+  /** Outcomes of automatic defragmentations. */
+  readonly counts = { succeeded: 0, failed: 0 };
+  readonly #deps: DefragmenterDeps;
+  #policy: DefragPolicy | undefined;
+  #state: "idle" | "claiming" | "running" = "idle";
+  #retryAtMs = 0;
+  #loggedObstacle: string | undefined;
+  #manualRuns = 0;
+  /** Manual requests that wait for the automatic run; at most one for each Defragment call. */
+  readonly #waiting: (() => void)[] = [];
+
+  /** @param options undefined turns automatic defragmentation off. */
+  constructor(options: DefragOptions | undefined, deps: DefragmenterDeps) {
+    this.#policy = options && new DefragPolicy(options);
+    this.#deps = deps;
+  }
+
+  get hasClaim(): boolean {
+    return this.#state !== "idle" || this.#manualRuns > 0;
+  }
+
+  tick(): void {
+    if (this.#state !== "idle" || !this.#isDue() || this.#deps.now() < this.#retryAtMs) return;
+    const { backend, cluster } = this.#deps;
+    if (backend.spareDiskBytes() < COPY_MARGIN * backend.size().sizeInUseBytes)
+      return this.#postpone("not enough disk space for a copy of the database");
+    this.#state = "claiming";
+    // The list of members must be at least as new as the claim. A member that is added later knows this one, and sees the claim.
+    cluster.catchUp((isCurrent) => {
+      if (isCurrent) this.#checkPeers(cluster.peers().map(({ id }) => id));
+      else this.#postpone("no contact with a leader");
+    });
+  }
+
+  /** An operator's request. It follows an automatic run instead of joining it, whose copy may predate the last compaction. */
+  runManually(done: () => void, failed: (error: unknown) => void): void {
+    if (this.#state === "running") return void this.#waiting.push(() => this.runManually(done, failed));
+    this.#manualRuns++;
+    this.#deps.backend.defragment(
+      () => {
+        this.#manualRuns--;
+        done();
+      },
+      (error) => {
+        this.#manualRuns--;
+        failed(error);
+      },
+    );
+  }
+
+  /** Starts no more automatic runs. */
+  stop(): void {
+    this.#policy = undefined;
+  }
+
+  #isDue(): boolean {
+    const { backend, now } = this.#deps;
+    if (this.#policy === undefined || this.#manualRuns > 0 || backend.isCompacting()) return false;
+    return this.#policy.observe(backend.size(), now());
+  }
+
+  #checkPeers([id, ...rest]: readonly bigint[]): void {
+    if (!this.#isDue()) this.#state = "idle";
+    else if (id === undefined) this.#run();
+    else {
+      this.#deps.cluster.requestStatus(id, (response) => {
+        const status = parseStatus(response);
+        if (status === undefined) this.#postpone(`member ${idToHex(id)} does not respond`);
+        else if (status.claimsDefrag) this.#postpone("waiting for another member");
+        else this.#checkPeers(rest);
+      });
+    }
+  }
+
+  #postpone(reason: string): void {
+    const { now, random, logger } = this.#deps;
+    this.#state = "idle";
+    this.#retryAtMs = now() + RETRY_MS + random.below(2 * RETRY_MS);
+    if (reason !== this.#loggedObstacle) logger.info("postponed automatic defragmentation", { reason });
+    this.#loggedObstacle = reason;
+  }
+
+  #run(): void {
+    const { backend, logger, now } = this.#deps;
+    this.#state = "running";
+    this.#loggedObstacle = undefined;
+    logger.info("starting automatic defragmentation", this.#sizeFields());
+    backend.defragment(
+      () => {
+        this.#policy?.succeeded(backend.size(), now());
+        logger.info("finished automatic defragmentation", this.#sizeFields());
+        this.#finish("succeeded");
+      },
+      (error) => {
+        this.#policy?.failed(now());
+        logger.warn("automatic defragmentation failed", { error: messageOf(error) });
+        this.#finish("failed");
+      },
+    );
+  }
+
+  #finish(outcome: "succeeded" | "failed"): void {
+    this.counts[outcome]++;
+    this.#state = "idle";
+    for (const run of this.#waiting.splice(0)) run();
+  }
+
+  #sizeFields(): Record<string, number> {
+    const { sizeBytes, sizeInUseBytes } = this.#deps.backend.size();
+    return { "current-db-size-bytes": sizeBytes, "current-db-size-in-use-bytes": sizeInUseBytes };
+  }
+}

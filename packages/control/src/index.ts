@@ -1,0 +1,6 @@
+/** Public surface of control: a member's decisions about its memory and about defragmentation. */
+export { Controller } from "./controller.ts";
+export { DEFAULT_DEFRAG_OPTIONS, type DefragOptions } from "./defrag-policy.ts";
+export { clusterPortOf } from "./member-ports.ts";
+export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from "./member-status.ts";
+export { type ClusterPort, MEMORY_KINDS, type MemoryPort, type MemorySample } from "./ports.ts";

@@ -1,0 +1,32 @@
+/** The status that members request from each other's peer ports. It is not in the raft log, so etcd and older releases never receive it. */
+import { latin1FromBytes } from "@quorate/base";
+import type { PeerResponse } from "./ports.ts";
+
+export const STATUS_PATH = "/quorate/status";
+
+/** In rising order. `high` is a warning; at `exhausted` requests that add data are refused. */
+export const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
+export type MemoryLevel = (typeof MEMORY_LEVELS)[number];
+
+/** Sent as JSON. */
+export type MemberStatus = {
+  readonly memory: MemoryLevel;
+  /** The member is defragmenting, or is checking whether it may. */
+  readonly claimsDefrag: boolean;
+};
+
+/** The status of a member without the endpoint, which never defragments by itself. */
+export const UNSUPPORTED: MemberStatus = { memory: "ok", claimsDefrag: false };
+
+/** Returns undefined if the response does not tell the peer's status. */
+export function parseStatus(response: PeerResponse | undefined): MemberStatus | undefined {
+  if (response?.status === 404) return UNSUPPORTED;
+  if (response?.status !== 200) return undefined;
+  try {
+    const { memory: name, claimsDefrag } = JSON.parse(latin1FromBytes(response.body)) as Record<string, unknown>;
+    const memory = MEMORY_LEVELS.find((level) => level === name);
+    return memory === undefined || typeof claimsDefrag !== "boolean" ? undefined : { memory, claimsDefrag };
+  } catch {
+    return undefined;
+  }
+}

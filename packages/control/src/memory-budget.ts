@@ -1,0 +1,79 @@
+/**
+ * The level of one kind of memory. A sample includes garbage, so it is an upper bound: any sample may lower the level, but only one taken
+ * after a full collection may raise it.
+ */
+import { MEMORY_LEVELS, type MemoryLevel } from "./member-status.ts";
+import type { MemoryUsage } from "./ports.ts";
+
+/** The shares of the limit at which the levels begin. */
+export type Thresholds = { readonly high: number; readonly exhausted: number };
+
+/** A level ends this share of the limit below its threshold. */
+const HYSTERESIS = 0.05;
+/** If data takes less than this share of the limit, something else fills the memory, and refusing writes would not help. */
+const MIN_DATA_SHARE = 0.1;
+/** Allocators keep freed memory. So refusals also end when the data has shrunk to this share of its size when they began. */
+const SHRUNK_SHARE = 0.8;
+/** The factor by which `dataBytes` may underestimate growth without a threshold being overrun. */
+const ESTIMATE_MARGIN = 3;
+/** The least change of the data, as a share of the limit, that justifies another collection. */
+const MIN_CHANGE = 0.01;
+
+export class MemoryBudget {
+  readonly #thresholds: Thresholds;
+  #level: MemoryLevel = "ok";
+  /** The usage after the last collection, or when the level last fell. */
+  #measured: MemoryUsage | undefined;
+  #shrunkBytes = 0;
+
+  constructor(thresholds: Thresholds) {
+    this.#thresholds = thresholds;
+  }
+
+  get level(): MemoryLevel {
+    return this.#level;
+  }
+
+  /** Takes a sample that may include garbage. */
+  observe(usage: MemoryUsage): void {
+    if (usage.limitBytes !== this.#measured?.limitBytes) {
+      this.#measured = undefined;
+      this.#shrunkBytes = 0;
+    }
+    const level = this.#levelOf(usage);
+    if (rank(level) >= rank(this.#level)) return;
+    this.#level = level;
+    this.#measured = usage;
+  }
+
+  /** Takes a sample without garbage. */
+  measure(usage: MemoryUsage): void {
+    const level = this.#levelOf(usage);
+    if (level === "exhausted" && this.#level !== "exhausted")
+      this.#shrunkBytes = Math.max(this.#shrunkBytes, SHRUNK_SHARE * usage.dataBytes);
+    this.#level = level;
+    this.#measured = usage;
+  }
+
+  /** Whether a collection could raise the level. Garbage alone does not ask for one again: the data must have changed enough. */
+  mayRise(usage: MemoryUsage): boolean {
+    if (rank(this.#levelOf(usage)) <= rank(this.#level)) return false;
+    if (this.#measured === undefined) return true;
+    const threshold = this.#level === "ok" ? this.#thresholds.high : this.#thresholds.exhausted;
+    const headroom = threshold * usage.limitBytes - this.#measured.usedBytes;
+    const change = Math.abs(usage.dataBytes - this.#measured.dataBytes);
+    return change >= Math.max(headroom / ESTIMATE_MARGIN, MIN_CHANGE * usage.limitBytes);
+  }
+
+  #levelOf({ usedBytes, limitBytes, dataBytes }: MemoryUsage): MemoryLevel {
+    if (dataBytes < MIN_DATA_SHARE * limitBytes) return "ok";
+    const reaches = (level: keyof Thresholds): boolean =>
+      usedBytes >= (this.#thresholds[level] - (rank(this.#level) >= rank(level) ? HYSTERESIS : 0)) * limitBytes;
+    if (reaches("exhausted") && dataBytes > this.#shrunkBytes) return "exhausted";
+    return reaches("high") ? "high" : "ok";
+  }
+}
+
+export function rank(level: MemoryLevel): number {
+  return MEMORY_LEVELS.indexOf(level);
+}

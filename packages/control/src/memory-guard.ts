@@ -1,0 +1,77 @@
+/** Watches this member's memory: samples it, decides when a full collection is worth its pause, and logs changes of the level. */
+import type { MemoryLevel } from "./member-status.ts";
+import { MemoryBudget, rank } from "./memory-budget.ts";
+import { MEMORY_KINDS, type MemoryKind, type MemoryPort, type MemorySample, type Runtime } from "./ports.ts";
+
+/** While writes are refused little is allocated, so nothing else would collect what was deleted. */
+const RECHECK_MS = 2_000;
+/** Those collections take at most this share of the time. */
+const RECHECK_DUTY = 0.01;
+
+const REMEDIES: Readonly<Record<MemoryKind, string>> = {
+  heap: "revoke leases, delete keys and compact, or raise --max-old-space-size in NODE_OPTIONS",
+  process: "delete keys and compact, revoke leases, or give the member more memory",
+};
+
+type GuardRuntime = Pick<Runtime, "now" | "logger">;
+
+export class MemoryGuard {
+  readonly #memory: MemoryPort;
+  readonly #runtime: GuardRuntime;
+  readonly #budgets: Readonly<Record<MemoryKind, MemoryBudget>> = {
+    // Becoming leader and listing leases both allocate for every lease, and V8 gives up well before its heap is full.
+    heap: new MemoryBudget({ high: 0.4, exhausted: 0.5 }),
+    process: new MemoryBudget({ high: 0.7, exhausted: 0.8 }),
+  };
+  /** The sample after a collection. It is evaluated at the next tick, because freed pages go back to the system in the background. */
+  #collected: MemorySample | undefined;
+  #recheckAtMs = 0;
+
+  constructor(memory: MemoryPort, runtime: GuardRuntime) {
+    this.#memory = memory;
+    this.#runtime = runtime;
+  }
+
+  /** The level of the kind of memory that is shortest. */
+  get level(): MemoryLevel {
+    const { heap, process } = this.#budgets;
+    return rank(heap.level) > rank(process.level) ? heap.level : process.level;
+  }
+
+  tick(): void {
+    const sample = this.#memory.sample();
+    for (const kind of MEMORY_KINDS) this.#update(kind, sample);
+    this.#collected = this.#needsCollection(sample) ? this.#collect() : undefined;
+  }
+
+  #update(kind: MemoryKind, sample: MemorySample): void {
+    const budget = this.#budgets[kind];
+    const before = budget.level;
+    const usage = sample[kind];
+    const collected = this.#collected?.[kind];
+    const usedBytes = Math.min(usage.usedBytes, collected?.usedBytes ?? usage.usedBytes);
+    if (collected === undefined) budget.observe(usage);
+    else budget.measure({ ...collected, usedBytes });
+    if (budget.level === before) return;
+
+    const { logger } = this.#runtime;
+    const fields = { kind, "used-bytes": usedBytes, "limit-bytes": usage.limitBytes };
+    const advice = { ...fields, remedy: REMEDIES[kind] };
+    if (budget.level === "exhausted") logger.error("memory limit reached; refusing requests that add data", advice);
+    else if (before === "exhausted") logger.info("memory is available again", fields);
+    else if (budget.level === "high") logger.warn("memory usage is approaching its limit", advice);
+  }
+
+  #needsCollection(sample: MemorySample): boolean {
+    if (this.level === "exhausted") return this.#runtime.now() >= this.#recheckAtMs;
+    return MEMORY_KINDS.some((kind) => this.#budgets[kind].mayRise(sample[kind]));
+  }
+
+  #collect(): MemorySample {
+    const { now } = this.#runtime;
+    const startedMs = now();
+    this.#memory.collectGarbage();
+    this.#recheckAtMs = now() + Math.max(RECHECK_MS, (now() - startedMs) / RECHECK_DUTY);
+    return this.#memory.sample();
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * Polls the memory levels of the other voters. Every member applies every write, so the voter with the least memory sets the limit for
+ * all. Learners do not count: adding one that is too small must not stop the cluster.
+ */
+import { idToHex } from "@quorate/base";
+import { type MemberStatus, type MemoryLevel, parseStatus, UNSUPPORTED } from "./member-status.ts";
+import type { ClusterPort, Runtime } from "./ports.ts";
+
+const POLL_MS: Readonly<Record<MemoryLevel, number>> = { ok: 1_000, high: 250, exhausted: 1_000 };
+const UNSUPPORTED_POLL_MS = 10_000;
+/** The level of a peer that does not respond is kept long enough for a restart; then the cluster continues without it. */
+const EXPIRY_MS = 15_000;
+
+type PeerState = {
+  level: MemoryLevel;
+  respondedAtMs: number;
+  pollAtMs: number;
+  /** This member's applied index at the last poll. */
+  polledIndex: number;
+};
+
+export class PeerMemory {
+  readonly #cluster: ClusterPort;
+  readonly #runtime: Runtime;
+  #voters = new Map<bigint, PeerState>();
+
+  constructor(cluster: ClusterPort, runtime: Runtime) {
+    this.#cluster = cluster;
+    this.#runtime = runtime;
+  }
+
+  get isAnyExhausted(): boolean {
+    return [...this.#voters.values()].some(({ level }) => level === "exhausted");
+  }
+
+  tick(): void {
+    const voters = this.#cluster.peers().filter(({ isLearner }) => !isLearner);
+    this.#voters = new Map(voters.map(({ id }) => [id, this.#voters.get(id) ?? newPeerState()]));
+    const index = this.#cluster.appliedIndex();
+    for (const [id, peer] of this.#voters) {
+      const isIdle = peer.level !== "exhausted" && peer.polledIndex === index;
+      if (isIdle || this.#runtime.now() < peer.pollAtMs) continue;
+      peer.polledIndex = index;
+      peer.pollAtMs = Number.POSITIVE_INFINITY;
+      this.#cluster.requestStatus(id, (response) => this.#record(id, peer, parseStatus(response)));
+    }
+  }
+
+  #record(id: bigint, peer: PeerState, status: MemberStatus | undefined): void {
+    const { now, logger } = this.#runtime;
+    const wasExhausted = peer.level === "exhausted";
+    if (status !== undefined) {
+      peer.level = status.memory;
+      peer.respondedAtMs = now();
+    } else if (now() - peer.respondedAtMs >= EXPIRY_MS) peer.level = "ok";
+    peer.pollAtMs = now() + (status === UNSUPPORTED ? UNSUPPORTED_POLL_MS : POLL_MS[peer.level]);
+    if (wasExhausted === (peer.level === "exhausted")) return;
+    const fields = { "remote-peer-id": idToHex(id) };
+    if (wasExhausted) logger.info("peer no longer reports a lack of memory", fields);
+    else logger.error("peer reached its memory limit; refusing requests that add data", fields);
+  }
+}
+
+function newPeerState(): PeerState {
+  return { level: "ok", respondedAtMs: 0, pollAtMs: 0, polledIndex: -1 };
+}

@@ -1,0 +1,82 @@
+/** Measures this process's memory for the memory guard. The page cache and the mapped backend do not count: the kernel can reclaim them. */
+import { readFileSync } from "node:fs";
+import { totalmem } from "node:os";
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import type { MemoryPort, MemorySample } from "@quorate/control";
+import type { Machine } from "@quorate/machine";
+import { cgroupLimitBytes, oldSpaceLimitBytes } from "./memory-limits.ts";
+
+/** Roughly what a lease takes on the heap. */
+const LEASE_BYTES = 200;
+/** A container can be resized while it runs. */
+const LIMIT_REFRESH_MS = 10_000;
+const KIB = 1024;
+
+export class NodeMemory implements MemoryPort {
+  readonly #machine: () => Machine;
+  readonly #configuredBytes: number;
+  readonly #heapLimitBytes = oldSpaceLimitBytes(
+    getHeapStatistics().heap_size_limit,
+    [process.env["NODE_OPTIONS"], ...process.execArgv].join(" "),
+  );
+  #limit = { bytes: 0, expiresAtMs: 0 };
+  #gc: (() => void) | undefined;
+
+  /** @param configuredBytes if positive, replaces the detected limit of the process. */
+  constructor(machine: () => Machine, configuredBytes: number) {
+    this.#machine = machine;
+    this.#configuredBytes = configuredBytes;
+  }
+
+  sample(): MemorySample {
+    const { store, lessor } = this.#machine().parts;
+    const { allocatedBytes, freeBytes } = store.index;
+    const heap = getHeapStatistics();
+    const heapDataBytes = lessor.size * LEASE_BYTES;
+    const residentBytes = anonymousBytes() ?? heap.total_physical_size + heap.external_memory;
+    return {
+      heap: { usedBytes: heap.used_heap_size, limitBytes: this.#heapLimitBytes, dataBytes: heapDataBytes },
+      process: {
+        // The index reuses its free pages before it allocates more.
+        usedBytes: Math.max(0, residentBytes - freeBytes),
+        limitBytes: this.#configuredBytes > 0 ? this.#configuredBytes : this.#detectedLimitBytes(),
+        dataBytes: heapDataBytes + allocatedBytes - freeBytes,
+      },
+    };
+  }
+
+  collectGarbage(): void {
+    this.#gc ??= globalThis.gc ?? obtainGc();
+    this.#gc();
+  }
+
+  #detectedLimitBytes(): number {
+    const nowMs = performance.now();
+    if (nowMs >= this.#limit.expiresAtMs)
+      this.#limit = { bytes: Math.min(totalmem(), cgroupLimitBytes(readText)), expiresAtMs: nowMs + LIMIT_REFRESH_MS };
+    return this.#limit.bytes;
+  }
+}
+
+/** V8 gives `gc` to contexts that are created while the flag is set. */
+function obtainGc(): () => void {
+  setFlagsFromString("--expose-gc");
+  const gc = runInNewContext("gc") as () => void;
+  setFlagsFromString("--no-expose-gc");
+  return gc;
+}
+
+/** Only Linux reports it. */
+function anonymousBytes(): number | undefined {
+  const kib = /^RssAnon:\s*(\d+)/m.exec(readText("/proc/self/status") ?? "")?.[1];
+  return kib === undefined ? undefined : Number(kib) * KIB;
+}
+
+function readText(path: string): string | undefined {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    return undefined;
+  }
+}
