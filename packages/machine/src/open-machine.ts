@@ -3,7 +3,7 @@
  * be large, so a host that serves others meanwhile reads it in slices.
  */
 import type { HostBackend, RowScan } from "@quorate/base";
-import { newStoreCounts, Restore, type StoreCounts } from "@quorate/mvcc";
+import { emptyIndexes, type Indexes, newStoreCounts, Restore, type StoreCounts } from "@quorate/mvcc";
 import { Alarms } from "./alarms.ts";
 import { Machine } from "./apply.ts";
 import { AuthStore } from "./auth/auth-store.ts";
@@ -33,12 +33,17 @@ export class MachineRestore {
   readonly #restore: Restore;
   readonly #tokens: SimpleTokens | undefined;
 
-  /** @param scan as `Restore` takes it. */
-  constructor(backend: HostBackend, { lessor, maxLearners, storeCounts, tokens }: MachineOptions, scan?: RowScan) {
+  /** `scan` and `indexes` are passed to `Restore`. */
+  constructor(
+    backend: HostBackend,
+    { lessor, maxLearners, storeCounts, tokens }: MachineOptions,
+    scan?: RowScan,
+    indexes: Indexes = emptyIndexes(),
+  ) {
     this.#backend = backend;
     this.#maxLearners = maxLearners;
-    this.#lessor = new Lessor(backend, lessor);
-    this.#restore = new Restore(backend, this.#lessor, storeCounts, scan);
+    this.#lessor = new Lessor(backend, lessor, indexes.leases);
+    this.#restore = new Restore(backend, this.#lessor, storeCounts, scan, indexes);
     this.#tokens = tokens;
   }
 
@@ -59,13 +64,14 @@ export class MachineRestore {
 }
 
 /** Opens a machine at once. What `options` leaves out is as with etcd's default flags. @throws MvccError `Corrupt`. */
-export function openMachine(backend: HostBackend, options: Partial<MachineOptions> = {}): Machine {
-  const restore = new MachineRestore(backend, {
+export function openMachine(backend: HostBackend, options: Partial<MachineOptions> = {}, indexes?: Indexes): Machine {
+  const complete = {
     lessor: options.lessor ?? DEFAULT_LESSOR,
     maxLearners: options.maxLearners ?? DEFAULT_MAX_LEARNERS,
     storeCounts: options.storeCounts ?? newStoreCounts(),
     tokens: options.tokens,
-  });
+  };
+  const restore = new MachineRestore(backend, complete, undefined, indexes);
   while (!restore.step(Number.MAX_SAFE_INTEGER));
   return restore.machine();
 }

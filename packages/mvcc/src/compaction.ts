@@ -1,14 +1,14 @@
 /**
- * Removes what a compaction has made unreadable, in slices. It walks the index, not the rows: a key knows which of its revisions
- * go, so the work is one look at each key and one delete for each row that goes. Readers never see how far it has come,
- * because they may not ask for what it removes. It begins anew after a restart.
+ * Removes what a compaction has made unreadable, in slices. Rows are hashed and deleted in one pass in revision order, which is their
+ * order in the backend: a commit then rewrites a few adjacent pages, not pages all over the file. Readers cannot see its progress,
+ * because they may not ask for what it removes. After a restart it starts again.
  *
- *     schedule(R) --step--> hash of R taken --step...step--> rows gone, finishedCompactRev = R --> next R, if one was scheduled meanwhile
+ *     schedule(R) --> rows up to R: hash, delete --> index: drop revisions --> finishedCompactRev = R --> next R, if one is scheduled
  */
 import { assert } from "@quorate/base";
-import { CompactionHashes, HashRun } from "./hash.ts";
-import type { KeyIndex } from "./key-index.ts";
-import { encodeRevision, REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
+import { CompactionHashes, RowHasher } from "./hash.ts";
+import { encodeRevision, mainOf, subOf } from "./revision.ts";
+import { RowWalk, revisionsOfRow } from "./row-walk.ts";
 import { META_FINISHED_COMPACT } from "./schema.ts";
 import type { StoreState } from "./store-state.ts";
 
@@ -20,22 +20,18 @@ type Job = {
   readonly isHashed: boolean;
 };
 
-/** A key, and how many of its oldest revisions go. */
-type Superseded = { readonly key: string; readonly index: KeyIndex; readonly count: number };
+type Phase =
+  | { readonly kind: "rows"; readonly rev: number; readonly rows: RowWalk; readonly hasher: RowHasher | undefined }
+  | { readonly kind: "index"; readonly rev: number; readonly from: string };
 
 export class Compaction {
-  readonly #state: StoreState;
-  /** What the walk under way compacts to; undefined while there is none. */
-  #running: Job | undefined = undefined;
-  #next: Job | undefined = undefined;
-  /** Taken before anything is removed. */
-  #hash: HashRun | undefined = undefined;
   readonly hashes: CompactionHashes = new CompactionHashes();
-  #finished = -1;
-  /** The walk looks at this key next. */
-  #cursor = "";
-  /** Rows of the key at the cursor that are gone already; the index still lists them. */
-  #removedOfKey = 0;
+  /** Rows and keys visited so far. */
+  visits = 0;
+  readonly #state: StoreState;
+  #running: Phase | undefined = undefined;
+  #next: Job | undefined = undefined;
+  #finished: number;
 
   constructor(state: StoreState, finished: number) {
     this.#state = state;
@@ -61,77 +57,48 @@ export class Compaction {
     this.#begin({ rev, before: this.#finished, isHashed: false });
   }
 
-  /** Hashes up to `budget` rows, or looks at up to `budget` keys and removes up to `budget` rows. True when nothing is left to do. */
+  /** Visits up to `budget` rows or keys. Returns true when nothing is left to do. */
   step(budget: number): boolean {
     assert(budget > 0, "a slice does something");
-    if (this.#running === undefined) return true;
-    if (this.#hash !== undefined) {
-      if (this.#hash.step(budget)) {
-        this.hashes.add(this.#hash.result());
-        this.#hash = undefined;
-      }
-      return false;
-    }
-    const { rev } = this.#running;
+    const phase = this.#running;
+    if (phase === undefined) return true;
+    const { rev } = phase;
     // A hash or a read under way needs what this would remove.
     if (this.#state.holds > 0 || this.#state.reads.isAnyBefore(rev)) return false;
-    const superseded: Superseded[] = [];
-    if (!this.#collect(rev, budget, superseded)) {
-      this.#remove(superseded, budget);
+    if (phase.kind === "rows") {
+      if (this.#deleteRows(phase, budget)) this.#running = { kind: "index", rev, from: "" };
       return false;
     }
-    return this.#remove(superseded, budget) ? this.#finish(rev) : false;
+    this.visits += budget;
+    const from = this.#state.index.compact(rev, phase.from, budget);
+    if (from === undefined) return this.#finish(rev);
+    this.#running = { kind: "index", rev, from };
+    return false;
   }
 
-  /** Finds keys with revisions to remove from the cursor on, and moves it; true at the end of the index. */
-  #collect(rev: number, budget: number, superseded: Superseded[]): boolean {
-    let seen = 0;
-    let rows = 0;
-    let end = true;
-    this.#state.index.scan(this.#cursor, undefined, (key, index) => {
-      if (seen === budget || rows >= budget) {
-        this.#cursor = key;
-        end = false;
-        return false;
-      }
-      seen++;
-      const count = index.droppedBy(rev);
-      if (count > 0) superseded.push({ key, index, count });
-      rows += count;
-      return true;
+  /** Returns true after the last row. */
+  #deleteRows({ rev, rows, hasher }: Extract<Phase, { kind: "rows" }>, budget: number): boolean {
+    if (hasher?.prepare(budget) === false) return false;
+    const { backend, index, counts } = this.#state;
+    const obsolete: Uint8Array[] = [];
+    const isDone = rows.step(budget, (key, row) => {
+      this.visits++;
+      hasher?.add(key, row);
+      const revisions = revisionsOfRow(index, row);
+      // A row that the index does not list stays: it is evidence for the row check.
+      const at = revisions?.indexOf(mainOf(key), subOf(key)) ?? -1;
+      if (at >= 0 && at < revisions!.droppedBy(rev)) obsolete.push(key);
     });
-    return end;
+    for (const key of obsolete) backend.delete("key", key);
+    counts.compactedKeysTotal += obsolete.length;
+    if (isDone && hasher !== undefined) this.hashes.add(hasher.result());
+    return isDone;
   }
 
-  /** Removes rows of these keys. False where the budget ended inside one, to which the cursor goes back. */
-  #remove(superseded: readonly Superseded[], budget: number): boolean {
-    const { backend, slab, index: tree, counts } = this.#state;
-    let left = budget;
-    for (const { key, index, count } of superseded) {
-      let at = this.#removedOfKey;
-      for (; at < count && left > 0; at++, left--) {
-        const row = slab.allocate(index.tombstoneAt(at) ? TOMBSTONE_BYTES : REVISION_BYTES);
-        writeRevision(row, index.mainAt(at), index.subAt(at));
-        backend.delete("key", row);
-      }
-      counts.compactedKeysTotal += at - this.#removedOfKey;
-      if (at < count) {
-        this.#removedOfKey = at;
-        this.#cursor = key;
-        return false;
-      }
-      this.#removedOfKey = 0;
-      if (!index.drop(count)) tree.remove(key);
-    }
-    return true;
-  }
-
-  #begin(job: Job): void {
-    this.#running = job;
-    const scope = { rev: job.rev, compactRev: job.before, forCompaction: true };
-    this.#hash = job.isHashed ? new HashRun(this.#state, scope) : undefined;
-    this.#cursor = "";
-    this.#removedOfKey = 0;
+  #begin({ rev, before, isHashed }: Job): void {
+    const { backend, index } = this.#state;
+    const hasher = isHashed ? new RowHasher(index, { rev, compactRev: before, forCompaction: true }) : undefined;
+    this.#running = { kind: "rows", rev, rows: new RowWalk(backend, rev), hasher };
   }
 
   #finish(rev: number): boolean {

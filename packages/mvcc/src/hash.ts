@@ -7,10 +7,10 @@
  *                           or a tombstone at the compacted revision
  */
 import { assert, crc32c } from "@quorate/base";
-import type { KeyIndex } from "./key-index.ts";
-import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
-import { rowKey } from "./row.ts";
+import { isTombstone, mainOf, subOf } from "./revision.ts";
+import { RowWalk, revisionsOfRow } from "./row-walk.ts";
 import type { StoreState } from "./store-state.ts";
+import type { TreeIndex } from "./tree-index.ts";
 
 const BUCKET_NAME = Uint8Array.of(0x6b, 0x65, 0x79);
 
@@ -63,20 +63,15 @@ export class CompactionHashes {
 
 export class HashRun {
   readonly #state: StoreState;
-  readonly #scope: HashScope;
-  #hash: number = crc32c(BUCKET_NAME);
-  /** Whether a reader at `rev` sees any key at all. Undefined until that is known. */
-  #anySeen: boolean | undefined = undefined;
-  /** Whether the compaction keeps a deletion at `rev`. */
-  #keepsDeletion = false;
-  #keyCursor = "";
-  #rowCursor: Uint8Array = encodeRevision({ main: 0, sub: 0 });
+  readonly #hasher: RowHasher;
+  readonly #rows: RowWalk;
   #result: HashResult | undefined = undefined;
   #open = true;
 
   constructor(state: StoreState, scope: HashScope) {
     this.#state = state;
-    this.#scope = scope;
+    this.#hasher = new RowHasher(state.index, scope);
+    this.#rows = new RowWalk(state.backend, scope.rev);
     state.holds++;
   }
 
@@ -93,26 +88,9 @@ export class HashRun {
     assert(budget > 0, "a slice does something");
     if (this.#result !== undefined) return true;
     assert(this.#open, "the run is not closed");
-    if (this.#anySeen === undefined) {
-      this.#lookForSeen(budget);
-      return false;
-    }
-    let left = budget;
-    let end = true;
-    this.#state.backend.range("key", this.#rowCursor, undefined, (key, row) => {
-      if (mainOf(key) > this.#scope.rev) return false;
-      if (left-- === 0) {
-        this.#rowCursor = key;
-        end = false;
-        return false;
-      }
-      if (this.#counts(key, row)) this.#hash = crc32c(row, crc32c(key, this.#hash));
-      return true;
-    });
-    if (!end) return false;
-    const { rev, compactRev } = this.#scope;
-    const isComparable = this.#anySeen || compactRev < 0;
-    this.#result = { hash: this.#hash, compactRevision: compactRev, revision: rev, isComparable };
+    if (!this.#hasher.prepare(budget)) return false;
+    if (!this.#rows.step(budget, (key, row) => this.#hasher.add(key, row))) return false;
+    this.#result = this.#hasher.result();
     this.close();
     return true;
   }
@@ -135,6 +113,48 @@ export class HashRun {
     this.#open = false;
     this.#state.holds--;
   }
+}
+
+/** Computes the hash from rows that its caller reads, in revision order. */
+export class RowHasher {
+  readonly #index: TreeIndex;
+  readonly #scope: HashScope;
+  #hash: number = crc32c(BUCKET_NAME);
+  /** Whether a reader at `rev` sees any key at all. */
+  #anySeen = false;
+  /** Whether the compaction keeps a deletion at `rev`. */
+  #keepsDeletion = false;
+  /** Where the search for a visible key continues; undefined once it is over. */
+  #keyCursor: string | undefined = "";
+
+  constructor(index: TreeIndex, scope: HashScope) {
+    this.#index = index;
+    this.#scope = scope;
+  }
+
+  /** Returns true if rows can be added. Otherwise it has used the budget on keys of the index. */
+  prepare(budget: number): boolean {
+    if (this.#keyCursor === undefined) return true;
+    const { rev, forCompaction } = this.#scope;
+    let left = budget;
+    const stoppedAt = this.#index.walk(this.#keyCursor, undefined, (key) => {
+      this.#anySeen = key.find(rev) >= 0;
+      if (forCompaction && key.deletedAt(rev)) this.#keepsDeletion = true;
+      return !this.#anySeen && left-- > 0;
+    });
+    this.#keyCursor = this.#anySeen ? undefined : stoppedAt;
+    return false;
+  }
+
+  add(key: Uint8Array, row: Uint8Array): void {
+    if (this.#counts(key, row)) this.#hash = crc32c(row, crc32c(key, this.#hash));
+  }
+
+  result(): HashResult {
+    const { rev, compactRev } = this.#scope;
+    const isComparable = this.#anySeen || compactRev < 0;
+    return { hash: this.#hash, compactRevision: compactRev, revision: rev, isComparable };
+  }
 
   #counts(key: Uint8Array, row: Uint8Array): boolean {
     const main = mainOf(key);
@@ -143,35 +163,11 @@ export class HashRun {
     const tombstone = isTombstone(key);
     if (main === compactRev && tombstone) return false;
     // etcd skips nothing where nothing is kept.
-    if (this.#anySeen !== true && !this.#keepsDeletion) return true;
+    if (!this.#anySeen && !this.#keepsDeletion) return true;
     if (tombstone) return false;
-    const index = this.#state.index.get(rowKey(row));
-    return index !== undefined && keeps(index, rev, main, subOf(key));
+    const revisions = revisionsOfRow(this.#index, row);
+    if (revisions === undefined) return false;
+    const visible = revisions.find(rev);
+    return visible >= 0 && visible === revisions.indexOf(main, subOf(key));
   }
-
-  #lookForSeen(budget: number): void {
-    const { rev, forCompaction } = this.#scope;
-    let left = budget;
-    let end = true;
-    this.#state.index.scan(this.#keyCursor, undefined, (key, index) => {
-      if (index.find(rev) >= 0) {
-        this.#anySeen = true;
-        return false;
-      }
-      if (forCompaction && index.deletedAt(rev)) this.#keepsDeletion = true;
-      if (left-- === 0) {
-        this.#keyCursor = key;
-        end = false;
-        return false;
-      }
-      return true;
-    });
-    if (end && this.#anySeen === undefined) this.#anySeen = false;
-  }
-}
-
-/** True where exactly this put is what a reader at `rev` sees of the key. */
-function keeps(index: KeyIndex, rev: number, main: number, sub: number): boolean {
-  const at = index.find(rev);
-  return at >= 0 && index.mainAt(at) === main && index.subAt(at) === sub;
 }

@@ -1,20 +1,24 @@
 /** Public surface of mvcc: the revisioned keyspace and its watches, over the Backend port. */
 export { type Budget, endless, entryUnits, LOOK_UNITS, rowUnits, WRITE_UNITS } from "./budget.ts";
 export type { Change } from "./change.ts";
+export { type CheckpointSource, readCheckpoint, writeCheckpoint } from "./checkpoint.ts";
 export { newStoreCounts, type StoreCounts } from "./counts.ts";
 export type { Deletion } from "./deletion.ts";
 export { MvccError, type MvccErrorCode } from "./errors.ts";
 export { EventBatch, WatchEvent } from "./event.ts";
 export { type HashResult, HashRun } from "./hash.ts";
+export { emptyIndexes, type Indexes } from "./indexes.ts";
 export { IntervalTree } from "./interval-tree.ts";
 export type { KeyIndex } from "./key-index.ts";
 export { contains, isEmptyRange, type KeyRange, keyRange, OPEN_END, prefixEnd } from "./key-range.ts";
+export { LeaseIndex } from "./lease-index.ts";
 export { evaluateRange } from "./range.ts";
 export type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 export { RangeRun, type RowSink, readableRevision } from "./range-run.ts";
 export { openStore, Restore } from "./restore.ts";
 export { decodeRevision, encodeRevision, isTombstone, type Revision } from "./revision.ts";
 export type { PlainPut } from "./row.ts";
+export { RowCheck } from "./row-check.ts";
 export { META_SCHEDULED_COMPACT } from "./schema.ts";
 export { Selection } from "./selection.ts";
 export type { Store } from "./store.ts";

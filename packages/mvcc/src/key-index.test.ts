@@ -1,28 +1,53 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { withSeed } from "@quorate/testkit";
-import { KeyIndex } from "./key-index.ts";
+import { TreeIndex } from "./tree-index.ts";
+
+/** An index with a single key. */
+class OneKey {
+  readonly tree = new TreeIndex();
+
+  constructor(main: number) {
+    this.put(main, 0);
+  }
+
+  get key() {
+    return this.tree.get("k")!;
+  }
+
+  put(main: number, sub: number) {
+    this.tree.put("k", main, sub);
+  }
+
+  tombstone(main: number, sub: number) {
+    this.tree.tombstone("k", main, sub);
+  }
+}
 
 /** The example of the file's comment: put(2) put(4) delete(5) put(7). */
-function example(): KeyIndex {
-  const index = new KeyIndex(2, 0, 2, 1);
+function example(): OneKey {
+  const index = new OneKey(2);
   index.put(4, 0);
   index.tombstone(5, 0);
   index.put(7, 0);
   return index;
 }
 
-function mains(index: KeyIndex): string[] {
-  return Array.from({ length: index.length }, (_, i) => `${index.mainAt(i)}${index.tombstoneAt(i) ? "t" : ""}`);
+function mains(index: OneKey): string[] {
+  return Array.from(
+    { length: index.key.length },
+    (_, i) => `${index.key.mainAt(i)}${index.key.tombstoneAt(i) ? "t" : ""}`,
+  );
 }
 
-function mainSeenAt(index: KeyIndex, rev: number): number | undefined {
-  const at = index.find(rev);
-  return at < 0 ? undefined : index.mainAt(at);
+function mainSeenAt(index: OneKey, rev: number): number | undefined {
+  const at = index.key.find(rev);
+  return at < 0 ? undefined : index.key.mainAt(at);
 }
 
-function compact(index: KeyIndex, rev: number): boolean {
-  return index.drop(index.droppedBy(rev));
+function compact(index: OneKey, rev: number): boolean {
+  index.tree.compact(rev, "", 1);
+  return index.tree.size === 1;
 }
 
 describe("mvcc/key-index", () => {
@@ -34,11 +59,11 @@ describe("mvcc/key-index", () => {
 
   it("counts versions within a generation and remembers what began it", () => {
     const index = example();
-    assert.deepEqual([index.created, index.version], [7, 1]);
+    assert.deepEqual([index.key.created, index.key.version], [7, 1]);
     index.put(9, 3);
-    assert.deepEqual([index.created, index.version, index.modMain, index.modSub], [7, 2, 9, 3]);
+    assert.deepEqual([index.key.created, index.key.version, index.key.modMain, index.key.modSub], [7, 2, 9, 3]);
     index.tombstone(10, 0);
-    assert.deepEqual([index.created, index.version], [0, 0]);
+    assert.deepEqual([index.key.created, index.key.version], [0, 0]);
   });
 
   for (const [rev, kept] of [
@@ -55,7 +80,7 @@ describe("mvcc/key-index", () => {
       const index = example();
       assert.equal(compact(index, rev), true);
       assert.deepEqual(mains(index), kept);
-      assert.deepEqual([index.created, index.version], [7, 1]);
+      assert.deepEqual([index.key.created, index.key.version], [7, 1]);
     });
   }
 
@@ -68,22 +93,22 @@ describe("mvcc/key-index", () => {
   });
 
   it("keeps its version over compactions", () => {
-    const index = new KeyIndex(2, 0, 2, 1);
+    const index = new OneKey(2);
     for (let rev = 3; rev < 20; rev++) index.put(rev, 0);
     compact(index, 15);
     index.put(30, 0);
-    assert.deepEqual([index.created, index.version], [2, 19]);
-    assert.equal(index.length, 6);
+    assert.deepEqual([index.key.created, index.key.version], [2, 19]);
+    assert.equal(index.key.length, 6);
   });
 
   it("keeps a put that follows a deletion in the revision that is compacted", () => {
     // Divergence: etcd 3.5 loses the put from its backend and crashes at the next read.
-    const index = new KeyIndex(2, 0, 2, 1);
+    const index = new OneKey(2);
     index.tombstone(5, 0);
     index.put(5, 1);
     assert.equal(compact(index, 5), true);
     assert.equal(mainSeenAt(index, 5), 5);
-    assert.equal(index.subAt(index.find(5)), 1);
+    assert.equal(index.key.subAt(index.key.find(5)), 1);
   });
 
   it("takes only revisions that rise, and deletes only what is there", () => {
@@ -97,8 +122,10 @@ describe("mvcc/key-index", () => {
   it("answers as a list of all changes does, however often it is compacted", () => {
     withSeed("mvcc/key-index", ({ prng }) => {
       for (let round = 0; round < 200; round++) {
-        const all: { main: number; sub: number; dead: boolean }[] = [{ main: 2 ** 31 - 20, sub: 0, dead: false }];
-        const index = new KeyIndex(all[0]!.main, 0, all[0]!.main, 1);
+        const all: { main: number; sub: number; dead: boolean }[] = [
+          { main: prng.pick([2 ** 31, 2 ** 32, 2 ** 52]) - 20, sub: 0, dead: false },
+        ];
+        const index = new OneKey(all[0]!.main);
         let floor = all[0]!.main - 1;
         for (let i = 0; i < 60; i++) {
           const last = all.at(-1)!;
@@ -114,18 +141,18 @@ describe("mvcc/key-index", () => {
           if (prng.chance(0.2)) {
             const rev = Math.max(floor, next.main - prng.below(6));
             floor = rev;
-            if (!index.drop(index.droppedBy(rev))) break;
+            if (!compact(index, rev)) break;
           }
           for (let rev = floor; rev <= next.main + 1; rev++) {
             const newest = all.filter(({ main }) => main <= rev).at(-1);
-            const at = index.find(rev);
+            const at = index.key.find(rev);
             if (newest === undefined || newest.dead) assert.equal(at, -1);
-            else assert.deepEqual([index.mainAt(at), index.subAt(at)], [newest.main, newest.sub]);
+            else assert.deepEqual([index.key.mainAt(at), index.key.subAt(at)], [newest.main, newest.sub]);
           }
           // What is above the compaction, and everything of the compacted revision itself from its first kept change, is there.
           const keptAbove = all.filter(({ main }) => main > floor).length;
           assert.equal(
-            Array.from({ length: index.length }, (_, k) => index.mainAt(k)).filter((m) => m > floor).length,
+            Array.from({ length: index.key.length }, (_, k) => index.key.mainAt(k)).filter((m) => m > floor).length,
             keptAbove,
           );
         }

@@ -11,94 +11,57 @@
  *     delete(9), compact at 10 -> nothing         the key leaves the index
  *
  * Invariant: revisions rise; the first of a generation needs no mark, because what follows a tombstone begins a new one.
- * Most keys have one revision, which is kept in fields; older ones are flat pairs in one array of numbers, so that a key
- * costs no object per revision.
+ * This is a read-only view of a page (revision-list.ts). Its methods may be called only until the index changes.
  */
-import { assert } from "@quorate/base";
-
-/** Numbers per older revision: main, and sub * 2 + 1 for a tombstone. */
-const STRIDE = 2;
+import type { Page } from "./pages/page.ts";
+import { CREATED, mainField, markField, readCount, readField, VERSION } from "./revision-list.ts";
 
 export class KeyIndex {
-  /** The newest revision: a put, or a tombstone where `version` is 0. */
-  #main: number;
-  #sub: number;
-  /** Revision that created the living generation; 0 where there is none. */
-  #created: number;
-  /** Puts since then; 0 where the key is deleted. */
-  #version: number;
-  #older: number[] | undefined = undefined;
+  /** Number of revisions. */
+  readonly length: number;
+  /** The newest change. */
+  readonly modMain: number;
+  readonly modSub: number;
+  /** Revision of the put that created the key; 0 if it is deleted. */
+  readonly created: number;
+  /** Puts since the key was created; 0 if it is deleted. */
+  readonly version: number;
+  readonly #view: DataView;
+  readonly #list: number;
 
-  /** A key with one revision. @param version 0 for a tombstone whose puts are compacted away. */
-  constructor(main: number, sub: number, created: number, version: number) {
-    this.#main = main;
-    this.#sub = sub;
-    this.#created = created;
-    this.#version = version;
-  }
-
-  /** Main revision of the newest change. */
-  get modMain(): number {
-    return this.#main;
-  }
-
-  get modSub(): number {
-    return this.#sub;
-  }
-
-  /** Revision of the put that created the key; 0 where it is deleted. */
-  get created(): number {
-    return this.#created;
-  }
-
-  /** Puts since the key was created; 0 where it is deleted. */
-  get version(): number {
-    return this.#version;
-  }
-
-  /** Revisions kept. */
-  get length(): number {
-    return this.#older === undefined ? 1 : this.#older.length / STRIDE + 1;
+  constructor(leaf: Page, slot: number) {
+    this.#view = leaf.view;
+    this.#list = leaf.valueAt(slot);
+    this.length = readCount(this.#view, this.#list);
+    this.modMain = this.mainAt(this.length - 1);
+    this.modSub = this.subAt(this.length - 1);
+    this.created = readField(this.#view, this.#list, CREATED);
+    this.version = readField(this.#view, this.#list, VERSION);
   }
 
   /** Main revision of change `at`, counted from the oldest kept. */
   mainAt(at: number): number {
-    const older = this.#older;
-    return older === undefined || at * STRIDE === older.length ? this.#main : older[at * STRIDE]!;
+    return readField(this.#view, this.#list, mainField(at));
   }
 
   subAt(at: number): number {
-    const older = this.#older;
-    if (older === undefined || at * STRIDE === older.length) return this.#sub;
-    return Math.floor(older[at * STRIDE + 1]! / 2);
+    return Math.floor(readField(this.#view, this.#list, markField(at)) / 2);
   }
 
   tombstoneAt(at: number): boolean {
-    const older = this.#older;
-    if (older === undefined || at * STRIDE === older.length) return this.#version === 0;
-    return older[at * STRIDE + 1]! % 2 === 1;
+    return (readField(this.#view, this.#list, markField(at)) & 1) === 1;
   }
 
-  /** Adds a put; a deleted key begins a new generation. */
-  put(main: number, sub: number): void {
-    this.#push(main, sub);
-    if (this.#version === 0) this.#created = main;
-    this.#version++;
+  /** Place of exactly this change, or -1. */
+  indexOf(main: number, sub: number): number {
+    for (let at = this.#newestAt(main); at >= 0 && this.mainAt(at) === main; at--)
+      if (this.subAt(at) === sub) return at;
+    return -1;
   }
 
-  /** Adds a put whose creation and version are known from its row. */
-  restore(main: number, sub: number, created: number, version: number): void {
-    this.#push(main, sub);
-    this.#created = created;
-    this.#version = version;
-  }
-
-  /** Ends the living generation. */
-  tombstone(main: number, sub: number): void {
-    assert(this.#version > 0, "only a living key can be deleted");
-    this.#push(main, sub);
-    this.#created = 0;
-    this.#version = 0;
+  /** True if all revisions are older than this one. */
+  precedes(main: number, sub: number): boolean {
+    return main > this.modMain || (main === this.modMain && sub > this.modSub);
   }
 
   /** Place of the put that a reader at revision `rev` sees; -1 where the key is not there. */
@@ -124,36 +87,16 @@ export class KeyIndex {
     return first;
   }
 
-  /** Takes the oldest `count` revisions away; false where none is left, and the key must leave the index. */
-  drop(count: number): boolean {
-    if (count === 0) return true;
-    if (count === this.length) return false;
-    const older = this.#older!;
-    this.#older = count * STRIDE === older.length ? undefined : older.slice(count * STRIDE);
-    return true;
-  }
-
   /** Place of the newest revision at or below `rev`; -1 where all are above. */
   #newestAt(rev: number): number {
-    const older = this.#older;
-    if (this.#main <= rev) return older === undefined ? 0 : older.length / STRIDE;
-    if (older === undefined) return -1;
     let low = 0;
-    let high = older.length / STRIDE;
+    let high = this.length - 1;
+    if (this.modMain <= rev) return high;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (older[middle * STRIDE]! <= rev) low = middle + 1;
+      if (this.mainAt(middle) <= rev) low = middle + 1;
       else high = middle;
     }
     return low - 1;
-  }
-
-  #push(main: number, sub: number): void {
-    assert(main > this.#main || (main === this.#main && sub > this.#sub), "revisions of a key rise");
-    const mark = this.#sub * 2 + (this.#version === 0 ? 1 : 0);
-    if (this.#older === undefined) this.#older = [this.#main, mark];
-    else this.#older.push(this.#main, mark);
-    this.#main = main;
-    this.#sub = sub;
   }
 }

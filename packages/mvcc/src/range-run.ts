@@ -14,7 +14,7 @@ import { compacted, futureRev } from "./errors.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { type KeyRange, keyRange } from "./key-range.ts";
 import type { RangeQuery, ReadView } from "./range-query.ts";
-import { type RowHead, readRowHead } from "./row.ts";
+import { readRowHead } from "./row-head.ts";
 import { Selection } from "./selection.ts";
 
 /** Takes the rows of an answer, in its order. An array is one. */
@@ -89,13 +89,12 @@ export class RangeRun {
       if (key !== undefined) this.#look(key, budget);
       return;
     }
-    index.scan(from, this.#range.to, (name, key) => {
-      if (budget.left <= 0) {
-        this.#cursor = name;
-        return false;
-      }
-      return this.#look(key, budget);
+    let isPaused = false;
+    const stoppedAt = index.walk(from, this.#range.to, (key) => {
+      isPaused = budget.left <= 0;
+      return !isPaused && this.#look(key, budget);
     });
+    if (isPaused) this.#cursor = stoppedAt;
   }
 
   /** False where no key behind this one matters. */
@@ -169,9 +168,7 @@ export class RangeRun {
   /** What the index knows of a key's newest change, the row of an older one. */
   #headOf(key: KeyIndex, at: number, budget: Budget): { readonly created: number; readonly version: number } {
     if (at === key.length - 1) return key;
-    const head: RowHead = { key: "", created: 0, version: 0, lease: 0n };
-    readRowHead(this.#rowAt(key.mainAt(at), key.subAt(at), budget), head);
-    return head;
+    return readRowHead(this.#rowAt(key.mainAt(at), key.subAt(at), budget));
   }
 }
 

@@ -2,6 +2,7 @@
 import { type Backend, latin1FromBytes, type Slab } from "@quorate/base";
 import type { Change } from "./change.ts";
 import type { StoreCounts } from "./counts.ts";
+import type { Indexes } from "./indexes.ts";
 import type { ReadHolds } from "./read-holds.ts";
 import type { RowReader } from "./row-reader.ts";
 import type { TreeIndex } from "./tree-index.ts";
@@ -10,6 +11,8 @@ import type { TreeIndex } from "./tree-index.ts";
 export interface LeaseAttachments {
   /** From now on `key` belongs to `lease` and to no other; 0n: to none. */
   setLease(key: string, lease: bigint): void;
+  /** The same for the key `bytes[start, end)`, without making a string. */
+  setLeaseOfBytes?(bytes: Uint8Array, start: number, end: number, lease: bigint): void;
 }
 
 /** `setLease` for the key `bytes[start, end)`. */
@@ -20,11 +23,12 @@ export function setLeaseOfBytes(
   end: number,
   lease: bigint,
 ): void {
-  leases.setLease(latin1FromBytes(bytes, start, end), lease);
+  if (leases.setLeaseOfBytes !== undefined) leases.setLeaseOfBytes(bytes, start, end, lease);
+  else leases.setLease(latin1FromBytes(bytes, start, end), lease);
 }
 
 /** For a store without leases. */
-export const noLeases: LeaseAttachments = { setLease() {} };
+export const noLeases: LeaseAttachments = { setLease() {}, setLeaseOfBytes() {} };
 
 /** Learns of every transaction that changed something, when it is complete. */
 export interface CommitListener {
@@ -42,6 +46,7 @@ export type StoreState = {
   readonly rows: RowReader;
   readonly slab: Slab;
   readonly index: TreeIndex;
+  readonly openedWith: Indexes;
   readonly leases: LeaseAttachments;
   readonly counts: StoreCounts;
   /** The last revision, 1 in an empty store. */

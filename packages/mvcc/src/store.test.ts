@@ -202,6 +202,19 @@ describe("mvcc/store", () => {
     assert.equal(store.finishedCompactRev, 7);
   });
 
+  it("deletes rows in revision order, whatever the order of their keys", (t) => {
+    const backend = new MemoryBackend();
+    const store = openStore(backend);
+    for (const key of "dbcaadcbbacd") put(store, key, "1");
+    const deletes = t.mock.method(backend, "delete");
+    store.compact(store.currentRev);
+    while (!store.stepCompaction(3));
+    assert.deepEqual(
+      deletes.mock.calls.map((call) => call.arguments[1][7]),
+      [2, 3, 4, 5, 6, 7, 8, 9],
+    );
+  });
+
   it("never gives a revision out twice, though the last ones were compacted away", () => {
     const backend = new MemoryBackend();
     const store = openStore(backend);

@@ -87,10 +87,5 @@ describe("mvcc/tree-index", () => {
 });
 
 function compact(index: TreeIndex, rev: number): void {
-  const gone: string[] = [];
-  index.scan("", undefined, (key, keyIndex) => {
-    if (!keyIndex.drop(keyIndex.droppedBy(rev))) gone.push(key);
-    return true;
-  });
-  for (const key of gone) index.remove(key);
+  for (let from: string | undefined = ""; from !== undefined; ) from = index.compact(rev, from, 7);
 }

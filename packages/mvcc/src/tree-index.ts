@@ -1,102 +1,162 @@
 /**
- * All keys in byte order, each with its revisions. It knows no values: those are in the backend, under the revision.
+ * All keys in byte order, each with its revisions, in pages outside the JavaScript heap. Values are in the backend, under their revision.
+ * A key is passed as a latin1 string or as a span of bytes.
  */
-import { assert, flatLatin1, latin1FromBytes, OrderedMap } from "@quorate/base";
+import { assert, bytesFromLatin1 } from "@quorate/base";
 import { KeyIndex } from "./key-index.ts";
-import type { KeyRange } from "./key-range.ts";
+import { type KeyRange, OPEN_END } from "./key-range.ts";
+import { PagePool } from "./pages/page-pool.ts";
+import { keyAt, PageTree } from "./pages/page-tree.ts";
+import { appendRevision, dropRevisions, insertList } from "./revision-list.ts";
 
 /** What a put did to its key. `previousMain` is 0 if the key did not exist. */
 export type PutRecord = { created: number; version: number; previousMain: number; previousSub: number };
 
 export class TreeIndex {
-  /** Memory outside the heap, and the part of it that is free for reuse. */
-  readonly allocatedBytes: number = 0;
-  readonly freeBytes: number = 0;
-  /** A living key weighs 1, a deleted one nothing. */
-  readonly #keys: OrderedMap<KeyIndex> = new OrderedMap<KeyIndex>(lifeOf);
-  /** The newest main revision of any key: a read at it or above finds the living keys, which need not be counted one by one. */
-  #newestMain = 0;
+  /** A living key weighs 1, a deleted one 0. Public for checkpoints. */
+  readonly pages: PageTree;
+  readonly #pool: PagePool;
+  readonly #lastPut: PutRecord = { created: 0, version: 0, previousMain: 0, previousSub: 0 };
+  #newestMain: number;
+  #changes = 0;
 
-  /** Keys that are there now. */
-  get living(): number {
-    return this.#keys.totalWeight;
+  constructor(pool: PagePool = new PagePool(), pages: PageTree = new PageTree(pool), newestMain = 0) {
+    this.pages = pages;
+    this.#pool = pool;
+    this.#newestMain = newestMain;
   }
 
-  /** Keys with any revision, deleted ones that are not compacted yet included. */
+  /** Keys that exist now. */
+  get living(): number {
+    return this.pages.weight;
+  }
+
+  /** Keys with any revision, including deleted ones that are not compacted yet. */
   get size(): number {
-    return this.#keys.size;
+    return this.pages.size;
+  }
+
+  /** No key has a newer revision. */
+  get newestMain(): number {
+    return this.#newestMain;
+  }
+
+  /** Revisions added since the index was created or loaded. */
+  get changes(): number {
+    return this.#changes;
+  }
+
+  /** Memory outside the heap, including that of the lease attachments. */
+  get allocatedBytes(): number {
+    return this.#pool.allocatedBytes;
+  }
+
+  /** The part of `allocatedBytes` that is free for reuse. */
+  get freeBytes(): number {
+    return this.#pool.freeBytes;
   }
 
   get(key: string): KeyIndex | undefined {
-    return this.#keys.get(key);
+    return this.pages.seekLatin1(key) ? this.#atCursor() : undefined;
   }
 
   getBytes(bytes: Uint8Array, start: number, end: number): KeyIndex | undefined {
-    return this.get(latin1FromBytes(bytes, start, end));
+    return this.pages.seek(bytes, start, end) ? this.#atCursor() : undefined;
   }
 
-  /** Records a put of the key `bytes[start, end)`. The result is valid until the next put. */
-  putBytes(bytes: Uint8Array, start: number, end: number, main: number, sub: number): Readonly<PutRecord> {
-    const key = this.put(latin1FromBytes(bytes, start, end), main, sub);
-    const { created, version, length } = key;
-    if (version === 1) return { created, version, previousMain: 0, previousSub: 0 };
-    return { created, version, previousMain: key.mainAt(length - 2), previousSub: key.subAt(length - 2) };
-  }
-
-  /** Records a put and gives back the key's index. */
+  /** Records a put and returns the key's revisions. */
   put(key: string, main: number, sub: number): KeyIndex {
-    this.#newestMain = Math.max(this.#newestMain, main);
-    const known = this.#keys.get(key);
-    if (known !== undefined) {
-      const before = lifeOf(known);
-      known.put(main, sub);
-      if (before === 0) this.#keys.reweigh(key, 1);
-      return known;
-    }
-    const index = new KeyIndex(main, sub, main, 1);
-    this.#keys.set(flatLatin1(key), index);
-    return index;
+    this.#put(this.get(key), main, sub);
+    return this.#atCursor();
   }
 
-  /** Records a row found in the backend. @param version 0 for a tombstone. */
+  /** Records a put. The result is valid until the next put. */
+  putBytes(bytes: Uint8Array, start: number, end: number, main: number, sub: number): Readonly<PutRecord> {
+    return this.#put(this.getBytes(bytes, start, end), main, sub);
+  }
+
   restore(key: string, main: number, sub: number, created: number, version: number): void {
-    this.#newestMain = Math.max(this.#newestMain, main);
-    const known = this.#keys.get(key);
-    if (known === undefined) {
-      this.#keys.set(flatLatin1(key), new KeyIndex(main, sub, created, version));
-      return;
-    }
-    const before = lifeOf(known);
-    known.restore(main, sub, created, version);
-    const gain = lifeOf(known) - before;
-    if (gain !== 0) this.#keys.reweigh(key, gain);
+    this.restoreBytes(bytesFromLatin1(key), 0, key.length, main, sub, created, version);
+  }
+
+  /** Records a row of the backend, unless a checkpoint already had it. @param version 0 for a tombstone. */
+  restoreBytes(
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    main: number,
+    sub: number,
+    created: number,
+    version: number,
+  ): void {
+    const known = this.getBytes(bytes, start, end);
+    if (known === undefined || known.precedes(main, sub)) this.#append(known, main, sub, created, version);
   }
 
   /** Records the deletion of a living key. */
   tombstone(key: string, main: number, sub: number): void {
-    const known = this.#keys.get(key);
-    assert(known !== undefined, "a living key is in the index");
-    this.#newestMain = Math.max(this.#newestMain, main);
-    known.tombstone(main, sub);
-    this.#keys.reweigh(key, -1);
+    const known = this.get(key);
+    assert(known !== undefined && known.version > 0, "only a living key can be deleted");
+    this.#append(known, main, sub, 0, 0);
   }
 
   remove(key: string): void {
-    this.#keys.delete(key);
+    if (this.pages.seekLatin1(key)) this.pages.remove();
   }
 
-  /** Keys in an interval that are there at `rev`, where that is known without a look at each; undefined where it is not. */
-  countNow(range: KeyRange, rev: number): number | undefined {
-    if (range.single || rev < this.#newestMain) return undefined;
-    return range.from >= range.to ? 0 : this.#keys.weight(range.from, range.to);
+  /** Drops what a compaction at `rev` removes from up to `limit` keys. Returns the key at which to continue. */
+  compact(rev: number, from: string, limit: number): string | undefined {
+    return this.pages.prune(from, limit, (leaf, slot) => {
+      const key = new KeyIndex(leaf, slot);
+      const dropped = key.droppedBy(rev);
+      if (dropped === key.length) return false;
+      if (dropped > 0) dropRevisions(leaf, slot, dropped);
+      return true;
+    });
   }
 
-  /** Visits keys with from <= key < to in order until `visit` returns false. No key may come or go meanwhile. @param to undefined for no upper end. */
+  /** Counts the keys in an interval at `rev`; undefined if that takes a visit to each. */
+  countNow({ from, to, single }: KeyRange, rev: number): number | undefined {
+    if (single || rev < this.#newestMain) return undefined;
+    return from >= to ? 0 : this.pages.weightOf(from, upperBound(to));
+  }
+
+  /** Visits the keys in [from, to) until `visit` returns false, and returns that key. The index must not change meanwhile. */
+  walk(from: string, to: string | undefined, visit: (index: KeyIndex) => boolean): string | undefined {
+    return this.pages.walk(from, upperBound(to), (leaf, slot) => visit(new KeyIndex(leaf, slot)));
+  }
+
+  /** Like `walk`, but makes a string of each key. */
   scan(from: string, to: string | undefined, visit: (key: string, index: KeyIndex) => boolean): void {
-    this.#keys.scan(from, to, visit);
+    this.pages.walk(from, upperBound(to), (leaf, slot) => visit(keyAt(leaf, slot), new KeyIndex(leaf, slot)));
+  }
+
+  #atCursor(): KeyIndex {
+    return new KeyIndex(this.pages.leaf, this.pages.slot);
+  }
+
+  #put(known: KeyIndex | undefined, main: number, sub: number): PutRecord {
+    const put = this.#lastPut;
+    const lives = known !== undefined && known.version > 0;
+    put.created = lives ? known.created : main;
+    put.version = lives ? known.version + 1 : 1;
+    put.previousMain = lives ? known.modMain : 0;
+    put.previousSub = lives ? known.modSub : 0;
+    this.#append(known, main, sub, put.created, put.version);
+    return put;
+  }
+
+  /** Adds a revision to the key that was looked up last. */
+  #append(known: KeyIndex | undefined, main: number, sub: number, created: number, version: number): void {
+    if (known === undefined) insertList(this.pages);
+    else assert(known.precedes(main, sub), "revisions of a key rise");
+    appendRevision(this.pages, main, sub, created, version);
+    this.pages.setWeight(version > 0 ? 1 : 0);
+    this.#newestMain = Math.max(this.#newestMain, main);
+    this.#changes++;
   }
 }
 
-function lifeOf(index: KeyIndex): number {
-  return index.version > 0 ? 1 : 0;
+function upperBound(to: string | undefined): string | undefined {
+  return to === OPEN_END ? undefined : to;
 }

@@ -15,11 +15,9 @@ export type LeaseRecord = {
   offeredMs: number;
   /** False once it is revoked: queues may still hold it. */
   alive: boolean;
-  /** Keys that belong to it, as latin1 strings. */
-  readonly keys: Set<string>;
 };
 
-/** A lease with nothing attached, which does not run yet. */
+/** A lease that does not run yet. */
 export function newLeaseRecord(id: bigint, ttlSeconds: number, remainingSeconds: number): LeaseRecord {
   return {
     id,
@@ -29,6 +27,5 @@ export function newLeaseRecord(id: bigint, ttlSeconds: number, remainingSeconds:
     expiryMs: Number.POSITIVE_INFINITY,
     offeredMs: 0,
     alive: true,
-    keys: new Set<string>(),
   };
 }

@@ -10,8 +10,8 @@
  * A new primary gives every lease its whole TTL (or what the last checkpoint left) and one election timeout on top, because it
  * cannot know what the old one had renewed.
  */
-import { assert, type Backend, bytesFromLatin1, compareIds, flatLatin1 } from "@quorate/base";
-import type { LeaseAttachments } from "@quorate/mvcc";
+import { assert, type Backend, bytesFromLatin1, compareIds } from "@quorate/base";
+import { type LeaseAttachments, LeaseIndex } from "@quorate/mvcc";
 import { decodeLease, encodeLease, type LeaseCheckpoint } from "@quorate/proto";
 import { MachineError } from "../errors.ts";
 import { leaseKey } from "../schema.ts";
@@ -67,19 +67,20 @@ export type Renewal = {
 export type TimeToLive = { readonly ttlSeconds: number; readonly grantedSeconds: number };
 
 export class Lessor implements LeaseAttachments {
+  /** Public for checkpoints; only the lessor changes it. */
+  readonly attachments: LeaseIndex;
   readonly #backend: Backend;
   readonly #options: LessorOptions;
   readonly #counts: LeaseCounts;
   readonly #clock: LeaseClock;
   readonly #leases: Map<bigint, LeaseRecord> = new Map<bigint, LeaseRecord>();
-  /** The lease of each key that has one. Invariant: key is in its lease's `keys`. */
-  readonly #ownerOf: Map<string, LeaseRecord> = new Map<string, LeaseRecord>();
   readonly #expiries: LeaseHeap = new LeaseHeap();
   readonly #checkpoints: LeaseHeap = new LeaseHeap();
   #primary = false;
 
   /** Reads the leases of the backend; their keys come through `setLease` when the keyspace is restored. */
-  constructor(backend: Backend, options: LessorOptions) {
+  constructor(backend: Backend, options: LessorOptions, attachments: LeaseIndex = new LeaseIndex()) {
+    this.attachments = attachments;
     this.#backend = backend;
     this.#options = options;
     this.#counts = options.counts ?? newLeaseCounts();
@@ -127,7 +128,7 @@ export class Lessor implements LeaseAttachments {
    */
   remove(id: bigint): void {
     const lease = this.#find(id);
-    assert(lease.keys.size === 0, "the keys of a lease go before it");
+    assert(this.attachments.keysOf(id).size === 0, "the keys of a lease go before it");
     lease.alive = false;
     this.#leases.delete(id);
     this.#backend.delete("lease", leaseKey(id));
@@ -138,33 +139,25 @@ export class Lessor implements LeaseAttachments {
 
   /** The keys of a lease in byte order. @throws MachineError `LeaseNotFound`. */
   keysOf(id: bigint): Uint8Array[] {
-    return [...this.#find(id).keys].sort(compareLatin1).map(bytesFromLatin1);
+    return Array.from(this.attachedTo(id), bytesFromLatin1);
   }
 
-  /** The keys of a lease as latin1 strings, as they are attached. @throws MachineError `LeaseNotFound`. */
+  /** A live view of the keys of a lease, as latin1 strings in byte order. @throws MachineError `LeaseNotFound`. */
   attachedTo(id: bigint): ReadonlySet<string> {
-    return this.#find(id).keys;
+    return this.attachments.keysOf(this.#find(id).id);
   }
 
   /** The lease of a key, 0n for none. */
   leaseOf(key: string): bigint {
-    return this.#ownerOf.get(key)?.id ?? 0n;
+    return this.attachments.leaseOf(key);
   }
 
   setLease(key: string, id: bigint): void {
-    if (id === 0n && this.#ownerOf.size === 0) return;
-    const owner = this.#ownerOf.get(key);
-    // A row may name a lease that this member does not know, as after a restore of a damaged image: the key then has none, as in etcd.
-    const lease = id === 0n ? undefined : this.#leases.get(id);
-    if (owner === lease) return;
-    owner?.keys.delete(key);
-    if (lease === undefined) {
-      this.#ownerOf.delete(key);
-      return;
-    }
-    const kept = flatLatin1(key);
-    lease.keys.add(kept);
-    this.#ownerOf.set(kept, lease);
+    this.attachments.setLease(key, this.#ifKnown(id));
+  }
+
+  setLeaseOfBytes(bytes: Uint8Array, start: number, end: number, id: bigint): void {
+    this.attachments.setLeaseOfBytes(bytes, start, end, this.#ifKnown(id));
   }
 
   /**
@@ -291,6 +284,11 @@ export class Lessor implements LeaseAttachments {
     if (interval !== undefined && lease.ttlSeconds * MS > interval) this.#checkpoints.push(lease, now + interval);
   }
 
+  /** An old row, or one from a damaged image, may name a lease that does not exist. The key then has none, as in etcd. */
+  #ifKnown(id: bigint): bigint {
+    return id !== 0n && this.#leases.has(id) ? id : 0n;
+  }
+
   #find(id: bigint): LeaseRecord {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw new MachineError("LeaseNotFound");
@@ -308,8 +306,4 @@ function startLease(lease: LeaseRecord, fromMs: number): void {
   lease.expiryMs = fromMs + seconds * MS;
   lease.offeredMs = 0;
   lease.mayBeCheckpointed = lease.remainingSeconds > 0;
-}
-
-function compareLatin1(a: string, b: string): number {
-  return a < b ? -1 : 1;
 }

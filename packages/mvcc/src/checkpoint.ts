@@ -1,0 +1,156 @@
+/**
+ * Writes and reads a checkpoint of the indexes, so that a start need not read every row. It is a cache: whatever is in doubt is rejected.
+ *
+ *     frame    u32 checksum | u32 payload length | u32 kind | payload        the CRC-32C continues from frame to frame
+ *     frames   leaves of the key index ... | leaves of the lease attachments ... | summary (four f64)
+ *
+ * Leaves are copied in key order while writes continue. So a checkpoint has every change up to the revision at which it began, and some
+ * later ones. Replaying the rows after that revision completes it, provided that no compaction has removed any of them.
+ */
+import { type BackendReader, crc32c } from "@quorate/base";
+import { MvccError } from "./errors.ts";
+import type { Indexes } from "./indexes.ts";
+import { LeaseIndex } from "./lease-index.ts";
+import { Page } from "./pages/page.ts";
+import { PagePool } from "./pages/page-pool.ts";
+import { keyAt, PageTree } from "./pages/page-tree.ts";
+import { RowCheck } from "./row-check.ts";
+import { RowWalk } from "./row-walk.ts";
+import { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, readCompaction } from "./schema.ts";
+import type { Store } from "./store.ts";
+import { TreeIndex } from "./tree-index.ts";
+
+/** Seeds the checksum, so a checkpoint of another version is rejected like a damaged one. */
+const VERSION = 1;
+const CHECKSUM_BYTES = 4;
+const HEADER_BYTES = 12;
+const FRAME_BYTES = 512 * 1024;
+const KIND = { keys: 1, leases: 2, summary: 3 } as const;
+const RELINK_KEYS = 1_000;
+
+/** The store's `revision` and `finishedCompactRev` when the checkpoint began, and the other two when it ended. */
+const SUMMARY_FIELDS = ["revision", "finishedCompactRev", "newestMain", "compactRev"] as const;
+type Summary = Readonly<Record<(typeof SUMMARY_FIELDS)[number], number>>;
+
+export type CheckpointSource = { readonly size: number; read(offset: number, length: number): Uint8Array };
+
+/**
+ * Yields the frames of a checkpoint; each is valid until the next. The store may change between them. Publish the checkpoint only after
+ * the backend has committed all changes made up to the last frame.
+ */
+export function* writeCheckpoint(
+  store: Store,
+  leases: LeaseIndex,
+  frameBytes: number = FRAME_BYTES,
+): Generator<Uint8Array, void, void> {
+  const { currentRev: revision, finishedCompactRev, index } = store;
+  const frames = new FrameWriter(frameBytes);
+  yield* writeLeaves(frames, KIND.keys, index.pages);
+  yield* writeLeaves(frames, KIND.leases, leases.byKey);
+  const newestMain = Math.max(revision, index.newestMain);
+  const summary: Summary = { revision, finishedCompactRev, newestMain, compactRev: store.compactRev };
+  const view = frames.begin(8 * SUMMARY_FIELDS.length);
+  for (const [i, field] of SUMMARY_FIELDS.entries()) view.setFloat64(HEADER_BYTES + 8 * i, summary[field], true);
+  yield frames.seal(KIND.summary, view, HEADER_BYTES + 8 * SUMMARY_FIELDS.length);
+}
+
+/** Loads a checkpoint in slices. @throws MvccError `Corrupt` if it is damaged or does not fit the backend. */
+export function* readCheckpoint(source: CheckpointSource, backend: BackendReader): Generator<void, Indexes, void> {
+  const pool = new PagePool();
+  const keys = new PageTree(pool);
+  const leases = new LeaseIndex(pool);
+  let frame = readFrame(source, { checksum: VERSION, end: 0 });
+  for (; frame.kind !== KIND.summary; frame = readFrame(source, frame)) {
+    readLeaves(frame.payload, pool, frame.kind === KIND.keys ? keys : leases.byKey);
+    yield;
+  }
+  const fields = SUMMARY_FIELDS.map((field, i) => [field, frame.payload.getFloat64(8 * i, true)]);
+  const summary = Object.fromEntries(fields) as Summary;
+  checkReplayable(summary, backend);
+  const { revision, finishedCompactRev, newestMain } = summary;
+  const indexes = { keys: new TreeIndex(pool, keys, newestMain), leases, revision, finishedCompactRev };
+  new RowCheck(backend, indexes).sample();
+  for (let from: string | undefined = ""; from !== undefined; from = leases.relink(from, RELINK_KEYS)) yield;
+  return indexes;
+}
+
+function checkReplayable(summary: Summary, backend: BackendReader): void {
+  const finished = readCompaction(backend, META_FINISHED_COMPACT);
+  const compactRev = Math.max(finished, readCompaction(backend, META_SCHEDULED_COMPACT));
+  if (compactRev > summary.revision) throw rejected("it is older than the last compaction");
+  // A slice of no rows reaches the end only if there are none.
+  const lacksNewest = new RowWalk(backend, summary.newestMain, summary.newestMain).step(0, () => {});
+  const isBehind = compactRev < summary.compactRev || finished < summary.finishedCompactRev;
+  if (isBehind || (lacksNewest && summary.newestMain > Math.max(1, compactRev)))
+    throw rejected("it is newer than the backend");
+}
+
+function* writeLeaves(frames: FrameWriter, kind: number, tree: PageTree): Generator<Uint8Array, void, void> {
+  for (let from: string | undefined = ""; from !== undefined; ) {
+    tree.seekLatin1(from);
+    let leaf: Page | undefined = tree.leaf;
+    const view = frames.begin(leaf.serializedBytes);
+    let end = HEADER_BYTES;
+    for (let { slot } = tree; leaf !== undefined && end + leaf.serializedBytes <= view.byteLength; slot = 0) {
+      if (slot < leaf.count) end = leaf.serialize(slot, view, end);
+      leaf = leaf.next;
+    }
+    from = leaf && keyAt(leaf, 0);
+    yield frames.seal(kind, view, end);
+  }
+}
+
+function readLeaves(payload: DataView, pool: PagePool, tree: PageTree): void {
+  for (let at = 0; at < payload.byteLength; ) {
+    const leaf = Page.deserialize(pool, payload, at);
+    at += leaf.serializedBytes;
+    tree.appendLeaf(leaf);
+  }
+}
+
+class FrameWriter {
+  readonly #view: DataView;
+  #checksum = VERSION;
+
+  constructor(frameBytes: number) {
+    this.#view = new DataView(new ArrayBuffer(frameBytes));
+  }
+
+  /** Returns a buffer for a frame with at least this much payload. */
+  begin(payloadBytes: number): DataView {
+    const size = HEADER_BYTES + payloadBytes;
+    return size <= this.#view.byteLength ? this.#view : new DataView(new ArrayBuffer(size));
+  }
+
+  seal(kind: number, view: DataView, end: number): Uint8Array {
+    const bytes = new Uint8Array(view.buffer, 0, end);
+    view.setUint32(4, end - HEADER_BYTES, true);
+    view.setUint32(8, kind, true);
+    this.#checksum = crc32c(bytes, this.#checksum, CHECKSUM_BYTES);
+    view.setUint32(0, this.#checksum, true);
+    return bytes;
+  }
+}
+
+type Frame = { readonly kind: number; readonly payload: DataView; readonly checksum: number; readonly end: number };
+
+function readFrame(source: CheckpointSource, previous: Pick<Frame, "checksum" | "end">): Frame {
+  const start = previous.end + HEADER_BYTES;
+  if (start > source.size) throw rejected("it is truncated");
+  const header = source.read(previous.end, HEADER_BYTES);
+  const view = viewOf(header);
+  const [checksum, length, kind] = [view.getUint32(0, true), view.getUint32(4, true), view.getUint32(8, true)];
+  if (start + length > source.size) throw rejected("it is truncated");
+  const payload = source.read(start, length);
+  if (crc32c(payload, crc32c(header, previous.checksum, CHECKSUM_BYTES)) !== checksum)
+    throw rejected("its checksum does not match");
+  return { kind, payload: viewOf(payload), checksum, end: start + length };
+}
+
+function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+function rejected(reason: string): MvccError {
+  return new MvccError("Corrupt", reason);
+}

@@ -1,0 +1,131 @@
+/** Which keys are attached to which lease, in two page trees outside the JavaScript heap: key -> lease id, and the set of lease id + key. */
+import { KeyBuffer } from "./pages/key-buffer.ts";
+import type { Page } from "./pages/page.ts";
+import { PagePool } from "./pages/page-pool.ts";
+import { keyAt, PageTree } from "./pages/page-tree.ts";
+import type { LeaseAttachments } from "./store-state.ts";
+
+const ID_BYTES = 8;
+/** An iterator reads this many keys at a time, so that the tree may change while it is used. */
+const BATCH_KEYS = 64;
+const KEY = new KeyBuffer();
+const PAIR = new KeyBuffer();
+
+export class LeaseIndex implements LeaseAttachments {
+  /** Public for checkpoints, which store this tree and `relink` the other. */
+  readonly byKey: PageTree;
+  readonly #byLease: PageTree;
+
+  constructor(pool: PagePool = new PagePool()) {
+    this.byKey = new PageTree(pool);
+    this.#byLease = new PageTree(pool);
+  }
+
+  /** 0n for none. */
+  leaseOf(key: string): bigint {
+    return this.byKey.seekLatin1(key) ? leaseAt(this.byKey.leaf, this.byKey.slot) : 0n;
+  }
+
+  /** A live view of the keys of a lease, in byte order. */
+  keysOf(lease: bigint): ReadonlySet<string> {
+    return new AttachedKeys(this.#byLease, lease);
+  }
+
+  setLease(key: string, lease: bigint): void {
+    if (lease !== 0n || this.byKey.size > 0) this.setLeaseOfBytes(KEY.setLatin1(key).bytes, 0, key.length, lease);
+  }
+
+  setLeaseOfBytes(bytes: Uint8Array, start: number, end: number, lease: bigint): void {
+    const { byKey } = this;
+    if (lease === 0n && byKey.size === 0) return;
+    const before = byKey.seek(bytes, start, end) ? leaseAt(byKey.leaf, byKey.slot) : 0n;
+    if (before === lease) return;
+    if (before === 0n) byKey.insert(ID_BYTES);
+    else if (this.#seekPair(before, bytes, start, end)) this.#byLease.remove();
+    if (lease === 0n) return byKey.remove();
+    byKey.leaf.view.setBigInt64(byKey.leaf.valueAt(byKey.slot), lease);
+    this.#addPair(lease, bytes, start, end);
+  }
+
+  /** Lists up to `limit` keys of a loaded `byKey` under their leases. Returns the key at which to continue. */
+  relink(from: string, limit: number): string | undefined {
+    let left = limit;
+    return this.byKey.walk(from, undefined, (leaf, slot) => {
+      if (left-- === 0) return false;
+      const { bytes, length } = leaf.readKey(slot, KEY);
+      this.#addPair(leaseAt(leaf, slot), bytes, 0, length);
+      return true;
+    });
+  }
+
+  #addPair(lease: bigint, bytes: Uint8Array, start: number, end: number): void {
+    if (!this.#seekPair(lease, bytes, start, end)) this.#byLease.insert(0);
+    this.#byLease.setWeight(1);
+  }
+
+  #seekPair(lease: bigint, bytes: Uint8Array, start: number, end: number): boolean {
+    PAIR.resize(ID_BYTES + end - start);
+    PAIR.view.setBigInt64(0, lease);
+    PAIR.bytes.set(bytes.subarray(start, end), ID_BYTES);
+    return this.#byLease.seek(PAIR.bytes, 0, PAIR.length);
+  }
+}
+
+class AttachedKeys implements ReadonlySet<string> {
+  readonly #pairs: PageTree;
+  readonly #from: string;
+  readonly #to: string | undefined;
+
+  constructor(pairs: PageTree, lease: bigint) {
+    this.#pairs = pairs;
+    this.#from = prefixOf(lease);
+    // The bytes of -1 sort last.
+    this.#to = lease === -1n ? undefined : prefixOf(lease + 1n);
+  }
+
+  get size(): number {
+    return this.#pairs.weightOf(this.#from, this.#to);
+  }
+
+  has(key: string): boolean {
+    return this.#pairs.seekLatin1(this.#from + key);
+  }
+
+  *keys(): SetIterator<string> {
+    for (let from: string | undefined = this.#from; from !== undefined; ) {
+      const batch: string[] = [];
+      from = this.#pairs.walk(from, this.#to, (leaf, slot) => {
+        if (batch.length === BATCH_KEYS) return false;
+        batch.push(keyAt(leaf, slot).slice(ID_BYTES));
+        return true;
+      });
+      yield* batch;
+    }
+  }
+
+  values(): SetIterator<string> {
+    return this.keys();
+  }
+
+  [Symbol.iterator](): SetIterator<string> {
+    return this.keys();
+  }
+
+  *entries(): SetIterator<[string, string]> {
+    for (const key of this) yield [key, key];
+  }
+
+  forEach(visit: (value: string, key: string, set: ReadonlySet<string>) => void, thisArg?: unknown): void {
+    for (const key of this) visit.call(thisArg, key, key, this);
+  }
+}
+
+function leaseAt(leaf: Page, slot: number): bigint {
+  return leaf.view.getBigInt64(leaf.valueAt(slot));
+}
+
+function prefixOf(lease: bigint): string {
+  PAIR.resize(ID_BYTES);
+  PAIR.view.setBigInt64(0, lease);
+  return PAIR.toLatin1();
+}

@@ -1,0 +1,294 @@
+/**
+ * An ordered map from byte strings to byte strings outside the JavaScript heap: a B+ tree of pages, with one small object for each page.
+ * A record weighs 0 or 1, and the weight of a key range is known without visiting it.
+ *
+ * The tree has one cursor. `seek` moves it to a key; `insert`, `growValue`, `setWeight` and `remove` work there.
+ * Invariants: the root is a branch, and no leaf is empty unless it is the only one.
+ */
+import { assert } from "@quorate/base";
+import { copySpan, KeyBuffer } from "./key-buffer.ts";
+import { copyRecords, makeSpace, separate, splitPoint, tryMerge } from "./packing.ts";
+import { Page } from "./page.ts";
+import { PAGE_BYTES, type PagePool } from "./page-pool.ts";
+
+/** A leaf that uses less is merged with a sibling if possible. */
+const UNDERFULL_BYTES = PAGE_BYTES / 3;
+const SCRATCH = new KeyBuffer();
+const MOVED_VALUE = new DataView(new ArrayBuffer(PAGE_BYTES));
+
+export class PageTree {
+  readonly #pool: PagePool;
+  #root: Page;
+  #size = 0;
+  /** The cursor: its key, the pages from the root to its leaf, and the child or slot in each. */
+  readonly #key = new KeyBuffer();
+  readonly #path: Page[] = [];
+  readonly #slots: number[] = [];
+  #leafLevel = 1;
+  #state: "found" | "missing" | "stale" = "stale";
+
+  constructor(pool: PagePool) {
+    this.#pool = pool;
+    this.#root = this.#newRoot(new Page(pool));
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  get weight(): number {
+    return this.#root.weight;
+  }
+
+  get leaf(): Page {
+    return this.#path[this.#leafLevel]!;
+  }
+
+  get slot(): number {
+    return this.#slots[this.#leafLevel]!;
+  }
+
+  /** Moves the cursor to the key `bytes[start, end)`. Returns true if it exists. Seeking the same key again costs no search. */
+  seek(bytes: Uint8Array, start: number, end: number): boolean {
+    if (this.#key.setBytes(bytes, start, end) || this.#state === "stale") this.#descend();
+    return this.#state === "found";
+  }
+
+  seekLatin1(key: string): boolean {
+    return this.seek(SCRATCH.setLatin1(key).bytes, 0, key.length);
+  }
+
+  /** Adds the missing key with weight 0. The caller writes its value. */
+  insert(valueLength: number): void {
+    assert(this.#state === "missing", "the cursor is at a missing key");
+    while (!makeSpace(this.#pool, this.leaf, this.#key, valueLength)) this.#split(this.#leafLevel);
+    this.leaf.insert(this.slot, this.#key, valueLength);
+    this.#size++;
+    this.#state = "found";
+  }
+
+  /** Makes the value longer and keeps its contents. It may move to another page. */
+  growValue(valueLength: number): void {
+    const { leaf, slot } = this;
+    if (leaf.fits(this.#key, valueLength)) return leaf.growValue(slot, valueLength);
+    const weight = leaf.weightAt(slot);
+    const length = leaf.valueLength(slot);
+    let { view } = leaf;
+    let at = leaf.valueAt(slot);
+    // An ordinary page is reused as soon as it is repacked; a larger one never is.
+    if (leaf.size === PAGE_BYTES) {
+      copySpan(view, at, MOVED_VALUE, 0, length);
+      [view, at] = [MOVED_VALUE, 0];
+    }
+    this.#removeRecord();
+    this.insert(valueLength);
+    this.setWeight(weight);
+    copySpan(view, at, this.leaf.view, this.leaf.valueAt(this.slot), length);
+  }
+
+  setWeight(weight: number): void {
+    assert(this.#state === "found", "the cursor is at a key");
+    const gain = weight - this.leaf.weightAt(this.slot);
+    if (gain === 0) return;
+    this.leaf.setWeightAt(this.slot, weight);
+    this.#addWeight(gain, this.#leafLevel);
+  }
+
+  remove(): void {
+    this.#removeRecord();
+    this.#rebalance();
+  }
+
+  /** Total weight of the keys in [from, to). */
+  weightOf(from: string, to: string | undefined): number {
+    return (to === undefined ? this.weight : this.#weightBelow(to)) - this.#weightBelow(from);
+  }
+
+  /** Visits the records in [from, to) until `visit` returns false, and returns that record's key. The tree must not change meanwhile. */
+  walk(from: string, to: string | undefined, visit: (leaf: Page, slot: number) => boolean): string | undefined {
+    if (to !== undefined && from >= to) return undefined;
+    if (to !== undefined) this.seekLatin1(to);
+    const lastLeaf = to === undefined ? undefined : this.leaf;
+    const lastEnd = this.slot;
+    this.seekLatin1(from);
+    let { slot } = this;
+    for (let leaf: Page | undefined = this.leaf; leaf !== undefined; leaf = leaf.next, slot = 0) {
+      const end = leaf === lastLeaf ? lastEnd : leaf.count;
+      for (; slot < end; slot++) if (!visit(leaf, slot)) return keyAt(leaf, slot);
+      if (leaf === lastLeaf) break;
+    }
+    return undefined;
+  }
+
+  /**
+   * Visits up to `limit` records. `keep` may shrink a value, or return false to remove a record of weight 0.
+   * Returns the key at which to continue.
+   */
+  prune(from: string, limit: number, keep: (leaf: Page, slot: number) => boolean): string | undefined {
+    let next: string | undefined = from;
+    for (let left = limit; next !== undefined && left > 0; ) {
+      this.seekLatin1(next);
+      const { leaf } = this;
+      let { slot } = this;
+      for (; slot < leaf.count && left > 0; left--) {
+        if (keep(leaf, slot)) slot++;
+        else {
+          leaf.remove(slot);
+          this.#size--;
+        }
+      }
+      next = slot < leaf.count ? keyAt(leaf, slot) : leaf.next && keyAt(leaf.next, 0);
+      this.#rebalance();
+    }
+    return next;
+  }
+
+  /** Adds a whole leaf whose keys are above all others. */
+  appendLeaf(leaf: Page): void {
+    leaf.readKey(0, this.#key);
+    this.#descend();
+    const last = this.leaf;
+    assert(last.next === undefined && this.slot === last.count, "leaves are appended in key order");
+    if (last.count === 0) {
+      last.replaceWith(this.#pool, leaf);
+      last.weight = leaf.weight;
+    } else {
+      do separate(last, last.count - 1, leaf, 0, SCRATCH);
+      while (!this.#makeSpaceForSeparator(this.#leafLevel - 1));
+      this.#addSibling(this.#leafLevel, leaf);
+    }
+    this.#addWeight(leaf.weight, this.#leafLevel - 1);
+    this.#size += leaf.count;
+    this.#state = "stale";
+  }
+
+  #descend(): void {
+    let page = this.#root;
+    for (let level = 0; ; level++) {
+      const found = page.search(this.#key);
+      this.#path[level] = page;
+      if (page.children === undefined) {
+        this.#slots[level] = found < 0 ? ~found : found;
+        this.#state = found < 0 ? "missing" : "found";
+        this.#leafLevel = level;
+        return;
+      }
+      const child = found < 0 ? ~found : found + 1;
+      this.#slots[level] = child;
+      page = page.children[child]!;
+    }
+  }
+
+  #weightBelow(key: string): number {
+    this.seekLatin1(key);
+    let sum = 0;
+    for (let level = 0; level <= this.#leafLevel; level++) sum += this.#path[level]!.weightBefore(this.#slots[level]!);
+    return sum;
+  }
+
+  #addWeight(gain: number, lastLevel: number): void {
+    for (let level = 0; level <= lastLevel; level++) this.#path[level]!.weight += gain;
+  }
+
+  #removeRecord(): void {
+    this.setWeight(0);
+    this.leaf.remove(this.slot);
+    this.#size--;
+    this.#state = "missing";
+  }
+
+  #newRoot(child: Page): Page {
+    const root = new Page(this.#pool);
+    root.children = [child];
+    root.weight = child.weight;
+    return root;
+  }
+
+  /** Splits the cursor's page at `level`, or an ancestor that has to be split first. The caller tries again. */
+  #split(level: number): void {
+    const page = this.#path[level]!;
+    if (level === 0) {
+      this.#root = this.#newRoot(page);
+      return this.#descend();
+    }
+    const { children, count } = page;
+    const point = splitPoint(page, this.#slots[level] === count);
+    if (children === undefined) separate(page, point - 1, page, point, SCRATCH);
+    else page.readKey(point, SCRATCH);
+    if (!this.#makeSpaceForSeparator(level - 1)) return;
+    // A branch passes its middle key up to the parent.
+    const rightFrom = children === undefined ? point : point + 1;
+    const right = copyRecords(this.#pool, page, rightFrom, count);
+    right.weight = page.weight - page.weightBefore(rightFrom);
+    right.children = children?.splice(rightFrom);
+    page.replaceWith(this.#pool, copyRecords(this.#pool, page, 0, point));
+    page.weight -= right.weight;
+    this.#addSibling(level, right);
+    this.#descend();
+  }
+
+  /** The separator is in `SCRATCH`. Returns false after a split, which overwrites it. */
+  #makeSpaceForSeparator(level: number): boolean {
+    if (makeSpace(this.#pool, this.#path[level]!, SCRATCH, 0)) return true;
+    this.#split(level);
+    return false;
+  }
+
+  /** Adds `right` after the cursor's page at `level`, with the separator in `SCRATCH`. */
+  #addSibling(level: number, right: Page): void {
+    const parent = this.#path[level - 1]!;
+    const child = this.#slots[level - 1]!;
+    parent.insert(child, SCRATCH, 0);
+    parent.children!.splice(child + 1, 0, right);
+    if (right.children !== undefined) return;
+    link(right, this.leaf.next);
+    link(this.leaf, right);
+  }
+
+  /** Frees what the cursor's leaf no longer needs. Branches are removed when they are empty, but never merged. */
+  #rebalance(): void {
+    const { leaf } = this;
+    const child = this.#slots[this.#leafLevel - 1]!;
+    this.#state = "stale";
+    if (leaf.count === 0 && (leaf.previous ?? leaf.next) !== undefined)
+      return this.#removeChild(this.#leafLevel - 1, child);
+    if (leaf.size > PAGE_BYTES && leaf.usedBytes < leaf.size / 2)
+      leaf.replaceWith(this.#pool, copyRecords(this.#pool, leaf, 0, leaf.count));
+    if (leaf.usedBytes < UNDERFULL_BYTES && !this.#mergeLeaves(child)) this.#mergeLeaves(child + 1);
+  }
+
+  /** Merges a child of the cursor's lowest branch into the child before it. */
+  #mergeLeaves(child: number): boolean {
+    const siblings = this.#path[this.#leafLevel - 1]!.children!;
+    if (child === 0 || child === siblings.length) return false;
+    const left = siblings[child - 1]!;
+    const right = siblings[child]!;
+    if (!tryMerge(this.#pool, left, right)) return false;
+    left.weight += right.weight;
+    this.#removeChild(this.#leafLevel - 1, child);
+    return true;
+  }
+
+  #removeChild(level: number, child: number): void {
+    const parent = this.#path[level]!;
+    const page = parent.children!.splice(child, 1)[0]!;
+    link(page.previous, page.next);
+    page.release(this.#pool);
+    if (parent.count === 0) return this.#removeChild(level - 1, this.#slots[level - 1]!);
+    parent.remove(Math.max(0, child - 1));
+    while (this.#root.count === 0 && this.#root.children![0]!.children !== undefined) {
+      this.#root.release(this.#pool);
+      this.#root = this.#root.children![0]!;
+    }
+  }
+}
+
+/** A record's key as a latin1 string. */
+export function keyAt(leaf: Page, slot: number): string {
+  return leaf.readKey(slot, SCRATCH).toLatin1();
+}
+
+function link(left: Page | undefined, right: Page | undefined): void {
+  if (left !== undefined) left.next = right;
+  if (right !== undefined) right.previous = left;
+}

@@ -1,0 +1,291 @@
+/**
+ * One node of a `PageTree`: sorted records in a slotted page, with the prefix that all keys share stored once.
+ *
+ *     | slots, in key order -> |   free   | <- records, in any order | prefix |
+ *
+ *     slot    u32: offset of the record * 2 + its weight (0 or 1)
+ *     record  length | key without the prefix | length | value
+ *     length  one byte, or 0xff and a u32
+ *
+ * Removing or moving a record leaves a hole until the page is repacked. Checkpoints store this layout: change their version with it.
+ */
+import { copySpan, type KeyBuffer, matchLength } from "./key-buffer.ts";
+import { type Chunk, PAGE_BYTES, type PagePool } from "./page-pool.ts";
+
+const SLOT_BYTES = 4;
+const LONG_LENGTH = 0xff;
+const LONG_LENGTH_BYTES = 5;
+/** A serialized page starts with five u32: size, count, top, prefix length, used bytes. */
+const HEADER_BYTES = 20;
+
+export class Page {
+  view: DataView;
+  count = 0;
+  /** Bytes of slots, records and prefix, without holes. */
+  usedBytes = 0;
+  size: number;
+  /** Sum of the weights of all records in or below this page. The tree maintains this and the three fields after it. */
+  weight = 0;
+  /** In a branch: `count + 1` subtrees, separated by the keys. */
+  children: Page[] | undefined = undefined;
+  /** In a leaf: its neighbours. */
+  previous: Page | undefined = undefined;
+  next: Page | undefined = undefined;
+  #chunk: Chunk;
+  #base: number;
+  /** Offset of the lowest record. */
+  #top: number;
+  #prefixLength = 0;
+
+  constructor(pool: PagePool, size: number = PAGE_BYTES) {
+    const { chunk, base } = pool.allocate(size);
+    this.view = chunk.view;
+    this.size = size;
+    this.#chunk = chunk;
+    this.#base = base;
+    this.#top = size;
+  }
+
+  release(pool: PagePool): void {
+    pool.release(this.#chunk, this.#base, this.size);
+  }
+
+  /** Takes over the memory and records of `other`, which must not be used again. */
+  replaceWith(pool: PagePool, other: Page): void {
+    this.release(pool);
+    this.view = other.view;
+    this.count = other.count;
+    this.usedBytes = other.usedBytes;
+    this.size = other.size;
+    this.#chunk = other.#chunk;
+    this.#base = other.#base;
+    this.#top = other.#top;
+    this.#prefixLength = other.#prefixLength;
+  }
+
+  /** Returns the slot of `key`, or the complement (`~`) of the slot at which it would be inserted. */
+  search(key: KeyBuffer): number {
+    const { view } = this;
+    const skip = this.#prefixLength;
+    const matched = this.#matchPrefix(key);
+    if (matched < skip) {
+      const isBelow = matched === key.length || key.bytes[matched]! < view.getUint8(this.#prefixAt + matched);
+      return isBelow ? ~0 : ~this.count;
+    }
+    const rest = key.length - skip;
+    let low = 0;
+    let high = this.count;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      const record = this.#recordAt(middle);
+      const length = readLength(view, record);
+      const suffix = skipLength(view, record);
+      const limit = Math.min(length, rest);
+      const same = matchLength(view, suffix, key.view, skip, limit);
+      const order = same === limit ? length - rest : view.getUint8(suffix + same) - key.bytes[skip + same]!;
+      if (order === 0) return middle;
+      if (order < 0) low = middle + 1;
+      else high = middle;
+    }
+    return ~low;
+  }
+
+  readKey(slot: number, into: KeyBuffer): KeyBuffer {
+    const record = this.#recordAt(slot);
+    const length = readLength(this.view, record);
+    into.resize(this.#prefixLength + length);
+    copySpan(this.view, this.#prefixAt, into.view, 0, this.#prefixLength);
+    copySpan(this.view, skipLength(this.view, record), into.view, this.#prefixLength, length);
+    return into;
+  }
+
+  /** Offset of a value in `view`. */
+  valueAt(slot: number): number {
+    return skipLength(this.view, this.#afterKey(slot));
+  }
+
+  valueLength(slot: number): number {
+    return readLength(this.view, this.#afterKey(slot));
+  }
+
+  weightAt(slot: number): number {
+    return this.view.getUint8(this.#slotAt(slot)) & 1;
+  }
+
+  setWeightAt(slot: number, weight: number): void {
+    const at = this.#slotAt(slot);
+    this.view.setUint8(at, (this.view.getUint8(at) & ~1) | weight);
+  }
+
+  /** Sum of the weights of the first `end` records or children. */
+  weightBefore(end: number): number {
+    const { children } = this;
+    let sum = 0;
+    for (let i = 0; i < end; i++) sum += children === undefined ? this.weightAt(i) : children[i]!.weight;
+    return sum;
+  }
+
+  /** True if `insert` or `growValue` can take such a record without repacking. */
+  fits(key: KeyBuffer, valueLength: number): boolean {
+    if (this.#matchPrefix(key) < this.#prefixLength) return false;
+    return entryBytes(key.length - this.#prefixLength, valueLength) <= this.#top - this.count * SLOT_BYTES;
+  }
+
+  /** Adds a record of weight 0. The caller writes its value. */
+  insert(slot: number, key: KeyBuffer, valueLength: number): void {
+    const { view } = this;
+    for (let at = this.#slotAt(this.count++), end = this.#slotAt(slot); at > end; at -= SLOT_BYTES)
+      view.setInt32(at, view.getInt32(at - SLOT_BYTES, true), true);
+    const length = key.length - this.#prefixLength;
+    copySpan(key.view, this.#prefixLength, view, this.#newRecord(slot, length, valueLength, 0), length);
+  }
+
+  /** Moves a record to where its value has more space. */
+  growValue(slot: number, valueLength: number): void {
+    this.usedBytes -= this.bytesAt(slot);
+    this.#copyRecord(this, slot, slot, valueLength);
+  }
+
+  shrinkValue(slot: number, valueLength: number): void {
+    const at = this.#afterKey(slot);
+    this.usedBytes -= readLength(this.view, at) - valueLength;
+    if (this.view.getUint8(at) === LONG_LENGTH) this.view.setInt32(at + 1, valueLength, true);
+    else this.view.setUint8(at, valueLength);
+  }
+
+  remove(slot: number): void {
+    this.usedBytes -= this.bytesAt(slot);
+    this.count--;
+    copySpan(this.view, this.#slotAt(slot + 1), this.view, this.#slotAt(slot), (this.count - slot) * SLOT_BYTES);
+  }
+
+  /** Size of a record with its slot. */
+  bytesAt(slot: number): number {
+    return SLOT_BYTES + this.valueAt(slot) + this.valueLength(slot) - this.#recordAt(slot);
+  }
+
+  /** Space that the records in [from, to) would need under a prefix of another length. */
+  packedBytes(from: number, to: number, prefixLength: number): number {
+    const gain = this.#prefixLength - prefixLength;
+    let sum = 0;
+    for (let slot = from; slot < to; slot++)
+      sum += entryBytes(readLength(this.view, this.#recordAt(slot)) + gain, this.valueLength(slot));
+    return sum;
+  }
+
+  /** Gives a new page its prefix: the first `length` bytes of `key`. */
+  setPrefix(key: KeyBuffer, length: number): void {
+    this.#prefixLength = length;
+    this.#top -= length;
+    this.usedBytes = length;
+    copySpan(key.view, 0, this.view, this.#prefixAt, length);
+  }
+
+  /** Appends the records [from, to) of `source`. They must fit, and have this page's prefix. */
+  appendFrom(source: Page, from: number, to: number): void {
+    for (let slot = from; slot < to; slot++) this.#copyRecord(source, slot, this.count++, source.valueLength(slot));
+  }
+
+  /** Upper bound of what `serialize` writes. */
+  get serializedBytes(): number {
+    return HEADER_BYTES + this.count * SLOT_BYTES + this.size - this.#top;
+  }
+
+  /** Writes the page without its first `from` records. Returns the offset after it. */
+  serialize(from: number, target: DataView, at: number): number {
+    let { usedBytes } = this;
+    for (let slot = 0; slot < from; slot++) usedBytes -= this.bytesAt(slot);
+    const header = [this.size, this.count - from, this.#top, this.#prefixLength, usedBytes];
+    for (const [i, field] of header.entries()) target.setInt32(at + 4 * i, field, true);
+    const slotBytes = (this.count - from) * SLOT_BYTES;
+    copySpan(this.view, this.#slotAt(from), target, at + HEADER_BYTES, slotBytes);
+    copySpan(this.view, this.#base + this.#top, target, at + HEADER_BYTES + slotBytes, this.size - this.#top);
+    return at + HEADER_BYTES + slotBytes + this.size - this.#top;
+  }
+
+  /** Reads a leaf that `serialize` wrote. The caller has verified a checksum. */
+  static deserialize(pool: PagePool, source: DataView, at: number): Page {
+    const field = (i: number): number => source.getInt32(at + 4 * i, true);
+    const page = new Page(pool, field(0));
+    page.count = field(1);
+    page.#top = field(2);
+    page.#prefixLength = field(3);
+    page.usedBytes = field(4);
+    const slotBytes = page.count * SLOT_BYTES;
+    copySpan(source, at + HEADER_BYTES, page.view, page.#base, slotBytes);
+    copySpan(source, at + HEADER_BYTES + slotBytes, page.view, page.#base + page.#top, page.size - page.#top);
+    page.weight = page.weightBefore(page.count);
+    return page;
+  }
+
+  get #prefixAt(): number {
+    return this.#base + this.size - this.#prefixLength;
+  }
+
+  #matchPrefix(key: KeyBuffer): number {
+    return matchLength(this.view, this.#prefixAt, key.view, 0, Math.min(this.#prefixLength, key.length));
+  }
+
+  #slotAt(slot: number): number {
+    return this.#base + slot * SLOT_BYTES;
+  }
+
+  #recordAt(slot: number): number {
+    return this.#base + (this.view.getInt32(this.#slotAt(slot), true) >>> 1);
+  }
+
+  #afterKey(slot: number): number {
+    const record = this.#recordAt(slot);
+    return skipLength(this.view, record) + readLength(this.view, record);
+  }
+
+  /** Allocates a record, writes its two lengths and its slot. Returns the offset of its key. */
+  #newRecord(slot: number, keyLength: number, valueLength: number, weight: number): number {
+    const bytes = entryBytes(keyLength, valueLength);
+    this.usedBytes += bytes;
+    this.#top -= bytes - SLOT_BYTES;
+    this.view.setInt32(this.#slotAt(slot), (this.#top << 1) | weight, true);
+    const keyAt = writeLength(this.view, this.#base + this.#top, keyLength);
+    writeLength(this.view, keyAt + keyLength, valueLength);
+    return keyAt;
+  }
+
+  #copyRecord(source: Page, from: number, to: number, valueLength: number): void {
+    const { view } = source;
+    const record = source.#recordAt(from);
+    const suffixLength = readLength(view, record);
+    const afterKey = skipLength(view, record) + suffixLength;
+    const keyLength = source.#prefixLength + suffixLength - this.#prefixLength;
+    const keyAt = this.#newRecord(to, keyLength, valueLength, source.weightAt(from));
+    // Under a shorter prefix, the end of the old one moves into the record.
+    const moved = Math.max(0, keyLength - suffixLength);
+    if (moved > 0) copySpan(view, source.#prefixAt + this.#prefixLength, this.view, keyAt, moved);
+    copySpan(view, afterKey - keyLength + moved, this.view, keyAt + moved, keyLength - moved);
+    const valueAt = skipLength(this.view, keyAt + keyLength);
+    copySpan(view, skipLength(view, afterKey), this.view, valueAt, readLength(view, afterKey));
+  }
+}
+
+/** Size of a record with its slot. */
+export function entryBytes(keyLength: number, valueLength: number): number {
+  return SLOT_BYTES + lengthBytes(keyLength) + keyLength + lengthBytes(valueLength) + valueLength;
+}
+
+function lengthBytes(length: number): number {
+  return length < LONG_LENGTH ? 1 : LONG_LENGTH_BYTES;
+}
+
+function readLength(view: DataView, at: number): number {
+  const first = view.getUint8(at);
+  return first < LONG_LENGTH ? first : view.getInt32(at + 1, true);
+}
+
+function skipLength(view: DataView, at: number): number {
+  return at + lengthBytes(view.getUint8(at));
+}
+
+function writeLength(view: DataView, at: number, length: number): number {
+  view.setUint8(at, Math.min(length, LONG_LENGTH));
+  if (length >= LONG_LENGTH) view.setInt32(at + 1, length, true);
+  return at + lengthBytes(length);
+}

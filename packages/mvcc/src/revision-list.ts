@@ -1,0 +1,93 @@
+/**
+ * How the revisions of a key are stored, as the value of its record in the index:
+ *
+ *     u32: count * 2 + wide | created | version | main, mark | main, mark | ... | spare capacity
+ *
+ * Revisions are oldest first; mark is sub * 2, plus 1 for a tombstone. The numbers are u32, or f64 ("wide") once one of them needs it.
+ * Checkpoints store this layout: change their version with it.
+ */
+import { copySpan } from "./pages/key-buffer.ts";
+import type { Page } from "./pages/page.ts";
+import type { PageTree } from "./pages/page-tree.ts";
+
+/** Positions of the numbers. */
+export const CREATED = 0;
+export const VERSION = 1;
+export const mainField = (revision: number): number => 2 + 2 * revision;
+export const markField = (revision: number): number => 3 + 2 * revision;
+
+const HEADER_BYTES = 4;
+const MAX_NARROW = 0xffff_ffff;
+
+export function readCount(view: DataView, list: number): number {
+  return view.getInt32(list, true) >>> 1;
+}
+
+export function readField(view: DataView, list: number, field: number): number {
+  return isWide(view, list)
+    ? view.getFloat64(list + offsetOf(field, true), true)
+    : view.getUint32(list + offsetOf(field, false), true);
+}
+
+/** Inserts an empty list at the tree's cursor. */
+export function insertList(tree: PageTree): void {
+  tree.insert(listBytes(1, false));
+  writeHeader(tree.leaf.view, tree.leaf.valueAt(tree.slot), 0, false);
+}
+
+/** Adds a revision to the list at the tree's cursor. @param version 0 for a tombstone. */
+export function appendRevision(tree: PageTree, main: number, sub: number, created: number, version: number): void {
+  let { view } = tree.leaf;
+  let list = tree.leaf.valueAt(tree.slot);
+  const count = readCount(view, list);
+  const mark = sub * 2 + (version === 0 ? 1 : 0);
+  const wasWide = isWide(view, list);
+  const wide = wasWide || Math.max(main, mark, created, version) > MAX_NARROW;
+  if (listBytes(count + 1, wide) > tree.leaf.valueLength(tree.slot)) {
+    tree.growValue(listBytes(count + 1 + (count >>> 1), wide));
+    view = tree.leaf.view;
+    list = tree.leaf.valueAt(tree.slot);
+  }
+  // From the end, so that no number is overwritten before it is read.
+  if (wide && !wasWide)
+    for (let field = mainField(count) - 1; field >= 0; field--)
+      writeField(view, list, field, true, readField(view, list, field));
+  writeHeader(view, list, count + 1, wide);
+  writeField(view, list, CREATED, wide, created);
+  writeField(view, list, VERSION, wide, version);
+  writeField(view, list, mainField(count), wide, main);
+  writeField(view, list, markField(count), wide, mark);
+}
+
+/** Removes the `dropped` oldest revisions, which are not all, and the spare capacity. */
+export function dropRevisions(leaf: Page, slot: number, dropped: number): void {
+  const { view } = leaf;
+  const list = leaf.valueAt(slot);
+  const count = readCount(view, list);
+  const wide = isWide(view, list);
+  const firstKept = listBytes(dropped, wide);
+  copySpan(view, list + firstKept, view, list + listBytes(0, wide), listBytes(count, wide) - firstKept);
+  writeHeader(view, list, count - dropped, wide);
+  leaf.shrinkValue(slot, listBytes(count - dropped, wide));
+}
+
+function isWide(view: DataView, list: number): boolean {
+  return (view.getUint8(list) & 1) === 1;
+}
+
+function offsetOf(field: number, wide: boolean): number {
+  return HEADER_BYTES + field * (wide ? 8 : 4);
+}
+
+function listBytes(count: number, wide: boolean): number {
+  return offsetOf(mainField(count), wide);
+}
+
+function writeHeader(view: DataView, list: number, count: number, wide: boolean): void {
+  view.setInt32(list, count * 2 + (wide ? 1 : 0), true);
+}
+
+function writeField(view: DataView, list: number, field: number, wide: boolean, value: number): void {
+  if (wide) view.setFloat64(list + offsetOf(field, true), value, true);
+  else view.setUint32(list + offsetOf(field, false), value, true);
+}

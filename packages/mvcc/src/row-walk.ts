@@ -1,0 +1,45 @@
+/** Reads the rows of the `key` bucket in revision order, in slices that are bounded in rows and in bytes. The backend may change between slices. */
+import type { BackendReader, RowScan } from "@quorate/base";
+import type { KeyIndex } from "./key-index.ts";
+import { encodeRevision, mainOf } from "./revision.ts";
+import { readRowHead } from "./row-head.ts";
+import type { TreeIndex } from "./tree-index.ts";
+
+/** Every 4 KiB of a row count as another row. */
+const ROW_BYTES_LOG2 = 12;
+
+export class RowWalk {
+  readonly #backend: BackendReader;
+  readonly #lastRev: number;
+  #cursor: Uint8Array;
+
+  constructor(backend: BackendReader, lastRev: number, firstRev = 0) {
+    this.#backend = backend;
+    this.#lastRev = lastRev;
+    this.#cursor = encodeRevision({ main: firstRev, sub: 0 });
+  }
+
+  /** Visits up to `budget` rows. Returns true after the last one. */
+  readonly step: RowScan = (budget, visit) => {
+    let left = budget;
+    let isDone = true;
+    this.#backend.range("key", this.#cursor, undefined, (key, row) => {
+      if (mainOf(key) > this.#lastRev) return false;
+      if (left <= 0) {
+        this.#cursor = key;
+        isDone = false;
+        return false;
+      }
+      left -= 1 + (row.length >>> ROW_BYTES_LOG2);
+      visit(key, row);
+      return true;
+    });
+    return isDone;
+  };
+}
+
+/** Looks up the key of a row. */
+export function revisionsOfRow(index: TreeIndex, row: Uint8Array): KeyIndex | undefined {
+  const { keyStart, keyEnd } = readRowHead(row);
+  return index.getBytes(row, keyStart, keyEnd);
+}
