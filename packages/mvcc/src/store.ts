@@ -7,6 +7,7 @@ import { assert, type Backend } from "@quorate/base";
 import { Compaction } from "./compaction.ts";
 import { compacted, futureRev } from "./errors.ts";
 import { type HashResult, HashRun } from "./hash.ts";
+import type { Indexes } from "./indexes.ts";
 import { evaluateRange } from "./range.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 import { RangeRun, type RowSink } from "./range-run.ts";
@@ -39,6 +40,11 @@ export class Store implements ReadView {
 
   get index(): TreeIndex {
     return this.#state.index;
+  }
+
+  /** The indexes, and how far a checkpoint had filled them. */
+  get openedWith(): Indexes {
+    return this.#state.openedWith;
   }
 
   get backend(): Backend {
@@ -112,6 +118,11 @@ export class Store implements ReadView {
     return this.#compaction.pending;
   }
 
+  /** Rows and keys that compactions have visited. */
+  get compactionVisits(): number {
+    return this.#compaction.visits;
+  }
+
   /** The last compaction whose rows are all gone; a physical compaction at R is done once this is at least R. */
   get finishedCompactRev(): number {
     return this.#compaction.finishedRev;
@@ -122,7 +133,7 @@ export class Store implements ReadView {
     return this.#compaction.hashes.list();
   }
 
-  /** Hashes up to `budget` rows, or removes so many, looking at no more than `budget` keys. True when nothing is left to do. */
+  /** Visits up to `budget` rows or keys. True when nothing is left to do. */
   stepCompaction(budget: number): boolean {
     return this.#compaction.step(budget);
   }
