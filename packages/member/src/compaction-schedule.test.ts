@@ -5,6 +5,9 @@ import { CompactionSchedule } from "./compaction-schedule.ts";
 /** A store with so many rows to remove, which notes the slices it was given. */
 class Rows {
   readonly slices: number[] = [];
+  readonly index = { size: 0, changes: 0 };
+  compactionVisits = 0;
+  isHeld = false;
   left: number;
 
   constructor(rows: number) {
@@ -17,6 +20,8 @@ class Rows {
 
   stepCompaction(budget: number): boolean {
     this.slices.push(budget);
+    if (this.isHeld) return false;
+    this.compactionVisits += budget;
     this.left -= Math.min(budget, this.left);
     return this.left === 0;
   }
@@ -44,6 +49,32 @@ describe("member/compaction-schedule", () => {
     assert.deepEqual(at(31), [[200], false, undefined]);
     assert.deepEqual(finished, [31]);
     assert.deepEqual(at(32), [[], false, undefined]);
+  });
+
+  for (const [when, writes, isHeld, pauseMs] of [
+    ["skips the default pause while nothing is written", 0, false, undefined],
+    ["pauses between writes", 10, false, 10],
+    ["skips the default pause if writes outrun it", 600, false, undefined],
+    ["pauses while a read holds it up", 0, true, 10],
+  ] as const) {
+    it(when, () => {
+      const rows = Object.assign(new Rows(5_000), { isHeld });
+      const schedule = new CompactionSchedule({ compactionBatchRows: 1_000, compactionPauseMs: 10 });
+      schedule.step(rows, 0, newWants());
+      rows.index.changes += writes;
+      const wants = newWants();
+      schedule.step(rows, 1, wants);
+      assert.deepEqual(wants, { more: pauseMs === undefined, stepAgainMs: pauseMs });
+    });
+  }
+
+  it("starts no batch until the one before is being committed", () => {
+    const rows = new Rows(5_000);
+    const schedule = new CompactionSchedule({ compactionBatchRows: 1_000, compactionPauseMs: 10 });
+    for (let nowMs = 0; nowMs < 9; nowMs++) schedule.step(rows, nowMs, newWants(), () => false);
+    assert.equal(rows.left, 4_000);
+    schedule.step(rows, 9, newWants(), () => true);
+    assert.equal(rows.left, 3_500);
   });
 
   it("measures each compaction by itself", () => {
