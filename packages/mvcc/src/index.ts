@@ -2,6 +2,7 @@
 export { type Budget, endless, entryUnits, LOOK_UNITS, rowUnits, WRITE_UNITS } from "./budget.ts";
 export type { Change } from "./change.ts";
 export { type CheckpointSource, readCheckpoint, writeCheckpoint } from "./checkpoint.ts";
+export { CheckpointPolicy } from "./checkpoint-policy.ts";
 export { newStoreCounts, type StoreCounts } from "./counts.ts";
 export type { Deletion } from "./deletion.ts";
 export { MvccError, type MvccErrorCode } from "./errors.ts";

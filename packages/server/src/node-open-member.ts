@@ -7,6 +7,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { messageOf } from "@quorate/base";
 import { type Machine, type MachineOptions, MachineRestore } from "@quorate/machine";
 import { confStateOf, type FoundLog, hardStateOf, lastIndexOf, type MemberStart, memberStart } from "@quorate/member";
+import { encodeRevision } from "@quorate/mvcc";
 import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";
 import type { Peer } from "@quorate/raft";
 import {
@@ -34,12 +35,15 @@ import { type EtcdBackend, findEtcdBackend, importEtcdBackend, readEtcdBackend }
 import { StartError } from "./errors.ts";
 import { positionOf } from "./image-position.ts";
 import type { StructuredLogger } from "./log/logger.ts";
+import { loadCheckpoint } from "./node-index-checkpoints.ts";
 
-/** Rows restored between two looks at the event loop. */
-const RESTORE_SLICE = 5_000;
+/** Rows restored between two looks at the clock, and the time between two turns of the event loop. */
+const RESTORE_ROWS = 32;
+const RESTORE_SLICE_MS = 5;
 
 export type BackendOptions = MachineOptions & {
   readonly quotaBytes: number;
+  readonly logger?: StructuredLogger;
   readonly observer: BackendObserver;
   readonly onCommitted: () => void;
   readonly onFailure: (error: StorageError) => void;
@@ -48,7 +52,7 @@ export type BackendOptions = MachineOptions & {
 /** The replicated state: rows, and the machine over them. */
 export type OpenedState = { readonly backend: LmdbBackend; readonly machine: Machine };
 
-/** Opens the backend and builds the keyspace's index, in slices. @throws StorageError, MvccError. */
+/** Opens the backend and loads or builds the key index, in slices. @throws StorageError, MvccError. */
 export async function openState(file: string, options: BackendOptions): Promise<OpenedState> {
   const { onCommitted, onFailure, observer } = options;
   const mapSizeBytes = mapBytes(options.quotaBytes);
@@ -62,12 +66,18 @@ export async function openState(file: string, options: BackendOptions): Promise<
 }
 
 /** Nothing is written to the backend meanwhile, so its rows are read from the pages of its file: faster, and they do not stay mapped. */
-async function restoreMachine(backend: LmdbBackend, options: MachineOptions): Promise<Machine> {
-  await prefetch(backend.file, backend.stats.sizeBytes);
+async function restoreMachine(backend: LmdbBackend, options: BackendOptions): Promise<Machine> {
+  const indexes = await loadCheckpoint(backend, options.logger);
+  if (indexes === undefined) await prefetch(backend.file, backend.stats.sizeBytes);
   const pages = new PinnedPages(backend.file, undefined);
   try {
-    const restore = new MachineRestore(backend, options, pages.scan("key"));
-    while (!restore.step(RESTORE_SLICE)) await nextTurn();
+    const from = indexes && encodeRevision({ main: indexes.revision + 1, sub: 0 });
+    const restore = new MachineRestore(backend, options, pages.scan("key", from), indexes);
+    for (let untilMs = 0; !restore.step(RESTORE_ROWS); ) {
+      if (performance.now() < untilMs) continue;
+      await nextTurn();
+      untilMs = performance.now() + RESTORE_SLICE_MS;
+    }
     return restore.machine();
   } finally {
     await pages.close();
@@ -173,6 +183,7 @@ async function openBehind(
     await maybeDefragment(state.backend, options);
     await removeImagesAtStart(options.dir, state.backend.committed.index);
     const { start, isBootstrap } = await startOf(storage, state, options);
+    storage.dropRestoredEntries?.();
     return { id: owner.nodeId, clusterId: owner.clusterId, storage, state, start, isNew: isBootstrap };
   } catch (error) {
     await state.backend.close();

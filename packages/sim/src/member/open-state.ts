@@ -2,6 +2,7 @@
 import { type Machine, openMachine } from "@quorate/machine";
 import { minLeaseTtl } from "@quorate/member";
 import type { MemberSettings } from "../run/plan.ts";
+import { loadCheckpoint } from "./index-checkpoints.ts";
 import type { SimBackend } from "./sim-backend.ts";
 
 /** Learners that a cluster may have at once; must be the same on all members. */
@@ -15,5 +16,5 @@ export function openState(backend: SimBackend, settings: MemberSettings): Machin
     maxClockStepMs: MAX_CLOCK_STEP_TICKS * settings.tickMs,
     checkpointIntervalMs: settings.checkpointIntervalMs,
   };
-  return openMachine(backend, { lessor, maxLearners: MAX_LEARNERS });
+  return openMachine(backend, { lessor, maxLearners: MAX_LEARNERS }, loadCheckpoint(backend));
 }

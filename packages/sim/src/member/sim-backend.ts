@@ -10,8 +10,12 @@ const ROW_OVERHEAD = 24;
 export class SimBackend extends MemoryBackend {
   /** A commit has begun: `finishCommit` is to be called some time later. */
   onCommitStarted: (() => void) | undefined = undefined;
+  /** The file beside it. */
+  indexCheckpoint: Uint8Array = new Uint8Array(0);
   #liveBytes = 0;
   #fileBytes = 0;
+  #commitsStarted = 0;
+  #commitsFinished = 0;
 
   /** A new backend with the rows that the last finished commit of `from` holds. */
   static copyOf(from: MemoryBackend): SimBackend {
@@ -58,7 +62,20 @@ export class SimBackend extends MemoryBackend {
 
   override startCommit(applied: AppliedPosition): boolean {
     const isStarted = super.startCommit(applied);
-    if (isStarted) this.onCommitStarted?.();
-    return isStarted;
+    if (!isStarted) return false;
+    this.#commitsStarted++;
+    this.onCommitStarted?.();
+    return true;
+  }
+
+  override finishCommit(): void {
+    super.finishCommit();
+    this.#commitsFinished = this.#commitsStarted;
+  }
+
+  /** Returns a function that tells whether all changes made until now are committed. */
+  flushMark(): () => boolean {
+    const wanted = this.#commitsStarted + (this.bufferedChanges > 0 ? 1 : 0);
+    return () => this.#commitsFinished >= wanted;
   }
 }

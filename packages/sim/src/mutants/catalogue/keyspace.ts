@@ -26,6 +26,15 @@ export const KEYSPACE_MUTANTS: readonly Mutant[] = [
     hint: { favour: ["crash"], member: { backendBatchMs: 1 }, workload: { profile: "kubernetes", keys: 3 } },
   },
   {
+    name: "checkpoint-replay-skips-a-revision",
+    bug: "A start from an index checkpoint replays the rows from one revision too late.",
+    expects: "C6 equal hashes; C3 reads equal the state at their revision",
+    module: "mvcc/dist/restore.js",
+    find: "indexes.revision + 1",
+    replace: "indexes.revision + 2",
+    hint: { favour: ["crash"], workload: { profile: "kubernetes" } },
+  },
+  {
     name: "scheduled-compaction-forgotten",
     bug: "etcd #17780: a compaction that a crash had interrupted was not taken up again, so a member knew an older compacted revision than the others.",
     expects: "C6 equal compacted revisions; C1 reads below the compacted revision are refused",

@@ -1,0 +1,152 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { bytesFromLatin1, concatBytes, MemoryBackend, type Prng } from "@quorate/base";
+import { withSeed } from "@quorate/testkit";
+import { readCheckpoint, writeCheckpoint } from "./checkpoint.ts";
+import { CheckpointPolicy } from "./checkpoint-policy.ts";
+import { emptyIndexes } from "./indexes.ts";
+import { keyRange } from "./key-range.ts";
+import { Restore } from "./restore.ts";
+import { RowCheck } from "./row-check.ts";
+import type { Store } from "./store.ts";
+
+const LEASES = [1n, -1n, 2n ** 63n - 1n, -(2n ** 63n)];
+
+function open(backend: Store["backend"] = new MemoryBackend(), indexes = emptyIndexes()) {
+  return new Restore(backend, indexes.leases, undefined, undefined, indexes).finish();
+}
+
+function filled(count: number, keyOf = (i: number) => `k${i}`, store = open()) {
+  for (let i = 0; i < count; i++) {
+    const txn = store.write();
+    txn.put({ key: bytesFromLatin1(keyOf(i)), value: Uint8Array.of(1), lease: 0n });
+    txn.end();
+  }
+  return store;
+}
+
+function write(store: Store, prng: Prng) {
+  const txn = store.write();
+  for (let i = prng.below(4); i >= 0; i--) {
+    const name = `${prng.below(800)}`;
+    const key = bytesFromLatin1(name.padEnd(name.endsWith("00") ? 9_000 : 150, "x"));
+    if (prng.chance(0.7)) txn.put({ key, value: key, lease: prng.pick([0n, ...LEASES]) });
+    else txn.deleteRange(keyRange(key, prng.chance(0.1) ? bytesFromLatin1(`${name[0]}z`) : undefined));
+  }
+  txn.end();
+}
+
+function save(store: Store, betweenFrames = () => {}) {
+  const frames = [];
+  for (const frame of writeCheckpoint(store, store.openedWith.leases, 6_000)) {
+    frames.push(frame.slice());
+    betweenFrames();
+  }
+  return concatBytes(frames);
+}
+
+function load(file: Uint8Array, { backend }: Store) {
+  const loading = readCheckpoint({ size: file.length, read: (at, length) => file.subarray(at, at + length) }, backend);
+  for (let step = loading.next(); ; step = loading.next()) if (step.done) return step.value;
+}
+
+function contents(store: Store) {
+  while (!store.stepCompaction(100));
+  const { leases } = store.openedWith;
+  const keys: unknown[] = [];
+  const attached = new Map([0n, ...LEASES].map((lease) => [lease, [] as string[]]));
+  store.index.scan("", undefined, (name, key) => {
+    const revisions = Array.from({ length: key.length }, (_, at) => [
+      key.mainAt(at),
+      key.subAt(at),
+      key.tombstoneAt(at),
+    ]);
+    keys.push([name, key.created, key.version, revisions]);
+    attached.get(leases.leaseOf(name))!.push(name);
+    return true;
+  });
+  for (const lease of LEASES) {
+    assert.deepEqual([...leases.keysOf(lease)], attached.get(lease));
+    assert.equal(leases.keysOf(lease).size, attached.get(lease)!.length);
+  }
+  return { keys, attached, revision: store.currentRev, living: store.index.living, size: store.index.size };
+}
+
+describe("mvcc/checkpoint", () => {
+  it("restores what a full rebuild does, although writes and a compaction ran while it was written", () => {
+    withSeed("mvcc/checkpoint", ({ prng }) => {
+      let store = open();
+      const work = () => {
+        for (let i = prng.below(6); i > 0; i--) write(store, prng);
+        store.stepCompaction(1 + prng.below(100));
+      };
+      for (let round = 0; round < 10; round++) {
+        for (let i = 0; i < 150; i++) write(store, prng);
+        if (prng.chance(0.7)) store.compact(store.currentRev - prng.pick([0, 1, 30]));
+        const file = save(store, work);
+        for (let i = prng.below(30); i > 0; i--) work();
+        store = open(store.backend, load(file, store));
+        for (const check = new RowCheck(store.backend, store.openedWith); !check.step(100); ) work();
+        assert.deepEqual(contents(store), contents(open(store.backend)));
+      }
+    });
+  });
+
+  it("replays only newer rows, in a tree of several levels", () => {
+    const store = filled(3_000, (i) => `${i % 97}${"x".repeat(500)}${i}${"y".repeat(500)}`);
+    const file = save(store);
+    filled(5, undefined, store);
+    const restored = open(store.backend, load(file, store));
+    assert.equal(restored.index.changes, 5);
+    assert.deepEqual(contents(restored), contents(store));
+  });
+
+  it("rejects a change of any byte, and any truncation", () => {
+    const store = filled(20);
+    const file = save(store);
+    for (const [at, byte] of file.entries()) {
+      assert.throws(() => load(file.with(at, byte ^ (1 << (at % 8))), store), { code: "Corrupt" });
+      assert.throws(() => load(file.subarray(0, at), store), /truncated/);
+    }
+  });
+
+  it("rejects one of other data, of a newer backend, or from before a compaction", () => {
+    const file = save(filled(50));
+    assert.throws(
+      () =>
+        load(
+          file,
+          filled(50, (i) => `other${i}`),
+        ),
+      /does not match/,
+    );
+    assert.throws(() => load(file, filled(49)), /newer than the backend/);
+    const compacted = filled(51);
+    compacted.compact(compacted.currentRev);
+    assert.throws(() => load(file, compacted), /older than the last compaction/);
+    assert.throws(() => load(save(compacted), filled(51)), /newer than the backend/);
+  });
+
+  it("finds in the background a single row that the sample missed", () => {
+    const other = filled(2_000, (i) => (i === 1_990 ? "other" : `k${i}`));
+    const check = new RowCheck(other.backend, load(save(filled(2_000)), other));
+    assert.throws(() => check.step(2_000), /revision 1992\/0 does not match/);
+  });
+
+  it("is due after enough writes and after a compaction, and not again", () => {
+    const store = filled(10);
+    const policy = new CheckpointPolicy(store, 100_000);
+    const poll = () => {
+      const isDue = policy.isDue(0);
+      if (isDue) policy.begin()();
+      return isDue;
+    };
+    assert.equal(poll(), false);
+    filled(200, undefined, store);
+    assert.deepEqual([poll(), poll()], [true, false]);
+    store.compact(filled(1, undefined, store).currentRev);
+    assert.deepEqual([poll(), poll()], [true, false]);
+    while (!store.stepCompaction(100));
+    assert.deepEqual([poll(), poll()], [true, false]);
+  });
+});

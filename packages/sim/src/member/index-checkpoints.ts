@@ -1,0 +1,61 @@
+/** The index checkpoint of a simulated member, which outlives its processes: written a page at a time while the store changes, loaded at a start. */
+import { concatBytes, type Timers } from "@quorate/base";
+import type { Machine } from "@quorate/machine";
+import { CheckpointPolicy, type Indexes, MvccError, RowCheck, readCheckpoint, writeCheckpoint } from "@quorate/mvcc";
+import type { SimBackend } from "./sim-backend.ts";
+
+const STEP_MS = 100;
+const CHECK_ROWS = 20;
+/** Less than a page, so that each is a frame. */
+const FRAME_BYTES = 64;
+
+type Host = { readonly backend: SimBackend; readonly machine: Machine; fail(error: unknown): void };
+
+/** Returns undefined if the index must be rebuilt. */
+export function loadCheckpoint(backend: SimBackend): Indexes | undefined {
+  const file = backend.indexCheckpoint;
+  const loading = readCheckpoint({ size: file.length, read: (at, length) => file.subarray(at, at + length) }, backend);
+  try {
+    for (let step = loading.next(); ; step = loading.next()) if (step.done === true) return step.value;
+  } catch (error) {
+    if (error instanceof MvccError) return undefined;
+    throw error;
+  }
+}
+
+/** Checks rows and writes checkpoints for as long as the process runs. */
+export function startCheckpoints(host: Host, timers: Timers): void {
+  const work = maintain(host);
+  timers.every(STEP_MS, () => {
+    try {
+      work.next();
+    } catch (error) {
+      host.fail(error);
+    }
+  });
+}
+
+function* maintain(host: Host): Generator<void, void, void> {
+  for (;;) {
+    const { backend, machine } = host;
+    const { store } = machine.parts;
+    const check = new RowCheck(backend, store.openedWith);
+    const policy = new CheckpointPolicy(store, 1);
+    for (let isChecked = false; host.machine === machine; yield) {
+      if (!isChecked) isChecked = check.step(CHECK_ROWS);
+      if (policy.isDue(backend.liveBytes)) yield* save(host, policy.begin());
+    }
+  }
+}
+
+function* save(host: Host, published: () => void): Generator<void, void, void> {
+  const { backend, machine } = host;
+  const frames: Uint8Array[] = [];
+  for (const frame of writeCheckpoint(machine.parts.store, machine.parts.lessor.attachments, FRAME_BYTES)) {
+    frames.push(frame.slice());
+    yield;
+  }
+  for (const isFlushed = backend.flushMark(); !isFlushed(); yield) if (host.machine !== machine) return;
+  backend.indexCheckpoint = concatBytes(frames);
+  published();
+}
