@@ -3,18 +3,9 @@
  * responses and watch events contain, so rows travel as bytes and are decoded only where a field is needed.
  */
 import { type Backend, latin1FromBytes, Slab } from "@quorate/base";
-import {
-  type KeyValue,
-  ProtoError,
-  Reader,
-  sizeId,
-  sizeKeyValue,
-  sizeNumber,
-  Writer,
-  writeKeyValue,
-} from "@quorate/proto";
-import { MvccError } from "./errors.ts";
+import { type KeyValue, sizeId, sizeKeyValue, sizeNumber, Writer, writeKeyValue } from "@quorate/proto";
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
+import { type RowHead, readRowHead } from "./row-head.ts";
 
 /** Rows live until the host has committed them, events until watchers have them: neighbours go together. */
 const SLAB_BYTES = 64 * 1024;
@@ -36,9 +27,6 @@ const SCRATCH_WRITER = new Writer(SCRATCH);
 const SCRATCH_VIEWS: (Uint8Array | undefined)[] = new Array<Uint8Array | undefined>(MAX_KEPT_VIEW_BYTES + 1).fill(
   undefined,
 );
-
-/** What the index needs of a row; filled by `readRowHead`. */
-export type RowHead = { key: string; created: number; version: number; lease: bigint };
 
 /** Where rows are put, and the memory of those that are also handed on. */
 export type RowStore = { readonly backend: Backend; readonly slab: Slab };
@@ -154,35 +142,10 @@ function putBytes(backend: Backend, key: Uint8Array, main: number, sub: number, 
   backend.put("key", key, row);
 }
 
-/** Reads what the index needs into `head`, without touching the value. @throws MvccError `Corrupt`. */
-export function readRowHead(row: Uint8Array, head: RowHead): void {
-  head.key = "";
-  head.created = 0;
-  head.version = 0;
-  head.lease = 0n;
-  try {
-    const r = new Reader(row);
-    for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
-      if (tag === 10) {
-        const length = r.length();
-        head.key = latin1FromBytes(row, r.pos, r.pos + length);
-        r.pos += length;
-      } else if (tag === 16) head.created = r.int();
-      else if (tag === 32) head.version = r.int();
-      else if (tag === 48) head.lease = r.signedId();
-      else r.skip(tag, 0);
-    }
-  } catch (error) {
-    if (error instanceof ProtoError) throw new MvccError("Corrupt", "mvcc: a row is no KeyValue", error);
-    throw error;
-  }
-}
-
 /** The key of a row. */
 export function rowKey(row: Uint8Array): string {
   // The key is the first field in what every etcd writes.
   if (row.length > 2 && row[0] === 10 && row[1]! < 0x80) return latin1FromBytes(row, 2, 2 + row[1]!);
-  const head: RowHead = { key: "", created: 0, version: 0, lease: 0n };
-  readRowHead(row, head);
-  return head.key;
+  const { keyStart, keyEnd } = readRowHead(row);
+  return latin1FromBytes(row, keyStart, keyEnd);
 }

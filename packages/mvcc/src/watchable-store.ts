@@ -6,7 +6,8 @@
 import { assert, type Slab } from "@quorate/base";
 import type { Change } from "./change.ts";
 import { type EventBatch, type PreviousRows, WatchEvent } from "./event.ts";
-import { newRowSlab, type RowHead, readRowHead } from "./row.ts";
+import { newRowSlab } from "./row.ts";
+import { readRowHead } from "./row-head.ts";
 import type { Store } from "./store.ts";
 import type { CommitListener } from "./store-state.ts";
 import { CatchUp, type CatchUpLimits, DEFAULT_CATCH_UP_LIMITS } from "./watch-catch-up.ts";
@@ -34,7 +35,6 @@ export class WatchableStore implements CommitListener, PreviousRows, WatchedStor
   #unpublishedBytes = 0;
   readonly #slab: Slab = newRowSlab();
   readonly #catchUp: CatchUp = new CatchUp(this.#slab, this);
-  readonly #head: RowHead = { key: "", created: 0, version: 0, lease: 0n };
 
   constructor(store: Store) {
     this.#store = store;
@@ -174,10 +174,7 @@ export class WatchableStore implements CommitListener, PreviousRows, WatchedStor
     const before = change.main - 1;
     if (before < this.#store.compactRev) return undefined;
     if (change.replaced !== undefined) return this.#store.rows.get(change.replaced.main, change.replaced.sub);
-    if (!change.tombstone) {
-      readRowHead(change.row, this.#head);
-      if (this.#head.created === change.main) return undefined;
-    }
+    if (!change.tombstone && readRowHead(change.row).created === change.main) return undefined;
     const index = this.#store.index.get(change.key);
     const at = index === undefined ? -1 : index.find(before);
     return at < 0 ? undefined : this.#store.rows.get(index!.mainAt(at), index!.subAt(at));
