@@ -48,6 +48,14 @@ export interface RaftView {
   readonly appliedIndex: number;
 }
 
+/** How far a backend has committed since it was opened. Live: read it when it is needed. */
+export interface CommitProgress {
+  /** Changes that the next commit to start will hold. */
+  readonly bufferedChanges: number;
+  readonly startedCommits: number;
+  readonly finishedCommits: number;
+}
+
 /** A request for the peer port of whoever leads. */
 export type LeaderRequest = {
   readonly path: string;
@@ -83,6 +91,8 @@ export interface EtcdServer {
   readonly machine: Machine;
   /** Watches; goes on over a snapshot. */
   readonly watchable: WatchableStore;
+  /** Replaced together with `machine`. */
+  readonly backend: CommitProgress;
   /** Bytes of the backend, in all and in use. */
   readonly backendSize: { readonly sizeBytes: number; readonly sizeInUseBytes: number };
   /** Too little room is left, on the disks of most members, for anything that grows. */
@@ -101,6 +111,8 @@ export interface EtcdServer {
   propose(caller: Caller, body: InternalRaftRequestBody, settle: (settled: Settled) => void): void;
   /** `propose` for a put that is encoded already, in the form of the codec: what most requests are. The bytes are copied. */
   proposePut(caller: Caller, request: Uint8Array, settle: (settled: Settled) => void): void;
+  /** `proposePut` for a transaction. */
+  proposeTxn(caller: Caller, request: Uint8Array, settle: (settled: Settled) => void): void;
   /** Calls back once the local store holds everything that was committed when this was called: a linearizable read may go on. */
   confirmRead(confirmed: Confirmed): void;
   /** Sends a change of membership through the log; a change that is refused when it is applied comes back as its code. */

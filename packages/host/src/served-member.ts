@@ -43,6 +43,10 @@ export class ServedMember<B extends HostBackend, I> {
     return this.host.machine;
   }
 
+  get backend(): B {
+    return this.host.backend;
+  }
+
   now(): number {
     return this.host.now();
   }

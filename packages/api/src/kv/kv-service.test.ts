@@ -191,7 +191,7 @@ describe("api/kv-service", () => {
     lab.close();
   });
 
-  it("answers a physical compaction when the rows are gone", async () => {
+  it("answers a physical compaction when the deletion of its rows is committed", async () => {
     const { lab, server } = await start();
     for (const value of ["1", "2", "3"]) await lab.ok(Methods.put, put("a", value));
     const logical = await lab.ok(Methods.compact, { revision: 2, physical: false });
@@ -206,6 +206,7 @@ describe("api/kv-service", () => {
     const { store } = server.machine.parts;
     while (!store.stepCompaction(10));
     assert.equal(store.finishedCompactRev, 3);
+    server.backend.commit({ index: server.raft.appliedIndex, term: server.raft.term });
     await physical;
     lab.close();
   });

@@ -46,15 +46,15 @@ import type { MethodDefinition, MethodRegistry } from "../gates/method-registry.
 import { METHODS } from "../methods.ts";
 import { KvEncoder } from "./encoding.ts";
 import { AnswerRows, respondInParts } from "./long-answer.ts";
+import { awaitPhysicalCompaction } from "./physical-compaction.ts";
 import { decodePut, PlainPut } from "./plain-put.ts";
+import { decodeTxn, PlainTxn } from "./plain-txn.ts";
 import { RangeStreams } from "./range-stream.ts";
 import { KvReads } from "./reads.ts";
 
 type RangeCall = Call<RangeRequest, RangeOutcome>;
 type PutCall = Call<PlainPut | PutRequest, PutOutcome>;
-
-/** How often a physical compaction looks whether its rows are gone. */
-const COMPACTION_POLL_MS = 10;
+type TxnCall = Call<PlainTxn | TxnRequest, TxnOutcome>;
 
 export class KvService {
   readonly #server: EtcdServer;
@@ -79,7 +79,10 @@ export class KvService {
       decodeRequest: decodePut,
     };
     const del = answeredBy(KVService.deleteRange, (outcome: DeleteRangeOutcome) => encoder.deleteRange(outcome));
-    const txn = answeredBy(KVService.txn, (outcome: TxnOutcome) => encoder.txn(outcome));
+    const txn = {
+      ...answeredBy(KVService.txn, (outcome: TxnOutcome) => encoder.txn(outcome)),
+      decodeRequest: decodeTxn,
+    };
     const stream = answeredBy(KVService.rangeStream, (bytes: Uint8Array) => bytes);
     registry
       .unary(range, METHODS.kv.range, (request, call) => this.#range(request, call))
@@ -152,7 +155,16 @@ export class KvService {
     });
   }
 
-  #txn(request: TxnRequest, call: Call<TxnRequest, TxnOutcome>): void {
+  #txn(request: PlainTxn | TxnRequest, call: TxnCall): void {
+    if (!(request instanceof PlainTxn)) return this.#decodedTxn(request, call);
+    const { limits, machine } = this.#server;
+    const { caller } = call.client;
+    if (request.width <= limits.maxTxnOps && request.isPermitted(machine.parts.auth, caller))
+      this.#server.proposeTxn(caller, request.bytes, answeringTxn(call));
+    else this.#decodedTxn(request.decode(), call);
+  }
+
+  #decodedTxn(request: TxnRequest, call: TxnCall): void {
     if (!passes(call, () => checkTxn(request, this.#server.limits.maxTxnOps))) return;
     const isReadOnly = isReadOnlyTxn(request);
     if (isReadOnly && isSerializableTxn(request)) return this.#readTxn(request, call);
@@ -166,7 +178,7 @@ export class KvService {
     });
   }
 
-  #readTxn(request: TxnRequest, call: Call<TxnRequest, TxnOutcome>): void {
+  #readTxn(request: TxnRequest, call: TxnCall): void {
     if (call.isFinished) return failCall(call, "Timeout");
     if (!this.#mayTxn(request, call)) return;
     const host = this.#host;
@@ -180,30 +192,27 @@ export class KvService {
    * Members of etcd up to 3.6 look at the ranges of a transaction only where it was proposed, so one that fails there and nowhere else
    * would part the members' data. It is judged here, up to date, and not proposed.
    */
-  #judgeTxn(request: TxnRequest, call: Call<TxnRequest, TxnOutcome>): void {
+  #judgeTxn(request: TxnRequest, call: TxnCall): void {
     const { store, lessor } = this.#server.machine.parts;
     if (!this.#mayTxn(request, call)) return;
     if (passes(call, () => preflightTxn(store, lessor, request))) this.#proposeTxn(request, call);
   }
 
   /** Ends the call of one that may not do what it asks for. */
-  #mayTxn(request: TxnRequest, call: Call<TxnRequest, TxnOutcome>): boolean {
+  #mayTxn(request: TxnRequest, call: TxnCall): boolean {
     const fault = this.#denial(request, call);
     if (fault !== undefined) failCall(call, fault);
     return fault === undefined;
   }
 
   /** Why a transaction may not be, as far as this member knows. Who loses a permission meanwhile is refused by every member for it. */
-  #denial(request: TxnRequest, { client: { caller } }: Call<TxnRequest, TxnOutcome>): MachineErrorCode | undefined {
+  #denial(request: TxnRequest, { client: { caller } }: TxnCall): MachineErrorCode | undefined {
     const { auth, lessor: leases } = this.#server.machine.parts;
     return auth.isEnabled ? faultOf(() => checkMayTxn({ auth, leases }, caller, request)) : undefined;
   }
 
-  #proposeTxn(request: TxnRequest, call: Call<TxnRequest, TxnOutcome>): void {
-    this.#server.propose(call.client.caller, { kind: "txn", value: request }, (settled) => {
-      if (settled.kind === "txn") call.respond(settled);
-      else failSettled(call, settled);
-    });
+  #proposeTxn(request: TxnRequest, call: TxnCall): void {
+    this.#server.propose(call.client.caller, { kind: "txn", value: request }, answeringTxn(call));
   }
 
   #compact(request: CompactionRequest, call: Call<CompactionRequest, CompactionResponse>): void {
@@ -211,15 +220,9 @@ export class KvService {
       const { currentRev } = this.#server.machine.parts.store;
       call.respond({ header: newHeader(this.#server, currentRev) });
     };
-    const poll = (): void => {
-      // Another store may be there by now; one that came as a snapshot is compacted by its own work.
-      const { store } = this.#server.machine.parts;
-      if (call.isFinished || store.finishedCompactRev >= request.revision) return respond();
-      this.#server.timers.after(COMPACTION_POLL_MS, poll);
-    };
     this.#server.propose(call.client.caller, { kind: "compaction", value: request }, (settled) => {
       if (settled.kind !== "compaction") failSettled(call, settled);
-      else if (request.physical) poll();
+      else if (request.physical) awaitPhysicalCompaction(this.#server, request.revision, call, respond);
       else respond();
     });
   }
@@ -237,6 +240,13 @@ function answeredBy<Req, Res, Outcome>(
 function answeringPut(call: PutCall): (settled: Settled) => void {
   return (settled) => {
     if (settled.kind === "put") call.respond(settled);
+    else failSettled(call, settled);
+  };
+}
+
+function answeringTxn(call: TxnCall): (settled: Settled) => void {
+  return (settled) => {
+    if (settled.kind === "txn") call.respond(settled);
     else failSettled(call, settled);
   };
 }

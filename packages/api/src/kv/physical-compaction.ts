@@ -1,0 +1,26 @@
+/** Waits for a physical compaction: until its rows are deleted, and the backend has committed that. Only then is it durable, and the database's size in use current. */
+import type { EtcdServer } from "../etcd-server.ts";
+
+const POLL_MS = 10;
+
+/** Calls `done` when the compaction at `revision` is committed, or the call has ended. */
+export function awaitPhysicalCompaction(
+  server: EtcdServer,
+  revision: number,
+  call: { readonly isFinished: boolean },
+  done: () => void,
+): void {
+  let { backend } = server;
+  /** The number of the commit that completes it; unknown while rows are left. */
+  let commit: number | undefined;
+  const poll = (): void => {
+    // An installed snapshot brings another backend, which compacts and counts its commits by itself.
+    if (server.backend !== backend) commit = undefined;
+    backend = server.backend;
+    if (server.machine.parts.store.finishedCompactRev >= revision)
+      commit ??= backend.startedCommits + (backend.bufferedChanges > 0 ? 1 : 0);
+    if (call.isFinished || (commit !== undefined && backend.finishedCommits >= commit)) done();
+    else server.timers.after(POLL_MS, poll);
+  };
+  poll();
+}
