@@ -6,7 +6,7 @@ const MIN_CHUNK_BYTES = 8 * PAGE_BYTES;
 const MAX_CHUNK_BYTES = 256 * PAGE_BYTES;
 
 /** One buffer, and the offsets of its free pages. A page larger than `PAGE_BYTES` has a chunk to itself. */
-export type Chunk = { readonly view: DataView; readonly free: number[] };
+export type Chunk = { readonly bytes: Uint8Array; readonly view: DataView; readonly free: number[] };
 
 export class PagePool {
   #allocatedBytes = 0;
@@ -57,6 +57,7 @@ export class PagePool {
 
   #newChunk(size: number): Chunk {
     this.#allocatedBytes += size;
-    return { view: new DataView(new ArrayBuffer(size)), free: [] };
+    const bytes = new Uint8Array(size);
+    return { bytes, view: new DataView(bytes.buffer), free: [] };
   }
 }

@@ -70,7 +70,7 @@ export class PageTree {
   /** Makes the value longer and keeps its contents. It may move to another page. */
   growValue(valueLength: number): void {
     const { leaf, slot } = this;
-    if (leaf.fits(this.#key, valueLength)) return leaf.growValue(slot, valueLength);
+    if (leaf.growValue(slot, valueLength)) return;
     const weight = leaf.weightAt(slot);
     const length = leaf.valueLength(slot);
     let { view } = leaf;

@@ -3,11 +3,12 @@
  *
  *     | slots, in key order -> |   free   | <- records, in any order | prefix |
  *
- *     slot    u32: offset of the record * 2 + its weight (0 or 1)
+ *     slot    u32, from the highest bit: the first bits of the key (19 in 4 KiB) | offset of the record | weight (0 or 1)
  *     record  length | key without the prefix | length | value
  *     length  one byte, or 0xff and a u32
  *
- * Removing or moving a record leaves a hole until the page is repacked. Checkpoints store this layout: change their version with it.
+ * The key bits decide most steps of a search without a cache miss. Removing a record leaves a hole until the page is repacked.
+ * Checkpoints store this layout: change their version with it.
  */
 import { copySpan, type KeyBuffer, matchLength } from "./key-buffer.ts";
 import { type Chunk, PAGE_BYTES, type PagePool } from "./page-pool.ts";
@@ -73,16 +74,14 @@ export class Page {
       return isBelow ? ~0 : ~this.count;
     }
     const rest = key.length - skip;
+    const headMask = ~this.#offsetMask;
+    const head = headOf(key.view, skip, rest) & headMask;
     let low = 0;
     let high = this.count;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      const record = this.#recordAt(middle);
-      const length = readLength(view, record);
-      const suffix = skipLength(view, record);
-      const limit = Math.min(length, rest);
-      const same = matchLength(view, suffix, key.view, skip, limit);
-      const order = same === limit ? length - rest : view.getUint8(suffix + same) - key.bytes[skip + same]!;
+      const other = view.getInt32(this.#slotAt(middle), true) & headMask;
+      const order = other === head ? this.#compare(middle, key) : (other >>> 2) - (head >>> 2);
       if (order === 0) return middle;
       if (order < 0) low = middle + 1;
       else high = middle;
@@ -125,25 +124,41 @@ export class Page {
     return sum;
   }
 
-  /** True if `insert` or `growValue` can take such a record without repacking. */
+  /** True if `insert` can take such a record without repacking. */
   fits(key: KeyBuffer, valueLength: number): boolean {
     if (this.#matchPrefix(key) < this.#prefixLength) return false;
-    return entryBytes(key.length - this.#prefixLength, valueLength) <= this.#top - this.count * SLOT_BYTES;
+    return entryBytes(key.length - this.#prefixLength, valueLength) <= this.#freeBytes;
   }
 
   /** Adds a record of weight 0. The caller writes its value. */
   insert(slot: number, key: KeyBuffer, valueLength: number): void {
-    const { view } = this;
-    for (let at = this.#slotAt(this.count++), end = this.#slotAt(slot); at > end; at -= SLOT_BYTES)
-      view.setInt32(at, view.getInt32(at - SLOT_BYTES, true), true);
+    this.#chunk.bytes.copyWithin(this.#slotAt(slot + 1), this.#slotAt(slot), this.#slotAt(this.count++));
     const length = key.length - this.#prefixLength;
-    copySpan(key.view, this.#prefixLength, view, this.#newRecord(slot, length, valueLength, 0), length);
+    const keyAt = this.#newRecord(length, valueLength);
+    copySpan(key.view, this.#prefixLength, this.view, keyAt, length);
+    this.#writeSlot(slot, headOf(this.view, keyAt, length), 0);
   }
 
-  /** Moves a record to where its value has more space. */
-  growValue(slot: number, valueLength: number): void {
-    this.usedBytes -= this.bytesAt(slot);
-    this.#copyRecord(this, slot, slot, valueLength);
+  /** Lengthens a value by moving it, and the records below it, into the free space. Returns false if that is not possible. */
+  growValue(slot: number, valueLength: number): boolean {
+    const { view } = this;
+    const lengthAt = this.#afterKey(slot);
+    const valueAt = skipLength(view, lengthAt);
+    const gain = valueLength - readLength(view, lengthAt);
+    if (gain > this.#freeBytes || lengthBytes(valueLength) !== valueAt - lengthAt) return false;
+    writeLength(view, lengthAt, valueLength);
+    const top = this.#base + this.#top;
+    this.#chunk.bytes.copyWithin(top - gain, top, valueAt + valueLength - gain);
+    const mask = this.#offsetMask;
+    const limit = (lengthAt - this.#base) << 1;
+    for (let at = this.#base, end = this.#slotAt(this.count); at < end; at += SLOT_BYTES) {
+      const word = view.getInt32(at, true);
+      // Without a branch, which would be mispredicted half of the time.
+      view.setInt32(at, word - ((gain << 1) & (((word & mask) - limit) >> 31)), true);
+    }
+    this.#top -= gain;
+    this.usedBytes += gain;
+    return true;
   }
 
   shrinkValue(slot: number, valueLength: number): void {
@@ -155,8 +170,7 @@ export class Page {
 
   remove(slot: number): void {
     this.usedBytes -= this.bytesAt(slot);
-    this.count--;
-    copySpan(this.view, this.#slotAt(slot + 1), this.view, this.#slotAt(slot), (this.count - slot) * SLOT_BYTES);
+    this.#chunk.bytes.copyWithin(this.#slotAt(slot), this.#slotAt(slot + 1), this.#slotAt(this.count--));
   }
 
   /** Size of a record with its slot. */
@@ -183,7 +197,7 @@ export class Page {
 
   /** Appends the records [from, to) of `source`. They must fit, and have this page's prefix. */
   appendFrom(source: Page, from: number, to: number): void {
-    for (let slot = from; slot < to; slot++) this.#copyRecord(source, slot, this.count++, source.valueLength(slot));
+    for (let slot = from; slot < to; slot++) this.#appendRecord(source, slot);
   }
 
   /** Upper bound of what `serialize` writes. */
@@ -222,6 +236,27 @@ export class Page {
     return this.#base + this.size - this.#prefixLength;
   }
 
+  get #freeBytes(): number {
+    return this.#top - this.count * SLOT_BYTES;
+  }
+
+  /** The bits of a slot that hold offset and weight. */
+  get #offsetMask(): number {
+    return ~(-2 << (32 - Math.clz32(this.size - 1)));
+  }
+
+  /** Orders a record against a key that has the page's prefix. */
+  #compare(slot: number, key: KeyBuffer): number {
+    const { view } = this;
+    const skip = this.#prefixLength;
+    const record = this.#recordAt(slot);
+    const length = readLength(view, record);
+    const suffix = skipLength(view, record);
+    const limit = Math.min(length, key.length - skip);
+    const same = matchLength(view, suffix, key.view, skip, limit);
+    return same === limit ? skip + length - key.length : view.getUint8(suffix + same) - key.bytes[skip + same]!;
+  }
+
   #matchPrefix(key: KeyBuffer): number {
     return matchLength(this.view, this.#prefixAt, key.view, 0, Math.min(this.#prefixLength, key.length));
   }
@@ -231,7 +266,7 @@ export class Page {
   }
 
   #recordAt(slot: number): number {
-    return this.#base + (this.view.getInt32(this.#slotAt(slot), true) >>> 1);
+    return this.#base + ((this.view.getInt32(this.#slotAt(slot), true) & this.#offsetMask) >>> 1);
   }
 
   #afterKey(slot: number): number {
@@ -239,36 +274,50 @@ export class Page {
     return skipLength(this.view, record) + readLength(this.view, record);
   }
 
-  /** Allocates a record, writes its two lengths and its slot. Returns the offset of its key. */
-  #newRecord(slot: number, keyLength: number, valueLength: number, weight: number): number {
+  /** Points a slot at the record that was allocated last. */
+  #writeSlot(slot: number, head: number, weight: number): void {
+    this.view.setInt32(this.#slotAt(slot), (head & ~this.#offsetMask) | (this.#top << 1) | weight, true);
+  }
+
+  /** Allocates a record and writes its two lengths. Returns the offset of its key. */
+  #newRecord(keyLength: number, valueLength: number): number {
     const bytes = entryBytes(keyLength, valueLength);
     this.usedBytes += bytes;
     this.#top -= bytes - SLOT_BYTES;
-    this.view.setInt32(this.#slotAt(slot), (this.#top << 1) | weight, true);
     const keyAt = writeLength(this.view, this.#base + this.#top, keyLength);
     writeLength(this.view, keyAt + keyLength, valueLength);
     return keyAt;
   }
 
-  #copyRecord(source: Page, from: number, to: number, valueLength: number): void {
+  #appendRecord(source: Page, from: number): void {
     const { view } = source;
     const record = source.#recordAt(from);
     const suffixLength = readLength(view, record);
     const afterKey = skipLength(view, record) + suffixLength;
     const keyLength = source.#prefixLength + suffixLength - this.#prefixLength;
-    const keyAt = this.#newRecord(to, keyLength, valueLength, source.weightAt(from));
+    const valueLength = readLength(view, afterKey);
+    const keyAt = this.#newRecord(keyLength, valueLength);
     // Under a shorter prefix, the end of the old one moves into the record.
     const moved = Math.max(0, keyLength - suffixLength);
     if (moved > 0) copySpan(view, source.#prefixAt + this.#prefixLength, this.view, keyAt, moved);
     copySpan(view, afterKey - keyLength + moved, this.view, keyAt + moved, keyLength - moved);
     const valueAt = skipLength(this.view, keyAt + keyLength);
-    copySpan(view, skipLength(view, afterKey), this.view, valueAt, readLength(view, afterKey));
+    copySpan(view, skipLength(view, afterKey), this.view, valueAt, valueLength);
+    this.#writeSlot(this.count++, headOf(this.view, keyAt, keyLength), source.weightAt(from));
   }
 }
 
 /** Size of a record with its slot. */
 export function entryBytes(keyLength: number, valueLength: number): number {
   return SLOT_BYTES + lengthBytes(keyLength) + keyLength + lengthBytes(valueLength) + valueLength;
+}
+
+/** The first four bytes of a key, padded with zeros. */
+function headOf(view: DataView, at: number, length: number): number {
+  if (length >= 4) return view.getInt32(at);
+  let head = 0;
+  for (let i = 0; i < length; i++) head |= view.getUint8(at + i) << (24 - 8 * i);
+  return head;
 }
 
 function lengthBytes(length: number): number {

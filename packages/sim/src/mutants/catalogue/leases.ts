@@ -130,8 +130,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     bug: "etcd, lease revocation before it was one transaction: its keys went one by one, each in a revision of its own.",
     expects: "C1 a revocation is one revision",
     module: "machine/dist/kv/kv.js",
-    find: "const txn = store.write(); for (let next = sorted.next(); next !== undefined; next = sorted.next()) {",
-    replace: "for (let next = sorted.next(); next !== undefined; next = sorted.next()) { const txn = store.write();",
+    find: "const txn = store.write(); for (const key of keys) {",
+    replace: "for (const key of keys) { const txn = store.write();",
     also: [
       {
         module: "machine/dist/kv/kv.js",
