@@ -110,6 +110,8 @@ function metricsSourcesOf(
     diskFreeBytes: () => server.disk.freeBytes,
     control: () => ({
       memory: server.memory.sample(),
+      indexBytes: server.machine.parts.store.index.allocatedBytes,
+      raftLogBytes: member.logBytes,
       level: server.controller.status.memory,
       isRefusing: server.isMemoryLow,
       autoDefrags: server.controller.defragmenter.counts,

@@ -31,6 +31,7 @@ import { NodeBackends } from "./node-backends.ts";
 import { DiskGuard } from "./node-disk-guard.ts";
 import { EtcdCopy } from "./node-etcd-copy.ts";
 import { handOver } from "./node-hand-over.ts";
+import { IndexCheckpoints } from "./node-index-checkpoints.ts";
 import { NodeMemory } from "./node-memory.ts";
 import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
 import type { PeerRequest } from "./node-peer-client.ts";
@@ -87,6 +88,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   readonly #backends: NodeBackends;
   readonly #guard: DiskGuard;
   readonly #etcdCopy: EtcdCopy;
+  readonly #checkpoints: IndexCheckpoints;
   #ticker: NodeJS.Timeout | undefined;
   #isStopping = false;
 
@@ -119,6 +121,11 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       dir: options.dir,
       backend: () => backends.desk.backend,
       hasRoom: () => this.disk.room === "enough",
+      logger: deps.logger,
+    });
+    this.#checkpoints = new IndexCheckpoints({
+      host: this.host,
+      hasSpace: (bytes) => (this.disk.freeBytes ?? Infinity) > bytes + 2 * LOW_DISK_BYTES,
       logger: deps.logger,
     });
     this.memory = new NodeMemory(() => this.machine, options.memoryLimitBytes);
@@ -167,6 +174,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     if (this.#options.initialElectionTickAdvance) void this.#advanceTicks(peers.map(([id]) => id));
     this.#guard.start();
     this.controller.start();
+    this.#checkpoints.start();
     const { member, metrics, logger } = { ...this.#options, ...this.#deps };
     const lines = new TickLines(member.tickMs, logger);
     this.#ticker = setInterval(() => {
@@ -190,9 +198,10 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   async stop(): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;
+    this.controller.stop();
+    await this.#checkpoints.stop();
     clearInterval(this.#ticker);
     this.#guard.stop();
-    this.controller.stop();
     this.endWaits();
     this.storage.endWaits?.();
     await new Promise<void>((done) => this.host.stop(done));

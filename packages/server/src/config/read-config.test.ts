@@ -110,6 +110,8 @@ describe("server/config/read-config, what is taken", () => {
         initialCorruptCheck: "quick",
         watchProgressNotifyIntervalMs: 600_000,
         bootstrapDefragThresholdMegabytes: 0,
+        autoDefrag: true,
+        memoryLimitBytes: 0,
         peerSkipClientSanVerification: false,
         maxLearners: 1,
         forceNewCluster: false,

@@ -82,6 +82,8 @@ export type EventLoopDelay = {
 
 export type ControlFigures = {
   readonly memory: MemorySample;
+  readonly indexBytes: number;
+  readonly raftLogBytes: number;
   readonly level: MemoryLevel;
   readonly isRefusing: boolean;
   readonly autoDefrags: { readonly succeeded: number; readonly failed: number };

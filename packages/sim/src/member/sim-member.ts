@@ -12,6 +12,7 @@ import type { Timeline } from "../world/event-queue.ts";
 import { MemberClock } from "../world/member-clock.ts";
 import { SimDisk } from "../world/sim-disk.ts";
 import { SimLog } from "../world/sim-log.ts";
+import { startCheckpoints } from "./index-checkpoints.ts";
 import { openState } from "./open-state.ts";
 import { Process, type SimHost, type World } from "./process.ts";
 import { ProcessServer, type ProcessServerDeps } from "./process-server.ts";
@@ -138,6 +139,7 @@ export class SimMember {
     });
     this.#running = { process, host: process.host, server, clock, log: opened };
     server.start();
+    startCheckpoints(process.host, server.timers);
     return this.#running;
   }
 
@@ -148,6 +150,7 @@ export class SimMember {
     running.process.halt();
     this.#disk.lose(loss, this.#random);
     this.#backend = SimBackend.copyOf(running.host.backend.crash(this.#random.chance(0.5)));
+    this.#backend.indexCheckpoint = running.host.backend.indexCheckpoint;
   }
 
   /** The process ends in good order. */
@@ -212,6 +215,7 @@ export class SimMember {
       compactionBatchRows: settings.compactionBatchRows,
       compactionPauseMs: 10,
       ...(settings.sliceUnits === undefined ? {} : { applyBudget: settings.sliceUnits }),
+      ...(settings.snapshotBytes === undefined ? {} : { snapshotBytes: settings.snapshotBytes }),
       autoCompaction:
         settings.autoCompactionMs === undefined
           ? { mode: "off" }

@@ -42,6 +42,7 @@ function describeMember({ member }: SimOptions): string[] {
     member.checkpointIntervalMs === undefined ? "" : `lease checkpoints every ${member.checkpointIntervalMs} ms`,
     member.autoCompactionMs === undefined ? "" : `compaction every ${member.autoCompactionMs} ms`,
     member.memoryBytes === undefined ? "" : `memory ${kib(member.memoryBytes)}, automatic defragmentation`,
+    member.snapshotBytes === undefined ? "" : `a snapshot after ${counted(member.snapshotBytes, "byte")}`,
     member.quotaBytes === undefined ? "" : `quota ${kib(member.quotaBytes)}`,
   ].filter((text) => text !== "");
   return [

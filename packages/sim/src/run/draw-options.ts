@@ -104,6 +104,7 @@ function drawMember(prng: Prng, mix: Mix): MemberSettings {
     autoCompactionMs: rare.chance(0.2) ? between(rare, 2, 15) * 1000 : undefined,
     quotaBytes: rare.chance(0.04) ? rare.pick([128, 256, 512]) * KIB : undefined,
     memoryBytes: rare.chance(0.3) ? rare.pick([16, 64, 16_384, 16_384]) * KIB : undefined,
+    snapshotBytes: prng.fork("snapshotBytes").pick([undefined, undefined, 500, 4_000, 30_000]),
     clockRates: drawClocks(prng.fork("clocks"), mix.voters + mix.spares),
     versions: drawVersions(prng.fork("versions"), mix),
   };

@@ -49,6 +49,7 @@ const MEMBER = {
   checkpointIntervalMs: optional(whole),
   autoCompactionMs: optional(whole),
   quotaBytes: optional(whole),
+  snapshotBytes: optional(whole),
   memoryBytes: optional(whole),
   clockRates: list(number),
   versions: list(text),
@@ -99,8 +100,16 @@ export function formatPlan({ seed, options, faults }: Plan): string {
 /** @throws PlanError where the text is anything but a whole plan. */
 export function parsePlan(source: string): Plan {
   const { seed, options, faults } = parse(source, "plan", plan) as Plan;
-  const { checkpointIntervalMs, autoCompactionMs, quotaBytes, memoryBytes, sliceUnits } = options.member;
-  const member = { ...options.member, checkpointIntervalMs, autoCompactionMs, quotaBytes, memoryBytes, sliceUnits };
+  const { checkpointIntervalMs, autoCompactionMs, quotaBytes, memoryBytes, snapshotBytes, sliceUnits } = options.member;
+  const member = {
+    ...options.member,
+    checkpointIntervalMs,
+    autoCompactionMs,
+    quotaBytes,
+    memoryBytes,
+    snapshotBytes,
+    sliceUnits,
+  };
   const maxOperations = (options.workload.maxOperations as number | null) ?? Infinity;
   const read = { seed, options: { ...options, member, workload: { ...options.workload, maxOperations } }, faults };
   checkSizes(read.options);

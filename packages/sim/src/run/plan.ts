@@ -87,6 +87,8 @@ export type MemberSettings = {
   readonly compactionBatchRows: number;
   /** How much is applied in a step, and read in a slice, in units of mvcc's budgets; undefined: as in a server, which is more than most requests need. */
   readonly sliceUnits: number | undefined;
+  /** The byte bounds of the in-memory raft log derive from it; undefined for the default. */
+  readonly snapshotBytes?: number | undefined;
   readonly checkpointIntervalMs: number | undefined;
   readonly autoCompactionMs: number | undefined;
   readonly quotaBytes: number | undefined;

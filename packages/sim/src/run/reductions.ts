@@ -122,6 +122,7 @@ function plainerMembers(plan: Plan): Plan[] {
     { checkpointIntervalMs: undefined },
     { autoCompactionMs: undefined },
     { quotaBytes: undefined },
+    { snapshotBytes: undefined },
     { memoryBytes: undefined },
     { sliceUnits: undefined },
   ];
