@@ -35,7 +35,7 @@ const GROUPS: Readonly<Record<string, () => Result[] | Promise<Result[]>>> = {
 
 /** Runs one group in a process of its own: what the others left on the heap and in the compiler is none of its business. */
 function runApart(name: string): Result[] {
-  const lines = execFileSync(process.execPath, [import.meta.filename, ALONE, name], {
+  const lines = execFileSync(process.execPath, ["--expose-gc", import.meta.filename, ALONE, name], {
     encoding: "utf8",
     stdio: ["ignore", "pipe", "inherit"],
   });

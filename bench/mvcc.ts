@@ -27,8 +27,12 @@ class ForgetfulBackend extends MemoryBackend {
   override delete(): void {}
 }
 
-function collectGarbage(): void {
-  (globalThis as { gc?: () => void }).gc?.();
+/** Live bytes on the heap and in ArrayBuffers. */
+function usedBytes(): number {
+  // The second collection waits until the first has released its ArrayBuffers.
+  for (let i = 0; i < 2; i++) (globalThis as { gc?: () => void }).gc?.();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return heapUsed + arrayBuffers;
 }
 
 function putAll(store: Store, count: number, value: Uint8Array, offset = 0): void {
@@ -57,12 +61,10 @@ function stepped(step: () => boolean): { readonly longest: number; readonly p99:
 }
 
 function benchIndex(): Result[] {
-  collectGarbage();
-  const before = process.memoryUsage().heapUsed;
+  const before = usedBytes();
   const store = openStore(new ForgetfulBackend());
   const put = microseconds(KEYS, () => putAll(store, KEYS, VALUE));
-  collectGarbage();
-  const used = (process.memoryUsage().heapUsed - before) / MIB;
+  const used = (usedBytes() - before) / MIB;
   const overwrite = microseconds(ROUNDS_OF_PUTS, () => putAll(store, ROUNDS_OF_PUTS, VALUE));
   return [
     atMost("mvcc/index-1M-keys", used, "MiB", 200),

@@ -44,14 +44,14 @@ export class Caller {
   }
 
   /** A linearizable read of one key. */
-  async get(key: string): Promise<RangeResponse> {
-    const request = newRangeRequest({ key: new TextEncoder().encode(key) });
+  async get(key: Uint8Array): Promise<RangeResponse> {
+    const request = newRangeRequest({ key });
     return decodeRangeResponse(await this.call(KVService.range.path, encodeRangeRequest(request)));
   }
 
   /** The store's revision: it counts every put that was applied, whatever a load generator believes. */
   async revision(): Promise<number> {
-    return (await this.get("revision")).header?.revision ?? 0;
+    return (await this.get(ALL_KEYS.key)).header?.revision ?? 0;
   }
 
   async countKeys(): Promise<number> {

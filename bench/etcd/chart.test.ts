@@ -2,17 +2,19 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { chartPage } from "./chart.ts";
 import { Figures } from "./figures.ts";
+import { ROWS } from "./rows.ts";
 
 const machine = { cores: 2, model: "any", memoryGb: 1, kernel: "6", node: "v24", syncMicros: 100, load: 0 };
-const run = { machine, etcd: "etcd", ours: "quorate", command: "", rounds: 1, at: new Date(0) };
+const rows = ROWS.map((row) => ({ ...row, baseline: "etcd" }));
+const run = { machine, rows, ours: "quorate", command: "", at: new Date(0) };
 
 test("twice the rate is drawn as better, twice the latency as worse, and a row of one side not at all", () => {
   const figures = new Figures();
   for (const row of ["put3", "lat3"] as const) {
-    figures.add("etcd", row, 100);
-    figures.add("ours", row, 200);
+    figures.add("baseline", row, 1, 100);
+    figures.add("ours", row, 1, 200);
   }
-  figures.add("ours", "loop", 5);
+  figures.add("ours", "loop", 1, 5);
   const lines = chartPage({ ...run, figures }).match(/^<tr>.*/gm) ?? [];
   assert.equal(lines.length, 2);
   assert.match(lines[0]!, /2\.0 times better.*"better" style="left:33%;width:17%"/);

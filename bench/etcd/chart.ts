@@ -1,6 +1,6 @@
 /** A run as one page without scripts: a bar for each row, to the right of etcd's line where ours is better and to the left where it is worse. */
-import { type Figures, ROWS, type Row } from "./figures.ts";
-import { formatFigure, machineText, type Run } from "./report.ts";
+import { type Figures, median } from "./figures.ts";
+import { formatFigure, machineText, type Run, type RunRow } from "./report.ts";
 
 /** The scale is logarithmic, so that twice as good and twice as bad are equally long. Bars end at its ends. */
 const WORST = 1 / 4;
@@ -17,11 +17,10 @@ tbody tr:nth-child(odd) { background: #f3f5f8 }
 .scale i { position: absolute; top: 20%; bottom: 20% }
 .better { background: #1769aa }
 .worse { background: #d9730d }
-.scale .level { top: 0; bottom: 0; border-left: 1px solid #1c2430 }
-.scale .aim { top: 8%; bottom: 8%; border-left: 3px solid #8a94a3 }`;
+.scale .level { top: 0; bottom: 0; border-left: 1px solid #1c2430 }`;
 
-export function chartPage({ figures, machine, etcd, ours, rounds, at }: Run): string {
-  const title = escaped(`${ours} against ${etcd}`);
+export function chartPage({ figures, machine, rows, ours, at }: Run): string {
+  const title = escaped(`${ours} against etcd`);
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -29,33 +28,32 @@ export function chartPage({ figures, machine, etcd, ours, rounds, at }: Run): st
 <title>${title}</title>
 <style>${STYLE}</style>
 <h1>${title}</h1>
-<p>${at.toISOString().slice(0, 10)}, medians of ${rounds} rounds. ${escaped(machineText(machine))}.</p>
-<p>The black line is etcd, a grey mark is the aim. The scale is logarithmic.</p>
+<p>${at.toISOString().slice(0, 10)}, medians of paired rounds. ${escaped(machineText(machine))}.</p>
+<p>The black line is the baseline. The scale is logarithmic.</p>
 <table>
-<thead><tr><th>work<th>${escaped(etcd)}<th>${escaped(ours)}<th><th></thead>
+<thead><tr><th>work<th colspan="2">baseline<th>${escaped(ours)}<th><th></thead>
 <tbody>
-${ROWS.flatMap((row) => lineOf(row, figures)).join("\n")}
+${rows.flatMap((row) => lineOf(row, figures)).join("\n")}
 </table>
 </html>
 `;
 }
 
 /** None for a row that was not measured on both sides. */
-function lineOf(row: Row, figures: Figures): string[] {
-  const ratio = figures.ratio(row.name);
+function lineOf(row: RunRow, figures: Figures): string[] {
+  const ratio = median(figures.ratios(row.name));
   if (ratio === undefined) return [];
-  const gainOf = (of: number): number => (row.isMoreBetter ? of : 1 / of);
-  const gain = gainOf(ratio);
+  const gain = row.isMoreBetter ? ratio : 1 / ratio;
   const kind = gain >= 1 ? "better" : "worse";
   const [level, end] = [percentOf(1), percentOf(gain)];
   const marks = [
     `<i class="${kind}" style="left:${Math.min(level, end)}%;width:${Math.abs(end - level)}%"></i>`,
     `<i class="level" style="left:${level}%"></i>`,
-    row.aim === undefined ? "" : `<i class="aim" style="left:${percentOf(gainOf(row.aim))}%"></i>`,
   ];
   const cells = [
     `<th scope="row">${escaped(row.work)}`,
-    `<td>${formatFigure(figures, "etcd", row)}`,
+    `<td>${escaped(row.baseline)}`,
+    `<td>${formatFigure(figures, "baseline", row)}`,
     `<td>${formatFigure(figures, "ours", row)}`,
     `<td>${Math.max(gain, 1 / gain).toFixed(1)} times ${kind}`,
     `<td class="scale">${marks.join("")}`,

@@ -1,26 +1,39 @@
 /**
  * One or three members of a system as child processes, on free ports of loopback and a folder of their own. Default settings but for the log
- * level. Ended by process id; never two clusters at once.
+ * level. Ended by process id.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { ClusterService, encodeMemberAddRequest, newMemberAddRequest, type StatusResponse } from "@quorate/proto";
-import { Caller, withCaller } from "./caller.ts";
+import {
+  ClusterService,
+  decodeMemberAddResponse,
+  encodeMemberAddRequest,
+  encodeMemberRemoveRequest,
+  newMemberAddRequest,
+  type StatusResponse,
+} from "@quorate/proto";
+import { type Caller, withCaller } from "./caller.ts";
+import { keyOf } from "./keys.ts";
 import { cpuSeconds, type Memory, memoryOf } from "./process-figures.ts";
 import type { System } from "./systems.ts";
 
 const HOST = "127.0.0.1";
-const READY_WITHIN_MS = 30_000;
-const STOPPED_WITHIN_MS = 20_000;
+/** Both limits allow for a store of tens of gigabytes. */
+const READY_WITHIN_MS = 600_000;
+const STOPPED_WITHIN_MS = 300_000;
 const POLL_MS = 20;
 /** The end of a failed member's log that is worth showing. */
 const LOG_TAIL_CHARS = 2_000;
 
-/** Flags for loads that can exceed the default quota. */
-export const LARGE_QUOTA: readonly string[] = ["--quota-backend-bytes", String(32 * 2 ** 30)];
+/** A quota of 32 GiB plus `extraBytes`, for loads that can exceed the default. */
+export function quotaFlags(extraBytes: number): string[] {
+  return ["--quota-backend-bytes", String(32 * 2 ** 30 + extraBytes)];
+}
+
+export const LARGE_QUOTA: readonly string[] = quotaFlags(0);
 
 export type ClusterOptions = {
   readonly system: System;
@@ -46,13 +59,13 @@ type Member = {
 };
 
 export class Cluster {
-  readonly system: System;
-  readonly #members: Member[];
+  readonly #options: ClusterOptions;
+  #members: readonly Member[];
   /** Which member leads. */
   readonly leader: number;
 
-  private constructor(system: System, members: Member[], leader: number) {
-    this.system = system;
+  private constructor(options: ClusterOptions, members: Member[], leader: number) {
+    this.#options = options;
     this.#members = members;
     this.leader = leader;
   }
@@ -62,54 +75,48 @@ export class Cluster {
     const members = await spawnMembers(options);
     try {
       for (const member of members) await untilHealthy(member);
-      return new Cluster(options.system, members, await findLeader(members));
+      return new Cluster(options, members, await findLeader(members));
     } catch (error) {
       await killAll(members);
       throw error;
     }
   }
 
-  /** Starts one member and resolves as soon as a linearizable read is answered. @returns with it the milliseconds since the spawn. */
-  static async startUntilRead(options: ClusterOptions): Promise<{ cluster: Cluster; elapsedMs: number }> {
+  /** Starts a stopped cluster of one member on its data. Returns the milliseconds until it answers a linearizable read. */
+  async startAgain(): Promise<number> {
     const startedAt = performance.now();
-    const members = await spawnMembers({ ...options, members: 1 });
-    try {
-      const member = members[0] as Member;
-      await poll(member, async () => {
-        const caller = new Caller(HOST, member.clientPort);
-        try {
-          await caller.get("key");
-          return true;
-        } finally {
-          caller.close();
-        }
-      });
-      return { cluster: new Cluster(options.system, members, 0), elapsedMs: performance.now() - startedAt };
-    } catch (error) {
-      await killAll(members);
-      throw error;
-    }
-  }
-
-  /** Adds a member. @returns the milliseconds from its spawn until it has applied what the leader had applied then. */
-  async join(options: Pick<ClusterOptions, "folder" | "flags">): Promise<number> {
-    const place = placeOf(this.#members.length, await freePorts(2));
-    const caller = new Caller(HOST, this.leaderPort);
-    const peerURLs = [place.peerUrl];
-    await caller.call(ClusterService.memberAdd.path, encodeMemberAddRequest(newMemberAddRequest({ peerURLs })));
-    const goal = await caller.revision();
-    caller.close();
-    const startedAt = performance.now();
-    const entries = [...this.#members.map(({ entry }) => entry), place.entry];
-    const member = spawnMember(
-      { ...options, system: this.system },
-      place,
-      ["--initial-cluster-state", "existing"],
-      entries,
-    );
-    this.#members.push(member);
-    await poll(member, async () => ((await statusOf(member)).header?.revision ?? 0) >= goal);
+    this.#members = await spawnMembers(this.#options);
+    const hasKey = async (caller: Caller): Promise<boolean> => (await caller.get(keyOf(0))).kvs.length === 1;
+    await poll(this.#members[0] as Member, () => withCaller(this.leaderPort, hasKey));
     return performance.now() - startedAt;
+  }
+
+  /** Adds a member, measures from its start until it has the leader's revision, and removes it again. */
+  joinAndLeave(): Promise<{ elapsedMs: number; cpuSeconds: number }> {
+    return withCaller(this.leaderPort, async (caller) => {
+      const place = placeOf(this.#members.length, await freePorts(2));
+      const add = encodeMemberAddRequest(newMemberAddRequest({ peerURLs: [place.peerUrl] }));
+      const added = decodeMemberAddResponse(await caller.call(ClusterService.memberAdd.path, add));
+      const measured = await this.#catchUp(place, await caller.revision());
+      await caller.call(ClusterService.memberRemove.path, encodeMemberRemoveRequest({ ID: added.member?.ID ?? 0n }));
+      removeFolder(join(this.#options.folder, place.name));
+      return measured;
+    });
+  }
+
+  async #catchUp(place: Place, revision: number): Promise<{ elapsedMs: number; cpuSeconds: number }> {
+    // The new member may ask any member for the membership. A linearizable read waits until that one has applied the change.
+    for (const { clientPort } of this.#members) await withCaller(clientPort, (caller) => caller.revision());
+    const entries = [...this.#members, place].map(({ entry }) => entry);
+    const [cpuBefore, startedAt] = [this.cpuSeconds(), performance.now()];
+    const member = spawnMember(this.#options, place, ["--initial-cluster-state", "existing"], entries);
+    try {
+      await poll(member, async () => ((await statusOf(member)).header?.revision ?? 0) >= revision);
+      const elapsedMs = performance.now() - startedAt;
+      return { elapsedMs, cpuSeconds: this.cpuSeconds() + cpuSeconds(member.pid) - cpuBefore };
+    } finally {
+      await stopMember(member, "SIGKILL");
+    }
   }
 
   get leaderPort(): number {

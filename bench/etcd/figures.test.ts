@@ -1,26 +1,31 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { Figures, ROWS, type Row, type RowName, verdict } from "./figures.ts";
+import { Figures, median, verdict } from "./figures.ts";
+import { ROWS, type Row, type RowName } from "./rows.ts";
 
 const row = (name: RowName): Row => ROWS.find((one) => one.name === name) as Row;
 
 describe("bench/figures", () => {
   it("takes the middle of an odd number of rounds, and the mean of the two in the middle of an even one", () => {
+    assert.deepEqual([median([9, 1, 4]), median([4, 10, 2, 8]), median([])], [4, 6, undefined]);
+  });
+
+  it("pairs figures by round, also after one side has failed", () => {
     const figures = new Figures();
-    for (const value of [9, 1, 4]) figures.add("etcd", "put3", value);
-    for (const value of [4, 10, 2, 8]) figures.add("ours", "put3", value);
-    assert.equal(figures.median("etcd", "put3"), 4);
-    assert.equal(figures.median("ours", "put3"), 6);
-    assert.equal(figures.first("etcd", "put3"), 9);
-    assert.deepEqual(figures.spread("ours", "put3"), [2, 10]);
-    assert.equal(figures.median("ours", "get3"), undefined);
+    for (const round of [1, 2, 3]) {
+      if (round !== 2) figures.add("baseline", "put3", round, 10 * round);
+      figures.add("ours", "put3", round, 20 * round * round);
+    }
+    assert.deepEqual(figures.ratios("put3"), [2, 6]);
+    assert.deepEqual(figures.values("ours", "put3"), [20, 80, 180]);
+    assert.deepEqual(figures.ratios("get3"), []);
   });
 
   it("wants a throughput to reach its bounds from above, and a cost from below", () => {
     for (const [name, ratio, want] of [
-      ["put3", 2.99, "missed"],
-      ["put3", 3, "met"],
-      ["put3", 4, "aim"],
+      ["cold3", 2.99, "missed"],
+      ["cold3", 3, "met"],
+      ["cold3", 4, "aim"],
       ["cpu3", 0.41, "missed"],
       ["cpu3", 0.4, "met"],
       ["cpu3", 0.25, "aim"],

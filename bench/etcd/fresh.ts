@@ -2,27 +2,25 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { Caller } from "./caller.ts";
 import { Cluster } from "./cluster.ts";
-import type { RowName } from "./figures.ts";
 import { singlePut } from "./messages.ts";
-import { lonePuts, PUT_PATH, record, type Turn } from "./scenarios.ts";
+import { lonePuts, PUT_PATH } from "./scenarios.ts";
+import type { Turn } from "./turn.ts";
 
 /** Writes do not wait for each other: one that went down with the leader says nothing of when the next is taken. */
 const WRITE_EVERY_MS = 10;
 const GIVE_UP_MS = 30_000;
 
-export const FRESH: readonly RowName[] = ["idle", "first", "failover"];
-
 export async function fresh(turn: Turn): Promise<void> {
   const cluster = await Cluster.start({ system: turn.system, members: 3, folder: turn.folder });
   try {
     const { residentMb, anonymousMb } = cluster.leaderMemory();
-    record(turn, "idle", residentMb);
-    turn.log(`    of these ${anonymousMb.toFixed(0)} MB without pages of files`);
+    turn.record("idle", residentMb);
+    turn.log(`    of these ${anonymousMb.toFixed(0)} MiB without pages of files`);
     const scale = { ...turn.scale, warmUpSeconds: 0, seconds: 1 };
-    record(turn, "first", (await lonePuts({ ...turn, scale }, cluster)).p50Micros);
-    record(turn, "failover", await failOver(cluster));
+    if (turn.wants("first")) turn.record("first", (await lonePuts({ ...turn, scale }, cluster)).p50Micros);
+    if (turn.wants("failover")) turn.record("failover", await failOver(cluster));
   } finally {
-    await cluster.stop();
+    await cluster.kill();
   }
 }
 

@@ -41,7 +41,10 @@ const run = promisify(execFile);
 
 /** @throws Error when a request failed, or h2load says nothing that can be read. */
 export async function h2loadThroughput(job: H2loadJob): Promise<H2loadResult> {
-  const { stdout } = await invoke(job, [`-D${job.seconds * 1_000}ms`, `--warm-up-time=${job.warmUpSeconds * 1_000}ms`]);
+  const { stdout } = await invoke(job, [
+    `-D${Math.round(job.seconds * 1_000)}ms`,
+    `--warm-up-time=${Math.round(job.warmUpSeconds * 1_000)}ms`,
+  ]);
   const perSecond = number(stdout, /finished in [^,]+, ([\d.]+) req\/s/);
   const answers = number(stdout, /(\d+) succeeded/);
   const dataBytes = number(stdout, /headers \(space savings [^)]*\), [^(]*\((\d+)\) data/);
@@ -55,7 +58,7 @@ export type Latency = { readonly p50Micros: number; readonly perSecond: number }
 export async function h2loadLatency(job: H2loadJob): Promise<Latency> {
   const logPath = join(job.folder, "h2load.tsv");
   rmSync(logPath, { force: true });
-  await invoke(job, [`-D${(job.warmUpSeconds + job.seconds) * 1_000}ms`, `--log-file=${logPath}`]);
+  await invoke(job, [`-D${Math.round((job.warmUpSeconds + job.seconds) * 1_000)}ms`, `--log-file=${logPath}`]);
   const micros: number[] = [];
   let startsAt = 0;
   for (const line of readFileSync(logPath, "latin1").split("\n")) {
@@ -72,7 +75,7 @@ function invoke(job: H2loadJob, timing: readonly string[]): Promise<{ stdout: st
   const bodyPath = join(job.folder, "h2load-body");
   writeFileSync(bodyPath, framed(job.request));
   const load = [`-c${job.connections}`, `-m${job.streams}`, "-d", bodyPath];
-  const limitMs = (job.warmUpSeconds + job.seconds + 30) * 1_000;
+  const limitMs = Math.ceil(job.warmUpSeconds + job.seconds + 30) * 1_000;
   const headers = job.token === undefined ? HEADERS : [...HEADERS, "-H", `token: ${job.token}`];
   const url = `${job.isSecured ? "https" : "http"}://127.0.0.1:${job.port}${job.path}`;
   return run(job.h2load, [...load, ...timing, ...headers, url], { timeout: limitMs });

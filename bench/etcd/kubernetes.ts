@@ -1,21 +1,33 @@
 /** Three members under the loads that imitate Kubernetes. */
-import { Cluster, LARGE_QUOTA } from "./cluster.ts";
+import { type Cluster, LARGE_QUOTA } from "./cluster.ts";
 import { runLoad } from "./loader.ts";
-import { type LoadTurn, noteLeader, record, type Turn } from "./scenarios.ts";
+import { MIB } from "./process-figures.ts";
+import { type LoadTurn, type Turn, withCluster } from "./turn.ts";
 
 const CONNECTIONS = 10;
 const WRITTEN = { objects: 10_000, valueBytes: [2_000, 2_000], watchers: 1 } as const;
+/** One watcher for each of three API servers. */
+const STEADY = { valueBytes: [2_000, 20_000], watchers: 3 } as const;
 
-export async function kubernetes(turn: Turn): Promise<void> {
-  const cluster = await Cluster.start({ ...turn, members: 3, flags: LARGE_QUOTA });
-  try {
+export function kubernetes(turn: Turn): Promise<void> {
+  return withCluster(turn, { members: 3, flags: LARGE_QUOTA }, async (cluster) => {
     const { perSecond, cpuMicros } = await kubernetesLoad(turn, cluster);
-    record(turn, "kube", perSecond);
-    record(turn, "kubecpu", cpuMicros);
-    await noteLeader(turn, cluster);
-  } finally {
-    await cluster.kill();
-  }
+    turn.record("kube", perSecond);
+    turn.record("kubecpu", cpuMicros);
+  });
+}
+
+export function steady(turn: Turn): Promise<void> {
+  return withCluster(turn, { members: 3, flags: LARGE_QUOTA }, async ({ leaderPort, leaderPid }) => {
+    const { steadyObjects: objects, compactSeconds } = turn.scale;
+    const job = { port: leaderPort, connections: CONNECTIONS, ...STEADY, objects, compactSeconds, leaderPid };
+    const result = await runLoad(turn, "steadyState", job);
+    turn.record("steady-rate", result.perSecond);
+    turn.record("steady-p99", result.p99Ms);
+    turn.record("steady-dbsize", result.dbSize / MIB);
+    turn.record("steady-anon", result.anonymousMb);
+    turn.log(`    ${result.lists} lists, ${result.compactions} compactions`);
+  });
 }
 
 /** Returns the rate of writes, and the CPU of all members per write. */

@@ -1,17 +1,136 @@
-/** One member with a large store: filling it, its memory, restarting it and compacting it. */
-import { Cluster, LARGE_QUOTA } from "./cluster.ts";
+/** The scenarios with a large store: filling it, its memory, restarts, compaction, and sending it to a new member. */
+import { withCaller } from "./caller.ts";
+import { Cluster, LARGE_QUOTA, quotaFlags } from "./cluster.ts";
+import { secondsSince } from "./connections.ts";
+import { runLoad } from "./loader.ts";
 import type { DataSet } from "./loads.ts";
-import { fillLoad, record, type Turn } from "./scenarios.ts";
+import { recordLoopDelay, withLoopSampler } from "./loop-delay.ts";
+import { MIB } from "./process-figures.ts";
+import { fillLoad, STREAMS, writtenOnce } from "./scenarios.ts";
+import { settle, type Turn, withCluster } from "./turn.ts";
+
+const SMALL_VALUE_BYTES = 100;
+const LARGE_VALUE_BYTES = 16_000;
+/** The strict check would delay each change of membership by five seconds. */
+const JOIN_FLAGS = ["--snapshot-count", "1000", "--strict-reconfig-check=false", ...LARGE_QUOTA];
+/** Both systems keep the last 5,000 entries for followers. These small ones push the fill out of the log. */
+const JOIN_LAST_PUTS = { connections: 8, streams: STREAMS, count: 7_000, keys: 1 };
 
 export function writtenTwice(keys: number): DataSet {
-  return { keys, valueBytes: 100, passes: 2 };
+  return { keys, valueBytes: SMALL_VALUE_BYTES, passes: 2 };
 }
 
 export async function largeStore(turn: Turn): Promise<void> {
-  const cluster = await Cluster.start({ ...turn, members: 1, flags: LARGE_QUOTA });
+  const { record, wants, side } = turn;
+  const keys = turn.scale.largeKeys;
+  if (side === "baseline" && !wants("fill", "anon", "restart", "compact", "dbsize")) return;
+  await withCluster(turn, { members: 1, flags: LARGE_QUOTA }, async (cluster) => {
+    record("fill", await fillLoad(turn, cluster, writtenTwice(keys)));
+    await settle();
+    record("anon", cluster.leaderMemory().anonymousMb);
+    // The crash comes first, so that it cannot benefit from what a shutdown writes.
+    if (wants("crash") && side === "ours") record("crash", await restart(turn, cluster, "SIGKILL", keys));
+    if (wants("restart")) record("restart", await restart(turn, cluster, "SIGTERM", keys));
+    if (wants("compact", "dbsize")) await compact(turn, cluster);
+    await checkKeyCount(cluster, keys);
+  });
+}
+
+/** Returns the seconds from the new start to the first read. */
+async function restart({ log }: Turn, cluster: Cluster, signal: "SIGTERM" | "SIGKILL", keys: number): Promise<number> {
+  const signalledAt = performance.now();
+  await (signal === "SIGTERM" ? cluster.stop() : cluster.kill());
+  log(`    the member exited ${secondsSince(signalledAt).toFixed(1)} s after ${signal}`);
+  const elapsedMs = await cluster.startAgain();
+  await checkKeyCount(cluster, keys);
+  return elapsedMs / 1_000;
+}
+
+function compact({ record, log }: Turn, cluster: Cluster): Promise<void> {
+  return withCaller(cluster.leaderPort, async (caller) => {
+    const [revision, before] = [await caller.revision(), await caller.status()];
+    const startedAt = performance.now();
+    await caller.compact({ revision, physical: true });
+    record("compact", secondsSince(startedAt));
+    const { dbSize, dbSizeInUse } = await caller.status();
+    record("dbsize", dbSize / MIB);
+    log(`    ${(dbSizeInUse / MIB).toFixed(0)} MiB in use; dbSize was ${(before.dbSize / MIB).toFixed(0)} MiB before`);
+  });
+}
+
+async function checkKeyCount(cluster: Cluster, keys: number): Promise<void> {
+  const count = await withCaller(cluster.leaderPort, (caller) => caller.countKeys());
+  if (count !== keys) throw new Error(`the store has ${count} keys instead of ${keys}`);
+}
+
+export function manyKeys(turn: Turn): Promise<void> {
+  return scaleRun(turn, "many", turn.scale.scaleKeys, SMALL_VALUE_BYTES);
+}
+
+export function manyBytes(turn: Turn): Promise<void> {
+  return scaleRun(turn, "big", (turn.scale.scaleGb * 1e9) / LARGE_VALUE_BYTES, LARGE_VALUE_BYTES);
+}
+
+/** The baseline gets a tenth of the keys. */
+async function scaleRun(turn: Turn, prefix: "many" | "big", allKeys: number, valueBytes: number): Promise<void> {
+  const keys = Math.ceil(turn.side === "baseline" ? allKeys / 10 : allKeys);
+  await withCluster(
+    withLoopSampler(turn),
+    { members: 1, flags: quotaFlags(2 * keys * valueBytes) },
+    async (cluster) => {
+      const emptyMb = cluster.leaderMemory().anonymousMb;
+      const fill = (): Promise<number> => fillLoad(turn, cluster, { keys, valueBytes, passes: 1 });
+      const seconds = await recordLoopDelay(turn, cluster, `${prefix}-loop`, fill);
+      turn.record(`${prefix}-fill`, (seconds * 1e6) / keys);
+      await settle();
+      const { anonymousMb } = cluster.leaderMemory();
+      turn.record(`${prefix}-anon`, ((anonymousMb - emptyMb) * MIB) / keys);
+      const { dbSize } = await withCaller(cluster.leaderPort, (caller) => caller.status());
+      turn.log(`    anonymous memory ${anonymousMb.toFixed(0)} MiB, dbSize ${(dbSize / MIB).toFixed(0)} MiB`);
+      if (turn.wants(`${prefix}-restart`))
+        turn.record(`${prefix}-restart`, await restart(turn, cluster, "SIGTERM", keys));
+    },
+  );
+}
+
+/** In each round a new member receives the whole store as a snapshot, and is removed again. */
+export async function* newMember(turn: Turn): AsyncGenerator<void, void> {
+  const cluster = await Cluster.start({ ...turn, members: 3, flags: JOIN_FLAGS });
   try {
-    record(turn, "fill", await fillLoad(turn, cluster, writtenTwice(turn.scale.largeKeys)));
+    await fillLoad(turn, cluster, writtenOnce(turn.scale.startKeys));
+    await runLoad(turn, "put", { port: cluster.leaderPort, ...JOIN_LAST_PUTS });
+    for (;;) {
+      await settle();
+      yield;
+      const { elapsedMs, cpuSeconds } = await cluster.joinAndLeave();
+      turn.record("join", elapsedMs);
+      turn.log(`    ${cpuSeconds.toFixed(1)} s of CPU, all members`);
+    }
   } finally {
     await cluster.kill();
+  }
+}
+
+/** In each round the member starts with the same data. */
+export async function* start(turn: Turn): AsyncGenerator<void, void> {
+  const cluster = await filledAndStopped(turn, turn.scale.startKeys);
+  try {
+    for (;;) {
+      yield;
+      turn.record("start", await cluster.startAgain());
+      await cluster.stop();
+    }
+  } finally {
+    await cluster.kill();
+  }
+}
+
+export async function filledAndStopped(turn: Pick<Turn, "system" | "folder" | "log">, keys: number): Promise<Cluster> {
+  const cluster = await Cluster.start({ ...turn, members: 1, flags: LARGE_QUOTA });
+  try {
+    await fillLoad(turn, cluster, writtenOnce(keys));
+    return cluster;
+  } finally {
+    await cluster.stop();
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Loaded into a member before its own code (`node --import`): samples how late the main thread's timers are. The first SIGUSR2 begins, the
- * second writes the p99.9 to a file named by the process id, in the folder that the import's query names. A member's own metric covers minutes,
+ * second writes the p99.9 and the maximum to a file named by the process id, in the folder that the import's query names. A member's own metric covers minutes,
  * its start among them, and 99.9 % of a short load is not in it.
  */
 import { writeFileSync } from "node:fs";
@@ -23,8 +23,10 @@ function watchLoop(folder: string): void {
     }
     sampler.disable();
     // The sampler gives the time between two firings of its timer.
-    const milliseconds = Math.max(0, sampler.percentile(99.9) / NANOSECONDS_A_MS - RESOLUTION_MS);
-    writeFileSync(join(folder, `loop-${process.pid}`), String(milliseconds));
+    const milliseconds = [sampler.percentile(99.9), sampler.max].map((ns) =>
+      Math.max(0, ns / NANOSECONDS_A_MS - RESOLUTION_MS),
+    );
+    writeFileSync(join(folder, `loop-${process.pid}`), JSON.stringify(milliseconds));
   });
 }
 

@@ -12,6 +12,9 @@ export function cpuSeconds(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
 
+export const MIB: number = 2 ** 20;
+
+/** In MiB. */
 export type Memory = {
   /** Resident now, with the pages of mapped files (both systems map their backend). */
   readonly residentMb: number;

@@ -9,22 +9,13 @@ import { parseArgs } from "node:util";
 import { Cluster, LARGE_QUOTA, removeFolder } from "./cluster.ts";
 import { selfTimes } from "./cpu-profile.ts";
 import { kubernetesLoad } from "./kubernetes.ts";
-import { writtenTwice } from "./large-store.ts";
+import { filledAndStopped, writtenTwice } from "./large-store.ts";
 import { runLoad } from "./loader.ts";
 import { PUT_1M, PUT_10K } from "./long-values.ts";
-import {
-  CONNECTIONS,
-  filledAndStopped,
-  fillLoad,
-  getLoad,
-  lonePuts,
-  putLoad,
-  QUICK,
-  STREAMS,
-  scanLoad,
-  watchLoad,
-} from "./scenarios.ts";
+import { QUICK } from "./scale.ts";
+import { CONNECTIONS, fillLoad, getLoad, lonePuts, putLoad, STREAMS, scanLoad, watchLoad } from "./scenarios.ts";
 import { findH2load, findSubject, PlainError } from "./systems.ts";
+import type { LoadTurn } from "./turn.ts";
 
 const DEFAULT_SECONDS = 10;
 const DEFAULT_TOP = 25;
@@ -34,7 +25,6 @@ const KEYS = 100_000;
 /** Kept out of the repository. */
 const RESULTS = resolve(import.meta.dirname, "../../results");
 
-type LoadTurn = Parameters<typeof putLoad>[0];
 type Load = { readonly members: 1 | 3; readonly run: (turn: LoadTurn, cluster: Cluster) => Promise<unknown> };
 
 /** The loads by the names of the rows. "start" is not among them: it has none. */
@@ -134,7 +124,7 @@ async function main(name: string | undefined): Promise<void> {
   const folder = join(RESULTS, `${name}-${new Date().toISOString().slice(0, 19).replaceAll(/[-:]/g, "")}`);
   process.on("exit", () => removeFolder(data));
   if (load === undefined) {
-    await filledAndStopped({ log: print }, { system: findSubject(), members: 1, folder: data }, keys);
+    await filledAndStopped({ log: print, system: findSubject(), folder: data }, keys);
     return await profiled({ members: 1, data, folder }, async () => {});
   }
   const h2load = findH2load();

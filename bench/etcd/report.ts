@@ -4,12 +4,12 @@ import { closeSync, fdatasyncSync, openSync, readFileSync, rmSync, writeFileSync
 import { cpus, loadavg, release, totalmem } from "node:os";
 import { join, resolve } from "node:path";
 import { percentile } from "../measure.ts";
-import { type Figures, ROWS, type Row, type Side, verdict } from "./figures.ts";
+import { type Figures, median, type Side, verdict } from "./figures.ts";
+import { COLUMNS, mergeResults } from "./page.ts";
+import type { Row } from "./rows.ts";
 
 const PAGE = resolve(import.meta.dirname, "../../../docs/benchmarks.md");
-const BEGIN = "<!-- results: written by the command below -->";
-const END = "<!-- /results -->";
-const HEAD = ["row", "work", "etcd", "ours", "ratio", "must", "aim", ""] as const;
+const HEAD = [...COLUMNS, "must", "aim", ""];
 const SYNCS = 200;
 const SYNC_BYTES = 512;
 
@@ -54,8 +54,8 @@ function measureSync(path: string): number {
 }
 
 /** One line of text a row; padded for the terminal. */
-export function textTable(figures: Figures): string {
-  const lines = [[...HEAD], ...ROWS.flatMap((row) => cellsOf(row, figures))];
+export function textTable(run: Run): string {
+  const lines = [HEAD, ...measuredRows(run).map((row) => [...cellsOf(row, run.figures), ...goalsOf(row, run.figures)])];
   const widths = HEAD.map((_, column) => Math.max(...lines.map((line) => (line[column] as string).length)));
   const isText = (column: number): boolean => column < 2 || column === HEAD.length - 1;
   const pad = (cell: string, column: number): string =>
@@ -63,45 +63,37 @@ export function textTable(figures: Figures): string {
   return lines.map((line) => line.map(pad).join("  ").trimEnd()).join("\n");
 }
 
-function markdownTable(figures: Figures): string {
-  const lines = [[...HEAD], HEAD.map(() => "---"), ...ROWS.flatMap((row) => cellsOf(row, figures))];
-  return lines.map((line) => `| ${line.join(" | ")} |`).join("\n");
+function measuredRows({ rows, figures }: Run): RunRow[] {
+  return rows.filter(({ name }) => figures.values("ours", name).length > 0);
 }
 
-/** Cells of a row; none when nothing of it was measured. */
-function cellsOf(row: Row, figures: Figures): string[][] {
-  const etcd = figures.median("etcd", row.name);
-  const ours = figures.median("ours", row.name);
-  if (etcd === undefined && ours === undefined && row.name !== "loop") return [];
-  const ratio = figures.ratio(row.name);
+function cellsOf(row: RunRow, figures: Figures): string[] {
+  const ratios = figures.ratios(row.name);
+  const ratio = median(ratios);
+  const comparison = ratio === undefined ? ["-", "-"] : [`${ratio.toFixed(2)}x`, row.baseline];
+  const rounds = ratios.length || figures.values("ours", row.name).length;
+  const both = [formatFigure(figures, "ours", row), formatFigure(figures, "baseline", row)];
+  return [row.name, row.work, ...both, ...comparison, String(rounds)];
+}
+
+/** Only the terminal shows goals. */
+function goalsOf(row: Row, figures: Figures): string[] {
   const bound = row.isMoreBetter ? ">=" : "<=";
   const goal = (value: number | undefined): string => (value === undefined ? "-" : `${bound} ${value}x`);
   const must = row.mustBe === undefined ? goal(row.must) : `<= ${row.mustBe} ${row.unit}`;
-  const ratioText = ratio === undefined ? "-" : `${ratio.toFixed(2)}x`;
-  const figure = (side: Side): string => formatFigure(figures, side, row);
-  return [
-    [
-      row.name,
-      row.work,
-      figure("etcd"),
-      figure("ours"),
-      ratioText,
-      must,
-      goal(row.aim),
-      verdict(row, ratio, ours) ?? "-",
-    ],
-  ];
+  const outcome = verdict(row, median(figures.ratios(row.name)), median(figures.values("ours", row.name)));
+  return [must, goal(row.aim), outcome ?? "-"];
 }
 
-/** The median, and how far the rounds lie apart where that is more than a tenth. */
+/** The median, and the range of the rounds if they differ by more than a tenth. */
 export function formatFigure(figures: Figures, side: Side, row: Row): string {
-  const median = figures.median(side, row.name);
-  const spread = figures.spread(side, row.name);
-  if (median === undefined || spread === undefined) return "-";
+  const values = figures.values(side, row.name);
+  const middle = median(values);
+  if (middle === undefined) return "-";
   const text = (value: number): string => value.toFixed(value < 100 ? 1 : 0);
-  const [least, greatest] = spread;
+  const [least, greatest] = [Math.min(...values), Math.max(...values)];
   const range = greatest > least * 1.1 ? ` (${text(least)}-${text(greatest)})` : "";
-  return `${text(median)}${range} ${row.unit}`.replace(" /s", "/s");
+  return `${text(middle)}${range} ${row.unit}`.replace(" /s", "/s");
 }
 
 export function machineText(machine: Machine): string {
@@ -110,32 +102,31 @@ export function machineText(machine: Machine): string {
   return `${hardware}, append and fdatasync ${syncMicros.toFixed(0)} us, load average before ${load.toFixed(1)}`;
 }
 
+/** A row, and the name of the system that it is compared with. */
+export type RunRow = Row & { readonly baseline: string };
+
 export type Run = {
   readonly figures: Figures;
   readonly machine: Machine;
-  readonly etcd: string;
+  readonly rows: readonly RunRow[];
   readonly ours: string;
   /** As it was typed. */
   readonly command: string;
-  readonly rounds: number;
   readonly at: Date;
 };
 
-/** Puts the run's table in its place on the page; the prose around it is by hand. @throws Error when the page has no such place. */
-export function writePage(run: Run): string {
-  const page = readFileSync(PAGE, "utf8");
-  const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)];
-  if (begin < 0 || end < begin) throw new Error(`${PAGE} has no place for the results`);
-  const commit = execFileSync("git", ["-C", resolve(PAGE, ".."), "describe", "--always", "--dirty"], {
-    encoding: "utf8",
-  });
-  const facts = [
-    `- Date: ${run.at.toISOString().slice(0, 10)}, commit ${commit.trim()}`,
-    `- Machine: ${machineText(run.machine)}`,
-    `- Command: \`${run.command}\`, ${run.rounds} rounds`,
-    `- Systems: ${run.etcd}; ${run.ours}`,
-  ];
-  const body = `${BEGIN}\n\n${facts.join("\n")}\n\n${markdownTable(run.figures)}\n\n`;
-  writeFileSync(PAGE, page.slice(0, begin) + body + page.slice(end));
-  return PAGE;
+/** The commit that is checked out. Changed documentation, such as the results of the previous run, does not make it dirty. */
+export function currentCommit(): string {
+  const git = (...args: string[]): string =>
+    execFileSync("git", args, { cwd: resolve(PAGE, "../.."), encoding: "utf8" }).trim();
+  const isDirty = git("diff", "--name-only", "HEAD", "--", ":!*.md") !== "";
+  return git("describe", "--always") + (isDirty ? "-dirty" : "");
+}
+
+/** Replaces the measured rows in docs/benchmarks.md. */
+export function writePage(run: Run, commit: string): void {
+  const date = run.at.toISOString().slice(0, 10);
+  const note = `\`${run.command}\`, ${date}, ${run.ours} at ${commit}. ${machineText(run.machine)}.`;
+  const rows = measuredRows(run).map((row) => cellsOf(row, run.figures));
+  writeFileSync(PAGE, mergeResults(readFileSync(PAGE, "utf8"), rows, note));
 }

@@ -1,50 +1,14 @@
-/** What is done to one cluster of one system, and which figures it gives. The same for both systems, and for a profile. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
+/** The scenarios with small values and small stores, and the loads that other scenarios and the profiler share with them. */
 import { Caller } from "./caller.ts";
-import { Cluster } from "./cluster.ts";
-import type { Figures, RowName, Side } from "./figures.ts";
+import type { Cluster } from "./cluster.ts";
 import { type H2loadJob, h2loadLatency, h2loadThroughput, type Latency } from "./h2load.ts";
 import { runLoad } from "./loader.ts";
 import type { DataSet } from "./loads.ts";
+import { isNodeProgram, recordLoopDelay, withLoopSampler } from "./loop-delay.ts";
 import { singleGet, singlePut, VALUE_BYTES } from "./messages.ts";
-import type { System } from "./systems.ts";
-
-/** How much of everything. */
-export type Scale = {
-  readonly rounds: number;
-  readonly warmUpSeconds: number;
-  readonly seconds: number;
-  readonly watchedEvents: number;
-  readonly memoryPuts: number;
-  readonly memoryKeys: number;
-  readonly startKeys: number;
-  readonly largeKeys: number;
-};
-
-export const FULL: Scale = {
-  rounds: 3,
-  warmUpSeconds: 1,
-  seconds: 4,
-  watchedEvents: 1_000,
-  memoryPuts: 1_000_000,
-  memoryKeys: 100_000,
-  startKeys: 1_000_000,
-  largeKeys: 2_000_000,
-};
-
-/** Two rounds, a fifth of the keys: for a look in between. */
-export const QUICK: Scale = {
-  rounds: 2,
-  warmUpSeconds: 0.5,
-  seconds: 2,
-  watchedEvents: 300,
-  memoryPuts: 200_000,
-  memoryKeys: 100_000,
-  startKeys: 200_000,
-  largeKeys: 200_000,
-};
+import type { RowName } from "./rows.ts";
+import { leadInSeconds } from "./scale.ts";
+import { type LoadTurn, settle, type Turn, withCluster } from "./turn.ts";
 
 export const CONNECTIONS = 100;
 export const STREAMS = 10;
@@ -56,197 +20,112 @@ const RANGE_PAGE = 100;
 const LONG_PAGE = 1_000;
 const EARLY_PUTS = 100_000;
 const FILL_CONNECTIONS = 8;
-const JOIN_SNAPSHOT_COUNT = 1_000;
-const JOIN_LAST_PUTS = 7_000;
 /** What a latency run adds to the seconds of a throughput run: a tail needs a larger sample. */
 const TAIL_EXTRA_SECONDS = 2;
 /** A thousandth needs some thousands of samples. */
 const LOOP_LOADS = 2;
-/** After the last put: buffered changes are committed every 100 ms by both systems. */
-const SETTLE_MS = 1_000;
 /** h2load counts octets and answers at moments that are a little apart. */
 const LEAST_ANSWERED = 0.99;
 export const PUT_PATH = "/etcdserverpb.KV/Put";
 export const RANGE_PATH = "/etcdserverpb.KV/Range";
 
-/** One system's turn of a round. */
-export type Turn = {
-  readonly side: Side;
-  readonly system: System;
-  readonly scale: Scale;
-  readonly figures: Figures;
-  readonly wants: (row: RowName) => boolean;
-  readonly h2load: string;
-  /** Empty, and removed behind the turn. */
-  readonly folder: string;
-  readonly log: (line: string) => void;
-};
-
-/** Rows that share a cluster of three members. */
-export const THREE: readonly RowName[] = ["put3", "cpu3", "get3", "sget3", "lone3", "lat3", "p99"];
-
-export async function three(turn: Turn): Promise<void> {
-  const { figures, wants, scale } = turn;
-  const cluster = await Cluster.start({ system: turn.system, members: 3, folder: turn.folder });
-  try {
-    const add = (row: RowName, value: number): void => record(turn, row, value);
-    if (["put3", "cpu3", "p99"].some((row) => wants(row as RowName))) {
+export function three(turn: Turn): Promise<void> {
+  const { record, wants } = turn;
+  return withCluster(turn, { members: 3 }, async (cluster) => {
+    // The cold row is the first part of the warm-up.
+    if (wants("cold3")) record("cold3", (await putLoad(turn, cluster)).perSecond);
+    if (!wants("put3", "cpu3", "p99", "get3", "sget3", "lone3", "lat3")) return;
+    await warmUp(turn, cluster, { spentSeconds: wants("cold3") ? leadInSeconds(turn.scale) + turn.scale.seconds : 0 });
+    if (wants("put3", "cpu3", "p99")) {
       const { perSecond, cpuMicros } = await putLoad(turn, cluster);
-      add("put3", perSecond);
-      add("cpu3", cpuMicros);
+      record("put3", perSecond);
+      record("cpu3", cpuMicros);
     }
-    if (wants("get3")) add("get3", await getLoad(turn, cluster, false));
-    if (wants("sget3")) add("sget3", await getLoad(turn, cluster, true));
-    if (wants("lone3") || wants("lat3")) {
+    if (wants("get3")) record("get3", await getLoad(turn, cluster, false));
+    if (wants("sget3")) record("sget3", await getLoad(turn, cluster, true));
+    if (wants("lone3", "lat3")) {
       const { perSecond, p50Micros } = await lonePuts(turn, cluster);
-      add("lone3", perSecond);
-      add("lat3", p50Micros);
+      record("lone3", perSecond);
+      record("lat3", p50Micros);
     }
-    const peak = figures.first("etcd", "put3");
-    if (wants("p99") && peak !== undefined) {
-      const { warmUpSeconds, seconds } = scale;
-      const rate = { perSecond: Math.floor(peak / 2), warmUpSeconds, seconds: seconds + TAIL_EXTRA_SECONDS };
-      const keys = scale.memoryKeys;
-      const result = await runLoad(turn, "putAtRate", {
-        port: cluster.leaderPort,
-        connections: CONNECTIONS,
-        keys,
-        ...rate,
-      });
-      add("p99", result.p99Micros);
-      const late = `p50 ${result.p50Micros.toFixed(0)} us, the load's own delay p99 ${result.lateMicros.toFixed(0)} us`;
-      turn.log(`    at ${rate.perSecond}/s: ${late}`);
-    }
-    await noteLeader(turn, cluster);
-  } finally {
-    await cluster.stop();
-  }
+    if (wants("p99")) await tailLatency(turn, cluster);
+  });
 }
 
-/** Rows that share a single member. */
-export const ONE: readonly RowName[] = ["put1", "watch", "range", "range1k"];
-
-export async function one(turn: Turn): Promise<void> {
-  const { wants, scale } = turn;
-  const cluster = await Cluster.start({ system: turn.system, members: 1, folder: turn.folder });
-  try {
-    const port = cluster.leaderPort;
-    if (wants("put1")) record(turn, "put1", (await putLoad(turn, cluster)).perSecond);
-    if (wants("range")) record(turn, "range", await scanLoad(turn, cluster, scale.seconds));
-    if (wants("range1k")) record(turn, "range1k", await scanLoad(turn, cluster, scale.seconds / 2, LONG_PAGE));
-    if (wants("watch")) record(turn, "watch", await watchLoad(turn, port, scale.watchedEvents));
-  } finally {
-    await cluster.stop();
-  }
+async function tailLatency(turn: Turn, cluster: Cluster): Promise<void> {
+  const [peak] = turn.figures.values("baseline", "put3");
+  if (peak === undefined) return;
+  const perSecond = Math.floor(peak / 2);
+  const { p50Micros, p99Micros, lateMicros } = await runLoad(turn, "putAtRate", {
+    port: cluster.leaderPort,
+    connections: CONNECTIONS,
+    keys: turn.scale.memoryKeys,
+    perSecond,
+    warmUpSeconds: leadInSeconds(turn.scale),
+    seconds: turn.scale.seconds + TAIL_EXTRA_SECONDS,
+  });
+  turn.record("p99", p99Micros);
+  turn.log(
+    `    at ${perSecond}/s: p50 ${p50Micros.toFixed(0)} us, the load's own delay p99 ${lateMicros.toFixed(0)} us`,
+  );
 }
 
-export const MEMORY: readonly RowName[] = ["rss100k", "rss", "keys3"];
+export function one(turn: Turn): Promise<void> {
+  const { record, wants, scale } = turn;
+  return withCluster(turn, { members: 1 }, async (cluster) => {
+    await warmUp(turn, cluster);
+    if (wants("put1")) record("put1", (await putLoad(turn, cluster)).perSecond);
+    if (wants("range")) record("range", await scanLoad(turn, cluster, scale.seconds));
+    if (wants("range1k")) record("range1k", await scanLoad(turn, cluster, scale.seconds / 2, LONG_PAGE));
+    if (!wants("watch")) return;
+    const watch = (): Promise<number> => watchLoad(turn, cluster.leaderPort, scale.watchedEvents);
+    if (scale.warmUpSeconds > 0) await watch();
+    record("watch", await watch());
+  });
+}
 
-/** Once a system, not once a round: a million puts take their time. */
-export async function memory(turn: Turn): Promise<void> {
-  const cluster = await Cluster.start({ system: turn.system, members: 3, folder: turn.folder });
-  try {
+export function memory(turn: Turn): Promise<void> {
+  return withCluster(turn, { members: 3 }, async (cluster) => {
     await putAndWeigh(turn, cluster, "rss100k", EARLY_PUTS);
-    if (turn.wants("rss") || turn.wants("keys3"))
-      record(turn, "keys3", await putAndWeigh(turn, cluster, "rss", turn.scale.memoryPuts - EARLY_PUTS));
-    await noteLeader(turn, cluster);
-  } finally {
-    await cluster.stop();
-  }
+    if (turn.wants("rss", "keys3"))
+      turn.record("keys3", await putAndWeigh(turn, cluster, "rss", turn.scale.memoryPuts - EARLY_PUTS));
+  });
 }
 
 /** Records the leader's memory after so many more puts. @returns their rate. */
 async function putAndWeigh(turn: Turn, cluster: Cluster, row: RowName, count: number): Promise<number> {
   const load = { port: cluster.leaderPort, connections: CONNECTIONS, streams: STREAMS, keys: turn.scale.memoryKeys };
   const { perSecond } = await runLoad(turn, "put", { ...load, count });
-  await new Promise((settled) => setTimeout(settled, SETTLE_MS));
+  await settle();
   const { residentMb, anonymousMb, peakMb } = cluster.leaderMemory();
-  record(turn, row, residentMb);
-  const parts = `${anonymousMb.toFixed(0)} MB without pages of files, at most ${peakMb.toFixed(0)} MB`;
+  turn.record(row, residentMb);
+  const parts = `${anonymousMb.toFixed(0)} MiB without pages of files, at most ${peakMb.toFixed(0)} MiB`;
   turn.log(`    of these ${parts}`);
   return perSecond;
 }
 
-export const LOOP: readonly RowName[] = ["loop"];
-
-/** How long the leader's event loop of ours is held up under the load of put3, the warm-up left out. etcd has no such loop. */
+/** The delay of the leader's event loop under the load of put3. */
 export async function loop(turn: Turn): Promise<void> {
-  if (turn.side === "etcd" || turn.system.command !== process.execPath) return turn.log("    no Node program");
-  const { warmUpSeconds, seconds } = turn.scale;
-  const preload = pathToFileURL(join(import.meta.dirname, "loop-delay-main.js"));
-  preload.search = encodeURIComponent(turn.folder);
-  const system = { ...turn.system, args: ["--import", preload.href, ...turn.system.args] };
-  const cluster = await Cluster.start({ system, members: 3, folder: turn.folder });
-  try {
-    await putLoad(turn, cluster);
-    process.kill(cluster.leaderPid, "SIGUSR2");
-    await putLoad({ ...turn, scale: { ...turn.scale, seconds: warmUpSeconds + seconds * LOOP_LOADS } }, cluster);
-    process.kill(cluster.leaderPid, "SIGUSR2");
-    const path = join(turn.folder, `loop-${cluster.leaderPid}`);
-    await new Promise((written) => setTimeout(written, SETTLE_MS));
-    record(turn, "loop", Number(readFileSync(path, "utf8")));
-    await noteLeader(turn, cluster);
-  } finally {
-    await cluster.stop();
-  }
+  if (!isNodeProgram(turn)) return turn.log("    not a Node program");
+  await withCluster(withLoopSampler(turn), { members: 3 }, async (cluster) => {
+    await warmUp(turn, cluster);
+    const longer = { ...turn, scale: { ...turn.scale, seconds: turn.scale.seconds * LOOP_LOADS } };
+    await recordLoopDelay(turn, cluster, "loop", () => putLoad(longer, cluster));
+  });
 }
 
-export const JOIN: readonly RowName[] = ["join"];
-
-/** Once a system: a new member gets the whole store, because the log no longer begins at its first entry. */
-export async function newMember(turn: Turn): Promise<void> {
-  const options = {
-    system: turn.system,
-    folder: turn.folder,
-    flags: ["--snapshot-count", String(JOIN_SNAPSHOT_COUNT)],
-  };
-  const cluster = await Cluster.start({ ...options, members: 3 });
-  try {
-    const target = { port: cluster.leaderPort, connections: FILL_CONNECTIONS };
-    await fillLoad(turn, cluster, writtenOnce(turn.scale.startKeys));
-    // Behind the rows some entries that weigh nothing: both systems keep the last 5,000 for followers.
-    await runLoad(turn, "put", { ...target, streams: STREAMS, count: JOIN_LAST_PUTS, keys: 1 });
-    await new Promise((settled) => setTimeout(settled, SETTLE_MS));
-    const before = cluster.cpuSeconds();
-    record(turn, "join", await cluster.join(options));
-    turn.log(`    ${(cluster.cpuSeconds() - before).toFixed(1)} s of CPU, all members`);
-  } finally {
-    await cluster.stop();
-  }
-}
-
-export const START: readonly RowName[] = ["start"];
-
-/** Fills once, then stops and starts the member once a round. */
-export async function start(turn: Turn): Promise<void> {
-  const options = { system: turn.system, members: 1, folder: turn.folder };
-  await filledAndStopped(turn, options, turn.scale.startKeys);
-  for (let i = 0; i < turn.scale.rounds; i++) {
-    const { cluster, elapsedMs } = await Cluster.startUntilRead(options);
-    await cluster.stop();
-    record(turn, "start", elapsedMs);
-  }
-}
-
-/** A member with so many keys, ended in good order. */
-export async function filledAndStopped(
-  turn: Pick<Turn, "log">,
-  options: Parameters<typeof Cluster.start>[0],
-  count: number,
+/** Sends puts until only the lead-in of the next load is left of the warm-up. */
+export async function warmUp(
+  turn: LoadTurn,
+  cluster: Cluster,
+  { shape, spentSeconds = 0 }: { shape?: PutShape; spentSeconds?: number } = {},
 ): Promise<void> {
-  const cluster = await Cluster.start(options);
-  try {
-    await fillLoad(turn, cluster, writtenOnce(count));
-  } finally {
-    await cluster.stop();
-  }
+  const seconds = turn.scale.warmUpSeconds - leadInSeconds(turn.scale) - spentSeconds;
+  if (seconds > 0) await putLoad({ ...turn, scale: { ...turn.scale, warmUpSeconds: 0, seconds } }, cluster, shape);
 }
-
-/** What a load needs to know of a turn. */
-export type LoadTurn = Pick<Turn, "scale" | "h2load" | "folder" | "log">;
 
 export function h2loadJob({ scale, h2load, folder }: LoadTurn, cluster: Cluster): Omit<H2loadJob, "path" | "request"> {
-  const { warmUpSeconds, seconds } = scale;
+  const [warmUpSeconds, seconds] = [leadInSeconds(scale), scale.seconds];
   const port = cluster.leaderPort;
   return { h2load, folder, port, connections: CONNECTIONS, streams: STREAMS, warmUpSeconds, seconds };
 }
@@ -318,20 +197,11 @@ export async function scanLoad(
   page: number = RANGE_PAGE,
 ): Promise<number> {
   await fillLoad(turn, cluster, writtenOnce(RANGE_KEYS));
-  const scan = { keys: RANGE_KEYS, page, warmUpSeconds: turn.scale.warmUpSeconds, seconds };
+  const scan = { keys: RANGE_KEYS, page, warmUpSeconds: leadInSeconds(turn.scale), seconds };
   return (await runLoad(turn, "scan", { port: cluster.leaderPort, connections: SCAN_CONNECTIONS, ...scan })).perSecond;
 }
 
 export async function watchLoad(turn: LoadTurn, port: number, puts: number): Promise<number> {
   const job = { port, connections: WATCH_CONNECTIONS, watchersEach: WATCHERS / WATCH_CONNECTIONS, puts };
   return (await runLoad(turn, "watch", job)).perSecond;
-}
-
-export async function noteLeader({ log }: Turn, cluster: Cluster): Promise<void> {
-  if (!(await cluster.isLeaderTheSame())) log("    note: leadership moved meanwhile; run this again");
-}
-
-export function record({ figures, side, log }: Turn, row: RowName, value: number): void {
-  figures.add(side, row, value);
-  log(`  ${side.padEnd(5)} ${row.padEnd(8)} ${value.toFixed(1)}`);
 }

@@ -19,12 +19,10 @@ import {
 } from "@quorate/proto";
 import { Caller } from "./caller.ts";
 import { Cluster } from "./cluster.ts";
-import type { RowName } from "./figures.ts";
 import { type H2loadJob, h2loadThroughput } from "./h2load.ts";
 import { singleGet, singlePut } from "./messages.ts";
-import { h2loadJob, PUT_PATH, RANGE_PATH, record, type Turn } from "./scenarios.ts";
-
-export const SECURED: readonly RowName[] = ["tput", "uput", "uget"];
+import { h2loadJob, PUT_PATH, RANGE_PATH, warmUp } from "./scenarios.ts";
+import type { Turn } from "./turn.ts";
 
 export async function secured(turn: Turn): Promise<void> {
   const { system, folder } = turn;
@@ -33,17 +31,19 @@ export async function secured(turn: Turn): Promise<void> {
   try {
     const plain = h2loadJob(turn, cluster);
     const overTls = { ...plain, port: cluster.leaderSecurePort, isSecured: true };
-    // First, so that neither of the two rates of a share is that of members whose code is still being compiled.
-    record(turn, "tput", await rateOf(overTls, caller, "put"));
-    const puts = await rateOf(plain, caller, "put");
-    const gets = await rateOf(plain, caller, "get");
+    await warmUp(turn, cluster);
+    if (turn.wants("tput")) turn.record("tput", await rateOf(overTls, caller, "put"));
+    // The gets need their key.
+    await caller.call(PUT_PATH, singlePut());
+    const plainRates = new Map<"put" | "get", number>();
+    for (const what of ["put", "get"] as const)
+      if (turn.wants(`u${what}`)) plainRates.set(what, await rateOf(plain, caller, what));
     caller.token = await logIn(caller);
     const byUser = { ...overTls, token: caller.token };
-    record(turn, "uput", (100 * (await rateOf(byUser, caller, "put"))) / puts);
-    record(turn, "uget", (100 * (await rateOf(byUser, caller, "get"))) / gets);
+    for (const [what, rate] of plainRates) turn.record(`u${what}`, (100 * (await rateOf(byUser, caller, what))) / rate);
   } finally {
     caller.close();
-    await cluster.stop();
+    await cluster.kill();
   }
 }
 

@@ -1,7 +1,8 @@
-/** Finds what is compared and what it takes: etcd, ours, h2load. Starts nothing but `etcd --version`; says in one sentence what is missing. */
+/** Finds what is compared and what it takes: etcd, ours, h2load. Says in one sentence what is missing. */
 import { execFileSync } from "node:child_process";
 import { accessSync, constants, readFileSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
+import { findOrBuildEtcd } from "@quorate/testkit";
 
 /** A server that takes etcd's flags. */
 export type System = {
@@ -14,8 +15,6 @@ export type System = {
 /** An error whose message is all that there is to say, such as what is missing on this machine and how it comes there. */
 export class PlainError extends Error {}
 
-/** The version that the issue's figures are ratios to. */
-const ETCD_VERSION = "3.5.30";
 const ROOT = resolve(import.meta.dirname, "../../..");
 /** Enough of a file to hold its shebang. */
 const SHEBANG_BYTES = 128;
@@ -30,9 +29,22 @@ export function findEtcd(): System {
       `no etcd ${folder === undefined ? "on the PATH" : `in ${folder}`}: install Debian's etcd-server, or name the folder of an unpacked one in QUORATE_ETCD_DIR`,
     );
   }
+  return etcdAt(command, "3.5.30");
+}
+
+/** The binary in QUORATE_ETCD_37, or one that Go builds. Falls back to `findEtcd`, with a note. @throws PlainError */
+export function findEtcd37(): System {
+  const found = findOrBuildEtcd("3.7");
+  if (found.kind === "found") return etcdAt(found.binary, "3.7.1");
+  const fallback = findEtcd();
+  process.stderr.write(`note: using ${fallback.name} instead of etcd 3.7: ${found.reason}\n`);
+  return fallback;
+}
+
+function etcdAt(command: string, expectedVersion: string): System {
   const version = /etcd Version: (\S+)/.exec(execFileSync(command, ["--version"], { encoding: "utf8" }))?.[1];
-  if (version !== ETCD_VERSION)
-    process.stderr.write(`note: etcd is ${version}, the goals are set against ${ETCD_VERSION}\n`);
+  if (version !== expectedVersion)
+    process.stderr.write(`note: etcd is ${version}, the goals are set against ${expectedVersion}\n`);
   return { name: `etcd ${version}`, command, args: [] };
 }
 

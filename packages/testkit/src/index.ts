@@ -25,6 +25,7 @@ export { type PowerLossOptions, SECTOR_BYTES } from "./memory-file.ts";
 export { type Certificate, type CertificateAuthority, createCertificateAuthority } from "./node-certificates.ts";
 export { type CorpusResult, corpusFolder, replayCorpus } from "./node-corpus.ts";
 export { endWithTest } from "./node-end-with-test.ts";
+export { findOrBuildEtcd } from "./node-etcd-lines.ts";
 export { fixturesFolder, readFixture, skipWithoutFixtures } from "./node-fixtures.ts";
 export { GivenTime } from "./node-given-time.ts";
 export { canListen, freePort, type Reply, request, waitUntil } from "./node-http-probe.ts";

@@ -1,0 +1,21 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { SCENARIOS } from "./catalogue.ts";
+import { parseOptions } from "./options.ts";
+import { ROWS } from "./rows.ts";
+
+test("--rows takes rows and groups, and the scale runs are not in the default", () => {
+  const { rows } = parseOptions(["--rows", "put3,big"]);
+  assert.deepEqual([...rows], ["put3", "big-fill", "big-anon", "big-restart", "big-loop"]);
+  for (const { name } of ROWS) assert.equal(parseOptions([]).rows.has(name), !/^(big|many)-/.test(name), name);
+});
+
+test("unknown rows and bad numbers are refused", () => {
+  assert.throws(() => parseOptions(["--rows", "put3,nope"]), /no row nope/);
+  for (const flag of ["--rounds=0", "--keys=1.5", "--gb=much", "--warm-up=-1"])
+    assert.throws(() => parseOptions([flag]), /takes a/, flag);
+});
+
+test("every row belongs to exactly one scenario", () => {
+  assert.deepEqual(SCENARIOS.flatMap(({ rows }) => rows).sort(), ROWS.map(({ name }) => name).sort());
+});

@@ -1,0 +1,46 @@
+/** Merges the rows of a run into the results of docs/benchmarks.md. Every row refers to a numbered note about the run that measured it. */
+import { GROUPS } from "./rows.ts";
+
+const BEGIN = "<!-- results: written by the command below -->";
+const END = "<!-- /results -->";
+
+export const COLUMNS: readonly string[] = ["row", "work", "Quorate", "baseline", "ratio", "baseline is", "rounds"];
+
+/** A row's cells, in the order of `COLUMNS`. */
+type Cells = readonly string[];
+/** By the name of the row. */
+type Results = Map<string | undefined, { readonly cells: Cells; readonly note: string }>;
+
+/** Replaces these rows and keeps the others. @throws Error if the page has no section for results. */
+export function mergeResults(page: string, rows: readonly Cells[], note: string): string {
+  const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)];
+  if (begin < 0 || end < begin) throw new Error("the page has no section for results");
+  const results = parse(page.slice(begin, end));
+  for (const cells of rows) results.set(cells[0], { cells, note });
+  return [page.slice(0, begin) + BEGIN, ...render(results), page.slice(end)].join("\n\n");
+}
+
+function parse(section: string): Results {
+  const notes = new Map([...section.matchAll(/^(\d+)\. (.*)$/gm)].map(([, number, note]) => [number, note]));
+  const results: Results = new Map();
+  for (const [, line = "", number] of section.matchAll(/^\| (.*) \| (\d+) \|$/gm)) {
+    const cells = line.split(" | ");
+    results.set(cells[0], { cells, note: notes.get(number) ?? "unknown" });
+  }
+  return results;
+}
+
+/** Returns paragraphs. */
+function render(results: Results): string[] {
+  const tables = GROUPS.map(({ name, title, rows }) => ({
+    heading: `### ${title} (\`${name}\`)`,
+    rows: rows.flatMap((row) => results.get(row.name) ?? []),
+  })).filter(({ rows }) => rows.length > 0);
+  const notes = [...new Set(tables.flatMap(({ rows }) => rows.map(({ note }) => note)))];
+  const head = [...COLUMNS, "run"];
+  const paragraphs = tables.flatMap(({ heading, rows }) => {
+    const lines = [head, head.map(() => "---"), ...rows.map(({ cells, note }) => [...cells, notes.indexOf(note) + 1])];
+    return [heading, lines.map((line) => `| ${line.join(" | ")} |`).join("\n")];
+  });
+  return [...paragraphs, "### Runs", notes.map((note, i) => `${i + 1}. ${note}`).join("\n")];
+}

@@ -1,0 +1,158 @@
+/** The rows of the benchmark: their names, units and goals, and the tables that they are in. */
+import type { Scale } from "./scale.ts";
+
+type ScaleRowName = `${"many" | "big"}-${"fill" | "anon" | "restart" | "loop"}`;
+
+export type RowName =
+  | "fill"
+  | "anon"
+  | "restart"
+  | "crash"
+  | "compact"
+  | "dbsize"
+  | "put3"
+  | "cpu3"
+  | "kube"
+  | "kubecpu"
+  | "put10k"
+  | "lone3"
+  | "lat3"
+  | "get3"
+  | "join"
+  | `steady-${"rate" | "p99" | "dbsize" | "anon"}`
+  | ScaleRowName
+  | "cold3"
+  | "first"
+  | "idle"
+  | "failover"
+  | "sget3"
+  | "p99"
+  | "put1m"
+  | "tput"
+  | "uput"
+  | "uget"
+  | "loop"
+  | "put1"
+  | "watch"
+  | "range"
+  | "range1k"
+  | "rss100k"
+  | "rss"
+  | "keys3"
+  | "start";
+
+/** `must` and `aim` bound the ratio of our figure to the baseline's: from below if more is better, otherwise from above. */
+export type Row = {
+  readonly name: RowName;
+  readonly work: string;
+  readonly unit: string;
+  readonly isMoreBetter: boolean;
+  readonly must?: number;
+  readonly aim?: number;
+  /** An upper bound on our own figure, in `unit`. */
+  readonly mustBe?: number;
+  /** The size that "#" stands for in `work`. */
+  readonly size?: keyof Scale;
+};
+
+/** One table of the results. `--rows` accepts its name. */
+export type Group = {
+  readonly name: string;
+  readonly title: string;
+  readonly rows: readonly Row[];
+  /** Runs only if `--rows` names it. */
+  readonly isOptional?: boolean;
+};
+
+const RATE = { unit: "/s", isMoreBetter: true };
+const SHARE = { unit: "%", isMoreBetter: true };
+const MICROS = { unit: "us", isMoreBetter: false };
+const MILLIS = { unit: "ms", isMoreBetter: false };
+const SECONDS = { unit: "s", isMoreBetter: false };
+const BYTES = { unit: "B", isMoreBetter: false };
+const MEMORY = { unit: "MiB", isMoreBetter: false };
+
+const STORE: readonly Row[] = [
+  { name: "fill", work: "write # keys twice", size: "largeKeys", ...SECONDS, must: 0.5, aim: 0.3 },
+  { name: "anon", work: "anonymous memory with # keys", size: "largeKeys", ...MEMORY, must: 0.35, aim: 0.2 },
+  { name: "restart", work: "restart after SIGTERM, until the first read", ...SECONDS, must: 0.25, aim: 0.05 },
+  { name: "crash", work: "restart after SIGKILL, until the first read", ...SECONDS },
+  { name: "compact", work: "physical compaction", ...SECONDS, must: 0.5, aim: 0.25 },
+  { name: "dbsize", work: "dbSize right after the compaction", ...MEMORY, must: 1, aim: 0.6 },
+];
+
+const CLUSTER: readonly Row[] = [
+  { name: "put3", work: "put, 100 connections x 10 streams", ...RATE, must: 4, aim: 5.5 },
+  { name: "cpu3", work: "the same: CPU per put, all members", ...MICROS, must: 0.4, aim: 0.25 },
+  { name: "kube", work: "Kubernetes write of 2 KB, 200 at a time", ...RATE, must: 2.5, aim: 4 },
+  { name: "kubecpu", work: "the same: CPU per write, all members", ...MICROS },
+  { name: "put10k", work: "put of 10 KB, 100 at a time", ...RATE, must: 1.5, aim: 1.8 },
+  { name: "lone3", work: "put, one at a time", ...RATE, must: 1, aim: 1.5 },
+  { name: "lat3", work: "the same: p50", ...MICROS, must: 1, aim: 0.8 },
+  { name: "get3", work: "linearizable get, 100 x 10", ...RATE, must: 4, aim: 6 },
+  { name: "join", work: "a fourth member catches up with # keys", size: "startKeys", ...MILLIS, must: 1 },
+];
+
+const STEADY: readonly Row[] = [
+  { name: "steady-rate", work: "# objects of 2 to 20 KB: updates at full speed", size: "steadyObjects", ...RATE },
+  { name: "steady-p99", work: "at 500 updates/s: p99", ...MILLIS },
+  { name: "steady-dbsize", work: "at 500 updates/s: dbSize", ...MEMORY },
+  { name: "steady-anon", work: "at 500 updates/s: anonymous memory of the leader", ...MEMORY },
+];
+
+function scaleRows(prefix: "many" | "big", store: string, size: keyof Scale): Row[] {
+  return [
+    { name: `${prefix}-fill`, work: `${store}: fill time per key`, size, ...MICROS, must: 1.5 },
+    { name: `${prefix}-anon`, work: `${store}: anonymous memory per key`, size, ...BYTES, must: 1.5 },
+    { name: `${prefix}-restart`, work: `${store}: restart, until the first read`, size, ...SECONDS },
+    { name: `${prefix}-loop`, work: `${store}: event-loop delay during the fill, p99.9`, size, ...MILLIS, mustBe: 50 },
+  ];
+}
+
+const COLD: readonly Row[] = [
+  { name: "cold3", work: "put on new members, 100 x 10", ...RATE, must: 3, aim: 4 },
+  { name: "first", work: "put, one at a time, in the first second: p50", ...MICROS, must: 1, aim: 0.8 },
+  { name: "idle", work: "resident memory of a new leader", ...MEMORY, mustBe: 60 },
+  { name: "failover", work: "leader killed, until a write is acknowledged", ...MILLIS, mustBe: 1_000 },
+];
+
+const OTHER: readonly Row[] = [
+  { name: "sget3", work: "serializable get, 100 x 10", ...RATE, must: 2, aim: 5 },
+  { name: "p99", work: "put at half of etcd's peak rate: p99", ...MICROS, must: 1, aim: 0.5 },
+  { name: "put1m", work: "put of 1 MB, 8 at a time", ...RATE, must: 1 },
+  { name: "tput", work: "put over TLS, 100 x 10", ...RATE, must: 1 },
+  { name: "uput", work: "put by a user over TLS, of the rate without both", ...SHARE, must: 1 },
+  { name: "uget", work: "the same for linearizable gets", ...SHARE, must: 1 },
+  { name: "loop", work: "event-loop delay under the put load: p99.9", ...MILLIS, mustBe: 50 },
+  { name: "put1", work: "put, 1 member, 100 x 10", ...RATE, must: 3, aim: 4 },
+  { name: "watch", work: "1,000 watchers on a prefix: events delivered", ...RATE, must: 3, aim: 5 },
+  { name: "range", work: "range of 10,000 keys, 100 at a time: keys", ...RATE, must: 1.5, aim: 3 },
+  { name: "range1k", work: "the same, 1,000 at a time", ...RATE, must: 1.5, aim: 3 },
+  { name: "rss100k", work: "resident memory of the leader after 100,000 puts", ...MEMORY, must: 1.5, aim: 1 },
+  { name: "rss", work: "the same after # puts", size: "memoryPuts", ...MEMORY, must: 1.5, aim: 1 },
+  { name: "keys3", work: "these puts, over # keys", size: "memoryKeys", ...RATE },
+  { name: "start", work: "restart with # keys, until the first read", size: "startKeys", ...MILLIS, must: 2, aim: 0.5 },
+];
+
+export const GROUPS: readonly Group[] = [
+  { name: "store", title: "One member with a large store", rows: STORE },
+  { name: "cluster", title: "Three warm members", rows: CLUSTER },
+  { name: "steady", title: "Steady state", rows: STEADY },
+  { name: "many", title: "Scale: many keys", rows: scaleRows("many", "# keys", "scaleKeys"), isOptional: true },
+  { name: "big", title: "Scale: many bytes", rows: scaleRows("big", "# GB", "scaleGb"), isOptional: true },
+  { name: "cold", title: "Three new members", rows: COLD },
+  { name: "other", title: "Other loads", rows: OTHER },
+];
+
+export const ROWS: readonly Row[] = GROUPS.flatMap(({ rows }) => rows);
+
+/** The rows of a group, or the one row of that name. Empty for an unknown name. */
+export function rowsNamed(name: string): RowName[] {
+  const rows = GROUPS.find((group) => group.name === name)?.rows ?? ROWS.filter((row) => row.name === name);
+  return rows.map((row) => row.name);
+}
+
+/** The row with the size of this run in its description. */
+export function withSize(row: Row, scale: Scale): Row {
+  return row.size === undefined ? row : { ...row, work: row.work.replace("#", scale[row.size].toLocaleString("en")) };
+}
