@@ -28,12 +28,19 @@ export function crc32c(bytes: Uint8Array, previous = 0, start = 0, end: number =
   return longCrc32c(end - start === bytes.length ? bytes : bytes.subarray(start, end), previous >>> 0);
 }
 
-/** The same with a quarter of the loads. */
+/** `crc32c` of a range of `view`. Faster for many short ranges of one buffer, because it reads whole words. */
+export function crc32cOfView(view: DataView, previous: number, start: number, end: number): number {
+  if (end - start < LONG_BYTES) return ofWords(view, previous, start, end);
+  return crc32c(new Uint8Array(view.buffer, view.byteOffset + start, end - start), previous);
+}
+
 function ofLong(bytes: Uint8Array, previous: number): number {
-  const end = bytes.length;
-  const words = new DataView(bytes.buffer, bytes.byteOffset, end);
+  return ofWords(new DataView(bytes.buffer, bytes.byteOffset, bytes.length), previous, 0, bytes.length);
+}
+
+function ofWords(words: DataView, previous: number, start: number, end: number): number {
   let crc = ~previous;
-  let i = 0;
+  let i = start;
   for (const last = end - 15; i < last; i += 16) {
     crc =
       ofWord(words.getInt32(i + 12, true), 0) ^
@@ -41,7 +48,8 @@ function ofLong(bytes: Uint8Array, previous: number): number {
       ofWord(words.getInt32(i + 4, true), 8 * 256) ^
       ofWord(words.getInt32(i, true) ^ crc, 12 * 256);
   }
-  return ofShort(bytes, ~crc >>> 0, i, end);
+  for (; i < end; i++) crc = (crc >>> 8) ^ TABLES[(crc ^ words.getUint8(i)) & 255]!;
+  return ~crc >>> 0;
 }
 
 /** @param at the table of the word's last byte. */

@@ -2,7 +2,7 @@
 export { assert, fail, InvariantViolation, unreachable } from "./assert.ts";
 export { base64Decode, base64Encode } from "./base64.ts";
 export { compareBytes, concatBytes, EMPTY_BYTES, equalBytes, freeBytes, fromHex, toHex } from "./bytes.ts";
-export { accelerateCrc32c, type Crc32c, crc32c } from "./crc32c.ts";
+export { accelerateCrc32c, type Crc32c, crc32c, crc32cOfView } from "./crc32c.ts";
 export { readDirectly } from "./direct-read.ts";
 export { CodedError, hasCode, messageOf } from "./errors.ts";
 export { bytesFromLatin1, flatLatin1, latin1FromBytes, writeLatin1 } from "./latin1.ts";

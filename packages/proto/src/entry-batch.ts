@@ -82,7 +82,7 @@ export function readEntryPrefix(bytes: Uint8Array, at: number): number {
 }
 
 /** Writes a prefix over zero bytes. */
-export function writeEntryPrefix(bytes: Uint8Array, at: number, length: number): void {
+function writeEntryPrefix(bytes: Uint8Array, at: number, length: number): void {
   bytes[at + 4] = length >>> 24;
   bytes[at + 5] = length >>> 16;
   bytes[at + 6] = length >>> 8;

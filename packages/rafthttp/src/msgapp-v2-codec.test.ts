@@ -4,6 +4,7 @@ import {
   type Entry,
   encodeEntry,
   encodeMessage,
+  entryBatches,
   type Message,
   MessageType,
   newEntry,
@@ -64,6 +65,19 @@ describe("rafthttp/msgapp-v2-codec", () => {
   it("writes a link heartbeat as one zero byte and reads it as nothing", () => {
     assert.deepEqual(encodeEach([undefined]), [Buffer.from([0])]);
     assert.deepEqual(createDecoder().push(Buffer.from([0, 0, 0])), []);
+  });
+
+  it("keeps the received bytes as the batch of the entries, however they were split", () => {
+    const frame = shortened([entry(0, 1, "one"), entry(0, 2, "two")], 0);
+    const stream = Uint8Array.from([...frame, ...frame]);
+    for (let size = 1; size <= stream.length; size++) {
+      const decoder = createDecoder();
+      const messages: Message[] = [];
+      for (let at = 0; at < stream.length; at += size) messages.push(...decoder.push(stream.subarray(at, at + size)));
+      const pieces = entryBatches(messages.flatMap((m) => m.entries)).flatMap((batch) => batch.pieces);
+      assert.deepEqual(Buffer.concat(pieces), Buffer.concat([frame.subarray(9, -8), frame.subarray(9, -8)]));
+      assert.ok(pieces.every(({ buffer }) => buffer === stream.buffer));
+    }
   });
 
   it("lets long values leave uncopied, in the same bytes", () => {

@@ -4,6 +4,7 @@
  *
  * Only the owner fills it, and only while it is free; only the thread frees it. The flag is atomic, so whoever sees it change sees the rest.
  */
+import { Slab } from "@quorate/base";
 import type { StorageRequest } from "./storage-protocol.ts";
 
 type AppendRequest = Extract<StorageRequest, { readonly kind: "append" }>;
@@ -22,6 +23,7 @@ export class AppendSlot {
   readonly #flag: Int32Array;
   readonly #fields: Float64Array;
   readonly #bytes: Uint8Array;
+  readonly #copies = new Slab(4 * MAX_BYTES);
 
   /** @param memory of the slot on the other side. */
   constructor(memory: SharedArrayBuffer = new SharedArrayBuffer(BYTES_AT + MAX_BYTES)) {
@@ -51,7 +53,7 @@ export class AppendSlot {
   take(id: number): AppendRequest | undefined {
     const fields = this.#fields;
     if (Atomics.load(this.#flag, 0) !== FULL || fields[Field.Id] !== id) return undefined;
-    const bytes = this.#bytes.slice(0, fields[Field.Bytes]);
+    const bytes = this.#copies.copy(this.#bytes.subarray(0, fields[Field.Bytes]));
     const stateBytes = optional(fields[Field.StateBytes]);
     const batch = {
       bytes,

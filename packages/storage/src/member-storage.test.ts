@@ -61,6 +61,22 @@ describe("storage/member-storage", () => {
     assert.equal(reads.length, 1);
   });
 
+  it("reads no segment before its newest snapshot", () => {
+    const disk = new MemoryDisk();
+    const first = open(disk, 512);
+    for (let index = 1; index <= 100; index++) save(first, index, index, index);
+    first.saveSnapshot(sampleSnapshot(99));
+    first.close();
+    const segments = disk.list(DIR.wal);
+    assert.ok(segments.length > 5);
+    const { open: openFile } = disk;
+    disk.open = (path, mode) => {
+      assert.ok(!segments.slice(0, -2).some((name) => path.endsWith(name)), `${path} was opened`);
+      return openFile.call(disk, path, mode);
+    };
+    assert.equal(entryIds(open(disk).restored.entries), "100/1");
+  });
+
   it("goes on behind its newest snapshot", () => {
     const disk = new MemoryDisk();
     const first = open(disk);

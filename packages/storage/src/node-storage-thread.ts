@@ -109,9 +109,12 @@ class StorageThread {
 
   #post(request: StorageRequest): void {
     if (request.kind === "append") {
-      if (!this.#slot.offer(request)) this.#worker.postMessage(request, [request.batch.bytes.buffer as ArrayBuffer]);
+      if (!this.#slot.offer(request)) {
+        const bytes = transferable(request.batch.bytes);
+        this.#worker.postMessage({ ...request, batch: { ...request.batch, bytes } }, [bytes.buffer as ArrayBuffer]);
+      }
     } else if (request.kind === "saveSnapshot" && request.data !== undefined) {
-      const data = ownsItsMemory(request.data) ? request.data : new Uint8Array(request.data);
+      const data = transferable(request.data);
       this.#worker.postMessage({ ...request, data }, [data.buffer as ArrayBuffer]);
     } else this.#worker.postMessage(request);
     Atomics.add(this.#signal, 0, 1);
@@ -158,7 +161,7 @@ const timers = {
   },
 };
 
-/** True for an array that is a whole buffer: handing it over takes nobody else's bytes along. */
-function ownsItsMemory(bytes: Uint8Array): boolean {
-  return bytes.byteLength === bytes.buffer.byteLength;
+/** Copies `bytes` if they share their buffer, because a transfer takes all of it. */
+function transferable(bytes: Uint8Array): Uint8Array {
+  return bytes.length > 0 && bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
 }

@@ -1,19 +1,13 @@
 /**
  * Records on their way to the log, before they are framed: one block of bytes that can be handed to another thread.
  *
- * The entries are in the layout of an `EntryBatch`. The HardState follows in the same layout, with its record type in the first byte of the prefix.
+ * The entries are in the layout of an `EntryBatch`. The encoded HardState follows.
  */
-import {
-  copyEntryBatch,
-  ENTRY_PREFIX_BYTES,
-  type Entry,
-  encodeHardState,
-  entryBatches,
-  type HardState,
-  readEntryPrefix,
-  writeEntryPrefix,
-} from "@quorate/proto";
-import { RecordType } from "./record.ts";
+import { Slab } from "@quorate/base";
+import { copyEntryBatch, type Entry, encodeHardState, entryBatches, type HardState } from "@quorate/proto";
+
+/** Allocating a buffer for a short batch costs more than filling it. */
+const slab = new Slab(32 * 1024);
 
 /** What one `save` appends. */
 export type WalBatch = {
@@ -33,29 +27,13 @@ export type WalBatch = {
 export function encodeBatch(hardState: HardState | undefined, entries: readonly Entry[], mustSync: boolean): WalBatch {
   const state = hardState === undefined ? undefined : encodeHardState(hardState);
   const batches = entryBatches(entries);
-  let size = state === undefined ? 0 : ENTRY_PREFIX_BYTES + state.length;
+  let size = state?.length ?? 0;
   for (let i = 0; i < batches.length; i++) size += batches[i]!.byteLength;
-  const bytes = new Uint8Array(size);
+  const bytes = slab.allocate(size);
   let at = 0;
   for (let i = 0; i < batches.length; i++) at = copyEntryBatch(batches[i]!, bytes, at);
-  if (state !== undefined) {
-    bytes[at] = RecordType.State;
-    writeEntryPrefix(bytes, at, state.length);
-    bytes.set(state, at + ENTRY_PREFIX_BYTES);
-  }
+  if (state !== undefined) bytes.set(state, at);
   const firstIndex = entries[0]?.index;
   const lastIndex = entries[entries.length - 1]?.index;
   return { bytes, mustSync, firstIndex, lastIndex, state, entryCount: entries.length };
-}
-
-/** Visits the records of a batch in order; `data` is a view of it. */
-export function forEachItem(bytes: Uint8Array, visit: (type: RecordType, data: Uint8Array) => void): void {
-  const { buffer, byteOffset } = bytes;
-  for (let at = 0; at < bytes.length; ) {
-    const type = bytes[at] === RecordType.State ? RecordType.State : RecordType.Entry;
-    const length = readEntryPrefix(bytes, at);
-    at += ENTRY_PREFIX_BYTES;
-    visit(type, new Uint8Array(buffer, byteOffset + at, length));
-    at += length;
-  }
 }

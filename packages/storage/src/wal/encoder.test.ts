@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { Record } from "@quorate/proto";
-import { decodeEntry, decodeHardState } from "@quorate/proto";
+import { decodeEntryBatch, decodeHardState } from "@quorate/proto";
 import { entryIds, sampleEntries, sampleState } from "@quorate/testkit";
-import { encodeBatch, forEachItem } from "./batch.ts";
+import { encodeBatch } from "./batch.ts";
 import { decodeSegment } from "./decoder.ts";
 import { WalEncoder } from "./encoder.ts";
 import { RecordType } from "./record.ts";
@@ -36,11 +36,9 @@ describe("storage/wal/encoder", () => {
 
   it("packs a batch as entries, then the HardState, and gives its items back", () => {
     const batch = encodeBatch(sampleState(3, 7), sampleEntries(8, 10, 3), true);
-    const items: string[] = [];
-    forEachItem(batch.bytes, (type, data) =>
-      items.push(type === RecordType.Entry ? entryIds([decodeEntry(data)]) : `commit ${decodeHardState(data).commit}`),
-    );
-    assert.deepEqual(items, ["8/3", "9/3", "10/3", "commit 7"]);
+    const byteLength = batch.bytes.length - (batch.state?.length ?? 0);
+    assert.equal(entryIds(decodeEntryBatch({ pieces: [batch.bytes], byteLength, count: 3 }, 0, 3)), "8/3 9/3 10/3");
+    assert.equal(decodeHardState(batch.bytes.subarray(byteLength)).commit, 7);
     const { firstIndex, lastIndex, entryCount, mustSync } = batch;
     assert.deepEqual(
       { firstIndex, lastIndex, entryCount, mustSync },

@@ -1,5 +1,7 @@
 /** Frames records one after the other into a buffer that is kept from batch to batch, and carries the CRC chain. */
-import { frameSizeMax, type RecordType, writeFrame } from "./record.ts";
+import { crc32cOfView } from "@quorate/base";
+import { ENTRY_PREFIX_BYTES, readEntryPrefix } from "@quorate/proto";
+import { frameSizeMax, RecordType, writeFrame, writeFrameWithCrc } from "./record.ts";
 
 const INITIAL_BYTES = 64 * 1024;
 /** A buffer that a large batch made grow beyond this is let go of after it. */
@@ -30,6 +32,22 @@ export class WalEncoder {
     const framed = writeFrame(this.#buffer, this.#length, type, data, this.crc);
     this.#length = framed.end;
     this.crc = framed.crc;
+  }
+
+  /** Adds a record for each entry of `bytes`, which are in the layout of an `EntryBatch`. */
+  addEntries(bytes: Uint8Array): void {
+    const { buffer, byteOffset } = bytes;
+    const view = new DataView(buffer, byteOffset, bytes.length);
+    this.expect(bytes.length + FRAMES_BYTES);
+    for (let at = 0; at < bytes.length; ) {
+      const length = readEntryPrefix(bytes, at);
+      at += ENTRY_PREFIX_BYTES;
+      this.expect(length);
+      this.crc = crc32cOfView(view, this.crc, at, at + length);
+      const data = new Uint8Array(buffer, byteOffset + at, length);
+      this.#length = writeFrameWithCrc(this.#buffer, this.#length, RecordType.Entry, data, this.crc);
+      at += length;
+    }
   }
 
   /** The frames added since the last call; valid until the next `add`. */

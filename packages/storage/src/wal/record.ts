@@ -45,6 +45,17 @@ export function writeFrame(
 ): Framed {
   // A crc record starts a chain and has no data: its crc is the chain's seed itself.
   const sum = data === undefined ? crc : crc32c(data, crc);
+  return { end: writeFrameWithCrc(out, at, type, data, sum), crc: sum };
+}
+
+/** `writeFrame` for a record whose checksum is known. Returns the end of the frame. */
+export function writeFrameWithCrc(
+  out: Uint8Array,
+  at: number,
+  type: RecordType,
+  data: Uint8Array | undefined,
+  sum: number,
+): number {
   // Field by field, as writeRecord would: the fields are few and always there, and what is written need not be sized before.
   const start = at + LENGTH_WORD_BYTES;
   const w = new Writer(out, start);
@@ -61,7 +72,7 @@ export function writeFrame(
   writeLengthWord(out, at, length, padding);
   const end = w.pos + padding;
   for (let i = w.pos; i < end; i++) out[i] = 0;
-  return { end, crc: sum };
+  return end;
 }
 
 function writeLengthWord(out: Uint8Array, at: number, length: number, padding: number): void {

@@ -18,7 +18,7 @@ import {
 } from "@quorate/proto";
 import { parentOf } from "../data-dir.ts";
 import { StorageError } from "../errors.ts";
-import { encodeBatch, forEachItem, type WalBatch } from "./batch.ts";
+import { encodeBatch, type WalBatch } from "./batch.ts";
 import { WalEncoder } from "./encoder.ts";
 import { readWal, type WalContent, type WalRead } from "./reader.ts";
 import { RecordType } from "./record.ts";
@@ -184,10 +184,8 @@ export class Wal {
     this.#guard(() => {
       // Entries that are replaced are no longer on disk for sure.
       if (batch.firstIndex !== undefined) this.#durableIndex = Math.min(this.#durableIndex, batch.firstIndex - 1);
-      this.#encoder.expect(batch.bytes.length);
-      forEachItem(batch.bytes, (type, data) =>
-        this.#encoder.add(type, type === RecordType.State ? this.#holdBackCommit(data) : data),
-      );
+      this.#encoder.addEntries(batch.bytes.subarray(0, batch.bytes.length - (batch.state?.length ?? 0)));
+      if (batch.state !== undefined) this.#encoder.add(RecordType.State, this.#holdBackCommit(batch.state));
       this.#lastIndex = batch.lastIndex ?? this.#lastIndex;
       this.#state = batch.state ?? this.#state;
       if (batch.entryCount > 0) this.#wasLastWriteLong = batch.bytes.length >= LONG_WRITE_BYTES;
