@@ -8,6 +8,8 @@ import type { Waiter } from "./ports.ts";
 
 /** Events that may wait for a turn. Peers drop what finds no room; clients are refused long before. */
 const MAX_QUEUED_EVENTS = 262_144;
+/** A timer is not replaced by one that is earlier by less than this. */
+const TIMER_SLACK_MS = 0.5;
 
 export type EventLineDeps = {
   readonly now: () => number;
@@ -47,11 +49,13 @@ export class EventLine {
 
   /** No alarm behind one that is set: a step that it finds too early asks for another. */
   wakeAfter(ms: number): void {
+    // Node truncates a delay to whole milliseconds, which would wake the member too early.
+    const wholeMs = Math.ceil(ms);
     const atMs = this.#deps.now() + ms;
-    if (atMs >= this.#alarmMs) return;
+    if (atMs > this.#alarmMs - TIMER_SLACK_MS) return;
     this.#cancelAlarm?.();
     this.#alarmMs = atMs;
-    this.#cancelAlarm = this.#deps.timers.after(ms, () => {
+    this.#cancelAlarm = this.#deps.timers.after(wholeMs, () => {
       this.sleep();
       this.wake();
     });

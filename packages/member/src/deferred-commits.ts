@@ -6,8 +6,8 @@
 import { type Message, MessageType } from "@quorate/proto";
 import type { Effects } from "./events.ts";
 
-/** How long a commit index waits for an append that says it too. Followers show a write that much later at most. */
-const MAX_DELAY_MS = 1;
+/** How long a commit index waits for an append that says it too, by default. Followers show a write that much later. */
+const DELAY_MS = 1;
 
 type Deferred = { readonly message: Message; dueMs: number | undefined };
 
@@ -43,12 +43,12 @@ export class DeferredCommits {
   }
 
   /** Lets go of what has waited for long enough, and asks for another step where something has not. */
-  release(nowMs: number, effects: Pick<Effects<never>, "messages" | "stepAgainMs">): void {
+  release(nowMs: number, effects: Pick<Effects<never>, "messages" | "stepAgainMs">, delayMs: number = DELAY_MS): void {
     for (const [to, deferred] of this.#deferred) {
-      deferred.dueMs ??= nowMs + MAX_DELAY_MS;
+      deferred.dueMs ??= nowMs + delayMs;
       const awaited = this.#awaited.get(to);
       if (awaited === undefined && deferred.dueMs > nowMs) {
-        effects.stepAgainMs = Math.min(effects.stepAgainMs ?? MAX_DELAY_MS, deferred.dueMs - nowMs);
+        effects.stepAgainMs = Math.min(effects.stepAgainMs ?? Number.POSITIVE_INFINITY, deferred.dueMs - nowMs);
         continue;
       }
       this.#deferred.delete(to);

@@ -13,6 +13,8 @@ export type RetentionOptions = {
   readonly catchUpBytes: number;
   /** How far an active follower may lag before it needs a snapshot. */
   readonly maxLagBytes: number;
+  /** The limit for a follower that is recovering from a snapshot, however large the backend. */
+  readonly maxLogBytes: number;
   readonly backendBytes: () => number;
 };
 
@@ -79,13 +81,14 @@ export class LogRetention {
    * backend is written faster than the follower receives, and keeping it would not help.
    */
   #recoveryIndex(followers: readonly FollowerProgress[]): number {
-    const { maxLagBytes, backendBytes } = this.#options;
+    const { maxLagBytes, maxLogBytes, backendBytes } = this.#options;
     let index = Number.POSITIVE_INFINITY;
     for (const { id, match } of followers) {
       const recovery = this.#recoveries.get(id);
       if (recovery === undefined) continue;
       const reached = Math.max(recovery.index, match);
-      if (this.#canServe(reached, maxLagBytes + backendBytes())) index = Math.min(index, reached);
+      const limit = Math.min(maxLagBytes + backendBytes(), maxLogBytes);
+      if (this.#canServe(reached, limit)) index = Math.min(index, reached);
     }
     return index;
   }

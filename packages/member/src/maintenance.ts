@@ -34,7 +34,8 @@ export class Maintenance {
     const isDue = this.#snapshots.isDue(index, this.#raft.bytesSinceSnapshot);
     if (isDue) this.#snapshots.capture({ index, term }, confState, v2Document(cluster));
     effects.saveSnapshot = this.#snapshots.takeSavable(backend.committed);
-    return this.#compaction.step(store, nowMs, effects);
+    const commit = (): boolean => backend.bufferedChanges === 0 || backend.startCommit({ index, term });
+    return this.#compaction.step(store, nowMs, effects, commit);
   }
 
   /** A snapshot file is durable. */

@@ -13,6 +13,7 @@ const MAX_INFLIGHT_MESSAGES = 512;
 /** Bounds what the transport queues for a follower that has stopped reading. */
 const MAX_INFLIGHT_BYTES = 64 * 1024 * 1024;
 const DEFAULT_SNAPSHOT_BYTES = 32 * 1024 * 1024;
+const DEFAULT_MAX_LOG_BYTES = 1024 * 1024 * 1024;
 /** How far a follower may lag, in multiples of `snapshotBytes`. */
 const MAX_LAG_SNAPSHOTS = 8;
 const MAX_UNCOMMITTED_BYTES = 1 << 30;
@@ -31,6 +32,8 @@ export type MemberOptions = {
   readonly snapshotCatchUpEntries: number;
   /** Bytes of entries that trigger a snapshot; 32 MiB by default. The limits of the in-memory log derive from it. */
   readonly snapshotBytes?: number;
+  /** The most memory that the log may take for the sake of a follower; 1 GiB by default. */
+  readonly maxLogBytes?: number;
   readonly maxRequestBytes: number;
   /** Infinity for none. */
   readonly quotaBytes: number;
@@ -96,8 +99,9 @@ export function minLeaseTtl({ electionTicks, tickMs }: Pick<MemberOptions, "elec
 /** When a snapshot is due, and how much of the log stays in memory. */
 export function logLimits(options: MemberOptions): SnapshotPolicyOptions & Omit<RetentionOptions, "backendBytes"> {
   const { snapshotCount, snapshotCatchUpEntries: catchUpEntries, snapshotBytes = DEFAULT_SNAPSHOT_BYTES } = options;
-  const maxLagBytes = MAX_LAG_SNAPSHOTS * snapshotBytes;
-  return { snapshotCount, snapshotBytes, catchUpEntries, catchUpBytes: snapshotBytes, maxLagBytes };
+  const { maxLogBytes = DEFAULT_MAX_LOG_BYTES } = options;
+  const maxLagBytes = Math.min(MAX_LAG_SNAPSHOTS * snapshotBytes, maxLogBytes);
+  return { snapshotCount, snapshotBytes, catchUpEntries, catchUpBytes: snapshotBytes, maxLagBytes, maxLogBytes };
 }
 
 /** @param applied the last entry that the machine holds. */

@@ -135,7 +135,7 @@ export class Member<W> {
     const compactedMs = maintenance.step(applier, confChanges.confState, nowMs, effects);
     if (compactedMs !== undefined) ports.figures?.compacted(compactedMs);
     if (isBackendBehind) effects.stepAgainMs = BACKEND_POLL_MS;
-    raft.releaseCommits(nowMs, effects);
+    raft.releaseMessages(nowMs, effects);
     return effects;
   }
 

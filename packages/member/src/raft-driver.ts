@@ -26,6 +26,7 @@ import {
   type Status,
   splitReady,
 } from "@quorate/raft";
+import { AppendPacer, PACE_MS } from "./append-pacer.ts";
 import type { CommittedBatch } from "./applier.ts";
 import { DeferredCommits } from "./deferred-commits.ts";
 import type { Append, DiskSpace, Effects } from "./events.ts";
@@ -68,6 +69,7 @@ export class RaftDriver {
   #term: number;
   #commitIndex: number;
   readonly #commits = new DeferredCommits();
+  readonly #pacer = new AppendPacer();
   readonly #held: HeldProposals;
   readonly #backlog: LogBacklog;
   /** What the member was last told of leader and role. */
@@ -184,6 +186,7 @@ export class RaftDriver {
   }
 
   applyConfChange(change: ConfChangeV2): ConfState {
+    this.#pacer.reset();
     return this.#node.applyConfChange(change);
   }
 
@@ -193,6 +196,7 @@ export class RaftDriver {
     if (this.disk === "away" || (this.disk !== "enough" && message.type === MessageType.MsgTimeoutNow)) return;
     if (message.type === MessageType.MsgProp) {
       this.#commits.proposedBy(message.from);
+      this.#pacer.proposedBy(message.from);
       if (!this.takesProposals) return this.#held.add(message);
     }
     // Unapplied entries cannot be compacted, so they wait on the leader, which sends them again.
@@ -261,9 +265,11 @@ export class RaftDriver {
     }
   }
 
-  /** The end of a step: commit indexes leave that have waited long enough for an append to go with. */
-  releaseCommits(nowMs: number, effects: Pick<Effects<never>, "messages" | "stepAgainMs">): void {
-    this.#commits.release(nowMs, effects);
+  /** The end of a step: decides which commit indexes and appends are sent now. */
+  releaseMessages(nowMs: number, effects: Pick<Effects<never>, "messages" | "stepAgainMs">): void {
+    // In a rapid stream the next append is near, and one timer serves both.
+    this.#commits.release(nowMs, effects, this.#pacer.isHolding ? PACE_MS : undefined);
+    this.#pacer.pace(nowMs, effects);
   }
 
   /** A snapshot file is durable. */
@@ -305,9 +311,22 @@ export class RaftDriver {
       this.#backlog.add(append);
       effects.appends.push(append);
     }
-    if (softState !== undefined) this.#softState = softState;
+    if (softState !== undefined) {
+      this.#softState = softState;
+      this.#pacer.reset();
+    } else if (hardState !== undefined && this.#softState.raftState === StateType.Leader) this.#findSpareFollowers();
     const readStates = ready.readStates.length === 0 ? NO_READ_STATES : ready.readStates.flatMap(readStateOf);
     return { softState, readStates, committed: apply };
+  }
+
+  /** The commit index has advanced. The leader applies nothing before its own sync, so it always counts towards the next quorum. */
+  #findSpareFollowers(): void {
+    let missing = Math.floor(this.#node.basicStatus().config.voters.incoming.size / 2);
+    this.#node.withProgress((id, { match, state, isLearner }) => {
+      if (id === this.#id) return;
+      const isNeeded = !isLearner && match >= this.#commitIndex && missing-- > 0;
+      this.#pacer.setSpare(id, !isNeeded && state === ProgressState.Replicate);
+    });
   }
 
   /** On a full disk writes wait for room: others are no better off, and reads go on. Where nobody else votes, nobody else can lead. */

@@ -26,6 +26,7 @@ export class LoneMember {
   readonly backend: MemoryBackend = new Backend();
   readonly member: Member<Answers>;
   nowMs = 0;
+  backendBytes = 0;
   /** Appends that the disk has not finished. */
   pending: Append[] = [];
   /** The last snapshot that a step wanted saved. */
@@ -41,7 +42,7 @@ export class LoneMember {
     this.member = new Member<Answers>(
       { ...OPTIONS, ...options },
       { log: new MemoryStorage(), machine, backend, snapshotIndex: 0, confState: newConfState(), bootstrap },
-      { backendBytes: () => 0, activeSince: () => 0 },
+      { backendBytes: () => this.backendBytes, activeSince: () => 0 },
     );
   }
 

@@ -1,0 +1,91 @@
+/**
+ * Groups a rapid stream of small appends for the followers that the last commit did not need. Such a follower gets its appends once per interval, in one
+ * write, and stores them with one sync. The members that formed the quorum get each append at once; if one of them stalls, the commit waits for one
+ * interval and the roles change. Messages are only delayed, never dropped or reordered.
+ */
+import { type Message, MessageType } from "@quorate/proto";
+import { payloadsSize } from "@quorate/raft";
+import type { Effects } from "./events.ts";
+
+export const PACE_MS = 5;
+/** Appends of this size are worth a write and a sync of their own. */
+const MAX_HELD_BYTES = 8 * 1024;
+/** After a follower forwards a proposal, its clients are assumed to be waiting on it for this long. */
+const CLIENT_ACTIVITY_MS = 1_000;
+
+type Follower = {
+  readonly id: bigint;
+  isSpare: boolean;
+  hasClientsUntilMs: number;
+  /** The end of the interval that began with the last append sent. */
+  dueMs: number;
+  held: Message[];
+  heldBytes: number;
+};
+
+export class AppendPacer {
+  #followers: Follower[] = [];
+  #nowMs = 0;
+
+  get isHolding(): boolean {
+    return this.#followers.some(({ held }) => held.length > 0);
+  }
+
+  /** Records whether the latest commit was reached without this follower. */
+  setSpare(id: bigint, isSpare: boolean): void {
+    const follower = this.#find(id);
+    if (follower !== undefined) follower.isSpare = isSpare;
+    else this.#followers.push({ id, isSpare, hasClientsUntilMs: 0, dueMs: 0, held: [], heldBytes: 0 });
+  }
+
+  proposedBy(id: bigint): void {
+    const follower = this.#find(id);
+    if (follower !== undefined) follower.hasClientsUntilMs = this.#nowMs + CLIENT_ACTIVITY_MS;
+  }
+
+  /** The leader or the membership has changed, so the last quorum says nothing about the next. */
+  reset(): void {
+    this.#followers = this.#followers.filter(({ held }) => held.length > 0);
+    for (const follower of this.#followers) follower.isSpare = false;
+  }
+
+  /** At the end of a step: removes the messages that wait from the effects, and adds those that are due. */
+  pace(nowMs: number, effects: Pick<Effects<never>, "messages" | "stepAgainMs">): void {
+    this.#nowMs = nowMs;
+    if (this.#followers.length === 0) return;
+    const { messages } = effects;
+    for (const message of messages.splice(0)) this.#post(message, messages);
+    for (const follower of this.#followers) {
+      if (follower.held.length === 0) continue;
+      if (this.#mayWait(follower))
+        effects.stepAgainMs = Math.min(effects.stepAgainMs ?? PACE_MS, follower.dueMs - nowMs);
+      else this.#flush(follower, messages);
+    }
+  }
+
+  #post(message: Message, leaving: Message[]): void {
+    const follower = this.#find(message.to);
+    if (follower !== undefined && message.type === MessageType.MsgApp && message.entries.length > 0) {
+      follower.held.push(message);
+      follower.heldBytes += payloadsSize(message.entries);
+      return;
+    }
+    if (follower !== undefined && follower.held.length > 0) this.#flush(follower, leaving);
+    leaving.push(message);
+  }
+
+  #mayWait({ isSpare, dueMs, hasClientsUntilMs, heldBytes }: Follower): boolean {
+    return isSpare && this.#nowMs < dueMs && this.#nowMs >= hasClientsUntilMs && heldBytes < MAX_HELD_BYTES;
+  }
+
+  #flush(follower: Follower, leaving: Message[]): void {
+    for (const message of follower.held) leaving.push(message);
+    follower.held = [];
+    follower.heldBytes = 0;
+    follower.dueMs = this.#nowMs + PACE_MS;
+  }
+
+  #find(id: bigint): Follower | undefined {
+    return this.#followers.find((follower) => follower.id === id);
+  }
+}
