@@ -4,14 +4,12 @@
  *
  *     change = operation (1: bucket number, top bit set for a removal) | key length (2) | value length (4) | key | value | room for the checksum (4)
  */
-import { assert, freeBytes } from "@quorate/base";
+import { assert } from "@quorate/base";
+import { BlockPool } from "./block-pool.ts";
 import { CHECKSUM_BYTES } from "./row-layout.ts";
 
 const HEAD_BYTES = 7;
 const REMOVAL = 0x80;
-const CHUNK_BYTES = 256 * 1024;
-/** Chunks kept for the next buffers: enough for 10,000 changes of 300 bytes. */
-const MAX_SPARE_CHUNKS = 16;
 
 /** Filled part of a buffer; the memory behind it moves between threads. */
 export type Chunk = { readonly bytes: Uint8Array<ArrayBuffer>; readonly length: number };
@@ -21,7 +19,11 @@ export class ChangeLog {
   #fullBytes = 0;
   #open: Uint8Array<ArrayBuffer> | undefined;
   #used = 0;
-  readonly #spare: Uint8Array<ArrayBuffer>[] = [];
+  readonly #pool: BlockPool;
+
+  constructor(pool: BlockPool = new BlockPool()) {
+    this.#pool = pool;
+  }
 
   /** Bytes of all changes that were not taken yet. */
   get sizeBytes(): number {
@@ -47,10 +49,7 @@ export class ChangeLog {
 
   /** Gives memory back that `take` gave out. */
   recycle(chunks: readonly Chunk[]): void {
-    for (const { bytes } of chunks) {
-      if (bytes.length === CHUNK_BYTES && this.#spare.length < MAX_SPARE_CHUNKS) this.#spare.push(bytes);
-      else freeBytes(bytes);
-    }
+    for (const { bytes } of chunks) this.#pool.give(bytes);
   }
 
   #append(operation: number, key: Uint8Array, value: Uint8Array | undefined): void {
@@ -74,7 +73,7 @@ export class ChangeLog {
 
   #startChunk(need: number): void {
     this.#finishChunk();
-    this.#open = need > CHUNK_BYTES ? new Uint8Array(need) : (this.#spare.pop() ?? new Uint8Array(CHUNK_BYTES));
+    this.#open = this.#pool.take(need);
   }
 
   #finishChunk(): void {

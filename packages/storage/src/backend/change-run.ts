@@ -3,11 +3,9 @@
  * A row costs a place in one array of numbers and a copy of its bytes. As objects, buffered rows outlive a collection of garbage
  * or two, and moving them costs more than the put. What is read from here is a copy, so that the blocks can go with their commit.
  */
-import { freeBytes, Slab } from "@quorate/base";
+import { Slab } from "@quorate/base";
+import type { BlockPool } from "./block-pool.ts";
 
-/** Rows longer than a part of this get a block of their own. */
-const BLOCK_BYTES = 64 * 1024;
-const LARGE_FRACTION = 4;
 const FIRST_ROWS = 256;
 const COPIES_BYTES = 16 * 1024;
 
@@ -15,12 +13,17 @@ const COPIES_BYTES = 16 * 1024;
 const STRIDE = 4;
 
 export class ChangeRun {
-  readonly #blocks: Uint8Array[] = [];
+  readonly #pool: BlockPool;
+  readonly #blocks: Uint8Array<ArrayBuffer>[] = [];
   readonly #copies = new Slab(COPIES_BYTES);
-  #block: Uint8Array | undefined;
+  #block: Uint8Array<ArrayBuffer> | undefined;
   #used = 0;
   #places: Int32Array | undefined;
   #size = 0;
+
+  constructor(pool: BlockPool) {
+    this.#pool = pool;
+  }
 
   get size(): number {
     return this.#size;
@@ -41,7 +44,7 @@ export class ChangeRun {
     const block = this.#block!;
     // The key is short: a loop beats `set`.
     for (let i = 0; i < key.length; i++) block[start + i] = key[i]!;
-    block.set(value, start + key.length);
+    if (value.length > 0) block.set(value, start + key.length);
     places[at] = this.#blocks.length - 1;
     places[at + 1] = start;
     places[at + 2] = key.length;
@@ -51,12 +54,15 @@ export class ChangeRun {
 
   /** Nothing is asked of it any more. */
   free(): void {
-    for (const block of this.#blocks) freeBytes(block);
+    for (const block of this.#blocks.splice(0)) this.#pool.give(block);
   }
 
-  get(key: Uint8Array): Uint8Array | undefined {
+  /** The place of the row with this key, or -1. */
+  find(key: Uint8Array): number {
+    // Most reads are of older rows, and most writes of newer ones.
+    if (this.isAbove(key) || this.#compare(0, key) > 0) return -1;
     const at = this.lowerBound(key);
-    return at < this.#size && this.#compare(at, key) === 0 ? this.valueAt(at) : undefined;
+    return this.#compare(at, key) === 0 ? at : -1;
   }
 
   /** Place of the first row whose key is not below `key`. */
@@ -104,9 +110,8 @@ export class ChangeRun {
 
   /** Room for `need` bytes in the last block. */
   #reserve(need: number): number {
-    const isLarge = need > BLOCK_BYTES / LARGE_FRACTION;
     if (this.#block === undefined || this.#used + need > this.#block.length) {
-      this.#block = new Uint8Array(isLarge ? need : BLOCK_BYTES);
+      this.#block = this.#pool.take(need);
       this.#blocks.push(this.#block);
       this.#used = 0;
     }

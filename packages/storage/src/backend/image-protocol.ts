@@ -6,8 +6,8 @@ export type ImageJobInit = {
   readonly file: string;
   /** Undefined: nobody has the file open, and nothing is written beside it. */
   readonly mapSizeBytes: number | undefined;
-  /** An image, etcd's hash over the rows, or a throttled check of their checksums. */
-  readonly work: "image" | "hash" | "verify";
+  /** An image, or only etcd's hash over the rows. */
+  readonly work: "image" | "hash";
 };
 
 export type ImageFormat = "bbolt" | "native";
@@ -23,7 +23,7 @@ export type ImageReply =
   | { readonly kind: "pinned"; readonly applied: AppliedPosition; readonly confState: Uint8Array | undefined }
   | { readonly kind: "planned"; readonly byteLength: number }
   | { readonly kind: "chunk"; readonly bytes: Uint8Array<ArrayBuffer> }
-  /** The image is complete, or all rows are verified. */
+  /** The image is complete. */
   | { readonly kind: "end" }
   | { readonly kind: "hash"; readonly hash: number }
   | { readonly kind: "failed"; readonly code: StorageErrorCode; readonly message: string };

@@ -94,7 +94,7 @@ export class BackendWriter {
       return;
     }
     const end = room.length - CHECKSUM_BYTES;
-    writeChecksum(room, end, rowChecksum(bucket, key, room.subarray(0, end)));
+    writeChecksum(room, end, rowChecksum(bucket, key, new Uint8Array(room.buffer, room.byteOffset, end)));
     const last = this.#lastKeys[bucket];
     if (last === undefined || compareBytes(key, last) > 0) {
       if (!table.putSync(key, room, APPEND)) throw new Error("a key above the last one was not accepted at the end");

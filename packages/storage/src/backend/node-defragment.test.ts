@@ -9,6 +9,7 @@ import { after, describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { bytesFromLatin1, MemoryBackend, Prng } from "@quorate/base";
 import { drawSeed, rerun, rowsOf } from "@quorate/testkit";
+import { hashBackend } from "./node-image-export.ts";
 import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 
 const MAP_BYTES = 1024 * 1024 * 1024;
@@ -168,6 +169,30 @@ function describeDefragment(): void {
       } catch (error) {
         throw new Error(rerun("node-defragment", seed), { cause: error });
       }
+    });
+
+    it("keeps changes behind and ahead of a scan of many steps", async () => {
+      const { backend, commit } = await openAt(join(newDir(), "db"));
+      const model = new MemoryBackend();
+      const put = (n: number, value: Uint8Array): void => {
+        for (const target of [backend, model]) target.put("key", rowKey(n), value);
+      };
+      for (let n = 0; n < ROWS; n++) put(n, new Uint8Array(10_000).fill(n));
+      await commit(1);
+      let isDone = false;
+      const defragmented = backend.defragment().finally(() => {
+        isDone = true;
+      });
+      for (let index = 2; !isDone; index++) {
+        put(ROWS + index, rowKey(index));
+        put((index * 997) % ROWS, rowKey(index));
+        for (const target of [backend, model]) target.delete("key", rowKey((index * 613) % ROWS));
+        await commit(index);
+      }
+      await defragmented;
+      model.startCommit(backend.committed);
+      assert.equal((await backend.hash()).hash, await hashBackend(model.snapshot()));
+      await backend.close();
     });
 
     it("leaves snapshots and images as they are, and the old file goes with the last of them", async () => {

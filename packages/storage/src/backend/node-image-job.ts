@@ -75,11 +75,6 @@ export class ImageJob {
     return this.#view.applied;
   }
 
-  /** Settles when all rows have been checked. @throws StorageError */
-  verified(): Promise<void> {
-    return this.#until(() => this.#isWhole);
-  }
-
   /** The image, once its size is known. @throws StorageError */
   async image(format: ImageFormat = "bbolt"): Promise<ImageExport> {
     this.#ask({ kind: "start", format });

@@ -1,24 +1,19 @@
 /**
- * Reads a whole backend on a thread of its own: an image, the hash, or a check of all rows. Images and hashes see the view that was taken first. A chunk is made
+ * Reads a whole backend on a thread of its own: an image, or the hash. All passes see the view that was taken first. A chunk is made
  * only when it is pulled, so what is held is bounded by what was asked for.
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { assert, unreachable } from "@quorate/base";
 import { encodeImage } from "../bbolt/writer.ts";
 import { type AllRows, contentOf, hashContent, planContent } from "./image-content.ts";
 import type { ImageFormat, ImageJobInit, ImageReply, ImageRequest } from "./image-protocol.ts";
-import { LiveScan } from "./node-live-scan.ts";
-import { lmdbFailure, readHeader } from "./node-lmdb-file.ts";
+import { lmdbFailure } from "./node-lmdb-file.ts";
 import type { EncodedImage } from "./node-native-image.ts";
 import { PinnedPages } from "./node-pinned-pages.ts";
 import { inSlices } from "./node-slices.ts";
 
 /** What crosses to the event loop at once: each crossing costs it the same. */
 const CHUNK_BYTES = 256 * 1024;
-/** After each step the check rests so many times as long as the step took, up to a limit: it takes a twentieth of a core, or of the disk. */
-const REST_FACTOR = 19;
-const MAX_REST_MS = 1_000;
 
 type Reply = (message: ImageReply, transfer?: ArrayBuffer[]) => void;
 
@@ -26,31 +21,12 @@ async function main(port: MessagePort, init: ImageJobInit): Promise<void> {
   const reply: Reply = (message, transfer = []) => port.postMessage(message, transfer);
   const requests = new Requests(port);
   try {
-    await (init.work === "verify" ? verify : readOneCommit)(init, requests, reply);
+    await readOneCommit(init, requests, reply);
   } catch (error) {
     const { code, message } = lmdbFailure(init.file, "reading", error);
     reply({ kind: "failed", code, message });
   }
   port.close();
-}
-
-async function verify({ file, mapSizeBytes }: ImageJobInit, requests: Requests, reply: Reply): Promise<void> {
-  assert(mapSizeBytes !== undefined, "only an open backend is verified");
-  // Rows may be appended faster than they are checked. After so many bytes, all that were there at the start are done.
-  let left = readHeader(file).usedBytes;
-  const scan = new LiveScan(file, mapSizeBytes);
-  try {
-    while (!requests.isStopped) {
-      const startedMs = performance.now();
-      await scan.step((bucket, key, value) => {
-        if (bucket === "key") left -= key.length + value.length;
-      });
-      if (scan.isDone || left <= 0) return reply({ kind: "end" });
-      await requests.rest(Math.min(MAX_REST_MS, REST_FACTOR * (performance.now() - startedMs)));
-    }
-  } finally {
-    await scan.close();
-  }
 }
 
 async function readOneCommit(
@@ -132,11 +108,6 @@ class Requests {
   async format(): Promise<ImageFormat | undefined> {
     while (this.#format === undefined && !this.isStopped) await this.#nextRequest();
     return this.#format;
-  }
-
-  /** A stop ends it early. */
-  async rest(ms: number): Promise<void> {
-    if (!this.isStopped) await Promise.race([sleep(ms, undefined, { ref: false }), this.#nextRequest()]);
   }
 
   #nextRequest(): Promise<void> {

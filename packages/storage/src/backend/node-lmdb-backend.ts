@@ -20,6 +20,7 @@ import { StorageError } from "../errors.ts";
 import { type DataDirLock, lockDataDir } from "../node-lock.ts";
 import type { BackendObserver } from "../observer.ts";
 import type { BackendStats } from "./backend-protocol.ts";
+import { BlockPool } from "./block-pool.ts";
 import { ChangeLog, type Chunk } from "./change-log.ts";
 import type { ImageExport, ImageJobInit, PinnedImage } from "./image-protocol.ts";
 import { nativeFormatOf } from "./lmdb-header.ts";
@@ -28,7 +29,6 @@ import { Defragmentation, type DefragmentHost, removeUnfinishedCopy } from "./no
 import { ImageJob } from "./node-image-job.ts";
 import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./node-lmdb-file.ts";
 import { LmdbReader, overlaid, visitRows } from "./node-lmdb-reader.ts";
-import { RowCheck } from "./node-row-check.ts";
 import { SnapshotPins } from "./node-snapshot-pins.ts";
 import { type Committed, type WriterEvents, WriterThread } from "./node-writer-thread.ts";
 import { Overlay } from "./overlay.ts";
@@ -38,6 +38,8 @@ import { BUCKET_NUMBER } from "./row-layout.ts";
 const MAX_IMAGE_JOBS = 4;
 /** A host that lets the buffer grow beyond this has lost the disk. */
 const MAX_BUFFERED_BYTES = 512 * 1024 * 1024;
+/** Buffer memory that was not needed for this long is freed. */
+const TRIM_MS = 1_000;
 /** Beyond this share of the map, snapshots are given up, oldest first: they keep free pages from being used again. */
 const SNAPSHOT_ROOM = 0.75;
 
@@ -81,8 +83,10 @@ class LmdbBackend implements HostBackend {
   readonly #options: LmdbBackendOptions;
   readonly #lock: DataDirLock;
   #writer: WriterThread;
-  readonly #log = new ChangeLog();
-  readonly #overlay = new Overlay();
+  readonly #pool = new BlockPool();
+  readonly #trimTimer = setInterval(() => this.#pool.trim(), TRIM_MS).unref();
+  readonly #log = new ChangeLog(this.#pool);
+  readonly #overlay = new Overlay(this.#pool);
   readonly #snapshots: SnapshotPins;
   /** In the order in which they began. */
   readonly #jobs = new Set<ImageJob>();
@@ -104,7 +108,6 @@ class LmdbBackend implements HostBackend {
   #defragmentation: { readonly work: Defragmentation; readonly finished: Promise<void> } | undefined;
   /** Set while defragmentation renames the file and its lock file, which no thread may open meanwhile: those who wait for that. */
   #afterSwitch: (() => void)[] | undefined;
-  #rowCheck: RowCheck | undefined;
   #failure: StorageError | undefined;
   #closed: Promise<void> | undefined;
 
@@ -311,16 +314,6 @@ class LmdbBackend implements HostBackend {
     return { sizeBytesBefore: before.sizeBytes, sizeBytesAfter: this.#stats.sizeBytes };
   }
 
-  /**
-   * Checks the checksums of all rows, once. Damage is reported through `onFailure`. `close` ends the check, and so does a defragmentation
-   * that has checked all rows itself. Settles when it has ended, and never rejects.
-   */
-  async verifyInBackground(): Promise<void> {
-    if (this.#closed !== undefined || this.#afterSwitch !== undefined) return;
-    this.#rowCheck ??= new RowCheck(this.file, this.#stats, (error) => this.#fail(error));
-    await this.#rowCheck.finished;
-  }
-
   /** Settles when the images and hashes that are under way now have ended. */
   async whenRead(): Promise<void> {
     await Promise.all(Array.from(this.#jobs, (job) => job.whenEnded));
@@ -333,10 +326,10 @@ class LmdbBackend implements HostBackend {
   }
 
   async #close(): Promise<void> {
+    clearInterval(this.#trimTimer);
     this.#defragmentation?.work.abort("the backend is closed");
     this.#snapshots.closeAll();
     await Promise.all(Array.from(this.#jobs, (job) => job.close()));
-    await this.#rowCheck?.stop();
     await this.#defragmentation?.finished;
     this.#sendHeldBack();
     // The writer first: the last one to close takes the environment down, and that must be the thread that read through it.
@@ -424,7 +417,7 @@ class LmdbBackend implements HostBackend {
       hold: async () => {
         await this.#hold();
         this.#afterSwitch = [];
-        await Promise.all([this.#rowCheck?.stop(), ...Array.from(this.#jobs, (job) => job.pinned())]);
+        await Promise.all(Array.from(this.#jobs, (job) => job.pinned()));
       },
       release: () => {
         for (const wake of this.#afterSwitch ?? []) wake();

@@ -3,48 +3,54 @@
  * here first. The sealed changes stay until their commit is visible to reads; meanwhile both tell the same, so it does
  * not matter which side of the commit a read sees.
  */
-import { BUCKETS, type BucketName, compareBytes, latin1FromBytes, OrderedMap } from "@quorate/base";
+import { type BucketName, compareBytes, EMPTY_BYTES, latin1FromBytes, OrderedMap } from "@quorate/base";
+import { BlockPool } from "./block-pool.ts";
 import { ChangeRun } from "./change-run.ts";
 
 /** A buffered row; without a value it is a removal. */
 export type Change = { readonly key: Uint8Array; readonly value: Uint8Array | undefined };
-/** Rows in rising order, and over them what came out of order: removals, and keys that are not above all others. */
-type Rows = { readonly run: ChangeRun; readonly others: OrderedMap<Change> };
-type Layer = Readonly<Record<BucketName, Rows>>;
+/** Puts in rising order; over them removals in rising order, as a compaction makes them; over both, the changes that came out of order. */
+type Rows = { readonly puts: ChangeRun; readonly removals: ChangeRun; readonly others: OrderedMap<Change> };
+/** Only the buckets that have changes. */
+type Layer = Map<BucketName, Rows>;
 
 /** Changes fetched from a layer at a time. */
 const FETCH = 64;
 
 export class Overlay {
-  #open: Layer = newLayer();
+  readonly #pool: BlockPool;
+  #open: Layer = new Map();
   #sealed: Layer | undefined;
 
-  /** Takes a change. A value in rising order is copied; other arrays are kept, so copies of them are made here. */
+  constructor(pool: BlockPool = new BlockPool()) {
+    this.#pool = pool;
+  }
+
+  /** Takes a copy of a change. */
   set(bucket: BucketName, key: Uint8Array, value: Uint8Array | undefined): void {
-    const { run, others } = this.#open[bucket];
-    if (value !== undefined && run.isAbove(key)) {
-      if (others.size === 0 || others.get(latin1FromBytes(key)) === undefined) {
-        run.add(key, value);
-        return;
-      }
-    }
-    others.set(latin1FromBytes(key), { key: key.slice(), value: value?.slice() });
+    const rows = this.#open.get(bucket) ?? this.#addBucket(bucket);
+    const run = value === undefined ? rows.removals : rows.puts;
+    if (run.isAbove(key) && changeOverPuts(rows, key) === undefined) run.add(key, value ?? EMPTY_BYTES);
+    else rows.others.set(latin1FromBytes(key), { key: key.slice(), value: value?.slice() });
   }
 
   /** The newest change of a key, or undefined where the file has the say. */
   get(bucket: BucketName, key: Uint8Array): Change | undefined {
-    return changeIn(this.#open[bucket], key) ?? changeIn(this.#sealed?.[bucket], key);
+    return changeIn(this.#open.get(bucket), key) ?? changeIn(this.#sealed?.get(bucket), key);
   }
 
   /** Starts a new open layer. The sealed one before must be gone. */
   seal(): void {
     this.#sealed = this.#open;
-    this.#open = newLayer();
+    this.#open = new Map();
   }
 
   /** The sealed changes are in the file, and reads see them there. */
   dropSealed(): void {
-    for (const bucket of BUCKETS) this.#sealed?.[bucket].run.free();
+    for (const { puts, removals } of this.#sealed?.values() ?? []) {
+      puts.free();
+      removals.free();
+    }
     this.#sealed = undefined;
   }
 
@@ -54,13 +60,24 @@ export class Overlay {
     const end = to === undefined ? undefined : latin1FromBytes(to);
     let all: ChangeCursor | undefined;
     // From the oldest to the newest: each lies over those before it.
-    const layers = this.#sealed === undefined ? [this.#open] : [this.#sealed, this.#open];
-    for (const layer of layers) {
-      const { run, others } = layer[bucket];
-      if (run.size > 0) all = over(new RunCursor(run, from, to), all);
+    for (const rows of [this.#sealed?.get(bucket), this.#open.get(bucket)]) {
+      if (rows === undefined) continue;
+      const { puts, removals, others } = rows;
+      if (puts.size > 0) all = over(new RunCursor(puts, "puts", from, to), all);
+      if (removals.size > 0) all = over(new RunCursor(removals, "removals", from, to), all);
       if (others.size > 0) all = over(new MapCursor(others, start, end), all);
     }
     return all;
+  }
+
+  #addBucket(bucket: BucketName): Rows {
+    const rows: Rows = {
+      puts: new ChangeRun(this.#pool),
+      removals: new ChangeRun(this.#pool),
+      others: new OrderedMap(),
+    };
+    this.#open.set(bucket, rows);
+    return rows;
   }
 }
 
@@ -73,10 +90,15 @@ export interface ChangeCursor {
 
 function changeIn(rows: Rows | undefined, key: Uint8Array): Change | undefined {
   if (rows === undefined) return undefined;
-  const other = rows.others.size === 0 ? undefined : rows.others.get(latin1FromBytes(key));
-  if (other !== undefined) return other;
-  const value = rows.run.get(key);
-  return value === undefined ? undefined : { key, value };
+  const upper = changeOverPuts(rows, key);
+  if (upper !== undefined) return upper;
+  const at = rows.puts.find(key);
+  return at < 0 ? undefined : { key, value: rows.puts.valueAt(at) };
+}
+
+function changeOverPuts({ removals, others }: Rows, key: Uint8Array): Change | undefined {
+  const other = others.size === 0 ? undefined : others.get(latin1FromBytes(key));
+  return other ?? (removals.find(key) < 0 ? undefined : { key, value: undefined });
 }
 
 /** What a cursor shows over older changes. */
@@ -89,11 +111,13 @@ function over(upper: ChangeCursor, lower: ChangeCursor | undefined): ChangeCurso
 class RunCursor implements ChangeCursor {
   current: Change | undefined;
   readonly #run: ChangeRun;
+  readonly #hasValues: boolean;
   readonly #end: number;
   #at: number;
 
-  constructor(run: ChangeRun, from: Uint8Array, to: Uint8Array | undefined) {
+  constructor(run: ChangeRun, kind: "puts" | "removals", from: Uint8Array, to: Uint8Array | undefined) {
     this.#run = run;
+    this.#hasValues = kind === "puts";
     this.#at = run.lowerBound(from);
     this.#end = to === undefined ? run.size : run.lowerBound(to);
     this.#settle();
@@ -107,7 +131,8 @@ class RunCursor implements ChangeCursor {
   #settle(): void {
     const run = this.#run;
     const at = this.#at;
-    this.current = at < this.#end ? { key: run.keyAt(at), value: run.valueAt(at) } : undefined;
+    this.current =
+      at < this.#end ? { key: run.keyAt(at), value: this.#hasValues ? run.valueAt(at) : undefined } : undefined;
   }
 }
 
@@ -174,10 +199,4 @@ class MergedCursor implements ChangeCursor {
     if (order === 0) this.#lower.next();
     this.current = order <= 0 ? upper : lower;
   }
-}
-
-function newLayer(): Layer {
-  return Object.fromEntries(
-    BUCKETS.map((bucket) => [bucket, { run: new ChangeRun(), others: new OrderedMap<Change>() }]),
-  ) as Layer;
 }

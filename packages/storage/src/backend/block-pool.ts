@@ -1,0 +1,34 @@
+/** Memory for buffered changes, reused from commit to commit: new memory must be zeroed and faulted in, which costs more than filling it. */
+import { freeBytes } from "@quorate/base";
+
+const BLOCK_BYTES = 256 * 1024;
+/** 32 MiB: the log and the overlay of a large commit. */
+const MAX_SPARE_BLOCKS = 128;
+
+type Block = Uint8Array<ArrayBuffer>;
+
+export class BlockPool {
+  readonly #spare: Block[] = [];
+  /** The fewest spare blocks since the last `trim`. */
+  #unneeded = 0;
+
+  /** A block of at least `bytes`, with any content. */
+  take(bytes: number): Block {
+    if (bytes > BLOCK_BYTES) return new Uint8Array(bytes);
+    const block = this.#spare.pop() ?? new Uint8Array(BLOCK_BYTES);
+    this.#unneeded = Math.min(this.#unneeded, this.#spare.length);
+    return block;
+  }
+
+  /** The caller keeps no view of the block. */
+  give(block: Block): void {
+    if (block.length === BLOCK_BYTES && this.#spare.length < MAX_SPARE_BLOCKS) this.#spare.push(block);
+    else freeBytes(block);
+  }
+
+  /** Frees the blocks that were not needed since the last call. */
+  trim(): void {
+    for (const block of this.#spare.splice(0, this.#unneeded)) freeBytes(block);
+    this.#unneeded = this.#spare.length;
+  }
+}
