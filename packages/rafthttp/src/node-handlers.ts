@@ -42,11 +42,29 @@ export function handlePeerRequest(deps: HandlerDeps, request: IncomingMessage, r
     if (admit(deps, "POST", request, response)) handlePipeline(deps, request, response).catch(failed(deps, response));
   } else if (path === SNAPSHOT_PATH) {
     if (admit(deps, "POST", request, response)) receiveSnapshot(deps, request, response).catch(failed(deps, response));
+  } else if (path.startsWith(`${SNAPSHOT_PATH}/`)) {
+    return handleSnapshotFormat(deps, path.slice(SNAPSHOT_PATH.length + 1), request, response);
   } else if (path === STREAM_PATH || path.startsWith(`${STREAM_PATH}/`)) {
     if (admit(deps, "GET", request, response)) handleStream(deps, path, request, response);
   } else {
     return false;
   }
+  return true;
+}
+
+/** A GET asks whether the format is accepted, a POST sends a snapshot in it. An unknown format is an unknown path. */
+function handleSnapshotFormat(
+  deps: HandlerDeps,
+  format: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): boolean {
+  const snapshots = deps.snapshots?.forFormat?.(format);
+  if (snapshots === undefined) return false;
+  const isOffer = request.method === "GET";
+  if (!admit(deps, isOffer ? "GET" : "POST", request, response)) return true;
+  if (isOffer) response.writeHead(204).end();
+  else receiveSnapshot({ ...deps, snapshots }, request, response).catch(failed(deps, response));
   return true;
 }
 

@@ -12,7 +12,7 @@ import { createMsgAppV2Decoder, createMsgAppV2Encoder } from "./msgapp-v2-codec.
 import { Pipeline } from "./node-pipeline.ts";
 import { Prober } from "./node-prober.ts";
 import type { Dialer } from "./node-request.ts";
-import { sendSnapshot } from "./node-snapshot-sender.ts";
+import { closeBackend, type SnapshotBackend, sendSnapshot } from "./node-snapshot-sender.ts";
 import { StreamReader } from "./node-stream-reader.ts";
 import { StreamWriter } from "./node-stream-writer.ts";
 import { type Limits, newPeerStats, type PeerObserver, type PeerStats, type Raft } from "./options.ts";
@@ -87,9 +87,12 @@ export class Peer {
   }
 
   /** Sends a snapshot with its backend, and tells raft what became of it. */
-  sendSnapshot(m: Message, backend: AsyncIterable<Uint8Array>): void {
+  sendSnapshot(m: Message, backend: SnapshotBackend): void {
     const { identity, dialer, raft, logger, observer } = this.#deps;
-    if (this.#paused || this.#closed) return raft.reportSnapshot(m.to, "failure");
+    if (this.#paused || this.#closed) {
+      closeBackend(backend);
+      return raft.reportSnapshot(m.to, "failure");
+    }
     const startedMs = performance.now();
     const ended = (isWhole: boolean): void =>
       observer.snapshotEnded(this.id, "send", isWhole, (performance.now() - startedMs) / MS);

@@ -250,6 +250,63 @@ describe("rafthttp/node-snapshot-sender", () => {
     assert.deepEqual(to.raft.messages.map(encodeMessage), [encodeMessage(snapshot())]);
   });
 
+  for (const { title, answers, status, own, etcds } of [
+    {
+      title: "sends an offered format that the peer accepts",
+      answers: [true, true],
+      status: "finish",
+      own: "own",
+      etcds: "",
+    },
+    {
+      title: "sends etcd's format if the offer is declined",
+      answers: [false],
+      status: "finish",
+      own: "",
+      etcds: "etcd",
+    },
+    {
+      title: "fails if the peer no longer knows the format that it accepted",
+      answers: [true, false],
+      status: "failure",
+      own: "",
+      etcds: "",
+    },
+  ]) {
+    it(title, async () => {
+      const [plain, special] = [new MemoryStore(), new MemoryStore()];
+      const snapshots: SnapshotStore = {
+        openSink: (index) => plain.openSink(index),
+        forFormat: (format) => (format === "pages-1" && answers.shift() ? special : undefined),
+      };
+      const [to, from] = await pair({ snapshots });
+      let closes = 0;
+      from.transport.sendSnapshot(snapshot(), {
+        format: "pages-1",
+        open: async (isAccepted) => backendOf(Buffer.from(isAccepted ? "own" : "etcd")),
+        close: () => closes++,
+      });
+      await until(() => from.raft.snapshots.length > 0, "the report");
+      assert.deepEqual(from.raft.snapshots, [{ id: 1n, status }]);
+      assert.deepEqual([special.bytes.toString(), plain.bytes.toString(), closes], [own, etcds, 1]);
+      assert.equal(to.raft.messages.length, status === "finish" ? 1 : 0);
+    });
+  }
+
+  it("closes an offer to an unknown or unreachable peer without opening it", async () => {
+    const [to, from] = await pair();
+    to.transport.stop();
+    const calls: string[] = [];
+    const open = async (): Promise<AsyncIterable<Uint8Array>> => {
+      calls.push("open");
+      return backendOf();
+    };
+    for (const id of [1n, 9n])
+      from.transport.sendSnapshot(snapshot({ to: id }), { format: "pages-1", open, close: () => calls.push("close") });
+    await until(() => from.raft.snapshots.length === 2, "the reports");
+    assert.deepEqual(calls, ["close", "close"]);
+  });
+
   it("sends the message alone without a backend", async () => {
     const [to, from] = await pair();
     from.transport.sendSnapshot(snapshot());

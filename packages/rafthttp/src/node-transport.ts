@@ -8,7 +8,7 @@ import { RafthttpError } from "./errors.ts";
 import { type HandlerDeps, handlePeerRequest } from "./node-handlers.ts";
 import { Peer, type PeerDeps } from "./node-peer.ts";
 import { createDialer, type Dialer } from "./node-request.ts";
-import { noBackend } from "./node-snapshot-sender.ts";
+import { closeBackend, noBackend, type SnapshotBackend } from "./node-snapshot-sender.ts";
 import {
   DEFAULT_LIMITS,
   type Limits,
@@ -76,10 +76,11 @@ export class Transport {
   }
 
   /** Sends MsgSnap with its backend on a connection of its own; raft is told how it ended. */
-  sendSnapshot(m: Message, backend: AsyncIterable<Uint8Array> = noBackend()): void {
+  sendSnapshot(m: Message, backend: SnapshotBackend = noBackend()): void {
     const peer = this.#peers.get(m.to) ?? this.#remotes.get(m.to);
-    if (peer === undefined) this.#deps.raft.reportSnapshot(m.to, "failure");
-    else peer.sendSnapshot(m, backend);
+    if (peer !== undefined) return peer.sendSnapshot(m, backend);
+    closeBackend(backend);
+    this.#deps.raft.reportSnapshot(m.to, "failure");
   }
 
   /** Makes a member known; streams are dialled at once. */

@@ -26,7 +26,11 @@ export type SnapshotSink = {
 };
 
 /** Opens a sink for the backend that belongs to the snapshot at `index`. */
-export type SnapshotStore = { readonly openSink: (index: number) => Promise<SnapshotSink> };
+export type SnapshotStore = {
+  readonly openSink: (index: number) => Promise<SnapshotSink>;
+  /** The store for a format other than etcd's; undefined if this member does not accept it. */
+  readonly forFormat?: (format: string) => SnapshotStore | undefined;
+};
 
 /** Every bound and interval of the transport, with etcd's values as defaults. */
 export type Limits = {

@@ -4,10 +4,10 @@ import type { SnapshotMetadata } from "@quorate/proto";
 import {
   BackendDesk,
   type DataDir,
-  type ImageExport,
+  discardBackend,
   importSnapshot,
   type LmdbBackend,
-  removeBackend,
+  type PinnedImage,
   removeImages,
 } from "@quorate/storage";
 import { positionOf } from "./image-position.ts";
@@ -22,7 +22,7 @@ export type NodeBackendsDeps = {
   readonly fail: (error: unknown) => void;
 };
 
-export class NodeBackends implements Backends<LmdbBackend, ImageExport> {
+export class NodeBackends implements Backends<LmdbBackend, PinnedImage> {
   readonly desk: BackendDesk<LmdbBackend>;
   readonly #deps: NodeBackendsDeps;
 
@@ -33,7 +33,7 @@ export class NodeBackends implements Backends<LmdbBackend, ImageExport> {
 
   readonly sizeBytes = (): number => this.desk.backend.stats.sizeBytes;
 
-  takeImage(use: (image: Image<ImageExport>) => void, failed: (error: unknown) => void): void {
+  takeImage(use: (image: Image<PinnedImage>) => void, failed: (error: unknown) => void): void {
     this.#takeImage(use).catch(failed);
   }
 
@@ -45,13 +45,13 @@ export class NodeBackends implements Backends<LmdbBackend, ImageExport> {
 
   replaced(old: LmdbBackend, { index }: SnapshotMetadata): void {
     const { dir, metrics, fail } = this.#deps;
-    this.desk.retire(old, () => removeBackend(old.file));
+    this.desk.retire(old, () => discardBackend(old.file));
     removeImages(dir, index).catch(fail);
     metrics.server.snapshotApplyInProgress--;
   }
 
-  async #takeImage(use: (image: Image<ImageExport>) => void): Promise<void> {
-    const { snapshot: rows, image } = await this.desk.backend.exportSnapshot();
+  async #takeImage(use: (image: Image<PinnedImage>) => void): Promise<void> {
+    const { snapshot: rows, image } = await this.desk.backend.pinSnapshot();
     try {
       use({ rows, applied: image.applied, image });
     } catch (error) {

@@ -1,8 +1,9 @@
 /** The links of a running member to the others, as its host asks for them: rafthttp's transport, and what of it goes on to the member. */
+import { hasCode } from "@quorate/base";
 import type { MemberHost, Peers } from "@quorate/host";
 import { type Message, MessageType } from "@quorate/proto";
-import { type Limits, type TlsOptions, Transport } from "@quorate/rafthttp";
-import { type DataDir, type ImageExport, type LmdbBackend, snapDbSink } from "@quorate/storage";
+import { type Limits, type SnapshotStore, type TlsOptions, Transport } from "@quorate/rafthttp";
+import { type DataDir, type LmdbBackend, openNativeSink, type PinnedImage, snapDbSink } from "@quorate/storage";
 import type { Newcomer } from "./bootstrap/newcomer.ts";
 import { PromiseBook } from "./bootstrap/promises.ts";
 import type { StructuredLogger } from "./log/logger.ts";
@@ -12,7 +13,7 @@ import type { OpenedMember } from "./node-open-member.ts";
 import type { PeerClient } from "./node-peer-client.ts";
 
 /** The backend image that is sent with a snapshot. */
-export type PeerImage = ImageExport;
+export type PeerImage = PinnedImage;
 
 export type PeerLinksOptions = {
   readonly version: string;
@@ -33,14 +34,16 @@ export type PeerLinksDeps = {
   readonly onRemoved: () => void;
 };
 
-export class PeerLinks implements Peers<ImageExport> {
+export class PeerLinks implements Peers<PeerImage> {
   readonly transport: Transport;
   /** What the others promised to this member. */
   readonly promises: PromiseBook;
   readonly #deps: PeerLinksDeps;
+  /** False once the pages of the backend were found damaged. A bbolt image needs only its rows to be intact. */
+  #offersNative = true;
   #lastPassedOnMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: PeerLinksOptions, { id, clusterId, start }: OpenedMember, deps: PeerLinksDeps) {
+  constructor(options: PeerLinksOptions, { id, clusterId, start, state }: OpenedMember, deps: PeerLinksDeps) {
     const { version, peerUrls, peerTls, peerLimits: limits } = options;
     const { host, newcomer, logger, metrics, peerClient, onRemoved } = deps;
     this.#deps = deps;
@@ -59,7 +62,7 @@ export class PeerLinks implements Peers<ImageExport> {
           reportDown: (peer) => void host().push({ kind: "down", id: peer }),
           reportSnapshot: (peer, outcome) => void host().push({ kind: "snapshotSent", id: peer, outcome }),
         },
-        snapshots: snapDbSink(options.dir.snap),
+        snapshots: snapshotStore(options.dir, state.backend.nativeFormat),
         logger,
         observer: peerObserver(metrics),
         dialer: peerClient.dialer,
@@ -77,8 +80,17 @@ export class PeerLinks implements Peers<ImageExport> {
     this.transport.send(messages);
   }
 
-  sendSnapshot(message: Message, { chunks }: ImageExport): void {
-    this.transport.sendSnapshot(message, chunks);
+  sendSnapshot(message: Message, image: PeerImage): void {
+    this.transport.sendSnapshot(message, {
+      format: this.#offersNative ? image.nativeFormat : undefined,
+      open: async (isAccepted) => {
+        const format = isAccepted ? "native" : "bbolt";
+        const { byteLength, chunks } = await image.encode(format);
+        this.#deps.logger.info("sending the snapshot's backend", { format, bytes: byteLength });
+        return this.#watchForDamage(chunks);
+      },
+      close: () => void image.close(),
+    });
   }
 
   addPeer(id: bigint, urls: readonly string[]): void {
@@ -101,9 +113,23 @@ export class PeerLinks implements Peers<ImageExport> {
     return this.transport.activeSince(id);
   }
 
+  async *#watchForDamage(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {
+    try {
+      yield* chunks;
+    } catch (error) {
+      if (hasCode(error, "Corrupt")) this.#offersNative = false;
+      throw error;
+    }
+  }
+
   #receive(message: Message): void {
     this.promises.note(message);
     if (message.type === MessageType.MsgProp) this.#lastPassedOnMs = performance.now();
     if (!this.#deps.host().push({ kind: "receive", message })) throw new Error("no room for another message");
   }
+}
+
+function snapshotStore({ snap }: DataDir, nativeFormat: string): SnapshotStore {
+  const native: SnapshotStore = { openSink: (index) => openNativeSink(snap, index) };
+  return { ...snapDbSink(snap), forFormat: (format) => (format === nativeFormat ? native : undefined) };
 }

@@ -195,7 +195,7 @@ async function fill(member: LabMember, count: number): Promise<void> {
 /** One that is received: the member's own copy for etcd is always there. */
 function hasImage({ place }: LabMember): boolean {
   const snap = join(place.dataDir, "member/snap");
-  return existsSync(snap) && readdirSync(snap).some((name) => name.endsWith(".snap.db"));
+  return existsSync(snap) && readdirSync(snap).some((name) => name.endsWith(".snap.lmdb"));
 }
 
 async function sameHash(cluster: LabCluster): Promise<void> {

@@ -21,6 +21,7 @@ import {
   dataDir,
   exportClosedBackend,
   findBackend,
+  findNativeImage,
   hasWal,
   type ImageExport,
   imageFile,
@@ -130,6 +131,8 @@ async function findImage(source: DataDir, { snapshot, lastIndex }: LogSource): P
     throw error;
   }
   await image?.close();
+  const native = snapshot === undefined ? undefined : findNativeImage(source, snapshot.index);
+  if (native !== undefined) return exportClosedBackend(native);
   const received = snapshot === undefined ? "" : imageFile(source, snapshot);
   if (existsSync(received)) return receivedImage(received);
   throw bad(
