@@ -190,7 +190,7 @@ function describeDefragment(): void {
         await commit(index);
       }
       await defragmented;
-      model.startCommit(backend.committed);
+      model.commit(backend.committed);
       assert.equal((await backend.hash()).hash, await hashBackend(model.snapshot()));
       await backend.close();
     });

@@ -36,8 +36,6 @@ import { BUCKET_NUMBER } from "./row-layout.ts";
 
 /** Images and hashes that may be under way, each with a thread of its own. */
 const MAX_IMAGE_JOBS = 4;
-/** A host that lets the buffer grow beyond this has lost the disk. */
-const MAX_BUFFERED_BYTES = 512 * 1024 * 1024;
 /** Buffer memory that was not needed for this long is freed. */
 const TRIM_MS = 1_000;
 /** Beyond this share of the map, snapshots are given up, oldest first: they keep free pages from being used again. */
@@ -139,7 +137,7 @@ class LmdbBackend implements HostBackend {
     return this.#bufferedChanges;
   }
 
-  /** Bytes of the changes behind `bufferedChanges`. */
+  /** Bytes of the changes behind `bufferedChanges`. The host bounds them between entries: one entry may need any amount. */
   get bufferedBytes(): number {
     return this.#log.sizeBytes;
   }
@@ -186,8 +184,6 @@ class LmdbBackend implements HostBackend {
     this.#overlay.set(bucket, key, value);
     this.#log.put(BUCKET_NUMBER[bucket], key, value);
     this.#bufferedChanges++;
-    if (this.#log.sizeBytes > MAX_BUFFERED_BYTES)
-      this.#fail(this.#error("IoFailed", "changes come faster than commits"));
   }
 
   delete(bucket: BucketName, key: Uint8Array): void {

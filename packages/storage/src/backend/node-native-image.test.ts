@@ -40,7 +40,7 @@ async function churn(prng: Prng, backend: LmdbBackend, model: MemoryBackend): Pr
     }
   }
   await commit(backend);
-  model.startCommit(backend.committed);
+  model.commit(backend.committed);
 }
 
 async function receive(dir: DataDir, index: number, chunks: AsyncIterable<Uint8Array> | Uint8Array[]): Promise<void> {

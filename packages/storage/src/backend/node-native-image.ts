@@ -4,7 +4,7 @@
  *
  *     an LMDB file without free pages | CRC-32 of that file (4 bytes, little-endian)
  */
-import { crc32 } from "node:zlib";
+import { crc32 } from "../node-crc32.ts";
 import { PagePacker } from "./lmdb-pack.ts";
 import type { LmdbPages } from "./lmdb-pages.ts";
 import { damagedRow } from "./node-lmdb-reader.ts";

@@ -6,8 +6,8 @@
  *
  * Every read waits for it, and values are long: their sum is the one that Node has in native code, a call to which costs more than a key.
  */
-import { crc32 } from "node:zlib";
 import { crc32c } from "@quorate/base";
+import { crc32 } from "../node-crc32.ts";
 import { CHECKSUM_BYTES } from "./row-layout.ts";
 
 /** Bucket and key length seed the key's sum in turn, so that no byte can move between key and value. */

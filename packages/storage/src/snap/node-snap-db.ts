@@ -4,7 +4,6 @@
  */
 import { type FileHandle, open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { crc32 } from "node:zlib";
 import { messageOf } from "@quorate/base";
 import { inspectLmdbFile } from "../backend/node-lmdb-file.ts";
 import { INTACT_IMAGE_CRC } from "../backend/node-native-image.ts";
@@ -12,6 +11,7 @@ import { PinnedPages } from "../backend/node-pinned-pages.ts";
 import { openFileSource } from "../bbolt/node-file-source.ts";
 import { BboltImage } from "../bbolt/reader.ts";
 import { StorageError } from "../errors.ts";
+import { crc32 } from "../node-crc32.ts";
 import { syncPath } from "../node-files.ts";
 import { nativeImageName, parseSnapDbName, snapDbName } from "./snap-file.ts";
 
