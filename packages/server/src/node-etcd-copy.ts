@@ -12,7 +12,10 @@ import type { StructuredLogger } from "./log/logger.ts";
 const MAX_BYTES = 256 * 1024 * 1024;
 /** Up to this the event loop makes the copy, in slices: a thread would take longer to start. */
 const MAX_SLICED_BYTES = 1024 * 1024;
+/** After a copy by the event loop: so many times as long as it took, within these bounds. */
+const SMALL_PAUSE_FACTOR = 30;
 const SMALL_PAUSE_MS = 500;
+const MAX_SMALL_PAUSE_MS = 2_000;
 /** After a copy by a thread: so much, or so many times as long as it took. */
 const LARGE_PAUSE_MS = 60_000;
 const PAUSE_FACTOR = 100;
@@ -65,7 +68,9 @@ export class EtcdCopy {
   /** Until the next copy may begin. */
   #waitMs(): number {
     const isSmall = this.#deps.backend().stats.sizeInUseBytes <= MAX_SLICED_BYTES;
-    const pauseMs = isSmall ? SMALL_PAUSE_MS : Math.max(LARGE_PAUSE_MS, this.#tookMs * PAUSE_FACTOR);
+    const pauseMs = isSmall
+      ? Math.min(Math.max(SMALL_PAUSE_MS, this.#tookMs * SMALL_PAUSE_FACTOR), MAX_SMALL_PAUSE_MS)
+      : Math.max(LARGE_PAUSE_MS, this.#tookMs * PAUSE_FACTOR);
     return Math.max(0, this.#endedMs + pauseMs - performance.now());
   }
 
