@@ -5,7 +5,7 @@
  *     page header (24) | magic (4) | version (4) | address (8) | map size (8) | free tree (48, its first 4: page size) | main tree (48)
  *     | last page (8) | transaction (8) | ...          little-endian; the second header follows one page later
  */
-import { NO_PAGE, TREE_DEPTH_AT, TREE_ROOT_AT } from "./lmdb-layout.ts";
+import { TREE_DEPTH_AT, TREE_ROOT_AT } from "./lmdb-layout.ts";
 
 const META_AT = 24;
 const FREE_TREE_AT = META_AT + 24;
@@ -59,16 +59,19 @@ export function parseLmdbHeader(start: Uint8Array): LmdbHeader | string {
   };
 }
 
-/** Both header pages of a copy that has no free pages, and whose last page is the root of its main tree. */
-export function packedHeaderPages({ bytes, pageBytes }: LmdbHeader, lastPage: number): Uint8Array {
+/** Both header pages of a copy whose last page is the root of its main tree. @param freeTree the record of its free list. */
+export function packedHeaderPages(
+  { bytes, pageBytes }: LmdbHeader,
+  lastPage: number,
+  freeTree: Uint8Array,
+): Uint8Array {
   const pages = new Uint8Array(2 * pageBytes);
   const view = new DataView(pages.buffer);
   for (const number of [0, 1]) {
     const at = number * pageBytes;
     pages.set(bytes, at);
     view.setBigUint64(at, BigInt(number), true);
-    pages.fill(0, at + FREE_TREE_AT + TREE_DEPTH_AT, at + MAIN_TREE_AT);
-    view.setBigUint64(at + FREE_TREE_AT + TREE_ROOT_AT, NO_PAGE, true);
+    pages.set(freeTree.subarray(TREE_DEPTH_AT), at + FREE_TREE_AT + TREE_DEPTH_AT);
     view.setBigUint64(at + MAIN_TREE_AT + TREE_ROOT_AT, BigInt(lastPage), true);
     view.setBigUint64(at + LAST_PAGE_AT, BigInt(lastPage), true);
   }

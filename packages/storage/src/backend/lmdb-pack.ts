@@ -1,10 +1,11 @@
 /**
- * Copies one commit of an LMDB file, page by page, into a stream that is a complete file without free pages. Pages are renumbered, children
+ * Copies one commit of an LMDB file, page by page, into a stream that is a complete, compact file. Pages are renumbered, children
  * before their parent, so the root is last and the header can be written first. The reader uses the result as it is, so rows, key order and
  * counts are all validated here.
  */
 import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
-import { packedHeaderPages } from "./lmdb-header.ts";
+import { PageRun, TreeFill } from "./lmdb-fill.ts";
+import { type LmdbHeader, packedHeaderPages } from "./lmdb-header.ts";
 import {
   NODE_HEADER_BYTES,
   NODES_START_AT,
@@ -14,6 +15,7 @@ import {
   PLACE_BYTES,
   RUN_PAGES_AT,
   TREE_BRANCHES_AT,
+  TREE_BYTES,
   TREE_DEPTH_AT,
   TREE_LEAVES_AT,
   TREE_OVERFLOW_AT,
@@ -23,6 +25,8 @@ import {
 import { childOf, type LmdbPages, type Page, rootOf } from "./lmdb-pages.ts";
 
 const HEADER_PAGES = 2;
+/** After the headers come the free list and the one page that it lists. */
+const FREE_PAGE = HEADER_PAGES + 1;
 const CHUNK_BYTES = 1024 * 1024;
 
 /** Throws if a stored value does not match its checksum. */
@@ -50,7 +54,7 @@ export class PagePacker {
     this.#pages = pages;
     this.#check = check;
     const records = [pages.header.mainTree, ...BUCKETS.map((bucket) => pages.tree(bucket).record)];
-    const count = records.reduce((sum, record) => sum + shapeOf(record).pages, HEADER_PAGES);
+    const count = records.reduce((sum, record) => sum + shapeOf(record).pages, FREE_PAGE + 1);
     this.#lastPage = count - 1;
     this.byteLength = count * pages.header.pageBytes;
   }
@@ -58,7 +62,10 @@ export class PagePacker {
   /** @throws StorageError `Corrupt` */
   *chunks(): Chunks<void> {
     const { header } = this.#pages;
-    this.#append(packedHeaderPages(header, this.#lastPage));
+    const free = freeListOf(header);
+    this.#append(packedHeaderPages(header, this.#lastPage, free.record));
+    this.#append(free.leaf);
+    this.#append(new Uint8Array(header.pageBytes));
     for (const bucket of BUCKETS) yield* this.#copyTree(bucket, this.#pages.tree(bucket).record);
     yield* this.#copyTree(undefined, header.mainTree);
     if (this.#next - 1 !== this.#lastPage) throw this.#pages.damaged("its count of pages is wrong");
@@ -146,6 +153,26 @@ export class PagePacker {
     this.#next += pages.length / this.#pages.header.pageBytes;
     return number;
   }
+}
+
+/**
+ * A free list in which the copied commit has freed one page. It must not be empty: lmdb 3.5 crashes if the first record that it adds to an
+ * empty free list needs overflow pages. A record is `transaction (8) -> count (8) | pages (8 each)`.
+ */
+function freeListOf({ pageBytes, transaction }: LmdbHeader): {
+  readonly record: Uint8Array;
+  readonly leaf: Uint8Array;
+} {
+  const leaf = new Uint8Array(pageBytes);
+  const record = new Uint8Array(TREE_BYTES);
+  const run = new PageRun({ firstPage: HEADER_PAGES, pageBytes, transaction }, (_offset, bytes) => leaf.set(bytes));
+  const row = new Uint8Array(BigUint64Array.of(transaction, 1n, BigInt(FREE_PAGE)).buffer);
+  const tree = new TreeFill(run);
+  // The last four bytes of the value, which are zero, take the place of a checksum.
+  tree.add(row.subarray(0, 8), row.subarray(8, -4), 0);
+  tree.finish(viewOf(record));
+  run.flush();
+  return { record, leaf };
 }
 
 function setChild({ view }: Page, node: number, child: number): void {

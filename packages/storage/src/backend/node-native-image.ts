@@ -2,7 +2,7 @@
  * The native image, which Quorate members send to each other instead of bbolt. The receiver uses the file as its backend; LMDB ignores the
  * bytes after the last page.
  *
- *     an LMDB file without free pages | CRC-32 of that file (4 bytes, little-endian)
+ *     a compact LMDB file | CRC-32 of that file (4 bytes, little-endian)
  */
 import { crc32 } from "../node-crc32.ts";
 import { PagePacker } from "./lmdb-pack.ts";
