@@ -11,3 +11,8 @@ export type Change = {
   /** The revision of the key's row before this transaction, if the writer knew it: `prev_kv` then needs no index lookup. */
   readonly replaced?: Revision | undefined;
 };
+
+/** Decides which changes a large transaction leaves out of the list that it reports. */
+export interface ChangeFilter {
+  omits(key: string): boolean;
+}

@@ -4,6 +4,7 @@
  * out in slices that the host steps.
  */
 import { assert, type Backend } from "@quorate/base";
+import type { ChangeFilter } from "./change.ts";
 import { Compaction } from "./compaction.ts";
 import { compacted, futureRev } from "./errors.ts";
 import { type HashResult, HashRun } from "./hash.ts";
@@ -22,6 +23,7 @@ import { WriteTxn } from "./write-txn.ts";
 export class Store implements ReadView {
   readonly #state: StoreState;
   readonly #compaction: Compaction;
+  #filter: ChangeFilter | undefined = undefined;
 
   /** Made by `Restore`. @param finishedCompact how far the rows are compacted; below `state.compactRev` the work goes on. */
   constructor(state: StoreState, finishedCompact: number) {
@@ -56,9 +58,10 @@ export class Store implements ReadView {
   }
 
   /** One party hears of commits: the watchers. */
-  listen(listener: CommitListener): void {
+  listen(listener: CommitListener, filter?: ChangeFilter): void {
     assert(this.#state.listener === undefined, "a store has one listener");
     this.#state.listener = listener;
+    this.#filter = filter;
   }
 
   /** Answers a range request. @throws MvccError `Compacted`, `FutureRev`. */
@@ -86,7 +89,7 @@ export class Store implements ReadView {
 
   /** Begins the one write transaction; `end` it before the next. */
   write(): WriteTxn {
-    return new WriteTxn(this.#state);
+    return new WriteTxn(this.#state, this.#filter);
   }
 
   /** A transaction of one put without a lease. It accepts every put, and so returns true. */

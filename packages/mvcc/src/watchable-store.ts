@@ -4,7 +4,7 @@
  * way: a watcher gets every change of its keys once and in order, or is told that its history has been compacted.
  */
 import { assert, type Slab } from "@quorate/base";
-import type { Change } from "./change.ts";
+import type { Change, ChangeFilter } from "./change.ts";
 import { type EventBatch, type PreviousRows, WatchEvent } from "./event.ts";
 import { newRowSlab } from "./row.ts";
 import { readRowHead } from "./row-head.ts";
@@ -25,7 +25,7 @@ import { WatcherGroup } from "./watcher-group.ts";
 /** Changes of several transactions that are published together. */
 const MAX_JOINED_CHANGES = 1_000;
 
-export class WatchableStore implements CommitListener, PreviousRows, WatchedStore {
+export class WatchableStore implements ChangeFilter, CommitListener, PreviousRows, WatchedStore {
   #store: Store;
   readonly #synced: WatcherGroup = new WatcherGroup();
   readonly #unsynced: Set<Watcher> = new Set<Watcher>();
@@ -33,12 +33,14 @@ export class WatchableStore implements CommitListener, PreviousRows, WatchedStor
   /** Committed, and not yet published to the synced watchers: whole transactions, in order. */
   #unpublished: Change[] = [];
   #unpublishedBytes = 0;
+  /** Watchers that became synced after the open transaction omitted a change; undefined while it has omitted none. */
+  #latecomers: Set<Watcher> | undefined = undefined;
   readonly #slab: Slab = newRowSlab();
   readonly #catchUp: CatchUp = new CatchUp(this.#slab, this);
 
   constructor(store: Store) {
     this.#store = store;
-    store.listen(this);
+    store.listen(this, this);
   }
 
   get store(): Store {
@@ -76,14 +78,27 @@ export class WatchableStore implements CommitListener, PreviousRows, WatchedStor
 
   /** A watcher ends. For WatchStream. */
   remove(watcher: Watcher): void {
+    this.#latecomers?.delete(watcher);
     if (watcher.state === "synced") this.#synced.delete(watcher);
     else if (watcher.state === "unsynced") this.#unsynced.delete(watcher);
     else this.#victims.delete(watcher);
     if (this.#unsynced.size === 0) this.#catchUp.forget();
   }
 
+  /** Whether no synced watcher needs this change of the open transaction. For WriteTxn. */
+  omits(key: string): boolean {
+    let isWatched = false;
+    this.#synced.visit(key, () => {
+      isWatched = true;
+    });
+    if (!isWatched) this.#latecomers ??= new Set();
+    return !isWatched;
+  }
+
   committed(changes: readonly Change[] | undefined): void {
-    if (changes === undefined) return this.#readUnlisted();
+    if (changes === undefined) return this.#readUnlisted(this.#synced);
+    if (this.#latecomers !== undefined) this.#readUnlisted(this.#latecomers);
+    this.#latecomers = undefined;
     for (const change of changes) {
       this.#unpublished.push(change);
       this.#unpublishedBytes += change.row.length;
@@ -159,9 +174,10 @@ export class WatchableStore implements CommitListener, PreviousRows, WatchedStor
     this.publish();
     const synced = [...this.#synced];
     const lastRev = this.#store.currentRev;
+    this.#latecomers = undefined;
     this.#store = store;
     this.#catchUp.forget();
-    store.listen(this);
+    store.listen(this, this);
     for (const watcher of synced) {
       this.#synced.delete(watcher);
       watcher.minRev = Math.max(watcher.minRev, lastRev + 1);
@@ -180,9 +196,9 @@ export class WatchableStore implements CommitListener, PreviousRows, WatchedStor
     return at < 0 ? undefined : this.#store.rows.get(index!.mainAt(at), index!.subAt(at));
   }
 
-  /** Nobody watched when the transaction began. Who came before its end finds it in history. */
-  #readUnlisted(): void {
-    for (const watcher of [...this.#synced]) {
+  /** These watchers came during a transaction that did not list its changes for them. They read it from history. */
+  #readUnlisted(watchers: Iterable<Watcher>): void {
+    for (const watcher of [...watchers]) {
       if (watcher.minRev > this.#store.currentRev) continue;
       this.#synced.delete(watcher);
       this.#place(watcher);
@@ -193,6 +209,7 @@ export class WatchableStore implements CommitListener, PreviousRows, WatchedStor
     if (watcher.minRev > this.#store.currentRev) {
       watcher.state = "synced";
       this.#synced.add(watcher);
+      this.#latecomers?.add(watcher);
     } else {
       watcher.state = "unsynced";
       this.#unsynced.add(watcher);

@@ -5,7 +5,7 @@
 import { assert, bytesFromLatin1, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { decodeKeyValue, type KeyValue } from "@quorate/proto";
 import { endless } from "./budget.ts";
-import type { Change } from "./change.ts";
+import type { Change, ChangeFilter } from "./change.ts";
 import { Deletion } from "./deletion.ts";
 import { keyNotFound } from "./errors.ts";
 import type { KeyIndex } from "./key-index.ts";
@@ -17,6 +17,9 @@ import { encodePlainRow, type PutSpans, putEncodedRow, putRow, putRowUnseen, typ
 import type { RowReader } from "./row-reader.ts";
 import { type StoreState, setLeaseOfBytes } from "./store-state.ts";
 import type { TreeIndex } from "./tree-index.ts";
+
+/** Beyond this many changes, a transaction lists only watched keys: deleting millions of others must not fill the heap. */
+const MAX_UNFILTERED_CHANGES = 1_000;
 
 export type Put = {
   readonly key: Uint8Array;
@@ -42,15 +45,17 @@ export class WriteTxn implements ReadView {
   readonly #main: number;
   /** Listed only where somebody listens. */
   readonly #changes: Change[] | undefined;
+  readonly #filter: ChangeFilter | undefined;
   /** Changes so far. */
   #count = 0;
   /** Operations so far, those included that changed nothing. */
   #operations = 0;
 
-  constructor(state: StoreState) {
+  constructor(state: StoreState, filter?: ChangeFilter) {
     assert(!state.writing, "one write transaction at a time");
     state.writing = true;
     this.#state = state;
+    this.#filter = filter;
     this.#main = state.currentRev + 1;
     this.#changes = state.listener?.listening === true ? [] : undefined;
   }
@@ -186,7 +191,8 @@ export class WriteTxn implements ReadView {
 
   #store(place: RowPlace, key: string, kv: KeyValue): void {
     const changes = this.#changes;
-    if (changes === undefined) putRowUnseen(this.#state, place, kv);
+    const isLarge = place.sub >= MAX_UNFILTERED_CHANGES;
+    if (changes === undefined || (isLarge && this.#filter?.omits(key) === true)) putRowUnseen(this.#state, place, kv);
     else {
       const row = putRow(this.#state, place, kv);
       changes.push({ key, main: place.main, sub: place.sub, tombstone: place.tombstone, row });
