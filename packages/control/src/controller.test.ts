@@ -17,6 +17,7 @@ class Scene {
   data = 0;
   other = 5;
   garbage = 0;
+  pinned = 0;
   collections = 0;
   peerResponse: PeerResponse | undefined = responseOf({});
   isPeerLearner = false;
@@ -54,7 +55,7 @@ class Scene {
       memory: {
         sample: () => {
           const heap = { usedBytes: this.data + this.other + this.garbage, dataBytes: this.data, limitBytes: 100 };
-          return { heap, process: { ...heap, limitBytes: 1_000 } };
+          return { heap: { ...heap, pinnedBytes: this.pinned }, process: { ...heap, limitBytes: 1_000 } };
         },
         collectGarbage: () => {
           this.garbage = 0;
@@ -110,6 +111,15 @@ describe("control/controller: memory", () => {
     const scene = new Scene({ data: 50 });
     assert.equal(scene.after(1, { data: 30, other: 25 }).isMemoryLow, false);
     assert.equal(scene.after(1, { data: 50, other: 5 }).isMemoryLow, true);
+  });
+
+  it("accepts a bounded amount of writes while tombstones wait for the next compaction", () => {
+    const scene = new Scene({ data: 50 });
+    assert.equal(scene.after(1, { pinned: 50 }).isMemoryLow, false);
+    assert.equal(scene.after(1, { pinned: 0, data: 54 }).isMemoryLow, false);
+    assert.equal(scene.after(1, { data: 56 }).isMemoryLow, true);
+    assert.equal(scene.after(1, { data: 6 }).isMemoryLow, false);
+    assert.equal(scene.after(1, { data: 50 }).isMemoryLow, true);
   });
 
   it("refuses for a voter until it has been gone for a while, and never for a learner", () => {

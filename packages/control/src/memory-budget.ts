@@ -18,6 +18,8 @@ const SHRUNK_SHARE = 0.8;
 const ESTIMATE_MARGIN = 3;
 /** The least change of the data, as a share of the limit, that justifies another collection. */
 const MIN_CHANGE = 0.01;
+/** The most, as a share of the limit, that may be written in advance of the compaction that frees pinned tombstones. */
+const MAX_CREDIT = 0.05;
 
 export class MemoryBudget {
   readonly #thresholds: Thresholds;
@@ -25,6 +27,8 @@ export class MemoryBudget {
   /** The usage after the last collection, or when the level last fell. */
   #measured: MemoryUsage | undefined;
   #shrunkBytes = 0;
+  /** Nothing is refused while the data stays in this range. It falls below it when the tombstones are freed. */
+  #credit: { readonly fromBytes: number; readonly toBytes: number } | undefined;
 
   constructor(thresholds: Thresholds) {
     this.#thresholds = thresholds;
@@ -40,6 +44,7 @@ export class MemoryBudget {
       this.#measured = undefined;
       this.#shrunkBytes = 0;
     }
+    this.#updateCredit(usage);
     const level = this.#levelOf(usage);
     if (rank(level) >= rank(this.#level)) return;
     this.#level = level;
@@ -65,11 +70,18 @@ export class MemoryBudget {
     return change >= Math.max(headroom / ESTIMATE_MARGIN, MIN_CHANGE * usage.limitBytes);
   }
 
+  #updateCredit({ dataBytes, limitBytes, pinnedBytes = 0 }: MemoryUsage): void {
+    const bytes = Math.min(pinnedBytes, MAX_CREDIT * limitBytes);
+    if (bytes >= MIN_CHANGE * limitBytes)
+      this.#credit = { fromBytes: dataBytes - bytes / 2, toBytes: dataBytes + bytes };
+    else if (dataBytes < (this.#credit?.fromBytes ?? 0)) this.#credit = undefined;
+  }
+
   #levelOf({ usedBytes, limitBytes, dataBytes }: MemoryUsage): MemoryLevel {
     if (dataBytes < MIN_DATA_SHARE * limitBytes) return "ok";
     const reaches = (level: keyof Thresholds): boolean =>
       usedBytes >= (this.#thresholds[level] - (rank(this.#level) >= rank(level) ? HYSTERESIS : 0)) * limitBytes;
-    if (reaches("exhausted") && dataBytes > this.#shrunkBytes) return "exhausted";
+    if (reaches("exhausted") && dataBytes > Math.max(this.#shrunkBytes, this.#credit?.toBytes ?? 0)) return "exhausted";
     return reaches("high") ? "high" : "ok";
   }
 }

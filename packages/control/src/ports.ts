@@ -45,6 +45,11 @@ export type MemoryUsage = {
   readonly limitBytes: number;
   /** The estimated part of `usedBytes` that keys, revisions and leases take. */
   readonly dataBytes: number;
+  /**
+   * The part of `dataBytes` that cannot be freed without another write. A compaction keeps the tombstones of its own revision, so if that
+   * is the current revision, no compaction can remove them yet.
+   */
+  readonly pinnedBytes?: number;
 };
 
 export type MemorySample = Readonly<Record<MemoryKind, MemoryUsage>>;

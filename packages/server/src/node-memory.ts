@@ -9,6 +9,8 @@ import { cgroupLimitBytes, oldSpaceLimitBytes } from "./memory-limits.ts";
 
 /** Roughly what a lease takes on the heap. */
 const LEASE_BYTES = 200;
+/** Each page of the index has an object on the heap. */
+const HEAP_PER_INDEX_BYTE = 0.04;
 /** A container can be resized while it runs. */
 const LIMIT_REFRESH_MS = 10_000;
 const KIB = 1024;
@@ -31,17 +33,26 @@ export class NodeMemory implements MemoryPort {
 
   sample(): MemorySample {
     const { store, lessor } = this.#machine().parts;
-    const { allocatedBytes, freeBytes } = store.index;
+    const { allocatedBytes, freeBytes, size, living } = store.index;
+    const indexBytes = allocatedBytes - freeBytes;
+    const isFullyCompacted = store.compactRev === store.currentRev && !store.compacting;
+    const pinnedBytes = isFullyCompacted && size > 0 ? indexBytes * (1 - living / size) : 0;
     const heap = getHeapStatistics();
-    const heapDataBytes = lessor.size * LEASE_BYTES;
+    const heapDataBytes = lessor.size * LEASE_BYTES + indexBytes * HEAP_PER_INDEX_BYTE;
     const residentBytes = anonymousBytes() ?? heap.total_physical_size + heap.external_memory;
     return {
-      heap: { usedBytes: heap.used_heap_size, limitBytes: this.#heapLimitBytes, dataBytes: heapDataBytes },
+      heap: {
+        usedBytes: heap.used_heap_size,
+        limitBytes: this.#heapLimitBytes,
+        dataBytes: heapDataBytes,
+        pinnedBytes: pinnedBytes * HEAP_PER_INDEX_BYTE,
+      },
       process: {
         // The index reuses its free pages before it allocates more.
         usedBytes: Math.max(0, residentBytes - freeBytes),
-        limitBytes: this.#configuredBytes > 0 ? this.#configuredBytes : this.#detectedLimitBytes(),
-        dataBytes: heapDataBytes + allocatedBytes - freeBytes,
+        limitBytes: this.#limitBytes(),
+        dataBytes: heapDataBytes + indexBytes,
+        pinnedBytes,
       },
     };
   }
@@ -51,12 +62,17 @@ export class NodeMemory implements MemoryPort {
     this.#gc();
   }
 
-  #detectedLimitBytes(): number {
+  #limitBytes(): number {
     const nowMs = performance.now();
     if (nowMs >= this.#limit.expiresAtMs)
-      this.#limit = { bytes: Math.min(totalmem(), cgroupLimitBytes(readText)), expiresAtMs: nowMs + LIMIT_REFRESH_MS };
+      this.#limit = { bytes: processLimitBytes(this.#configuredBytes), expiresAtMs: nowMs + LIMIT_REFRESH_MS };
     return this.#limit.bytes;
   }
+}
+
+/** The configured limit if it is positive, or else that of the container or machine. */
+export function processLimitBytes(configuredBytes = 0): number {
+  return configuredBytes > 0 ? configuredBytes : Math.min(totalmem(), cgroupLimitBytes(readText));
 }
 
 /** V8 gives `gc` to contexts that are created while the flag is set. */

@@ -8,9 +8,12 @@ import { type HandshakeOptions, handshakeOf } from "@quorate/tls";
 import type { Config } from "./config/config.ts";
 import { type MemberUrl, textsOf } from "./config/urls.ts";
 import type { StructuredLogger } from "./log/logger.ts";
+import { processLimitBytes } from "./node-memory.ts";
 import { renewedTls } from "./node-renewed-tls.ts";
 
 const SEED_BYTES = 16;
+/** The most of its memory that a leader spends on entries for a lagging follower. */
+const LOG_MEMORY_SHARE = 0.25;
 
 function autoCompactionOf({ autoCompaction }: Config): MemberOptions["autoCompaction"] {
   if (autoCompaction.mode !== "revision") return autoCompaction;
@@ -67,6 +70,7 @@ export function memberOptions(options: Config, id: bigint, logger: StructuredLog
     preVote: options.preVote,
     snapshotCount: options.snapshotCount,
     snapshotCatchUpEntries: options.snapshotCatchupEntries,
+    maxLogBytes: Math.floor(LOG_MEMORY_SHARE * processLimitBytes(options.memoryLimitBytes)),
     maxRequestBytes: options.maxRequestBytes,
     quotaBytes: options.quotaBackendBytes,
     backendBatchMs: options.backendBatchIntervalMs,

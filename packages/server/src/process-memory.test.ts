@@ -13,14 +13,16 @@ import {
   newCampaignRequest,
   newTxnRequest,
 } from "@quorate/proto";
-import { compactAll, deletePrefix, KEYS_PER_BATCH, scatteredPuts } from "./testing/bulk-data.ts";
+import { compactAll, deleteAll, KEYS_PER_BATCH, scatteredPuts } from "./testing/bulk-data.ts";
 import type { Answered } from "./testing/lab-client.ts";
 import { LabCluster } from "./testing/node-lab-cluster.ts";
 import { type LabMember, SERVER_MAIN, urlOf } from "./testing/node-lab-member.ts";
 import { deleteOp, get, getOp, put, putOp, swap } from "./testing/requests.ts";
 
 const REFUSED = `8 ${statusOf("NoMemory").message}`;
-const SMALL_HEAP = [process.execPath, "--max-old-space-size=64", "--max-semi-space-size=4", SERVER_MAIN];
+/** Raises the request timeout to 15 s, for one large deletion on a busy machine. */
+const LONG_REQUESTS = "--election-timeout=5000";
+const SMALL_HEAP = [process.execPath, "--max-old-space-size=48", "--max-semi-space-size=4", SERVER_MAIN];
 
 /** Sends numbered requests, `width` at a time, until one is refused. Returns how many succeeded. */
 async function fill(width: number, most: number, send: (n: number) => Promise<Answered<unknown>>): Promise<number> {
@@ -90,14 +92,24 @@ describe("server/process: the memory limit", () => {
   });
 
   it("refuses keys on the leader for a follower with less memory, which restarts and recovers after a compaction", async (t) => {
-    const cluster = await LabCluster.start({ mode: "spawned", size: 3, later: 1, program: SMALL_HEAP });
+    const cluster = await LabCluster.start({
+      mode: "spawned",
+      size: 3,
+      later: 1,
+      flags: [LONG_REQUESTS],
+      program: SMALL_HEAP,
+    });
     t.after(() => cluster.stop());
     const leader = await cluster.leader();
     const small = cluster.members[2] ?? assert.fail();
-    const flags = [`--memory-limit-bytes=${192 * 1024 * 1024}`];
+    const flags = [`--memory-limit-bytes=${160 * 1024 * 1024}`];
     await cluster.boot(small, flags);
     await small.ready();
-    const batches = await fill(2, 5_000, (n) => leader.client.call(KVService.txn, scatteredPuts(n, 400, 1)));
+    // A linearizable read keeps the writer from running ahead of the follower.
+    const caughtUp = <T>(result: T): Promise<T> => small.client.ok(KVService.range, get("a")).then(() => result);
+    const batches = await fill(4, 5_000, (n) =>
+      leader.client.call(KVService.txn, scatteredPuts(n, 800, 1)).then(caughtUp),
+    );
     await small.logged("memory limit reached");
     await leader.logged("peer reached its memory limit");
 
@@ -107,7 +119,8 @@ describe("server/process: the memory limit", () => {
     await cluster.settled();
     const { count } = await small.client.ok(KVService.range, get("0", { rangeEnd: Uint8Array.of(0), countOnly: true }));
     assert.equal(count, batches * KEYS_PER_BATCH);
-    for (const digit of "0123456789abcdef") await deletePrefix(small.client, digit);
+    // One deletion, whose tombstones outlast a compaction at its revision.
+    await deleteAll(small.client);
     await compactAll(small.client);
     for (const member of cluster.members) await acceptsWritesAgain(member);
   });

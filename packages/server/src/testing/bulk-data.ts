@@ -1,7 +1,7 @@
 /** Writes and removes many keys, for tests of disk space and memory. */
 import { KVService, newCompactionRequest, newDeleteRangeRequest, newTxnRequest, type TxnRequest } from "@quorate/proto";
 import type { LabClient } from "./lab-client.ts";
-import { get, getPrefix, putOp } from "./requests.ts";
+import { get, putOp } from "./requests.ts";
 
 export const KEYS_PER_BATCH = 100;
 
@@ -14,9 +14,8 @@ export function scatteredPuts(batch: number, keyBytes: number, valueBytes: numbe
   return newTxnRequest({ success });
 }
 
-export async function deletePrefix(client: LabClient, prefix: string): Promise<void> {
-  const { key, rangeEnd } = getPrefix(prefix);
-  await client.ok(KVService.deleteRange, newDeleteRangeRequest({ key, rangeEnd }));
+export async function deleteAll(client: LabClient): Promise<void> {
+  await client.ok(KVService.deleteRange, newDeleteRangeRequest({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) }));
 }
 
 /** Compacts physically at the current revision. */
