@@ -16,6 +16,7 @@ import { StorageError } from "../errors.ts";
 import { syncPath } from "../node-files.ts";
 import type { BackendStats } from "./backend-protocol.ts";
 import type { Chunk } from "./change-log.ts";
+import { HEADER_AREA_BYTES } from "./lmdb-header.ts";
 import { lmdbFailure, removeLmdbFile } from "./node-lmdb-file.ts";
 import { LmdbReader } from "./node-lmdb-reader.ts";
 import { WriterThread } from "./node-writer-thread.ts";
@@ -55,6 +56,18 @@ export function removeUnfinishedCopy(file: string): void {
   const fresh = freshFile(file);
   removeLmdbFile(fresh);
   removeLmdbFile(`${fresh}.tmp`);
+}
+
+/**
+ * Cuts a replaced file that nobody reads down to its headers, in the thread pool. That unmaps its pages, which would otherwise block the event
+ * loop when it is closed. The rename over it must be durable. A file with another hard link is left alone.
+ */
+export async function releasePages(oldFile: FileHandle): Promise<void> {
+  try {
+    if ((await oldFile.stat()).nlink === 0) await oldFile.truncate(HEADER_AREA_BYTES);
+  } catch {
+    // Closing the file releases them too.
+  }
 }
 
 function freshFile(file: string): string {
@@ -183,7 +196,7 @@ export class Defragmentation {
     const reader = new LmdbReader(this.#fresh, this.#mapSizeBytes);
     let oldFile: FileHandle | undefined;
     try {
-      oldFile = await open(this.#file, "r");
+      oldFile = await open(this.#file, "r+");
       // The lock first: nobody looks at its name while the environment is open.
       await rename(`${this.#fresh}-lock`, `${this.#file}-lock`);
       await rename(this.#fresh, this.#file);

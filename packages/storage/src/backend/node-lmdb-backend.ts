@@ -25,7 +25,7 @@ import { ChangeLog, type Chunk } from "./change-log.ts";
 import type { ImageExport, ImageJobInit, PinnedImage } from "./image-protocol.ts";
 import { nativeFormatOf } from "./lmdb-header.ts";
 import { appliedOf, CONSISTENT_INDEX_KEY, TERM_KEY, uint64Bytes } from "./meta-rows.ts";
-import { Defragmentation, type DefragmentHost, removeUnfinishedCopy } from "./node-defragment.ts";
+import { Defragmentation, type DefragmentHost, releasePages, removeUnfinishedCopy } from "./node-defragment.ts";
 import { ImageJob } from "./node-image-job.ts";
 import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./node-lmdb-file.ts";
 import { LmdbReader, overlaid, visitRows } from "./node-lmdb-reader.ts";
@@ -428,7 +428,8 @@ class LmdbBackend implements HostBackend {
         this.#writer = writer;
         this.#reader = reader;
         this.#stats = stats;
-        const before = this.#retired;
+        // The defragmentation ends when the rename is durable, or has failed the backend.
+        const before = Promise.all([this.#retired, this.#defragmentation?.finished]);
         this.#retired = before.then(() => this.#retire(old));
       },
       fail: (error) => this.#fail(error),
@@ -440,6 +441,7 @@ class LmdbBackend implements HostBackend {
     await old.writer.close();
     await Promise.all(old.jobs.map((job) => job.whenEnded));
     await this.#snapshots.whenUnused(old.reader);
+    if (this.#failure === undefined) await releasePages(old.file);
     await old.reader.close();
     await old.file.close();
   }
