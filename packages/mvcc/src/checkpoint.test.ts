@@ -69,7 +69,8 @@ function contents(store: Store) {
     assert.deepEqual([...leases.keysOf(lease)], attached.get(lease));
     assert.equal(leases.keysOf(lease).size, attached.get(lease)!.length);
   }
-  return { keys, attached, revision: store.currentRev, living: store.index.living, size: store.index.size };
+  const { living, livingKeyBytes, size } = store.index;
+  return { keys, attached, revision: store.currentRev, living, livingKeyBytes, size };
 }
 
 describe("mvcc/checkpoint", () => {

@@ -31,6 +31,10 @@ export class TreeIndex {
     return this.pages.weight;
   }
 
+  get livingKeyBytes(): number {
+    return this.pages.weightedKeyBytes;
+  }
+
   /** Keys with any revision, including deleted ones that are not compacted yet. */
   get size(): number {
     return this.pages.size;

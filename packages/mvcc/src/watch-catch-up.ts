@@ -5,7 +5,7 @@
 import type { Slab } from "@quorate/base";
 import type { PreviousRows } from "./event.ts";
 import type { Store } from "./store.ts";
-import { type HistoryPage, type PageLimits, WatchHistory } from "./watch-history.ts";
+import { type HistoryPage, hasMoreChanges, type PageLimits, WatchHistory } from "./watch-history.ts";
 import type { Watcher } from "./watcher.ts";
 
 export type CatchUpLimits = PageLimits & {
@@ -33,18 +33,22 @@ export class CatchUp {
     this.#history = new WatchHistory(slab, previous);
   }
 
-  /** Queues a page of what the watchers have missed, where their streams have room, and moves their `minRev` behind it. */
-  step(store: Store, behind: Iterable<Watcher>, limits: CatchUpLimits): void {
+  /**
+   * Queues a page of what the watchers have missed, if their streams have capacity, and advances their `minRev`.
+   * If the page would start at a revision with more than `maxEvents` changes, it returns that revision instead.
+   */
+  step(store: Store, behind: Iterable<Watcher>, limits: CatchUpLimits, maxEvents: number): number | undefined {
     const from = this.#next(behind);
-    if (from === undefined) return;
+    if (from === undefined || hasMoreChanges(store, from, maxEvents)) return from;
     const page = this.#history.page(store, from, limits);
     let watchers = 0;
     let bytes = 0;
     for (const watcher of behind) {
       if (!page.holds(watcher.minRev) || !watcher.stream.hasRoomForHistory) continue;
       bytes += queuePage(watcher, page, store.currentRev);
-      if (++watchers === limits.watchers || bytes >= MAX_QUEUED_BYTES) return;
+      if (++watchers === limits.watchers || bytes >= MAX_QUEUED_BYTES) break;
     }
+    return undefined;
   }
 
   /** Nobody is behind, or what was read no longer holds. */

@@ -15,6 +15,8 @@ import type { Watcher } from "./watcher.ts";
 /** A page ends with the revision that crosses one of these. */
 export type PageLimits = { readonly revisions: number; readonly rows: number; readonly bytes: number };
 
+/** A revision with more changes starts a page, so that its size can be checked before it is read. */
+const LARGE_REVISION = 1_000;
 const MAX_PAGES = 8;
 /** Of rows in all kept pages; the newest is kept however long it is. */
 const MAX_KEPT_BYTES = 4 * 1024 * 1024;
@@ -125,6 +127,13 @@ function lowerBound(events: readonly WatchEvent[], key: string): number {
   return low;
 }
 
+/** Whether a revision has more than `count` changes. */
+export function hasMoreChanges({ backend }: Store, main: number, count: number): boolean {
+  const exists = (tombstone: boolean): boolean =>
+    backend.get("key", encodeRevision({ main, sub: count }, tombstone)) !== undefined;
+  return Number.isFinite(count) && (exists(true) || exists(false));
+}
+
 /** Appends the changes from `from` on to `changes`; the last revision that is complete in them. */
 function readChanges(store: Store, from: number, limits: PageLimits, changes: Change[]): number {
   let main = from;
@@ -142,6 +151,11 @@ function readChanges(store: Store, from: number, limits: PageLimits, changes: Ch
       }
       main = rowMain;
       revisions++;
+    }
+    if (rowMain > from && subOf(key) >= LARGE_REVISION) {
+      changes.length = changes.findLastIndex((change) => change.main < rowMain) + 1;
+      last = rowMain - 1;
+      return false;
     }
     bytes += row.length;
     changes.push({ key: rowKey(row), main: rowMain, sub: subOf(key), tombstone: isTombstone(key), row });

@@ -289,6 +289,31 @@ describe("mvcc/watchable-store", () => {
     assert.deepEqual(told.sort(), ["ab", "c", "c"]);
   });
 
+  it("cancels as compacted the watchers that need a revision too large for memory, and no others", () => {
+    const watchable = new WatchableStore(openStore(new MemoryBackend()));
+    watchable.maxRevisionEvents = 1_000;
+    for (let i = 0; i < 2_500; i++) put(watchable, `k${i}`, "1");
+    const watch = (create: Partial<WatchCreate>) => {
+      const stream = watchable.openStream();
+      stream.create({ ...EVERYTHING, ...create });
+      return stream;
+    };
+    const streams = [watch({}), watch({ key: bytes("z") })];
+    put(watchable, "z", "1");
+    const txn = watchable.store.write();
+    txn.deleteRange(keyRange(bytes("k"), bytes("l")));
+    const rev = txn.end();
+    put(watchable, "z", "2");
+    streams.push(watch({ startRevision: rev - 1 }), watch({ startRevision: rev + 1 }));
+    while (!watchable.syncUnsynced());
+    const describeReply = ({ batch, canceled, compactRevision }: WatchReply): (number | string)[] =>
+      canceled ? [`compacted ${compactRevision - rev}`] : (batch?.events.map(({ change }) => change.main - rev) ?? []);
+    assert.deepEqual(
+      streams.map((stream) => drainAll(stream).flatMap(describeReply)),
+      [[-1, "compacted 1"], [-1, 1], [-1, "compacted 1"], [1]],
+    );
+  });
+
   it("does not list changes while nobody is in step", () => {
     const watchable = new WatchableStore(openStore(new MemoryBackend()));
     assert.equal(watchable.listening, false);

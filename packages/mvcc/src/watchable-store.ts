@@ -26,6 +26,11 @@ import { WatcherGroup } from "./watcher-group.ts";
 const MAX_JOINED_CHANGES = 1_000;
 
 export class WatchableStore implements ChangeFilter, CommitListener, PreviousRows, WatchedStore {
+  /**
+   * The events of a revision are all in memory at once. Watchers that need more than about this many, at least 1,000, are cancelled as if
+   * the revision were compacted, and their clients list again. The host sets it from its memory limit.
+   */
+  maxRevisionEvents: number = Number.POSITIVE_INFINITY;
   #store: Store;
   readonly #synced: WatcherGroup = new WatcherGroup();
   readonly #unsynced: Set<Watcher> = new Set<Watcher>();
@@ -35,6 +40,9 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   #unpublishedBytes = 0;
   /** Watchers that became synced after the open transaction omitted a change; undefined while it has omitted none. */
   #latecomers: Set<Watcher> | undefined = undefined;
+  /** Changes of the open transaction that `omits` let pass, and the watchers of those beyond the limit. */
+  #listed = 0;
+  readonly #overrun: Set<Watcher> = new Set<Watcher>();
   readonly #slab: Slab = newRowSlab();
   readonly #catchUp: CatchUp = new CatchUp(this.#slab, this);
 
@@ -79,6 +87,7 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   /** A watcher ends. For WatchStream. */
   remove(watcher: Watcher): void {
     this.#latecomers?.delete(watcher);
+    this.#overrun.delete(watcher);
     if (watcher.state === "synced") this.#synced.delete(watcher);
     else if (watcher.state === "unsynced") this.#unsynced.delete(watcher);
     else this.#victims.delete(watcher);
@@ -88,17 +97,19 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   /** Whether no synced watcher needs this change of the open transaction. For WriteTxn. */
   omits(key: string): boolean {
     let isWatched = false;
-    this.#synced.visit(key, () => {
-      isWatched = true;
+    this.#synced.visit(key, (watchers) => {
+      if (this.#listed < this.maxRevisionEvents) isWatched = true;
+      else for (const watcher of watchers) this.#overrun.add(watcher);
     });
-    if (!isWatched) this.#latecomers ??= new Set();
+    if (isWatched) this.#listed++;
+    else this.#latecomers ??= new Set();
     return !isWatched;
   }
 
   committed(changes: readonly Change[] | undefined): void {
     if (changes === undefined) return this.#readUnlisted(this.#synced);
-    if (this.#latecomers !== undefined) this.#readUnlisted(this.#latecomers);
-    this.#latecomers = undefined;
+    if (this.#latecomers !== undefined) this.#readUnlisted([...this.#latecomers, ...this.#overrun]);
+    this.#forgetOmissions();
     for (const change of changes) {
       this.#unpublished.push(change);
       this.#unpublishedBytes += change.row.length;
@@ -138,7 +149,9 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     this.publish();
     if (this.#unsynced.size === 0) return true;
     for (const watcher of this.#unsynced) if (watcher.minRev < this.#store.compactRev) this.#compacted(watcher);
-    this.#catchUp.step(this.#store, this.#unsynced, limits);
+    const tooLarge = this.#catchUp.step(this.#store, this.#unsynced, limits, this.maxRevisionEvents);
+    if (tooLarge !== undefined)
+      for (const watcher of this.#unsynced) if (watcher.minRev === tooLarge) this.#compacted(watcher, tooLarge + 1);
     let isDone = true;
     for (const watcher of this.#unsynced) {
       if (watcher.minRev <= this.#store.currentRev) {
@@ -174,7 +187,7 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     this.publish();
     const synced = [...this.#synced];
     const lastRev = this.#store.currentRev;
-    this.#latecomers = undefined;
+    this.#forgetOmissions();
     this.#store = store;
     this.#catchUp.forget();
     store.listen(this, this);
@@ -196,10 +209,18 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     return at < 0 ? undefined : this.#store.rows.get(index!.mainAt(at), index!.subAt(at));
   }
 
-  /** These watchers came during a transaction that did not list its changes for them. They read it from history. */
+  #forgetOmissions(): void {
+    this.#latecomers = undefined;
+    this.#listed = 0;
+    if (this.#overrun.size > 0) this.#overrun.clear();
+  }
+
+  /** The last transaction did not list all its changes for these watchers. They read it from history. */
   #readUnlisted(watchers: Iterable<Watcher>): void {
+    this.publish();
     for (const watcher of [...watchers]) {
-      if (watcher.minRev > this.#store.currentRev) continue;
+      if (watcher.state !== "synced" || watcher.minRev > this.#store.currentRev) continue;
+      watcher.minRev = this.#store.currentRev;
       this.#synced.delete(watcher);
       this.#place(watcher);
     }
@@ -224,9 +245,9 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     }
   }
 
-  #compacted(watcher: Watcher): void {
+  #compacted(watcher: Watcher, compactRev: number = this.#store.compactRev): void {
     this.#unsynced.delete(watcher);
-    watcher.stream.pushCompacted(watcher, this.#store.compactRev);
+    watcher.stream.pushCompacted(watcher, compactRev);
   }
 }
 

@@ -129,6 +129,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       logger: deps.logger,
     });
     this.memory = new NodeMemory(() => this.machine, options.memoryLimitBytes);
+    host.watchable.maxRevisionEvents = this.memory.maxRevisionEvents;
     this.controller = this.#newController();
   }
 

@@ -11,6 +11,12 @@ import { cgroupLimitBytes, oldSpaceLimitBytes } from "./memory-limits.ts";
 const LEASE_BYTES = 200;
 /** Each page of the index has an object on the heap. */
 const HEAP_PER_INDEX_BYTE = 0.04;
+/** Until a deletion is committed, each tombstone is in the overlay, in the change log and in a dirty page of LMDB. */
+const TOMBSTONE_COPIES = 3;
+const TOMBSTONE_OVERHEAD_BYTES = 36;
+/** A watch event takes about 600 bytes, and those of one revision may take 40% of the memory. */
+const LIMIT_BYTES_PER_EVENT = 1_500;
+const MIN_REVISION_EVENTS = 1_000;
 /** A container can be resized while it runs. */
 const LIMIT_REFRESH_MS = 10_000;
 const KIB = 1024;
@@ -33,10 +39,12 @@ export class NodeMemory implements MemoryPort {
 
   sample(): MemorySample {
     const { store, lessor } = this.#machine().parts;
-    const { allocatedBytes, freeBytes, size, living } = store.index;
+    const { allocatedBytes, freeBytes, size, living, livingKeyBytes } = store.index;
     const indexBytes = allocatedBytes - freeBytes;
     const isFullyCompacted = store.compactRev === store.currentRev && !store.compacting;
     const pinnedBytes = isFullyCompacted && size > 0 ? indexBytes * (1 - living / size) : 0;
+    // A deletion is atomic and is replayed at a restart, so there must always be memory to delete every key at once.
+    const reservedBytes = TOMBSTONE_COPIES * (livingKeyBytes + living * TOMBSTONE_OVERHEAD_BYTES);
     const heap = getHeapStatistics();
     const heapDataBytes = lessor.size * LEASE_BYTES + indexBytes * HEAP_PER_INDEX_BYTE;
     const residentBytes = anonymousBytes() ?? heap.total_physical_size + heap.external_memory;
@@ -49,12 +57,18 @@ export class NodeMemory implements MemoryPort {
       },
       process: {
         // The index reuses its free pages before it allocates more.
-        usedBytes: Math.max(0, residentBytes - freeBytes),
+        usedBytes: Math.max(0, residentBytes - freeBytes) + reservedBytes,
         limitBytes: this.#limitBytes(),
-        dataBytes: heapDataBytes + indexBytes,
+        dataBytes: heapDataBytes + indexBytes + reservedBytes,
         pinnedBytes,
       },
     };
+  }
+
+  /** The most watch events of one revision that fit in memory. */
+  get maxRevisionEvents(): number {
+    const limitBytes = Math.min(this.#heapLimitBytes, this.#limitBytes());
+    return Math.max(MIN_REVISION_EVENTS, Math.floor(limitBytes / LIMIT_BYTES_PER_EVENT));
   }
 
   collectGarbage(): void {

@@ -63,6 +63,10 @@ function assertRange(tree: PageTree, model: Model, from: string, to: string | un
   );
   assert.equal(tree.weightOf(from, to), wanted.filter(([, { weight }]) => weight === 1).length);
   assert.equal(tree.size, model.size);
+  assert.equal(
+    tree.weightedKeyBytes,
+    [...model].reduce((sum, [key, { weight }]) => sum + weight * key.length, 0),
+  );
 }
 
 describe("mvcc/pages/page-tree", () => {

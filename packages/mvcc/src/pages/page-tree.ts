@@ -20,6 +20,7 @@ export class PageTree {
   readonly #pool: PagePool;
   #root: Page;
   #size = 0;
+  #weightedKeyBytes = 0;
   /** The cursor: its key, the pages from the root to its leaf, and the child or slot in each. */
   readonly #key = new KeyBuffer();
   readonly #path: Page[] = [];
@@ -38,6 +39,11 @@ export class PageTree {
 
   get weight(): number {
     return this.#root.weight;
+  }
+
+  /** Total length of the keys of weight 1, uncompressed. */
+  get weightedKeyBytes(): number {
+    return this.#weightedKeyBytes;
   }
 
   get leaf(): Page {
@@ -91,6 +97,7 @@ export class PageTree {
     const gain = weight - this.leaf.weightAt(this.slot);
     if (gain === 0) return;
     this.leaf.setWeightAt(this.slot, weight);
+    this.#weightedKeyBytes += gain * this.#key.length;
     this.#addWeight(gain, this.#leafLevel);
   }
 
@@ -145,6 +152,7 @@ export class PageTree {
 
   /** Adds a whole leaf whose keys are above all others. */
   appendLeaf(leaf: Page): void {
+    for (let slot = 0; slot < leaf.count; slot++) this.#weightedKeyBytes += leaf.weightAt(slot) * leaf.keyLength(slot);
     leaf.readKey(0, this.#key);
     this.#descend();
     const last = this.leaf;

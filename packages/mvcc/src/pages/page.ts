@@ -98,6 +98,10 @@ export class Page {
     return into;
   }
 
+  keyLength(slot: number): number {
+    return this.#prefixLength + readLength(this.view, this.#recordAt(slot));
+  }
+
   /** Offset of a value in `view`. */
   valueAt(slot: number): number {
     return skipLength(this.view, this.#afterKey(slot));

@@ -7,7 +7,7 @@ export function writeControlFamilies(
   out: Exposition,
   { memory, indexBytes, raftLogBytes, level, isRefusing, autoDefrags }: ControlFigures,
 ): void {
-  out.family("quorate_memory_used_bytes", "gauge", "Memory in use, including uncollected garbage.");
+  out.family("quorate_memory_used_bytes", "gauge", "Memory in use, including garbage and the reserve for deletions.");
   for (const kind of MEMORY_KINDS) out.sample(memory[kind].usedBytes, ["kind", kind]);
   out.family("quorate_memory_limit_bytes", "gauge", "The limit of the JavaScript heap and of the process.");
   for (const kind of MEMORY_KINDS) out.sample(memory[kind].limitBytes, ["kind", kind]);
