@@ -10,6 +10,8 @@ import { syncPathNow } from "./node-files.ts";
 
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
+/** Linux sizes a page cache folio by the write that creates it, and a later small write and its sync cost more in a large folio. */
+const MAX_WRITE_BYTES = 32 * 1024;
 const FLAGS: Readonly<Record<OpenMode, string>> = { read: "r", readwrite: "r+", create: "wx+" };
 const NO_ROOM: ReadonlySet<string> = new Set(["ENOSPC", "EDQUOT"]);
 const CODES: Readonly<Record<string, StorageErrorCode>> = { ENOENT: "NotFound", EEXIST: "Exists" };
@@ -69,7 +71,8 @@ function writeFully(
 ): void {
   for (let done = 0; done < bytes.length; ) {
     const from = done;
-    done += inRoom(awaitRoom, () => fs.writeSync(fd, bytes, from, bytes.length - from, position + from));
+    const length = Math.min(MAX_WRITE_BYTES, bytes.length - from);
+    done += inRoom(awaitRoom, () => fs.writeSync(fd, bytes, from, length, position + from));
   }
 }
 
