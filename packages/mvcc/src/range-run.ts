@@ -191,7 +191,7 @@ function needsSort(query: RangeQuery): boolean {
   return query.sortTarget !== SortTarget.KEY || query.sortOrder === SortOrder.DESCEND;
 }
 
-function hasFilter(query: RangeQuery): boolean {
+export function hasFilter(query: RangeQuery): boolean {
   const { maxModRevision, minModRevision, maxCreateRevision, minCreateRevision } = query;
   return maxModRevision !== 0 || minModRevision !== 0 || maxCreateRevision !== 0 || minCreateRevision !== 0;
 }
