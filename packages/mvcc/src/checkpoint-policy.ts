@@ -6,9 +6,9 @@ import type { Store } from "./store.ts";
 
 /** Replaying a row takes about as long as reading this many bytes. */
 const ROW_COST_BYTES = 1024;
-/** Under load, replay may cost this many times the index's size; an idle member has time for a checkpoint sooner. */
-const BUSY_RATIO = 4;
-const IDLE_RATIO = 1 / 4;
+/** On an idle member, replay may cost this share of the index's size. A busy one lets it grow that many times as far. */
+const IDLE_SHARE = 1 / 4;
+const BUSY_FACTOR = 16;
 
 type Position = {
   readonly revision: number;
@@ -35,8 +35,8 @@ export class CheckpointPolicy {
     const { index, currentRev } = this.#store;
     const isIdle = currentRev === this.#revisionAtLastPoll;
     this.#revisionAtLastPoll = currentRev;
-    const share = (index.allocatedBytes - index.freeBytes) * (isIdle ? IDLE_RATIO : BUSY_RATIO);
-    return this.#replayBytes(backendBytes, isIdle) >= Math.max(this.#minReplayBytes, share);
+    const idleLimit = Math.max(this.#minReplayBytes, (index.allocatedBytes - index.freeBytes) * IDLE_SHARE);
+    return this.#replayBytes(backendBytes, isIdle) >= idleLimit * (isIdle ? 1 : BUSY_FACTOR);
   }
 
   isDueAtShutdown(backendBytes: number): boolean {

@@ -144,6 +144,8 @@ describe("mvcc/checkpoint", () => {
     };
     assert.equal(poll(), false);
     filled(200, undefined, store);
+    assert.deepEqual([poll(), poll(), poll()], [false, true, false]);
+    filled(2_000, undefined, store);
     assert.deepEqual([poll(), poll()], [true, false]);
     store.compact(filled(1, undefined, store).currentRev);
     assert.deepEqual([poll(), poll()], [true, false]);
