@@ -5,7 +5,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, it } from "node:test";
+import { after, describe, it } from "node:test";
 import { KVService } from "@quorate/proto";
 import { freePort, request } from "@quorate/testkit";
 import { ETCD_RELEASES } from "./testing/node-etcd-releases.ts";
@@ -18,9 +18,12 @@ const FAILED = 1;
 const BAD_ARGUMENTS = 128;
 
 describe("server/process-export", () => {
+  // Removed after the tests' own hooks have ended the members, which write into it.
+  const folder = mkdtempSync(join(tmpdir(), "quorate-export-"));
+  after(() => rmSync(folder, { recursive: true, force: true }));
+
   async function lone(t, claim = "3.5.30") {
-    const root = mkdtempSync(join(tmpdir(), "quorate-export-"));
-    t.after(() => rmSync(root, { recursive: true, force: true }));
+    const root = mkdtempSync(join(folder, "test-"));
     const place = { name: "one", clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, "one") };
     const member = new LabMember(place, "spawned");
     t.after(() => (member.isRunning ? member.kill() : undefined));

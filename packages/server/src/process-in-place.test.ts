@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, it } from "node:test";
+import { after, describe, it } from "node:test";
 import { decodeKeyValue, decodeUtf8, encodeUtf8, KVService } from "@quorate/proto";
 import { BboltImage, openFileSource } from "@quorate/storage";
 import { freePort } from "@quorate/testkit";
@@ -23,10 +23,13 @@ import { LabMember } from "./testing/node-lab-member.ts";
 import { put } from "./testing/requests.ts";
 import { stateOf, writeSome } from "./testing/some-state.ts";
 
+// Removed after the tests' own hooks have ended the members, which write into it.
+const ROOT = mkdtempSync(join(tmpdir(), "quorate-in-place-"));
+after(() => rmSync(ROOT, { recursive: true, force: true }));
+
 describe("server, in place of etcd", () => {
   async function lone(t) {
-    const root = mkdtempSync(join(tmpdir(), "quorate-in-place-"));
-    t.after(() => rmSync(root, { recursive: true, force: true }));
+    const root = mkdtempSync(join(ROOT, "test-"));
     const ports = { clientPort: await freePort(), peerPort: await freePort() };
     const place = { name: "one", ...ports, dataDir: join(root, "one") };
     const member = new LabMember(place, "spawned");

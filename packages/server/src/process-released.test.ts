@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, it, type TestContext } from "node:test";
+import { after, describe, it } from "node:test";
 import {
   type KeyValue,
   KVService,
@@ -16,10 +16,14 @@ import { canListen, freePort, releasedVersions, skipWithoutReleased, unpackRelea
 import { LabMember } from "./testing/node-lab-member.ts";
 import { get, getPrefix, put } from "./testing/requests.ts";
 
+// Removed after the tests' own hooks have ended the members, which write into it.
+const ROOT = mkdtempSync(join(tmpdir(), "quorate-released-"));
+after(() => rmSync(ROOT, { recursive: true, force: true }));
+
 describe("server/released data", { skip: skipWithoutReleased() }, () => {
   for (const version of releasedVersions("data")) {
     it(`opens a member of ${version}`, async (t) => {
-      const folder = unpack(t, version);
+      const folder = unpack(version);
       const place = {
         name: "one",
         dataDir: join(folder, "one"),
@@ -34,7 +38,7 @@ describe("server/released data", { skip: skipWithoutReleased() }, () => {
     });
 
     it(`opens a cluster of three of ${version}, which goes on writing`, async (t) => {
-      const folder = unpack(t, version);
+      const folder = unpack(version);
       // Members find each other where they were: under the addresses that the cluster has stored.
       const cluster = readFileSync(join(folder, "three.cluster"), "utf8").trim();
       const ports = cluster.split(",").map((one) => Number(new URL(one.slice(one.indexOf("=") + 1)).port));
@@ -62,9 +66,8 @@ describe("server/released data", { skip: skipWithoutReleased() }, () => {
   }
 });
 
-function unpack(t: TestContext, version: string): string {
-  const root = mkdtempSync(join(tmpdir(), "quorate-released-"));
-  t.after(() => rmSync(root, { recursive: true, force: true }));
+function unpack(version: string): string {
+  const root = mkdtempSync(join(ROOT, "test-"));
   return unpackReleased("data", version, root);
 }
 
