@@ -16,15 +16,15 @@ function open(disk: SimDisk): MemberStorage {
   return new MemberStorage(disk.files, options);
 }
 
-/** A disk with some segments and a snapshot file, all of it durable, and nobody who uses it. */
-function filledDisk(random: Prng): SimDisk {
+/** A disk with some segments and a snapshot file, all of it durable, not in use. By default a restart needs every segment. */
+function filledDisk(random: Prng, snapshotIndex = 5): SimDisk {
   const disk = new SimDisk(DIR);
   const storage = open(disk);
   for (let index = 1; index <= 60; index++) {
     const size = 40 + random.below(300);
     storage.append(encodeBatch(sampleState(3, index - 1, VOTE), sampleEntries(index, index, 3, size), true));
   }
-  storage.saveSnapshot(sampleSnapshot(20, 3));
+  storage.saveSnapshot(sampleSnapshot(snapshotIndex, 3));
   storage.close();
   disk.lose("power", random);
   return disk;
@@ -181,6 +181,14 @@ describe("sim/world/sim-disk", () => {
         did,
       );
     }
+  });
+
+  it("restarts with all entries if only a segment before the snapshot is damaged", () => {
+    const disk = filledDisk(new Prng(1), 40);
+    const before = open(disk.copy()).restored;
+    const first = disk.files.list(DIR.wal).find((name) => name.endsWith(".wal"));
+    disk.files.open(`${DIR.wal}/${first}`, "readwrite").write(new Uint8Array(512).fill(7), 512);
+    assert.deepEqual(open(disk).restored, before);
   });
 
   it("damages nothing where there is nothing", () => {
