@@ -3,12 +3,13 @@
  * order in the backend: a commit then rewrites a few adjacent pages, not pages all over the file. Readers cannot see its progress,
  * because they may not ask for what it removes. After a restart it starts again.
  *
- *     schedule(R) --> rows up to R: hash, delete --> index: drop revisions --> finishedCompactRev = R --> next R, if one is scheduled
+ *     schedule(R) --> index: mark --> rows up to R: hash, delete --> index: drop revisions --> finishedCompactRev = R --> next R, if one is scheduled
  */
 import { assert } from "@quorate/base";
 import { CompactionHashes, RowHasher } from "./hash.ts";
-import { encodeRevision, mainOf, subOf } from "./revision.ts";
-import { RowWalk, revisionsOfRow } from "./row-walk.ts";
+import { ObsoleteRows } from "./obsolete-rows.ts";
+import { encodeRevision } from "./revision.ts";
+import { RowWalk } from "./row-walk.ts";
 import { META_FINISHED_COMPACT } from "./schema.ts";
 import type { StoreState } from "./store-state.ts";
 
@@ -21,7 +22,13 @@ type Job = {
 };
 
 type Phase =
-  | { readonly kind: "rows"; readonly rev: number; readonly rows: RowWalk; readonly hasher: RowHasher | undefined }
+  | {
+      readonly kind: "rows";
+      readonly rev: number;
+      readonly rows: RowWalk;
+      readonly obsolete: ObsoleteRows;
+      readonly hasher: RowHasher | undefined;
+    }
   | { readonly kind: "index"; readonly rev: number; readonly from: string };
 
 export class Compaction {
@@ -77,20 +84,21 @@ export class Compaction {
   }
 
   /** Returns true after the last row. */
-  #deleteRows({ rev, rows, hasher }: Extract<Phase, { kind: "rows" }>, budget: number): boolean {
-    if (hasher?.prepare(budget) === false) return false;
-    const { backend, index, counts } = this.#state;
-    const obsolete: Uint8Array[] = [];
+  #deleteRows({ rows, obsolete, hasher }: Extract<Phase, { kind: "rows" }>, budget: number): boolean {
+    if (hasher?.prepare(budget) === false || !obsolete.prepare(budget)) {
+      this.visits += budget;
+      return false;
+    }
+    const { backend, counts } = this.#state;
+    const deleted: Uint8Array[] = [];
     const isDone = rows.step(budget, (key, row) => {
       this.visits++;
-      hasher?.add(key, row);
-      const revisions = revisionsOfRow(index, row);
-      // A row that the index does not list stays: it is evidence for the row check.
-      const at = revisions?.indexOf(mainOf(key), subOf(key)) ?? -1;
-      if (at >= 0 && at < revisions!.droppedBy(rev)) obsolete.push(key);
+      const isObsolete = obsolete.has(key, row);
+      hasher?.add(key, row, !isObsolete);
+      if (isObsolete) deleted.push(key);
     });
-    for (const key of obsolete) backend.delete("key", key);
-    counts.compactedKeysTotal += obsolete.length;
+    for (const key of deleted) backend.delete("key", key);
+    counts.compactedKeysTotal += deleted.length;
     if (isDone && hasher !== undefined) this.hashes.add(hasher.result());
     return isDone;
   }
@@ -98,7 +106,13 @@ export class Compaction {
   #begin({ rev, before, isHashed }: Job): void {
     const { backend, index } = this.#state;
     const hasher = isHashed ? new RowHasher(index, { rev, compactRev: before, forCompaction: true }) : undefined;
-    this.#running = { kind: "rows", rev, rows: new RowWalk(backend, rev), hasher };
+    this.#running = {
+      kind: "rows",
+      rev,
+      rows: new RowWalk(backend, rev),
+      obsolete: new ObsoleteRows(index, rev),
+      hasher,
+    };
   }
 
   #finish(rev: number): boolean {

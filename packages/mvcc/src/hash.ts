@@ -146,8 +146,9 @@ export class RowHasher {
     return false;
   }
 
-  add(key: Uint8Array, row: Uint8Array): void {
-    if (this.#counts(key, row)) this.#hash = crc32c(row, crc32c(key, this.#hash));
+  /** @param isKept by a compaction at `rev`, if the caller knows; that saves a search of the index. */
+  add(key: Uint8Array, row: Uint8Array, isKept?: boolean): void {
+    if (this.#counts(key, row, isKept)) this.#hash = crc32c(row, crc32c(key, this.#hash));
   }
 
   result(): HashResult {
@@ -156,7 +157,7 @@ export class RowHasher {
     return { hash: this.#hash, compactRevision: compactRev, revision: rev, isComparable };
   }
 
-  #counts(key: Uint8Array, row: Uint8Array): boolean {
+  #counts(key: Uint8Array, row: Uint8Array, isKept: boolean | undefined): boolean {
     const main = mainOf(key);
     const { rev, compactRev } = this.#scope;
     if (main > compactRev) return true;
@@ -165,6 +166,7 @@ export class RowHasher {
     // etcd skips nothing where nothing is kept.
     if (!this.#anySeen && !this.#keepsDeletion) return true;
     if (tombstone) return false;
+    if (isKept !== undefined) return isKept;
     const revisions = revisionsOfRow(this.#index, row);
     if (revisions === undefined) return false;
     const visible = revisions.find(rev);
