@@ -5,7 +5,7 @@
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { payloadsSize } from "@quorate/raft";
-import type { Effects } from "./events.ts";
+import { type Effects, stepWithin } from "./events.ts";
 
 export const PACE_MS = 5;
 /** Appends of this size are worth a write and a sync of their own. */
@@ -57,8 +57,7 @@ export class AppendPacer {
     for (const message of messages.splice(0)) this.#post(message, messages);
     for (const follower of this.#followers) {
       if (follower.held.length === 0) continue;
-      if (this.#mayWait(follower))
-        effects.stepAgainMs = Math.min(effects.stepAgainMs ?? PACE_MS, follower.dueMs - nowMs);
+      if (this.#mayWait(follower)) stepWithin(effects, follower.dueMs - nowMs);
       else this.#flush(follower, messages);
     }
   }

@@ -3,7 +3,7 @@
  * writer free. It decides when rows are removed; the store decides which.
  */
 import { assert } from "@quorate/base";
-import type { Effects } from "./events.ts";
+import { type Effects, stepWithin } from "./events.ts";
 
 /** Rows visited in one step. */
 const SLICE_ROWS = 500;
@@ -73,14 +73,14 @@ export class CompactionSchedule {
     // A snapshot may replace the store in the middle of a compaction.
     if (this.#run?.store !== store) this.#run = this.#begin(store, nowMs);
     const run = this.#run;
-    if (nowMs < this.#resumeMs) effects.stepAgainMs = this.#resumeMs - nowMs;
-    else if (!this.#commitIfDue(run, commit)) effects.stepAgainMs = COMMIT_RETRY_MS;
+    if (nowMs < this.#resumeMs) stepWithin(effects, this.#resumeMs - nowMs);
+    else if (!this.#commitIfDue(run, commit)) stepWithin(effects, COMMIT_RETRY_MS);
     else if (store.stepCompaction(Math.min(SLICE_ROWS, run.rowsLeft))) {
       this.#run = undefined;
       return nowMs - run.startedMs;
     } else if (this.#pausesAfterSlice(run)) {
       this.#resumeMs = nowMs + this.#options.compactionPauseMs;
-      effects.stepAgainMs = this.#options.compactionPauseMs;
+      stepWithin(effects, this.#options.compactionPauseMs);
     } else effects.more = true;
     return undefined;
   }

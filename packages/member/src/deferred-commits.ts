@@ -4,7 +4,7 @@
  * its event loop and the leader one for each lone put: the commit index is piggybacked. To raft, what is left out here got lost.
  */
 import { type Message, MessageType } from "@quorate/proto";
-import type { Effects } from "./events.ts";
+import { type Effects, stepWithin } from "./events.ts";
 
 /** How long a commit index waits for an append that says it too, by default. Followers show a write that much later. */
 const DELAY_MS = 1;
@@ -48,7 +48,7 @@ export class DeferredCommits {
       deferred.dueMs ??= nowMs + delayMs;
       const awaited = this.#awaited.get(to);
       if (awaited === undefined && deferred.dueMs > nowMs) {
-        effects.stepAgainMs = Math.min(effects.stepAgainMs ?? Number.POSITIVE_INFINITY, deferred.dueMs - nowMs);
+        stepWithin(effects, deferred.dueMs - nowMs);
         continue;
       }
       this.#deferred.delete(to);

@@ -118,4 +118,9 @@ export function newEffects<W>(): Effects<W> {
   };
 }
 
+/** Asks for the next step within `ms`, unless an earlier one was asked for. */
+export function stepWithin(effects: Pick<Effects<never>, "stepAgainMs">, ms: number): void {
+  effects.stepAgainMs = Math.min(effects.stepAgainMs ?? ms, ms);
+}
+
 export const CONFIRMED: Settled = { kind: "confirmed" };

@@ -29,6 +29,10 @@ type EventOf<W, K extends MemberEvent<W>["kind"]> = Extract<MemberEvent<W>, { re
 /** What an old leader that lives may take to pass on requests to the next, on a machine that has much else to do. */
 const ELECTIONS_TO_PASS_ON = 3;
 
+/** Group commit begins at this many proposals in flight, and delays none by more than this time. */
+const MIN_GROUPED_IN_FLIGHT = 128;
+const MAX_GROUP_DELAY_MS = 10;
+
 export type ProposerParts<W> = {
   readonly maxRequestBytes: number;
   readonly electionMs: number;
@@ -43,6 +47,8 @@ export class Proposer<W> {
   readonly #parts: ProposerParts<W>;
   readonly #outbox = new Outbox();
   readonly #lost: LostProposals;
+  /** When the proposals that wait for a larger batch go to raft at the latest. */
+  #dueMs: number | undefined;
 
   constructor(parts: ProposerParts<W>) {
     this.#parts = parts;
@@ -68,7 +74,9 @@ export class Proposer<W> {
   proposeOwn(duty: OwnProposal, requester: Requester): void {
     const data = this.#encode(duty, requester);
     // What this member proposes because it leads must not wait here until another one does, and then be passed on to it.
-    if (this.#parts.raft.takesProposals) this.#outbox.add(0n, newEntry({ data }));
+    if (!this.#parts.raft.takesProposals) return;
+    this.#outbox.add(0n, newEntry({ data }));
+    this.#dueMs = 0;
   }
 
   #encode(duty: OwnProposal, { user: username, authRevision }: Requester): Uint8Array {
@@ -79,10 +87,27 @@ export class Proposer<W> {
     return encodeInternalRaftRequest(newInternalRaftRequest({ header, body: duty.body }));
   }
 
+  /**
+   * Like `flush`, but under heavy load proposals wait until they are as many as those in flight: a round of messages and syncs costs
+   * as much as dozens of entries. Returns the longest time that they will still wait.
+   */
+  flushOrGroup(nowMs: number): number | undefined {
+    const waiting = this.#outbox.ids.length;
+    const inFlight = this.#parts.proposals.size - waiting;
+    const isSmall = waiting > 0 && waiting < inFlight && inFlight >= MIN_GROUPED_IN_FLIGHT;
+    if (isSmall && this.#parts.raft.leaderTerm === this.#lost.term) {
+      this.#dueMs ??= nowMs + MAX_GROUP_DELAY_MS;
+      if (nowMs < this.#dueMs) return this.#dueMs - nowMs;
+    }
+    this.flush();
+    return undefined;
+  }
+
   /** Hands everything to raft, if that takes proposals now. */
   flush(): void {
     const { raft, proposals, answers } = this.#parts;
     const { leaderTerm } = raft;
+    this.#dueMs = undefined;
     if (leaderTerm !== undefined && leaderTerm !== this.#lost.term) this.#followLeader(leaderTerm);
     if (this.#outbox.isEmpty || !raft.takesProposals) return;
     for (const id of this.#outbox.flush(raft)) {

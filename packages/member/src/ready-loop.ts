@@ -37,14 +37,14 @@ export class ReadyLoop<W> {
   run(): void {
     const { applier, raft, proposer, reads, options } = this.#parts;
     const budget = applier.newBudget(options.applyBudget);
-    proposer.flush();
+    proposer.flushOrGroup(this.#nowMs);
     this.#startReadRound();
     for (;;) {
       this.#takeReadys();
       this.endReads(reads.applied(applier.index), undefined);
       this.#startReadRound();
       // What was applied or confirmed may have led to proposals: they go to raft before anything else happens.
-      proposer.flush();
+      this.#effects.stepAgainMs = proposer.flushOrGroup(this.#nowMs);
       // Raft lets nobody campaign who may have changes of membership to apply; who asks at a start means after these.
       if (this.#isCampaignAsked && applier.index === raft.commitIndex) {
         this.#isCampaignAsked = false;
