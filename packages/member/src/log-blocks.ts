@@ -2,7 +2,7 @@
  * The encoded entries of the in-memory raft log, in blocks. A large batch becomes a block without a copy; small batches are copied into a common one.
  * Bytes are never overwritten, so decoded entries stay valid after a truncation or a compaction.
  */
-import { copyEntryBatch, decodeEntryBatch, type Entry, type EntryBatch, entryBatches } from "@quorate/proto";
+import { copyEntryBatch, type Entry, type EntryBatch, entryBatches, readEntryBatch } from "@quorate/proto";
 
 type Block = {
   readonly firstIndex: number;
@@ -38,7 +38,7 @@ export class LogBlocks {
   /** Decodes the entries from `lo` to the end of their block, or to `hi` (exclusive) if that comes first. */
   read(lo: number, hi: number): Entry[] {
     const block = this.#blocks[this.#search(lo)]!;
-    return decodeEntryBatch(block, lo - block.firstIndex, Math.min(block.count, hi - block.firstIndex));
+    return readEntryBatch(block, lo - block.firstIndex, Math.min(block.count, hi - block.firstIndex));
   }
 
   /** Removes the entry at `index`, which must exist, and all after it. */
@@ -46,7 +46,7 @@ export class LogBlocks {
     const block = this.#blocks.splice(this.#search(index))[0]!;
     this.#end = block.position;
     this.#used = this.#buffer.length;
-    this.append(decodeEntryBatch(block, 0, index - block.firstIndex));
+    this.append(readEntryBatch(block, 0, index - block.firstIndex));
   }
 
   /** Drops the blocks that have no entry after `index`. */

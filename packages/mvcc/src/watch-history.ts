@@ -153,8 +153,8 @@ function readChanges(store: Store, from: number, limits: PageLimits, changes: Ch
       revisions++;
     }
     if (rowMain > from && subOf(key) >= LARGE_REVISION) {
-      changes.length = changes.findLastIndex((change) => change.main < rowMain) + 1;
-      last = rowMain - 1;
+      changes.length = changes.findLastIndex((change) => change.main < main) + 1;
+      last = main - 1;
       return false;
     }
     bytes += row.length;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { decodeEntryBatch, entryBatches } from "./entry-batch.ts";
+import { entryBatches, readEntryBatch } from "./entry-batch.ts";
 import { type Entry, newEntry } from "./gen/raftpb.ts";
 
 function entriesOf(...lengths: number[]): Entry[] {
@@ -8,7 +8,7 @@ function entriesOf(...lengths: number[]): Entry[] {
 }
 
 function roundTrip(entries: readonly Entry[]): Entry[] {
-  return entryBatches(entries).flatMap((batch) => decodeEntryBatch(batch, 0, batch.count));
+  return entryBatches(entries).flatMap((batch) => readEntryBatch(batch, 0, batch.count));
 }
 
 describe("proto/entry-batch", () => {

@@ -65,7 +65,7 @@ export function copyEntryBatch({ pieces }: EntryBatch, target: Uint8Array, offse
 }
 
 /** Decodes the entries at positions [from, to) of a batch. Their payloads may share its memory. */
-export function decodeEntryBatch({ pieces }: EntryBatch, from: number, to: number): Entry[] {
+export function readEntryBatch({ pieces }: EntryBatch, from: number, to: number): Entry[] {
   const r = new Reader(pieces.length === 1 ? pieces[0]! : concatBytes(pieces), 0, 0);
   const entries: Entry[] = [];
   for (let i = 0; i < to; i++) {

@@ -29,7 +29,7 @@ export class NodeMemory implements MemoryPort {
     [process.env["NODE_OPTIONS"], ...process.execArgv].join(" "),
   );
   #limit = { bytes: 0, expiresAtMs: 0 };
-  #gc: (() => void) | undefined;
+  #gc: (() => unknown) | undefined;
 
   /** @param configuredBytes if positive, replaces the detected limit of the process. */
   constructor(machine: () => Machine, configuredBytes: number) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { Record } from "@quorate/proto";
-import { decodeEntryBatch, decodeHardState } from "@quorate/proto";
+import { decodeHardState, readEntryBatch } from "@quorate/proto";
 import { entryIds, sampleEntries, sampleState } from "@quorate/testkit";
 import { encodeBatch } from "./batch.ts";
 import { decodeSegment } from "./decoder.ts";
@@ -37,7 +37,7 @@ describe("storage/wal/encoder", () => {
   it("packs a batch as entries, then the HardState, and gives its items back", () => {
     const batch = encodeBatch(sampleState(3, 7), sampleEntries(8, 10, 3), true);
     const byteLength = batch.bytes.length - (batch.state?.length ?? 0);
-    assert.equal(entryIds(decodeEntryBatch({ pieces: [batch.bytes], byteLength, count: 3 }, 0, 3)), "8/3 9/3 10/3");
+    assert.equal(entryIds(readEntryBatch({ pieces: [batch.bytes], byteLength, count: 3 }, 0, 3)), "8/3 9/3 10/3");
     assert.equal(decodeHardState(batch.bytes.subarray(byteLength)).commit, 7);
     const { firstIndex, lastIndex, entryCount, mustSync } = batch;
     assert.deepEqual(
