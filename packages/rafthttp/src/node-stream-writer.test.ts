@@ -91,6 +91,15 @@ describe("rafthttp/node-stream-writer", () => {
   });
 
   for (const [kind, headers] of Object.entries({ chunked: {}, bare: { "X-Quorate-Bare-Stream": "1" } })) {
+    it(`continues a ${kind} stream after a large append that the socket took at once`, async () => {
+      const member = await start({ limits: SILENT });
+      const stream = await openStream(member, "msgapp", PEER, headers);
+      for (let index = 1; index <= 5; index++) {
+        member.transport.send([append(index, new Uint8Array(70_000))]);
+        await until(() => decodeAppends(stream).length === index, `append ${index}`);
+      }
+    });
+
     it(`writes over nothing that a full ${kind} stream has yet to take`, async () => {
       const member = await start({ limits: { ...SILENT, flushMessages: 1 } });
       const stream = await openStream(member, "message", PEER, headers);

@@ -102,9 +102,11 @@ export class StreamWriter {
     if (this.#response === undefined) return;
     const body = bodyOf(this.#response);
     let hasRoom = true;
-    if (pieces.length > 1) body.cork();
+    // Not the response: on Node 24 its `uncork` can emit "drain" at once, before the stream counts as blocked.
+    const corked = pieces.length > 1 ? this.#response.socket : null;
+    corked?.cork();
     for (const piece of pieces) hasRoom = body.write(piece) && hasRoom;
-    if (pieces.length > 1) body.uncork();
+    corked?.uncork();
     // The kernel, or TLS, has copied all of it.
     if (body.writableLength === 0) this.#out.reclaim();
     if (!hasRoom) this.#blockedAt = performance.now();
