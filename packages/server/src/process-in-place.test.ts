@@ -28,7 +28,7 @@ const ROOT = mkdtempSync(join(tmpdir(), "quorate-in-place-"));
 after(() => rmSync(ROOT, { recursive: true, force: true }));
 
 describe("server, in place of etcd", () => {
-  async function lone(t) {
+  async function lone() {
     const root = mkdtempSync(join(ROOT, "test-"));
     const ports = { clientPort: await freePort(), peerPort: await freePort() };
     const place = { name: "one", ...ports, dataDir: join(root, "one") };
@@ -41,8 +41,8 @@ describe("server, in place of etcd", () => {
     for (let i = from; i < to; i++) await client.ok(KVService.put, put(`/k/${i}`, `${i}`));
   }
 
-  it("keeps a copy in etcd's format of what it has committed", async (t) => {
-    const { member, flags, copy } = await lone(t);
+  it("keeps a copy in etcd's format of what it has committed", async () => {
+    const { member, flags, copy } = await lone();
     await member.start(flags);
     await member.ready();
     await write(member.client, 0, 20);
@@ -69,8 +69,8 @@ describe("server, in place of etcd", () => {
     assert.doesNotMatch(member.log, /importing the backend of an etcd/);
   });
 
-  it("does not go on from what a later etcd has made of the directory", async (t) => {
-    const { member, flags, copy } = await lone(t);
+  it("does not go on from what a later etcd has made of the directory", async () => {
+    const { member, flags, copy } = await lone();
     await member.start([...flags, "--advertise-version=3.6.0"]);
     await member.ready();
     await member.wait("there is a copy of the agreed version", () =>
@@ -90,7 +90,7 @@ describe("server, in place of etcd", () => {
       it(`changes places with etcd ${minor}, also a killed one, with --snapshot-count=${count}`, {
         skip,
       }, async (t) => {
-        const { member: ours, place, flags } = await lone(t);
+        const { member: ours, place, flags } = await lone();
         const theirs = new LabMember(place, "spawned", program);
         const both = [flags[0], `--snapshot-count=${count}`];
         let before = {};
@@ -113,7 +113,7 @@ describe("server, in place of etcd", () => {
   describe("a directory as etcd leaves it", () => {
     /** A member of ours has stopped, and without its own backend the directory is etcd's. */
     async function etcds(t, snapshotCount = 10_000) {
-      const { place, flags } = await lone(t);
+      const { place, flags } = await lone();
       const member = new LabMember(place, "inside");
       t.after(() => (member.isRunning ? member.stop() : undefined));
       const own = [flags[0], `--snapshot-count=${snapshotCount}`];
