@@ -81,6 +81,7 @@ export {
   type Version,
   type VersionDecision,
 } from "./membership/version.ts";
+export { type MemberBehavior, memberBehavior } from "./membership/version-table.ts";
 export { type MachineOptions, MachineRestore, openMachine } from "./open-machine.ts";
 export { fitsQuota, putCost, quotaCost, txnCost } from "./quota.ts";
 export { UnknownEntryError } from "./unknown-entry.ts";
