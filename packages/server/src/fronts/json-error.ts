@@ -1,7 +1,7 @@
 /** What may be wrong with the JSON of a client: the sentence says what, and where. */
 import { CodedError } from "@quorate/base";
 
-export type JsonErrorCode = "BadJson" | "TooLarge";
+export type JsonErrorCode = "BadJson" | "TooLarge" | "UnknownEnum";
 
 export class JsonError extends CodedError<{ readonly code: JsonErrorCode }> {
   override readonly name = "JsonError";
@@ -14,4 +14,10 @@ export class JsonError extends CodedError<{ readonly code: JsonErrorCode }> {
 /** A request that is larger than the server takes, in the words that gRPC has for it. */
 export function tooLarge(bytes: number, maxBytes: number): JsonError {
   return new JsonError("TooLarge", `grpc: received message larger than max (${bytes} vs. ${maxBytes})`);
+}
+
+/** An enum's default would silently turn the request into another one, such as a comparison into its opposite. */
+export function unknownEnum(token: string, field: string, names: readonly string[]): JsonError {
+  const known = names.filter((name) => name !== "").join(", ");
+  return new JsonError("UnknownEnum", `unknown value ${token} for enum field ${field}: expected one of ${known}`);
 }

@@ -15,8 +15,8 @@ export const Char = {
   CloseObject: 0x7d,
 } as const;
 
-/** Most strings end here. */
-const NEAR_BYTES = 64;
+/** Most strings, and the lines of wrapped base64, are shorter. */
+const NEAR_BYTES = 96;
 
 /** Space, tab, line feed, carriage return. */
 export function isBlank(character: number): boolean {
@@ -95,14 +95,17 @@ export class JsonExtent {
   }
 }
 
-/** The first quote or backslash from `at` on, or the end of the text. */
+/** The first quote or backslash from `at` on, or the end of the text. Takes time in proportion to the distance. */
 export function endOfPlain(text: Uint8Array, at: number): number {
   const near = Math.min(text.length, at + NEAR_BYTES);
   for (let i = at; i < near; i++) if (text[i] === Char.Quote || text[i] === Char.Backslash) return i;
-  if (near === text.length || at >= text.length) return text.length;
-  // Long strings are searched by the runtime's own loop.
-  const quote = text.indexOf(Char.Quote, near);
-  const end = quote < 0 ? text.length : quote;
-  const backslash = text.subarray(near, end).indexOf(Char.Backslash);
-  return backslash < 0 ? end : near + backslash;
+  // `indexOf` is much faster than a loop, but must not run to the closing quote again for each escape.
+  for (let from = near, size = 4 * NEAR_BYTES; from < text.length; from += size, size *= 2) {
+    const window = text.subarray(from, from + size);
+    const quote = window.indexOf(Char.Quote);
+    const backslash = window.indexOf(Char.Backslash);
+    if (backslash >= 0 && (quote < 0 || backslash < quote)) return from + backslash;
+    if (quote >= 0) return from + quote;
+  }
+  return text.length;
 }

@@ -7,6 +7,7 @@ import fc from "fast-check";
 import { JsonError } from "./json-error.ts";
 import { wireOf } from "./json-request.ts";
 import { jsonMessage } from "./json-schema.ts";
+import { JsonTokens } from "./json-tokens.ts";
 
 const encoder = new TextEncoder();
 const bytes = (text: string): Uint8Array => encoder.encode(text);
@@ -26,6 +27,8 @@ describe("server/fronts/json-request", () => {
     { type: "PutRequest", json: '{"key":"+//+"}', wire: put({ key: odd }) },
     { type: "PutRequest", json: '{"key":"-__-"}', wire: put({ key: odd }) },
     { type: "PutRequest", json: '{"key":"\\u002b\\/\\/+"}', wire: put({ key: odd }) },
+    { type: "PutRequest", json: '{"key":"Zm\\r\\n9v\\n"}', wire: put({ key }) },
+    { type: "PutRequest", json: '{"key":"Zm8=\\n"}', wire: put({ key: bytes("fo") }) },
     { type: "PutRequest", json: '{"key":"Zm8="}', wire: put({ key: bytes("fo") }) },
     { type: "PutRequest", json: '{"key":"Zm8","value":"Zg"}', wire: put({ key: bytes("fo"), value: bytes("f") }) },
     { type: "PutRequest", json: '{"prev_kv":true}', wire: put({ prevKv: true }) },
@@ -111,7 +114,7 @@ describe("server/fronts/json-request", () => {
       message: "proto: (line 1:10): invalid value for int64 field lease: 9223372036854775808",
     },
     { json: '{\n "lease": {}}', message: "proto: (line 2:11): invalid value for int64 field lease: {" },
-    { json: '{"x":[1,]}', message: "proto: syntax error (line 1:6): unexpected token [" },
+    { json: '{"x":[1,]}', message: "proto: syntax error (line 1:9): unexpected token ]" },
     { json: '{"x":tru}', message: "proto: syntax error (line 1:6): unexpected token tru" },
   ]) {
     it(`refuses ${JSON.stringify(json)}`, () => {
@@ -125,13 +128,66 @@ describe("server/fronts/json-request", () => {
     assert.equal(toHex(encode("Compare", '{"version":null,"lease":2}')), "4002");
   });
 
-  it("ignores names that an enum does not have", () => {
-    assert.equal(encode("RangeRequest", '{"sort_order":"UP"}').length, 0);
-    const { requestUnion } = proto.decodeWatchRequest(
-      encode("WatchRequest", '{"create_request":{"filters":["X","NODELETE"]}}'),
+  it("refuses a name that an enum does not have, instead of using its default", () => {
+    const message = 'unknown value "not_equal" for enum field result: expected one of EQUAL, GREATER, LESS, NOT_EQUAL';
+    assert.throws(() => encode("TxnRequest", '{"compare":[{"result":"not_equal"}]}'), { message });
+    for (const [type, json] of [
+      ["Compare", '{"target":"mod"}'],
+      ["RangeRequest", '{"sort_order":"UP"}'],
+      ["RangeRequest", '{"sort_target":""}'],
+      ["WatchRequest", '{"create_request":{"filters":["noput","NODELETE"]}}'],
+      ["AlarmRequest", '{"action":"deactivate"}'],
+      ["AuthRoleGrantPermissionRequest", '{"perm":{"permType":"write"}}'],
+      ["DowngradeRequest", '{"action":"cancel"}'],
+    ] as const)
+      assert.throws(() => encode(type, json), { code: "UnknownEnum" }, json);
+  });
+
+  it("searches a value with many escapes in linear time", () => {
+    let searched = 0;
+    class Counted extends Uint8Array {
+      override indexOf(byte: number, from = 0): number {
+        const found = super.indexOf(byte, from);
+        searched += (found < 0 ? this.length : found) - from;
+        return found;
+      }
+    }
+    for (const line of [`${"A".repeat(199)}\\/`, `${"A".repeat(200)}\\n`]) {
+      const json = new Counted(bytes(`{"value":"${line.repeat(1_000)}"}`));
+      searched = 0;
+      assert.equal(proto.decodePutRequest(encode("PutRequest", json)).value.length, 150_000);
+      assert.ok(searched > 0 && searched < 4 * json.length, `${searched} bytes were searched`);
+    }
+  });
+
+  it("ignores exactly those unknown values that are JSON", () => {
+    const piece = fc.constantFrom(...'{}[],:"\\ \n01-+.eEu', "true", "null", '"a"', "\\u00e9", '"a":');
+    const value = fc.oneof(
+      fc.json(),
+      fc.array(piece, { maxLength: 7 }).map((pieces) => pieces.join("")),
     );
-    assert.ok(requestUnion?.kind === "createRequest");
-    assert.deepEqual(requestUnion.value.filters, [1]);
+    const succeeds = (read: () => unknown): boolean => {
+      try {
+        read();
+        return true;
+      } catch (error) {
+        if (error instanceof JsonError || error instanceof SyntaxError) return false;
+        throw error;
+      }
+    };
+    withSeed("json-request", ({ seed }) => {
+      const agrees = fc.property(value, (text) => {
+        const tokens = new JsonTokens(bytes(text));
+        return (succeeds(() => tokens.skip(0)) && tokens.peek() < 0) === succeeds(() => JSON.parse(text));
+      });
+      fc.assert(agrees, { seed, numRuns: 3_000 });
+    });
+  });
+
+  it("limits the nesting of unknown values", () => {
+    const nested = (levels: number): string => `{"x":${"[".repeat(levels)}${"]".repeat(levels)}}`;
+    assert.deepEqual(encode("PutRequest", nested(proto.MAX_DEPTH - 1)), EMPTY_BYTES);
+    assert.throws(() => encode("PutRequest", nested(proto.MAX_DEPTH)), /nested more than 264 deep/);
   });
 
   it("refuses text that is not UTF-8, or half a character", () => {

@@ -4,6 +4,7 @@
  */
 import { MAX_DEPTH, sizeNumber, sizeString, Writer } from "@quorate/proto";
 import { decodeBase64, decodedSize } from "../http/node-base64.ts";
+import { unknownEnum } from "./json-error.ts";
 import { Char } from "./json-extent.ts";
 import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from "./json-schema.ts";
 import { JsonTokens } from "./json-tokens.ts";
@@ -25,7 +26,7 @@ export function wireOf(json: Uint8Array, message: JsonMessage): Uint8Array {
   return encoder.finish();
 }
 
-/** What became of a value. A name that an enum does not have counts as an unknown field. */
+/** What became of a value; "unknown" is a name that its enum does not have. */
 type Written = "value" | "zero" | "unknown" | "invalid";
 
 class Encoder {
@@ -79,7 +80,7 @@ class Encoder {
     const name = tokens.text() ?? tokens.unexpected();
     const field = message.byName.get(name);
     tokens.expect(Char.Colon);
-    if (field === undefined) return tokens.skip();
+    if (field === undefined) return tokens.skip(this.#depth);
     if (seen.has(field.number)) tokens.failAt(start, `duplicate field ${JSON.stringify(name)}`);
     seen.add(field.number);
     if (tokens.takesWord("null")) return;
@@ -116,7 +117,8 @@ class Encoder {
     if (written === "invalid") {
       tokens.failAt(at, `invalid value for ${type.kind} field ${jsonName}: ${tokens.tokenAt(at)}`);
     }
-    if (written === "unknown" || (written === "zero" && !isPresent)) this.#w.pos = start;
+    if (written === "unknown" && type.kind === "enum") throw unknownEnum(tokens.tokenAt(at), jsonName, type.names);
+    if (written === "zero" && !isPresent) this.#w.pos = start;
   }
 
   #nested(message: JsonMessage): void {
@@ -163,7 +165,7 @@ class Encoder {
   }
 
   #base64(): Written {
-    const text = this.#tokens.string();
+    const text = this.#tokens.unwrappedBytes();
     const size = text === undefined ? -1 : decodedSize(text);
     if (text === undefined || size < 0) return "invalid";
     this.#room(size + MAX_VARINT_BYTES);

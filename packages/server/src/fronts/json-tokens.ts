@@ -1,13 +1,17 @@
 /** Reads JSON token by token out of bytes. Strings come as bytes, numbers as text: nothing loses digits, and no object is made of what users write. */
-import { encodeUtf8 } from "@quorate/proto";
+import { MAX_DEPTH } from "@quorate/proto";
 import { JsonError } from "./json-error.ts";
 import { Char, endOfPlain, isBlank, isWord, JsonExtent } from "./json-extent.ts";
+import { endOfNumber, endOfString } from "./json-scalars.ts";
+import { bytesOf } from "./long-text.ts";
 
 /** How much of a wrong token is repeated to the client. */
 const MAX_QUOTED_BYTES = 100;
 /** No 64-bit number has more digits. */
 const MAX_NUMBER_LENGTH = 40;
 const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
+const LINE_BREAKS = /[\r\n]/g;
+const LINE_FEED = 0x0a;
 const HALF_OF_A_PAIR = /\p{Surrogate}/u;
 
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -48,17 +52,18 @@ export class JsonTokens {
 
   /** Steps over true, false or null where it comes next. */
   takesWord(word: "true" | "false" | "null"): boolean {
-    if (this.peek() !== word.charCodeAt(0)) return false;
-    const start = this.#at;
-    if (this.#word() === word) return true;
-    this.#at = start;
-    return false;
+    const start = this.next();
+    for (let i = 0; i < word.length; i++) if (this.#text[start + i] !== word.charCodeAt(i)) return false;
+    return this.#takesUpTo(start + word.length);
   }
 
-  /** The octets of a string, not checked any further, and perhaps a view of the text; undefined where none comes next. @throws JsonError */
-  string(): Uint8Array | undefined {
+  /**
+   * A string without its line breaks, which base64 may have; perhaps a view of the text. Undefined if no string comes next.
+   * @throws JsonError
+   */
+  unwrappedBytes(): Uint8Array | undefined {
     if (this.peek() !== Char.Quote) return undefined;
-    return this.#plain() ?? encodeUtf8(this.#escaped());
+    return this.#plain() ?? bytesOf(this.#escaped().replace(LINE_BREAKS, ""));
   }
 
   /** A string; undefined where none comes next. @throws JsonError where it is not UTF-8. */
@@ -80,12 +85,23 @@ export class JsonTokens {
     return wholeNumber(this.text() ?? this.#word());
   }
 
-  /** Steps over a value, whatever it is. @throws JsonError where it is none. */
-  skip(): void {
-    const start = this.next();
-    const end = this.#endOf(start);
-    this.#parse(start, end);
-    this.#at = end;
+  /** Skips any value without building it. @param depth of the object that holds it. @throws JsonError */
+  skip(depth: number): void {
+    const first = this.peek();
+    if (first === Char.Quote) return this.#skipString();
+    if (first !== Char.OpenObject && first !== Char.OpenArray) return this.#skipWord();
+    if (depth >= MAX_DEPTH) this.failAt(this.#at, `values are nested more than ${MAX_DEPTH} deep`);
+    const close = first === Char.OpenObject ? Char.CloseObject : Char.CloseArray;
+    this.#at++;
+    if (this.takes(close)) return;
+    do {
+      if (first === Char.OpenObject) {
+        this.#skipString();
+        this.expect(Char.Colon);
+      }
+      this.skip(depth + 1);
+    } while (this.takes(Char.Comma));
+    this.expect(close);
   }
 
   /** The token at `at` as it stands there; of a long one the beginning. */
@@ -104,10 +120,34 @@ export class JsonTokens {
 
   /** @throws JsonError about what stands at `at`, in protobuf's words. */
   failAt(at: number, what: string, kind = ""): never {
-    const before = lenient.decode(this.#text.subarray(0, at));
-    const line = before.split("\n").length;
-    const column = before.length - before.lastIndexOf("\n");
+    let line = 1;
+    let lineStart = 0;
+    for (let i = 0; i < at; i++) {
+      if (this.#text[i] !== LINE_FEED) continue;
+      line++;
+      lineStart = i + 1;
+    }
+    const column = lenient.decode(this.#text.subarray(lineStart, at)).length + 1;
     throw new JsonError("BadJson", `proto: ${kind}(line ${line}:${column}): ${what}`);
+  }
+
+  #skipString(): void {
+    const end = this.peek() === Char.Quote ? endOfString(this.#text, this.#at) : -1;
+    if (end < 0) this.unexpected();
+    this.#at = end;
+  }
+
+  #skipWord(): void {
+    const end = endOfNumber(this.#text, this.#at);
+    if (end >= 0 && this.#takesUpTo(end)) return;
+    if (!this.takesWord("true") && !this.takesWord("false") && !this.takesWord("null")) this.unexpected();
+  }
+
+  /** Moves to `end` if a word ends there. */
+  #takesUpTo(end: number): boolean {
+    if (end < this.#text.length && isWord(this.#text[end]!)) return false;
+    this.#at = end;
+    return true;
   }
 
   /** The octets of the string that comes next; undefined where it has escapes, or no end. */

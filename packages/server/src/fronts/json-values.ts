@@ -1,5 +1,5 @@
 /** Cuts the body of a request into its JSON values, one after the other, while it arrives. */
-import { concatBytes } from "@quorate/base";
+import { EMPTY_BYTES } from "@quorate/base";
 import { tooLarge } from "./json-error.ts";
 import { isBlank, JsonExtent } from "./json-extent.ts";
 
@@ -11,8 +11,9 @@ export class JsonValues {
   #chunkBytes = 0;
   /** The value that has begun. */
   #extent: JsonExtent | undefined = undefined;
-  #parts: Uint8Array[] = [];
-  #partBytes = 0;
+  /** Its bytes: a view of the first part, then a copy, because a body may arrive one byte at a time. */
+  #value: Uint8Array = EMPTY_BYTES;
+  #length = 0;
 
   /** @param maxBytes of one value. */
   constructor(maxBytes: number) {
@@ -53,17 +54,27 @@ export class JsonValues {
   }
 
   #keep(part: Uint8Array): void {
-    this.#partBytes += part.length;
-    if (this.#partBytes > this.#maxBytes) throw tooLarge(this.#partBytes, this.#maxBytes);
-    this.#parts.push(part);
+    const length = this.#length + part.length;
+    if (length > this.#maxBytes) throw tooLarge(length, this.#maxBytes);
+    if (this.#length === 0) this.#value = part;
+    else if (part.length > 0) {
+      if (length > this.#value.length) this.#grow(Math.min(this.#maxBytes, 2 * length));
+      this.#value.set(part, this.#length);
+    }
+    this.#length = length;
+  }
+
+  #grow(capacity: number): void {
+    const larger = new Uint8Array(capacity);
+    larger.set(this.#value.subarray(0, this.#length));
+    this.#value = larger;
   }
 
   #take(): Uint8Array {
-    const [first] = this.#parts;
-    const value = this.#parts.length === 1 && first !== undefined ? first : concatBytes(this.#parts);
+    const value = this.#value.subarray(0, this.#length);
     this.#extent = undefined;
-    this.#parts = [];
-    this.#partBytes = 0;
+    this.#value = EMPTY_BYTES;
+    this.#length = 0;
     return value;
   }
 }
