@@ -53,6 +53,20 @@ def watchers_are_told_of_every_change(client):
 
 
 @check
+def a_watcher_gets_large_values(client):
+    client.put("gw/large", "first")
+    revision = int(client.get("gw/large", metadata=True)[0][1]["mod_revision"])
+    events, cancel = client.watch("gw/large", start_revision=revision + 1)
+    sizes = [50_000, 1, 1_000_000]
+    for size in sizes:
+        client.put("gw/large", "v" * size)
+    seen = [len(next(events)["kv"]["value"]) for _ in sizes]
+    cancel()
+    assert seen == sizes
+    return seen
+
+
+@check
 def the_server_tells_of_itself(client):
     status = client.status()
     members = client.members()

@@ -8,7 +8,7 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { Suite } from "./suite.ts";
-import { judge, readBaseline, readExplained } from "./verdict.ts";
+import { judge, PASSED_BY_UPSTREAM, readBaseline, readExplained } from "./verdict.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const SHARED = join(ROOT, "../shared");
@@ -52,7 +52,7 @@ async function main(): Promise<boolean> {
   if (spawnSync(BUILDER, ["e2e", FOLDER], { stdio: "inherit" }).status !== 0) return false;
   const suite = new Suite(FOLDER, values.subject ?? join(ROOT, "bin/quorate"));
   try {
-    const wanted = new Set(readBaseline(readFileSync(BASELINE, "utf8")));
+    const wanted = new Set([...readBaseline(readFileSync(BASELINE, "utf8")), ...PASSED_BY_UPSTREAM]);
     const names = suite.list(positionals[0] ?? ".").filter((name) => wanted.has(name));
     const page = readFileSync(join(ROOT, "docs/divergence.md"), "utf8");
     const { isRight, lines } = judge(await runAll(suite, names), readExplained(page));

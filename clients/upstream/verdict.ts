@@ -4,6 +4,14 @@
 const RETIRED = /^Test(?:(?:Utl)?CtlV2|V2Curl|V2Deprecation(?:Check|$)|ConnectionMultiplexing$)/;
 /** What etcdctl and curl do: every one has to pass. */
 const COMMANDS = /^Test(?:CtlV3|V3Curl)/;
+/** Debian's build, from which the baseline comes, fails these because it has another JSON gateway. etcd's own build passes them. */
+export const PASSED_BY_UPSTREAM: readonly string[] = [
+  "TestV3CurlAuth",
+  "TestV3CurlAuthClientTLSCertAuth",
+  "TestV3CurlProclaimMissiongLeaderKeyNoTLS",
+  "TestV3CurlResignMissiongLeaderKeyNoTLS",
+  "TestV3CurlTxn",
+];
 const WANTED_OF_THE_REST = 0.95;
 
 /** The tests to compare with, from a file with a line `PASS TestName` for each test that the reference passes on such a machine. */

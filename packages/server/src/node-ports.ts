@@ -2,9 +2,11 @@
  * The ports of a server, by the flags that name them: peers, clients, handlers and metrics, plain or TLS. It owns what listens, and says where;
  * what is served there is given to it.
  */
+
 import type { Server as HttpServer } from "node:http";
 import type { Socket } from "node:net";
 import { GrpcServer, type GrpcServerOptions, type Router, type Turn } from "@quorate/grpc";
+import { memberBehavior } from "@quorate/machine";
 import { checkPeerNames, createPeerServer, type TlsOptions as PeerTls, type Transport } from "@quorate/rafthttp";
 import type { HandshakeOptions } from "@quorate/tls";
 import { grpcPeerOf } from "./auth/node-grpc-peer.ts";
@@ -167,7 +169,8 @@ export class Ports {
     if (methods === undefined) return { handler, streams: undefined };
     const deps = { methods, timers: nodeTimers, room: new AnswerRoom() };
     const limits = { maxRequestBytes: maxRequestBytes + GRPC_OVERHEAD_BYTES, maxCalls: maxConcurrentStreams };
-    const gateway = new JsonGateway({ ...deps, ...limits });
+    const hasV1Errors = memberBehavior(health.server.serverVersion).hasGatewayV1Errors;
+    const gateway = new JsonGateway({ ...deps, ...limits, hasV1Errors });
     const keys = new RestFront({ ...deps, maxRequestBytes, logins: new BasicLogins(methods, newSha256) });
     return { handler, streams: clientStreams([gateway, keys], rules) };
   }

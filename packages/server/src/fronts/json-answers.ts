@@ -2,7 +2,7 @@
  * The answers of a call on their way to a client of the JSON gateway. Messages become JSON at the pace at which the client takes them, and no
  * turn makes more than a share of it. It owns the HTTP answer: its status, its head, and how it ends.
  */
-import type { Timers } from "@quorate/base";
+import { concatBytes, type Timers } from "@quorate/base";
 import { type MethodObserver, StatusCode } from "@quorate/grpc";
 import { encodeUtf8 } from "@quorate/proto";
 import type { HandlerResponse, Header } from "../http/handler.ts";
@@ -11,7 +11,7 @@ import { CallReport } from "./call-report.ts";
 import { type CallAnswers, MAX_SENT_BYTES } from "./http-call.ts";
 import { JsonResponse } from "./json-response.ts";
 import type { JsonMessage } from "./json-schema.ts";
-import { errorJson, refusalOf } from "./json-status.ts";
+import { errorJson } from "./json-status.ts";
 
 /** JSON that is handed on at a time, and that one turn makes. */
 const PIECE_BYTES = 64 * 1024;
@@ -21,6 +21,8 @@ const TURN_BYTES = 256 * 1024;
 const RESPONSE_BYTES = 1024;
 
 const JSON_TYPE: Header = ["Content-Type", "application/json"];
+/** Keeps nginx from holding events back. */
+const UNBUFFERED: Header = ["X-Accel-Buffering", "no"];
 
 /** What JSON of a call looks like to its clients. */
 export type JsonStyle = {
@@ -30,13 +32,8 @@ export type JsonStyle = {
   readonly headers: readonly Header[];
   /** What a call that failed is answered with. */
   readonly refusalOf: (code: StatusCode, message: string) => HandlerResponse;
-};
-
-/** As the gateway of etcd writes it, which knows of the gRPC behind it. */
-export const ETCD_STYLE: JsonStyle = {
-  hasText: false,
-  headers: [["Grpc-Metadata-Content-Type", "application/grpc"]],
-  refusalOf,
+  /** The JSON of an error in a stream; by default code and message. */
+  readonly streamErrorOf?: (code: StatusCode, message: string) => string;
 };
 
 export type JsonAnswersOptions = {
@@ -59,6 +56,9 @@ export class JsonAnswers implements CallAnswers {
   #responses: JsonResponse[] = [];
   /** Octets of them that are no JSON yet. */
   #unreadBytes = 0;
+  /** The pieces of a stream's next line, and their size. */
+  #line: Uint8Array[] = [];
+  #lineBytes = 0;
   #hasHead = false;
   /** A piece of the first response was sent. */
   #isInside = false;
@@ -85,7 +85,7 @@ export class JsonAnswers implements CallAnswers {
   };
 
   readonly queuedBytes = (): number =>
-    this.#unreadBytes + this.#responses.length * RESPONSE_BYTES + this.#options.answer.queuedBytes();
+    this.#unreadBytes + this.#lineBytes + this.#responses.length * RESPONSE_BYTES + this.#options.answer.queuedBytes();
 
   /** More should wait for `onRoom`, which is called in time. */
   get isFull(): boolean {
@@ -117,6 +117,7 @@ export class JsonAnswers implements CallAnswers {
   drop(): void {
     this.#isOver = true;
     this.#responses = [];
+    this.#line = [];
     this.#cancelTurn?.();
     this.#report.handled(StatusCode.Canceled);
   }
@@ -139,7 +140,8 @@ export class JsonAnswers implements CallAnswers {
       this.#unreadBytes -= unreadBytes - response.unreadBytes;
       if (json.length === 0) break;
       made += json.length;
-      this.#put(json, response.isWhole);
+      if (this.#options.isStream) this.#putLine(json, response.isWhole);
+      else this.#put(json, response.isWhole);
       if (this.#isOver) return;
       if (response.isWhole) this.#responses.shift();
     }
@@ -148,12 +150,25 @@ export class JsonAnswers implements CallAnswers {
 
   /** A piece of a message. */
   #put(json: Uint8Array, isLast: boolean): void {
-    const { isStream, answer, style } = this.#options;
+    const { answer, style } = this.#options;
     this.#isInside = !isLast;
     // A short answer has its length in front of it.
-    const length: readonly Header[] = isLast && !isStream ? [["Content-Length", String(json.length)]] : [];
+    const length: readonly Header[] = isLast ? [["Content-Length", String(json.length)]] : [];
     if (!this.#hasHead) this.#head(200, [JSON_TYPE, ...style.headers, ...length]);
     answer.write(json, isLast);
+  }
+
+  /** A line is written whole, as one HTTP chunk: some clients, such as etcd3gw, parse each chunk as a message. */
+  #putLine(json: Uint8Array, isLast: boolean): void {
+    const { answer, style } = this.#options;
+    this.#line.push(json);
+    this.#lineBytes += json.length;
+    if (!isLast) return;
+    const line = this.#line.length === 1 ? json : concatBytes(this.#line);
+    this.#line = [];
+    this.#lineBytes = 0;
+    if (!this.#hasHead) this.#head(200, [JSON_TYPE, UNBUFFERED, ...style.headers]);
+    answer.write(line, true);
   }
 
   #finish({ code, message }: End): void {
@@ -162,7 +177,8 @@ export class JsonAnswers implements CallAnswers {
     // An answer that was begun cannot take back its status.
     if (this.#isInside || (code !== StatusCode.OK && this.#hasHead && !isStream)) return answer.abort();
     if (code !== StatusCode.OK) {
-      const line = isStream ? encodeUtf8(`{"error":${errorJson(code, message)}}\n`) : undefined;
+      const errorOf = style.streamErrorOf ?? errorJson;
+      const line = isStream ? encodeUtf8(`{"error":${errorOf(code, message)}}\n`) : undefined;
       if (line === undefined || !this.#hasHead) {
         const refusal = style.refusalOf(code, message);
         return respondTo(answer, line === undefined ? refusal : { ...refusal, body: line });

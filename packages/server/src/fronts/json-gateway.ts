@@ -6,19 +6,19 @@ import type { ServedMethod } from "@quorate/api";
 import type { Timers } from "@quorate/base";
 import { type MethodObserver, StatusCode } from "@quorate/grpc";
 import type { HttpFront } from "../http/client-handlers.ts";
-import { type RequestHead, textLine } from "../http/handler.ts";
+import { type HandlerResponse, type RequestHead, textLine } from "../http/handler.ts";
 import { type AnswerStream, type BodyTaker, NO_BODY, respondTo, type StreamHandler } from "../http/streamed.ts";
 import { CallLine } from "./call-line.ts";
 import { HttpCall } from "./http-call.ts";
 import type { HttpMethods } from "./http-methods.ts";
-import { ETCD_STYLE, JsonAnswers } from "./json-answers.ts";
+import { JsonAnswers } from "./json-answers.ts";
 import { jsonClientOf, jsonTimeoutOf } from "./json-client.ts";
 import { ManyRequests, OneRequest } from "./json-intake.ts";
 import { inJson } from "./json-method.ts";
 import { JSON_PATHS } from "./json-paths.ts";
 import type { AnswerRoom } from "./json-room.ts";
 import { type JsonMessage, messagesOf } from "./json-schema.ts";
-import { refusalOf } from "./json-status.ts";
+import { GATEWAY_V1, GATEWAY_V2, type GatewayStyle } from "./json-style.ts";
 
 export type JsonGatewayDeps = {
   readonly methods: HttpMethods;
@@ -29,6 +29,8 @@ export type JsonGatewayDeps = {
   readonly room: AnswerRoom;
   /** At a time. */
   readonly maxCalls: number;
+  /** Errors have the form of etcd 3.5. */
+  readonly hasV1Errors?: boolean;
 };
 
 const PREFIX = "/v3/";
@@ -54,10 +56,12 @@ export class JsonGateway implements HttpFront {
   readonly #routes = new Map<string, Route>();
 
   readonly #line: CallLine;
+  readonly #style: GatewayStyle;
 
   constructor(deps: JsonGatewayDeps) {
     this.#deps = deps;
     this.#line = new CallLine(deps.maxCalls);
+    this.#style = deps.hasV1Errors === true ? GATEWAY_V1 : GATEWAY_V2;
   }
 
   /** Whether the gateway answers for a path. */
@@ -68,18 +72,22 @@ export class JsonGateway implements HttpFront {
   /** Serves a request for a path of the gateway. */
   readonly serve: StreamHandler = (request, answer) => {
     if (this.#deps.methods.identities.areAsked && request.commonName?.() !== undefined) {
-      respondTo(answer, textLine(400, IGNORED_NAME));
-      return NO_BODY;
+      return refuse(answer, textLine(400, IGNORED_NAME));
     }
+    const { notFound, methodNotAllowed, refusalOf } = this.#style;
     const path = request.path.startsWith(OLD_PREFIX) ? PREFIX + request.path.slice(OLD_PREFIX.length) : request.path;
     const method = JSON_PATHS.get(path);
-    if (method === undefined) return refuse(answer, StatusCode.NotFound, "Not Found");
-    if (request.method !== "POST") return refuse(answer, StatusCode.Unimplemented, "Method Not Allowed");
+    if (method === undefined) return refuse(answer, notFound);
+    if (request.method !== "POST") return refuse(answer, methodNotAllowed);
     const route = this.#routeOf(method.path);
-    if (route === undefined) return refuse(answer, StatusCode.Unimplemented, `unknown method ${method.path}`);
+    if (route === undefined)
+      return refuse(answer, refusalOf(StatusCode.Unimplemented, `unknown method ${method.path}`));
     const timeoutMs = jsonTimeoutOf(request.header);
     if (timeoutMs === undefined) {
-      return refuse(answer, StatusCode.InvalidArgument, `invalid grpc-timeout: ${request.header("grpc-timeout")}`);
+      return refuse(
+        answer,
+        refusalOf(StatusCode.InvalidArgument, `invalid grpc-timeout: ${request.header("grpc-timeout")}`),
+      );
     }
     return this.#line.serve(answer, () => this.#open(route, { request, answer, timeoutMs }));
   };
@@ -107,7 +115,7 @@ export class JsonGateway implements HttpFront {
       isStream: isServerStreaming,
       answer,
       timers,
-      style: ETCD_STYLE,
+      style: this.#style,
       observer,
     });
     const call = new HttpCall(route.method, answers, { client: jsonClientOf(asked.request.header), room });
@@ -129,7 +137,7 @@ export class JsonGateway implements HttpFront {
   }
 }
 
-function refuse(answer: AnswerStream, code: StatusCode, message: string): BodyTaker {
-  respondTo(answer, refusalOf(code, message));
+function refuse(answer: AnswerStream, response: HandlerResponse): BodyTaker {
+  respondTo(answer, response);
   return NO_BODY;
 }
