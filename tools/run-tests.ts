@@ -7,6 +7,7 @@
  *     npm test -- raft wal         files whose path contains one of the words
  *     npm test -- --name=restart   tests whose name matches the pattern
  *     npm test -- --seed=7         sets SEED for every test that draws
+ *     npm test -- --fuzz=100000    sets FUZZ_CASES: fuzz tests try so many inputs each, and measure time
  *     npm test -- --rewrite        sets REWRITE=1: data-driven files take what was printed
  */
 import { once } from "node:events";
@@ -31,9 +32,15 @@ const TOUCHES_NODE = /\/(node-|process-)[^/]*$|-main\.test\.js$/;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { name: { type: "string" }, seed: { type: "string" }, rewrite: { type: "boolean" } },
+  options: {
+    name: { type: "string" },
+    seed: { type: "string" },
+    fuzz: { type: "string" },
+    rewrite: { type: "boolean" },
+  },
 });
 if (values.seed !== undefined) process.env["SEED"] = values.seed;
+if (values.fuzz !== undefined) process.env["FUZZ_CASES"] = values.fuzz;
 if (values.rewrite === true) process.env["REWRITE"] = "1";
 
 const wanted = compiledTests().filter(
