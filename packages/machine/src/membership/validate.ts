@@ -2,7 +2,7 @@
  * Which changes of the configuration are legal. `checkChange` depends on replicated state only and decides at apply, on every member
  * alike; the other checks are for the member that proposes. Nothing here changes anything.
  */
-import { unreachable } from "@quorate/base";
+import { parseMemberUrl, unreachable } from "@quorate/base";
 import { type ConfChange, ConfChangeType } from "@quorate/proto";
 import { MachineError, type MachineErrorCode } from "../errors.ts";
 import { type ClusterMember, type ConfChangeContext, decodeContext, isStarted } from "./member.ts";
@@ -119,12 +119,13 @@ function quorum(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
-/** The peer URLs of a new member, trimmed and sorted. @throws MachineError `MemberBadURLs`. */
+/** The peer URLs of a new member as etcd prints them, sorted. @throws MachineError `MemberBadURLs`. */
 export function checkPeerUrls(urls: readonly string[]): string[] {
-  const trimmed = urls.map((url) => url.trim());
-  const isUrl = (url: string): boolean =>
-    /^https?:\/\/(?:\[[0-9a-fA-F:.]+(?:%25[^\]]+)?\]|[^/?#@[\]:\s]*):\d{1,5}$/.test(url) ||
-    /^unixs?:\/\/[^\s?#]+$/.test(url);
-  if (trimmed.length === 0 || !trimmed.every(isUrl)) throw new MachineError("MemberBadURLs");
-  return trimmed.sort();
+  if (urls.length === 0) throw new MachineError("MemberBadURLs");
+  const texts = urls.map((url) => {
+    const parsed = parseMemberUrl(url.trim());
+    if ("problem" in parsed) throw new MachineError("MemberBadURLs");
+    return parsed.value.text;
+  });
+  return texts.sort();
 }

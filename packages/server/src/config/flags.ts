@@ -5,7 +5,7 @@ import type { FlagSpec } from "./flag-spec.ts";
 import { memberFlags } from "./flags-member.ts";
 import { operationFlags } from "./flags-operation.ts";
 import { bareText, type Parsed, parseGoBool, parseGoDuration, parseGoInt } from "./go-values.ts";
-import { type MemberUrl, parseUrls } from "./urls.ts";
+import { type MemberUrl, parseOrigins, parseUrls } from "./urls.ts";
 
 export type FlagValue = string | boolean | number | readonly string[] | readonly MemberUrl[];
 
@@ -75,11 +75,8 @@ export function parseFlagValue(spec: FlagSpec, given: string): Parsed<FlagValue>
       // An empty list is the default again, as with etcd.
       if (text !== "") return parseUrls(text);
       return spec.initial === "" ? { value: [] } : parseUrls(spec.initial);
-    case "origins": {
-      if (text === "" || text === "*") return { value: [text] };
-      const urls = parseUrls(text);
-      return "problem" in urls ? urls : { value: urls.value.map((url) => url.text) };
-    }
+    case "origins":
+      return text === "" ? { value: [text] } : parseOrigins(text);
     case "strings":
       return { value: text === "" ? [] : [...new Set(text.split(",").map((part) => part.trim()))] };
     case "choice":

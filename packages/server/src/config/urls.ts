@@ -1,19 +1,13 @@
-/** URLs of members as etcd takes them: a scheme and a host with a port, or a socket of this machine. The text that came in is the text that goes out. */
+/** The URLs in flags: lists of member URLs, `--initial-cluster`, and the origins of `--cors`. */
+import { isIpv4, isIpv6, type MemberUrl, parseMemberUrl } from "@quorate/base";
 import { type Parsed, quote } from "./go-values.ts";
+
+export type { MemberUrl };
 
 /** What the operating systems have room for. */
 const MAX_SOCKET_BYTES = 103;
-
-export type MemberUrl = {
-  /** As etcd prints it, and as member lists and cluster ids hold it. */
-  readonly text: string;
-  readonly secure: boolean;
-  /** Without brackets. "" where the URL names none. */
-  readonly host: string;
-  readonly port: number;
-  /** The path of a socket, in the place of a host and a port. */
-  readonly socket?: string;
-};
+/** A scheme, a host and perhaps a port. Browser extensions and apps have schemes of their own. */
+const ORIGIN = /^([a-z][a-z\d+.-]*:\/\/(?:\[[\da-f:.]+\]|[\w.-]+)(?::\d{1,5})?)\/?$/i;
 
 /**
  * A comma separated list, sorted by text as etcd sorts every set of URLs. Spaces around a URL go, and so does an empty place, which a
@@ -32,53 +26,29 @@ export function parseUrls(list: string): Parsed<readonly MemberUrl[]> {
 }
 
 function parseUrl(text: string): Parsed<MemberUrl> {
-  const [, scheme = "", rest = ""] = /^([a-zA-Z][a-zA-Z0-9+.-]*):\/\/(.*)$/s.exec(text) ?? [];
-  const lower = scheme.toLowerCase();
-  if (lower === "unix" || lower === "unixs") return parseSocket(lower, rest, text);
-  if (lower !== "http" && lower !== "https") {
-    return { problem: `URL scheme must be http, https, unix, or unixs: ${text}` };
-  }
-  const authority = /^[^/?#]*/.exec(rest)?.[0] ?? "";
-  const [, bracketed, plain, portText] = /^(?:\[([^\]]*)\]|([^:]*)):([^:]*)$/.exec(authority) ?? [];
-  if (portText === undefined) return { problem: `URL address does not have the form "host:port": ${text}` };
-  if (!/^\d*$/.test(portText)) {
-    return { problem: `parse ${quote(text)}: invalid port ${quote(`:${portText}`)} after host` };
-  }
-  if (rest.slice(authority.length).startsWith("/")) return { problem: `URL must not contain a path: ${text}` };
-  const host = bracketed ?? plain ?? "";
-  if (rest !== authority || /[@\s%]/.test(host)) return { problem: `not a URL of scheme, host and port: ${text}` };
-  const port = Number(portText);
-  if (portText === "" || port > 65_535) return { problem: `the port must be a number up to 65535: ${text}` };
-  if (host !== "" && !isHost(host, bracketed !== undefined)) return { problem: `not a host: ${text}` };
-  return { value: { text: `${lower}://${authority}`, secure: lower === "https", host, port } };
-}
-
-/** As in etcd the path begins right behind the slashes: unix:///run/a.sock, and unix://a.sock in the working directory. */
-function parseSocket(scheme: "unix" | "unixs", path: string, text: string): Parsed<MemberUrl> {
-  if (path === "") return { problem: `URL of a unix socket has no path: ${text}` };
-  if (/[\s?#%]/.test(path)) return { problem: `not the path of a unix socket: ${text}` };
-  if (new TextEncoder().encode(path).length > MAX_SOCKET_BYTES) {
+  const url = parseMemberUrl(text);
+  if ("value" in url && new TextEncoder().encode(url.value.socket).length > MAX_SOCKET_BYTES) {
     return { problem: `the path of a unix socket must not be longer than ${MAX_SOCKET_BYTES} bytes: ${text}` };
   }
-  return { value: { text: `${scheme}://${path}`, secure: scheme === "unixs", host: "", port: 0, socket: path } };
+  return url;
 }
 
-function isHost(host: string, bracketed: boolean): boolean {
-  return bracketed ? isIpv6(host) : /^[a-zA-Z0-9._-]+$/.test(host);
+/** `--cors`, sorted. etcd takes only URLs with a port, although a browser leaves a default port out of the origin. */
+export function parseOrigins(list: string): Parsed<readonly string[]> {
+  const origins: string[] = [];
+  for (const part of list.split(",").map((one) => one.trim())) {
+    if (part === "") continue;
+    const origin = part === "*" ? part : ORIGIN.exec(part)?.[1];
+    const parsed = origin === undefined ? parseUrl(part) : { value: { text: origin } };
+    if ("problem" in parsed) return parsed;
+    origins.push(parsed.value.text);
+  }
+  return { value: origins.sort() };
 }
 
 /** True for an IPv4 or IPv6 address, as Go's net.ParseIP has it. */
 export function isIp(host: string): boolean {
   return isIpv4(host) || isIpv6(host);
-}
-
-function isIpv4(host: string): boolean {
-  const parts = host.split(".");
-  return parts.length === 4 && parts.every((part) => /^(0|[1-9]\d{0,2})$/.test(part) && Number(part) < 256);
-}
-
-function isIpv6(host: string): boolean {
-  return /^[0-9a-fA-F:.]+$/.test(host) && host.includes(":") && URL.canParse(`http://[${host}]/`);
 }
 
 /** Where a URL listens, the same for all schemes. @param port another than in the URL, where that has 0. */
