@@ -10,7 +10,7 @@ import { percentDecode } from "./percent.ts";
 export type Target = {
   /** Path and query as they came, one character an octet. */
   readonly target: string;
-  /** Without the query, percent-decoded: as text, or a character for each octet where it is none. */
+  /** Without the query, percent-decoded: as text, or a character for each octet where it is none. %2F stays, since it separates no segments. */
   readonly path: string;
   readonly query: URLSearchParams;
 };
@@ -23,6 +23,8 @@ export type RequestHead = Target & {
   /** Host header or :authority, as it came. */
   readonly host: string;
   readonly isSecure: boolean;
+  /** The request is a handshake that was accepted; body and response are the messages of its WebSocket. */
+  readonly isWebSocket?: boolean;
   /** The name in the client's certificate. It is there where certificates stand for users. */
   readonly commonName?: () => string | undefined;
 };
@@ -68,9 +70,9 @@ export function notFound(): HandlerResponse {
   return textLine(404, "404 page not found");
 }
 
-/** @param allowed what the Allow header names; some handlers of etcd name nothing. */
-export function methodNotAllowed(allowed?: string): HandlerResponse {
-  return textLine(405, "Method Not Allowed", allowed === undefined ? [] : [["Allow", allowed]]);
+/** @param allowed the value of the Allow header. */
+export function methodNotAllowed(allowed: string): HandlerResponse {
+  return textLine(405, "Method Not Allowed", [["Allow", allowed]]);
 }
 
 /** The answer to a body of more than `MAX_BODY_BYTES`. */
@@ -78,17 +80,28 @@ export function bodyTooLarge(): HandlerResponse {
   return textLine(413, "http: request body too large");
 }
 
-/** The answer to a target that is no path. */
-export function badRequest(): HandlerResponse {
-  return textLine(400, "400 Bad Request");
+/** The answer to a request that is malformed, such as one whose target is no path. */
+export function badRequest(why?: string): HandlerResponse {
+  return textLine(400, why === undefined ? "400 Bad Request" : `400 Bad Request: ${why}`);
 }
 
-/** A handler that only answers GET. */
+/** A handler that only answers GET, and HEAD like it (RFC 9110 section 9.1). The transport omits the body. */
 export function getOnly(handler: Handler): Handler {
   return (request, respond) => {
-    if (request.method === "GET") handler(request, respond);
-    else respond(methodNotAllowed("GET"));
+    if (request.method === "GET" || request.method === "HEAD") handler(request, respond);
+    else respond(methodNotAllowed("GET, HEAD"));
   };
+}
+
+/** Tells caches of the responses that depend on Accept-Encoding. */
+export function varyingByEncoding(handler: Handler): Handler {
+  return (request, respond) =>
+    handler(request, (response) => {
+      if (response.isCompressible !== true) return respond(response);
+      const vary = response.headers.filter(([name]) => name === "Vary").map(([, value]) => value);
+      const others = response.headers.filter(([name]) => name !== "Vary");
+      respond({ ...response, headers: [...others, ["Vary", [...vary, "Accept-Encoding"].join(", ")]] });
+    });
 }
 
 /** JSON text as Go's encoder writes it: characters that mean something to HTML are escaped. */
@@ -107,8 +120,8 @@ export function jsonString(text: string): string {
 export function parseTarget(target: string): Target | undefined {
   const mark = target.indexOf("?");
   const encoded = mark < 0 ? target : target.slice(0, mark);
-  if (!encoded.startsWith("/") && encoded !== "*") return undefined;
-  const path = percentDecode(encoded);
+  if ((!encoded.startsWith("/") && target !== "*") || /[^ -~\x80-\xff]/.test(target)) return undefined;
+  const path = percentDecode(encoded.replace(/%2f/gi, "%252F"));
   if (path === undefined) return undefined;
   const text = decodeUtf8(path) ?? latin1FromBytes(path);
   return { target, path: text, query: new URLSearchParams(mark < 0 ? "" : target.slice(mark + 1)) };

@@ -13,7 +13,7 @@ import {
 import { LiveEtcd, type Reply, request, skipWithoutEtcd } from "@quorate/testkit";
 import { PromiseBook } from "../bootstrap/promises.ts";
 import { Metrics } from "../metrics/metrics.ts";
-import { type AccessRules, clientHandlers, metricsHandlers } from "./client-handlers.ts";
+import { type AccessRules, clientHandlers, metricsHandlers, route } from "./client-handlers.ts";
 import type { HandledServer } from "./handled-server.ts";
 import { type Handler, type HandlerRequest, type HandlerResponse, parseTarget } from "./handler.ts";
 import { createHandlerServer } from "./node-client-handlers.ts";
@@ -225,10 +225,14 @@ describe("server/client-handlers", () => {
 
   it("turns other methods away, everywhere but at /metrics", () => {
     for (const path of ["/version", "/health", "/livez", "/readyz/non_learner", "/debug/vars"]) {
-      for (const method of ["POST", "PUT", "DELETE", "HEAD"]) {
+      for (const method of ["POST", "PUT", "DELETE"]) {
         const answer = ask(onClient(), path, { method });
-        assert.deepEqual([answer.status, answer.body, headerOf(answer, "allow")], [405, "Method Not Allowed\n", "GET"]);
+        assert.deepEqual(
+          [answer.status, answer.body, headerOf(answer, "allow")],
+          [405, "Method Not Allowed\n", "GET, HEAD"],
+        );
       }
+      assert.deepEqual(ask(onClient(), path, { method: "HEAD" }), ask(onClient(), path));
     }
     assert.equal(ask(onClient(), "/metrics", { method: "POST" }).status, 200);
   });
@@ -280,12 +284,11 @@ describe("server/client-handlers", () => {
 
   it("turns unknown hosts away where there is a whitelist and no TLS", () => {
     const handler = onClient({}, { hostWhitelist: ["foo.com", "::1"], corsOrigins: [] });
-    for (const host of ["foo.com", "foo.com:2379", "[::1]:2379", "::1"]) {
+    for (const host of ["foo.com", "FOO.com", "foo.com:2379", "[::1]:2379", "::1"]) {
       assert.equal(ask(handler, "/version", { headers: { host } }).status, 200, host);
     }
     for (const [host, named] of [
       ["evil.com:99", "evil.com"],
-      ["FOO.com", "FOO.com"],
       ["[::2]:1", "::2"],
       ['a"b', 'a\\"b'],
     ] as const) {
@@ -318,7 +321,27 @@ describe("server/client-handlers", () => {
     assert.equal(originOf(onClient(), "http://b.com"), "*");
     assert.equal(originOf(onClient({}, { hostWhitelist: [], corsOrigins: [] })), "*");
     const options = ask(some, "/anything", { method: "OPTIONS", headers: { origin: "http://a.com" } });
-    assert.deepEqual([options.status, options.body, options.headers.length], [200, "", 3]);
+    assert.deepEqual([options.status, options.body, options.headers.length], [200, "", 4]);
+    assert.equal(headerOf(options, "vary"), "Origin");
+  });
+
+  it("redirects to the canonical path, but never to another host or another key", () => {
+    const handler = route(new Map([["/debug/pprof/", onClient()]]));
+    for (const [target, location] of [
+      ["//version", "/version"],
+      ["/a/.././health?x=//", "/health?x=//"],
+      ["/a//b/", "/a/b/"],
+      ["/..", "/"],
+      ["/debug/pprof?a", "/debug/pprof/?a"],
+      ["//\\host.example", "/%5Chost.example"],
+      ["//kv/a//b", undefined],
+      ["/kv/a//b", undefined],
+      ["/debug%2Fpprof/", undefined],
+    ] as const) {
+      const answer = ask(handler, target);
+      assert.deepEqual([answer.status, headerOf(answer, "location")], [location ? 307 : 404, location], target);
+    }
+    assert.deepEqual([ask(handler, "*", { method: "OPTIONS" }).status, ask(handler, "*").status], [200, 400]);
   });
 });
 
@@ -479,7 +502,13 @@ describe("server/peer-handlers", () => {
       assert.deepEqual([answer.status, answer.body], [400, "error unmarshalling request\n"], path);
     }
     const other = ask(onPeer(), "/leases");
-    assert.deepEqual([other.status, headerOf(other, "allow")], [405, undefined]);
+    assert.deepEqual([other.status, headerOf(other, "allow")], [405, "POST"]);
+  });
+
+  it("takes no POST of a web page", () => {
+    const handler = onPeer({ promote: () => assert.fail("a page promoted a learner") });
+    const answer = ask(handler, "/members/promote/1", { method: "POST", headers: { origin: "http://page.example" } });
+    assert.equal(answer.status, 403);
   });
 
   it("tells whether a downgrade is under way", () => {
@@ -496,7 +525,8 @@ describe("server/peer-handlers", () => {
 });
 
 describe("server/handlers beside a live etcd", () => {
-  const methods = ["GET", "POST", "HEAD", "OPTIONS", "DELETE"];
+  // Divergence: etcd refuses HEAD. See docs/divergence.md.
+  const methods = ["GET", "POST", "OPTIONS", "DELETE"];
 
   it("answers as etcd does, on all three ports", { skip: skipWithoutEtcd() }, async () => {
     const etcd = await LiveEtcd.start();
@@ -522,7 +552,7 @@ describe("server/handlers beside a live etcd", () => {
           const mine = comparable(await send(ours[port], method, path, body));
           assert.deepEqual(
             mine,
-            comparable(await send(theirs[port], method, path, body)),
+            comparable(withFullAllow(await send(theirs[port], method, path, body))),
             `${port} ${method} ${path} ${body}`,
           );
           compared++;
@@ -534,6 +564,13 @@ describe("server/handlers beside a live etcd", () => {
       await etcd.stop();
     }
   });
+
+  /** etcd's Allow lacks HEAD, and is missing at /leases. */
+  function withFullAllow(reply: Reply): Reply {
+    if (reply.status !== 405) return reply;
+    const { allow = "POST" } = reply.headers;
+    return { ...reply, headers: { ...reply.headers, allow: allow === "GET" ? "GET, HEAD" : allow } };
+  }
 
   /** With the length of the body, which Node leaves out of a GET. */
   function send(port: number, method: string, path: string, body: string | Uint8Array): Promise<Reply> {

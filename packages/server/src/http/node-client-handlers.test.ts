@@ -107,6 +107,9 @@ describe("server/node-client-handlers", () => {
     const posted = await ask2(session, { ":method": "POST", ":path": "/b" }, "12345");
     assert.equal(JSON.parse(posted.body.toString()).body, 5);
     assert.equal((await ask2(session, { ":path": "/%zz" })).headers[":status"], 400);
+    const withHost = await ask2(session, { ":path": "/", host: "b", "x-mark": ["1", "2"] });
+    assert.match(withHost.body.toString(), /"mark":"1, 2","host":"b"/);
+    assert.match(withHost.headers.date ?? "", / GMT$/);
   });
 
   it("packs long text for who takes gzip, and for nobody else", async (t) => {
@@ -121,6 +124,7 @@ describe("server/node-client-handlers", () => {
     ] as const) {
       const { headers, body } = await request(port, "GET", "/large", { headers: { "Accept-Encoding": accept } });
       assert.equal(headers["content-encoding"], isPacked ? "gzip" : undefined, accept);
+      assert.equal(headers.vary, "Accept-Encoding");
       if (!isPacked) assert.equal(body, LARGE);
     }
     const short = await request(port, "GET", "/short", { headers: { "Accept-Encoding": "gzip" } });
@@ -153,9 +157,46 @@ describe("server/node-client-handlers", () => {
     const close = "Host: a\r\nConnection: close\r\n";
     assert.match(await raw(t, port, "hello\r\n\r\n"), /^HTTP\/1\.1 400 /);
     assert.match(await raw(t, port, `GET /%zz HTTP/1.1\r\n${close}\r\n`), /^HTTP\/1\.1 400 /);
-    assert.match(await raw(t, port, `GET http://a/b HTTP/1.1\r\n${close}\r\n`), /^HTTP\/1\.1 400 /);
     assert.match(await raw(t, port, `GET / HTTP/1.1\r\n${close}X: ${"x".repeat(20_000)}\r\n\r\n`), /^HTTP\/1\.1 431 /);
     assert.match(await raw(t, port, `OPTIONS * HTTP/1.1\r\n${close}\r\n`), /"path":"\*"/);
+  });
+
+  it("takes path and host from an absolute-form target", async (t) => {
+    const port = await serve(t, echo);
+    const get = (target: string): Promise<string> =>
+      raw(t, port, `GET ${target} HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n`);
+    assert.match(await get("http://b:1/c?d=1"), /"path":"\/c","query":"d=1","host":"b:1"/);
+    assert.match(await get("HTTP://b?d=1"), /"path":"\/","query":"d=1","host":"b"/);
+    for (const target of ["http://user@b/", "http:///c", "ftp://b/"]) {
+      assert.match(await get(target), /^HTTP\/1\.1 400 /, target);
+    }
+  });
+
+  it("refuses the heads that RFC 9112 calls invalid, and closes their connection", async (t) => {
+    const port = await serve(t, () => assert.fail("the handler was called"));
+    const chunks = "\r\n\r\n1\r\nx\r\n0";
+    for (const [head, status] of [
+      ["GET / HTTP/1.1", 400],
+      ["GET / HTTP/1.1\r\nHost: a\r\nhost: b", 400],
+      ["GET / HTTP/1.1\r\nHost: a b", 400],
+      ["GET / HTTP/1.1\r\nHost: a/b", 400],
+      ["GET / HTTP/2.0\r\nHost: a", 505],
+      ["CONNECT a:1 HTTP/1.1\r\nHost: a:1", 501],
+      [`PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: gzip, chunked${chunks}`, 501],
+      [`PUT / HTTP/1.0\r\nTransfer-Encoding: chunked${chunks}`, 400],
+      ["PUT / HTTP/1.1\r\nHost: a\r\nExpect: more\r\nConnection: close", 417],
+    ] as const) {
+      assert.match(await raw(t, port, `${head}\r\n\r\n`), new RegExp(`^HTTP/1\\.1 ${status} `), head);
+    }
+  });
+
+  it("serves HTTP/1.0 without Host, sends 100 Continue, and drops no header", async (t) => {
+    const port = await serve(t, echo);
+    assert.match(await raw(t, port, "GET / HTTP/1.0\r\n\r\n"), /^HTTP\/1\.1 200 /);
+    const put = "PUT / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: 1\r\n";
+    const continued = await raw(t, port, `${put}Expect: 100-continue\r\n\r\nx`);
+    assert.match(continued, /^HTTP\/1\.1 100 Continue\r\n\r\nHTTP\/1\.1 200 /);
+    assert.match(await raw(t, port, `${put}${"a:b\r\n".repeat(2_100)}X-Mark: last\r\n\r\nx`), /"mark":"last"/);
   });
 
   it("closes connections beyond its bound, and takes new ones once there is room", async (t) => {

@@ -2,11 +2,20 @@
 import { createServer, type IncomingMessage, type RequestListener, type Server, ServerResponse } from "node:http";
 import type { TlsOptions } from "node:tls";
 import { fail } from "@quorate/base";
-import type { HttpHandler, HttpStreams } from "@quorate/grpc";
+import type { HttpHandler, HttpStreams, Metadata } from "@quorate/grpc";
 import { type DoorOptions, guardHttp, type HandshakeOptions, handshakeOf } from "@quorate/tls";
 import type { GrpcPeer } from "../fronts/grpc-clients.ts";
-import { badRequest, type Handler, parseTarget, type Respond } from "./handler.ts";
+import {
+  badRequest,
+  type Handler,
+  type Header,
+  parseTarget,
+  type Respond,
+  textLine,
+  varyingByEncoding,
+} from "./handler.ts";
 import { encodeBody, headOf, type PortTraits, serveHandler } from "./node-exchange.ts";
+import { admitRequest, normalizeRequest, refuseOnSocket } from "./node-http1.ts";
 import { takeUpgrades } from "./node-upgrade.ts";
 import { isWebSocket, serveWebSocket } from "./node-websocket.ts";
 import type { StreamedPaths } from "./streamed.ts";
@@ -17,6 +26,10 @@ const MAX_HEADER_BYTES = 16 * 1024;
 const HEADERS_TIMEOUT_MS = 10_000;
 const KEEP_ALIVE_MS = 60_000;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
+/** For a port that does not say how large a request may be. */
+const DEFAULT_REQUEST_BYTES = 2 * 1024 * 1024;
+/** A WebSocket message is held until it is complete. It may exceed the largest request in JSON, so that the gateway names the limit. */
+const MESSAGE_GROWTH = 3;
 
 const LIMITS = {
   maxHeaderSize: MAX_HEADER_BYTES,
@@ -33,6 +46,8 @@ export type HandlerBounds = Partial<Pick<DoorOptions, "maxConnections" | "plain"
   /** What the handler leaves to others. */
   readonly streams?: StreamedPaths | undefined;
   readonly commonNameOf?: PortTraits["commonNameOf"];
+  /** Of a request in the wire format. */
+  readonly maxRequestBytes?: number;
 };
 
 /**
@@ -64,22 +79,32 @@ function guard(server: Server, secure: HandshakeOptions | undefined, bounds: Han
 }
 
 function newServer(handler: Handler, isSecure: boolean, bounds: HandlerBounds): Server {
-  const { bodyTimeoutMs, streams, commonNameOf } = bounds;
+  const { bodyTimeoutMs, streams, commonNameOf, maxRequestBytes = DEFAULT_REQUEST_BYTES } = bounds;
   const traits = { isSecure, commonNameOf };
+  const varying = varyingByEncoding(handler);
+  const maxMessageBytes = maxRequestBytes * MESSAGE_GROWTH;
   const upgraded = new WeakSet<IncomingMessage>();
   const listener: RequestListener = (request, response) => {
-    if (!upgraded.has(request)) serveHandler(handler, { ...traits, bodyTimeoutMs, streams }, request, response);
+    if (upgraded.has(request) || !admitRequest(request, response)) return;
+    serveHandler(varying, { ...traits, bodyTimeoutMs, streams }, request, response);
   };
   const server = createServer(LIMITS, listener);
+  // Beyond a count Node drops headers silently, also an Origin or If-Match. Their size is the bound.
+  server.maxHeadersCount = 0;
+  server.on("connect", (_request, socket) => refuseOnSocket(socket, textLine(501, "CONNECT is not supported")));
   if (streams === undefined) return server;
-  takeUpgrades(server, ({ request, socket, early }) => {
-    const head = headOf(request, traits);
-    if (head === undefined || !streams.owns(head.path) || !isWebSocket(request) || !streams.mayUpgrade(head))
-      return false;
+  takeUpgrades(server, (upgrade) => {
+    const { request } = upgrade;
+    // A request that is not taken is parsed again, with the target that it came with.
+    const { url } = request;
+    const isValid = isWebSocket(request) && normalizeRequest(request) === undefined;
+    const head = isValid ? headOf(request, traits) : undefined;
+    request.url = url;
+    if (head === undefined || !streams.mayUpgrade(head)) return false;
     // The door lets those stay who ask for something, and hears of requests alone.
     upgraded.add(request);
     server.emit("request", request, new ServerResponse(request));
-    serveWebSocket(streams.serve, head, { request, socket, early });
+    serveWebSocket((answer) => streams.serve({ ...head, isWebSocket: true }, answer), upgrade, maxMessageBytes);
     return true;
   });
   return server;
@@ -87,18 +112,20 @@ function newServer(handler: Handler, isSecure: boolean, bounds: HandlerBounds): 
 
 /** Handlers over HTTP/2, for the option `http` of GrpcServer. */
 export function createHttpHandler(handler: Handler, isSecure: boolean): HttpHandler {
+  const varying = varyingByEncoding(handler);
   return (request, respond) => {
-    const { method, headers, authority: host, body } = request;
+    const { method, authority, body } = request;
+    const header = headerReader(request.headers);
     const answer: Respond = (response) => {
-      encodeBody(response, headers.get("accept-encoding"), (bytes, isGzip) => {
-        const fields = response.headers.map(([name, value]) => [name.toLowerCase(), value] as const);
+      encodeBody(response, header("accept-encoding"), (bytes, isGzip) => {
+        const fields = http2Fields(response.headers);
         if (isGzip) fields.push(["content-encoding", "gzip"]);
         respond({ status: response.status, headers: fields, body: bytes });
       });
     };
     const target = parseTarget(request.path);
     if (target === undefined) return answer(badRequest());
-    handler({ method, ...target, header: (name) => headers.get(name), host, isSecure, body }, answer);
+    varying({ method, ...target, header, host: authority || (header("host") ?? ""), isSecure, body }, answer);
   };
 }
 
@@ -107,20 +134,26 @@ export function createHttpStreams({ owns, serve }: StreamedPaths, isSecure: bool
   return {
     owns: (path) => owns(parseTarget(path)?.path ?? ""),
     serve: (request, answer) => {
-      const { method, authority: host, headers } = request;
+      const { method, authority } = request;
       const target = parseTarget(request.path) ?? fail("owns saw the path before");
-      const header = (name: string): string | undefined => headers.fields.find((field) => field.name === name)?.value;
+      const header = headerReader(request.headers);
       const commonName = (): string | undefined => (request.peer as GrpcPeer).commonName;
-      const head = { ...target, method, header, host, isSecure, commonName };
-      return serve(head, {
-        ...answer,
-        head: (status, fields) => {
-          answer.head(
-            status,
-            fields.map(([name, value]) => [name.toLowerCase(), value]),
-          );
-        },
-      });
+      const head = { ...target, method, header, host: authority || (header("host") ?? ""), isSecure, commonName };
+      if (header("expect")?.toLowerCase() === "100-continue") answer.head(100, []);
+      return serve(head, { ...answer, head: (status, fields) => answer.head(status, http2Fields(fields)) });
     },
   };
+}
+
+/** Lines of one name are one list (RFC 9110 section 5.3). */
+function headerReader({ fields }: Metadata): (name: string) => string | undefined {
+  return (name) => {
+    const values = fields.filter((field) => field.name === name).map(({ value }) => value);
+    return values.length === 0 ? undefined : values.join(", ");
+  };
+}
+
+/** With the Date that node:http adds to a response of HTTP/1.1. */
+function http2Fields(headers: readonly Header[]): Header[] {
+  return [...headers.map(([name, value]): Header => [name.toLowerCase(), value]), ["date", new Date().toUTCString()]];
 }

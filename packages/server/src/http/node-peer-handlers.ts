@@ -2,11 +2,15 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Handler } from "./handler.ts";
 import { serveHandler } from "./node-exchange.ts";
+import { admitRequest } from "./node-http1.ts";
 
 /** Answers whatever comes, if only with 404. */
 export function createPeerListener(
   handler: Handler,
   isSecure: boolean,
 ): (request: IncomingMessage, response: ServerResponse) => void {
-  return (request, response) => serveHandler(handler, { isSecure, bodyTimeoutMs: undefined }, request, response);
+  const options = { isSecure, bodyTimeoutMs: undefined };
+  return (request, response) => {
+    if (admitRequest(request, response)) serveHandler(handler, options, request, response);
+  };
 }

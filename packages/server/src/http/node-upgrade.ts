@@ -2,7 +2,7 @@
  * Requests that want to go on with another protocol. node:http gives away the connection of each, once somebody listens; only WebSockets of
  * the paths that have them are taken, and all others are served like any request, as clients expect that offer HTTP/2 in this way.
  */
-import type { IncomingMessage, Server } from "node:http";
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
 /** A connection that node:http let go of, and what came behind the request. */
@@ -10,6 +10,8 @@ export type Upgraded = { readonly request: IncomingMessage; readonly socket: Soc
 
 /** Headers that offer the upgrade. */
 const OFFERS: ReadonlySet<string> = new Set(["upgrade", "connection", "http2-settings"]);
+/** How long a pipelined upgrade waits for the responses before it. node:http no longer watches the connection. */
+const PIPELINE_TIMEOUT_MS = 10_000;
 
 /**
  * Takes upgrades on `server`, which has no door yet: its listeners get back the connections that are none.
@@ -17,12 +19,42 @@ const OFFERS: ReadonlySet<string> = new Set(["upgrade", "connection", "http2-set
  */
 export function takeUpgrades(server: Server, take: (upgraded: Upgraded) => boolean): void {
   const serve = server.listeners("connection");
+  const unfinished = lastResponses(server);
   server.on("upgrade", (request: IncomingMessage, socket: Socket, early: Buffer) => {
-    if (take({ request, socket, early })) return;
-    socket.pause();
-    socket.unshift(Buffer.concat([withoutOffer(request), early]));
-    for (const listener of serve) listener.call(server, socket);
-    socket.resume();
+    afterResponse(unfinished.get(socket), socket, () => {
+      if (take({ request, socket, early })) return;
+      socket.pause();
+      socket.unshift(Buffer.concat([withoutOffer(request), early]));
+      for (const listener of serve) listener.call(server, socket);
+      socket.resume();
+    });
+  });
+}
+
+/** The last response of each connection, until it is complete. */
+function lastResponses(server: Server): WeakMap<Socket, ServerResponse> {
+  const responses = new WeakMap<Socket, ServerResponse>();
+  server.prependListener("request", ({ socket }: IncomingMessage, response: ServerResponse) => {
+    responses.set(socket, response);
+    response.once("close", () => {
+      if (responses.get(socket) === response) responses.delete(socket);
+    });
+  });
+  return responses;
+}
+
+/** Responses leave in the order of their requests (RFC 9112 section 9.3.2). */
+function afterResponse(earlier: ServerResponse | undefined, socket: Socket, proceed: () => void): void {
+  if (earlier === undefined) return proceed();
+  const giveUp = (): void => void socket.destroy();
+  const timer = setTimeout(giveUp, PIPELINE_TIMEOUT_MS).unref();
+  socket.on("error", giveUp);
+  earlier.once("close", () => {
+    clearTimeout(timer);
+    if (!socket.writable) return;
+    // node:http has taken the connection for idle.
+    socket.off("error", giveUp).setTimeout(0);
+    proceed();
   });
 }
 

@@ -1,113 +1,103 @@
 /**
- * WebSockets for handlers that take and give bodies in pieces: what a client sends is the body of a POST, and each message of the answer is a
- * message of text. Browsers use them, which can neither read an answer while they ask nor set headers.
+ * Carries a streaming handler over a WebSocket: the client's messages are the body of a POST, and each message of the response is a text
+ * message. Browsers need this, because `fetch` cannot read a response while it still sends the request.
  */
-import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import type { Socket } from "node:net";
-import type { RequestHead } from "./handler.ts";
-import type { AnswerStream, StreamHandler } from "./streamed.ts";
-import { CloseCode, closeFrame, FrameReader, frameOf, Opcode } from "./websocket-frames.ts";
+import { messageOf } from "@quorate/base";
+import { textLine } from "./handler.ts";
+import { refuseOnSocket } from "./node-http1.ts";
+import type { Upgraded } from "./node-upgrade.ts";
+import { newWebSocketServer, type WebSocket } from "./node-ws.ts";
+import type { AnswerStream, BodyTaker } from "./streamed.ts";
+import { TOKEN_PROTOCOL } from "./websocket-token.ts";
 
-/** RFC 6455 section 1.3. */
-const ACCEPT_SUFFIX = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
-const KEY = /^[A-Za-z0-9+/]{22}==$/;
-const VERSION = "13";
+const NORMAL_CLOSURE = 1000;
 const LINE_FEED = 0x0a;
 const KEEP_ALIVE_PROBE_MS = 30_000;
-/** With so much on its way to a client that goes on asking for pongs it is cut off. */
-const MAX_PONG_BACKLOG_BYTES = 1024 * 1024;
-/** How long a client may take to hang up once everything was said. */
-const LINGER_MS = 5_000;
+/** Pongs that may wait for a client that does not read. */
+const MAX_QUEUED_PONGS = 256;
+/** How long a client may take to complete the closing handshake. */
+const CLOSE_TIMEOUT_MS = 5_000;
 
-/** Where a token stands that cannot be a header: `Bearer, <token>` among the protocols, or a cookie. */
-const TOKEN_PROTOCOL = /^\s*Bearer\s*,\s*([^\s,]+)\s*$/;
-const TOKEN_COOKIE = /(?:^|;)\s*token=([^;\s]+)/;
-
-/** Whether the request asks for a WebSocket as this server speaks it. */
-export function isWebSocket({ method, headers }: IncomingMessage): boolean {
-  const isAsked = method === "GET" && headers.upgrade?.toLowerCase() === "websocket";
-  return isAsked && headers["sec-websocket-version"] === VERSION && KEY.test(headers["sec-websocket-key"] ?? "");
+/** Whether the request asks for a WebSocket. HTTP/1.0 has no upgrades (RFC 9110 section 7.8). */
+export function isWebSocket({ method, httpVersion, headers }: IncomingMessage): boolean {
+  return method === "GET" && httpVersion === "1.1" && headers.upgrade?.toLowerCase() === "websocket";
 }
 
-/** Agrees to the upgrade, and hands what comes to the handler. @param early what came behind the request. */
+/**
+ * Completes the handshake, or refuses an invalid one, and starts the call.
+ * @param maxMessageBytes a longer message closes the connection with 1009.
+ */
 export function serveWebSocket(
-  handler: StreamHandler,
-  head: RequestHead,
-  {
-    request,
-    socket,
-    early,
-  }: { readonly request: IncomingMessage; readonly socket: Socket; readonly early: Uint8Array },
+  call: (answer: AnswerStream) => BodyTaker,
+  { request, socket, early }: Upgraded,
+  maxMessageBytes: number,
 ): void {
-  socket.on("error", () => socket.destroy());
-  socket.setTimeout(0).setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_PROBE_MS);
-  socket.write(agreement(request));
-  const taker = handler(asPost(head), answerOn(socket));
-  const reader = new FrameReader({
-    data: taker.data,
-    ping: (payload) => {
-      if (socket.writableLength > MAX_PONG_BACKLOG_BYTES) socket.destroy();
-      else if (socket.writable) socket.write(frameOf(Opcode.Pong, payload, true));
-    },
-    close: () => hangUp(socket, CloseCode.Normal),
-    broken: () => hangUp(socket, CloseCode.ProtocolError),
+  let server: ReturnType<typeof newWebSocketServer>;
+  try {
+    server = newWebSocketServer({
+      noServer: true,
+      clientTracking: false,
+      autoPong: false,
+      maxPayload: maxMessageBytes,
+      closeTimeout: CLOSE_TIMEOUT_MS,
+      handleProtocols: (offered) => offered.has(TOKEN_PROTOCOL) && TOKEN_PROTOCOL,
+    });
+  } catch (error) {
+    const [cause] = messageOf(error).split("\n");
+    return refuseOnSocket(socket, textLine(500, `cannot load the package ws: ${cause}`));
+  }
+  socket.setKeepAlive(true, KEEP_ALIVE_PROBE_MS);
+  server.handleUpgrade(request, socket, early, (ws) => {
+    // ws has begun to close the connection, with the code for that error.
+    ws.on("error", () => {});
+    answerPings(ws);
+    const taker = call(answerOn(ws));
+    ws.on("message", (data) => {
+      if (ws.readyState === ws.OPEN && data.length > 0) taker.data(data);
+    });
+    socket.on("drain", taker.drained);
+    socket.on("close", taker.over);
   });
-  socket.on("data", (chunk: Uint8Array) => reader.push(chunk));
-  socket.on("drain", taker.drained);
-  socket.on("end", () => socket.end());
-  socket.on("close", taker.over);
-  reader.push(early);
-  socket.resume();
 }
 
-function agreement({ headers }: IncomingMessage): string {
-  const accept = createHash("sha1").update(`${headers["sec-websocket-key"]}${ACCEPT_SUFFIX}`).digest("base64");
-  const lines = [
-    "HTTP/1.1 101 Switching Protocols",
-    "Upgrade: websocket",
-    "Connection: Upgrade",
-    `Sec-WebSocket-Accept: ${accept}`,
-  ];
-  if (TOKEN_PROTOCOL.test(headers["sec-websocket-protocol"] ?? "")) lines.push("Sec-WebSocket-Protocol: Bearer");
-  return `${lines.join("\r\n")}\r\n\r\n`;
+/** Beyond the bound only the latest ping is answered (RFC 6455 section 5.5.3), so pings neither fill the memory nor end a slow reader. */
+function answerPings(ws: WebSocket): void {
+  let queued = 0;
+  let latest: Uint8Array | undefined;
+  const flush = (): void => {
+    if (latest === undefined || queued >= MAX_QUEUED_PONGS || ws.readyState !== ws.OPEN) return;
+    const payload = latest;
+    latest = undefined;
+    queued++;
+    ws.pong(payload, false, () => {
+      queued--;
+      flush();
+    });
+  };
+  ws.on("ping", (payload) => {
+    // A copy: the payload is a view of a whole chunk.
+    latest = Uint8Array.from(payload);
+    flush();
+  });
 }
 
-/** The request as any other client would have made it. */
-function asPost(head: RequestHead): RequestHead {
-  const [, token] =
-    TOKEN_PROTOCOL.exec(head.header("sec-websocket-protocol") ?? "") ??
-    TOKEN_COOKIE.exec(head.header("cookie") ?? "") ??
-    [];
-  const header = (name: string): string | undefined =>
-    name === "authorization" && token !== undefined ? `Bearer ${token}` : head.header(name);
-  return { ...head, method: "POST", header };
-}
-
-/** Status and headers have no place here: what went wrong stands in a message. */
-function answerOn(socket: Socket): AnswerStream {
-  let isInside = false;
+/** There is no status and no header here: an error is a message. */
+function answerOn(ws: WebSocket): AnswerStream {
   return {
     head: () => {},
     write: (bytes, endsMessage) => {
       const text = endsMessage && bytes.at(-1) === LINE_FEED ? bytes.subarray(0, -1) : bytes;
-      if (socket.writable) socket.write(frameOf(isInside ? Opcode.Continuation : Opcode.Text, text, endsMessage));
-      isInside = !endsMessage;
+      ws.send(text, { binary: false, fin: endsMessage });
     },
-    end: () => hangUp(socket, CloseCode.Normal),
-    abort: () => void socket.destroy(),
-    queuedBytes: () => socket.writableLength,
-    pause: () => void socket.pause(),
-    resume: () => void socket.resume(),
+    end: () => {
+      ws.close(NORMAL_CLOSURE);
+      // The client's close frame must be read.
+      ws.resume();
+    },
+    abort: () => ws.terminate(),
+    queuedBytes: () => ws.bufferedAmount,
+    pause: () => ws.pause(),
+    resume: () => ws.resume(),
   };
-}
-
-/** Says that this is the end, and gives the client time to hear it. */
-function hangUp(socket: Socket, code: number): void {
-  if (!socket.writable) return;
-  socket.end(closeFrame(code));
-  const timer = setTimeout(() => socket.destroy(), LINGER_MS).unref();
-  socket.once("close", () => clearTimeout(timer));
-  // Without a reader its end would not be noticed.
-  socket.resume();
 }

@@ -14,6 +14,7 @@ import {
   newResponseHeader,
 } from "@quorate/proto";
 import { formatTestimony, PROMISES_PATH } from "../bootstrap/promises.ts";
+import { mayWrite } from "./access.ts";
 import { route } from "./client-handlers.ts";
 import { failureText, type HandledServer, type HashedRevision, type LeaseFailure } from "./handled-server.ts";
 import {
@@ -64,6 +65,10 @@ export function peerHandlers(server: PeerHandledServer): Handler {
   const promote = promoteHandler(server);
   const promises = promisesHandler(server);
   return (request, respond) => {
+    // No member sends an Origin, and a browser sends a plain POST of any page without a preflight.
+    if (request.header("origin") !== undefined && mayWrite(request)) {
+      return respond(textLine(403, "the peer port takes no requests from web pages"));
+    }
     const { path } = request;
     const handler = path.startsWith(PROMOTE_PREFIX) ? promote : path.startsWith(PROMISES_PATH) ? promises : handlers;
     handler(request, respond);
@@ -174,7 +179,7 @@ function formatHash({ revision, hash, compactRevision, hashRevision }: HashedRev
 /** A follower passes on a keep-alive of one of its clients. */
 function leasesHandler(server: PeerHandledServer): Handler {
   return (request, respond) => {
-    if (request.method !== "POST") return respond(methodNotAllowed());
+    if (request.method !== "POST") return respond(methodNotAllowed("POST"));
     const asked = decoded(decodeLeaseKeepAliveRequest, request.body);
     if (asked === undefined) return respond(textLine(400, UNREADABLE));
     const { ID } = asked;
@@ -188,7 +193,7 @@ function leasesHandler(server: PeerHandledServer): Handler {
 /** A follower asks how long a lease has to live. */
 function leasesInternalHandler(server: PeerHandledServer): Handler {
   return (request, respond) => {
-    if (request.method !== "POST") return respond(methodNotAllowed());
+    if (request.method !== "POST") return respond(methodNotAllowed("POST"));
     const asked = decoded(decodeLeaseInternalRequest, request.body)?.leaseTimeToLiveRequest;
     // Divergence: etcd panics where the inner request is missing. See docs/divergence.md.
     if (asked === undefined) return respond(textLine(400, UNREADABLE));

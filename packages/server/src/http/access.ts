@@ -1,0 +1,127 @@
+/**
+ * Which requests the client port accepts from browsers: the Host whitelist against DNS rebinding, and the CORS protocol of the Fetch standard.
+ * A browser sends plain POSTs and WebSocket handshakes without a preflight, so withholding CORS headers is not enough: they are refused here.
+ */
+import { type HandlerResponse, type Header, type RequestHead, textLine } from "./handler.ts";
+
+export type AccessRules = {
+  /** Host names that requests without TLS may name. Empty, or with "*", for any. */
+  readonly hostWhitelist: readonly string[];
+  /** Origins whose pages may call. Empty, or with "*", for any. */
+  readonly corsOrigins: readonly string[];
+};
+
+/** Further headers that pages of other origins may send, and read. */
+export type CorsHeaders = { readonly sent: readonly string[]; readonly read: readonly string[] };
+
+export type Admission =
+  /** A refusal, or the response to OPTIONS. */
+  | { readonly kind: "answered"; readonly response: HandlerResponse }
+  | {
+      readonly kind: "admitted";
+      /** Added to the response. */
+      readonly cors: readonly Header[];
+      /** Credentials that the browser attaches by itself count. As in Fetch, "*" never allows them. */
+      readonly isTrusted: boolean;
+    };
+
+export type AccessCheck = (request: RequestHead) => Admission;
+
+const SENT_HEADERS: readonly string[] = ["accept", "content-type", "authorization"];
+const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
+const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
+const JSON_TYPE = /^application\/json\s*(;[^,]*)?$/i;
+const PREFLIGHT_SECONDS = 600;
+const VARY: Header = ["Vary", "Origin"];
+
+export function accessCheck({ hostWhitelist, corsOrigins }: AccessRules, more?: CorsHeaders): AccessCheck {
+  const anyHost = allowsAny(hostWhitelist);
+  const hosts = new Set(hostWhitelist.map((host) => host.toLowerCase()));
+  const anyOrigin = allowsAny(corsOrigins);
+  const origins = new Set(corsOrigins.map(canonicalOrigin));
+  return (request) => {
+    const host = hostName(request.host);
+    if (!request.isSecure && !anyHost && !hosts.has(host.toLowerCase())) {
+      return { kind: "answered", response: textLine(421, unknownHostText(host)) };
+    }
+    const origin = request.header("origin");
+    const isListed = origin !== undefined && origins.has(canonicalOrigin(origin));
+    const isTrusted = origin === undefined || isListed || isOwnOrigin(origin, request);
+    const cors = anyOrigin
+      ? corsHeaders("*", request, more)
+      : [...(isListed ? corsHeaders(origin, request, more) : []), VARY];
+    if (request.method === "OPTIONS") return { kind: "answered", response: { status: 200, headers: cors, body: "" } };
+    if (isTrusted || !mayWrite(request) || (anyOrigin && !borrowsCertificate(request))) {
+      return { kind: "admitted", cors, isTrusted };
+    }
+    const why = anyOrigin ? '; "*" does not cover requests with a client certificate' : "";
+    return { kind: "answered", response: textLine(403, `origin ${origin} is not listed in --cors${why}`, cors) };
+  };
+}
+
+/** Whether a request may change something. A WebSocket handshake is a GET, and carries POSTs. */
+export function mayWrite({ method, header }: RequestHead): boolean {
+  return !SAFE_METHODS.has(method) || header("upgrade")?.toLowerCase() === "websocket";
+}
+
+/** A request with a client certificate that needs no preflight. A preflight that is answered with "*" stops all other such requests. */
+function borrowsCertificate({ method, header, commonName }: RequestHead): boolean {
+  const needsPreflight = method === "POST" ? JSON_TYPE.test(header("content-type") ?? "") : method !== "GET";
+  return !needsPreflight && commonName?.() !== undefined;
+}
+
+function allowsAny(list: readonly string[]): boolean {
+  return list.length === 0 || list.includes("*");
+}
+
+/** A proxy in front may end TLS, so https is accepted on a port without it; if it also rewrites Host, only `Sec-Fetch-Site` tells. */
+function isOwnOrigin(origin: string, { header, host, isSecure }: RequestHead): boolean {
+  const site = header("sec-fetch-site");
+  if (site !== undefined) return site === "same-origin";
+  const schemes = isSecure ? ["https"] : ["http", "https"];
+  return schemes.some((scheme) => canonicalOrigin(`${scheme}://${host}`) === canonicalOrigin(origin));
+}
+
+/** As a browser writes it: in lower case, without the scheme's default port. */
+function canonicalOrigin(origin: string): string {
+  return origin.toLowerCase().replace(/^(http:.*):80$|^(https:.*):443$/, "$1$2");
+}
+
+function corsHeaders(origin: string, request: RequestHead, more: CorsHeaders | undefined): readonly Header[] {
+  const isPreflight = request.method === "OPTIONS" && request.header("access-control-request-method") !== undefined;
+  // No fixed list could name every Grpc-Metadata-* header.
+  const requested = isPreflight ? headerNames(request.header("access-control-request-headers") ?? "") : [];
+  const sent = new Set([...SENT_HEADERS, ...(more?.sent ?? []), ...requested]);
+  const headers: Header[] = [
+    ["Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE"],
+    ["Access-Control-Allow-Origin", origin],
+    ["Access-Control-Allow-Headers", [...sent].join(", ")],
+  ];
+  if (more !== undefined) headers.push(["Access-Control-Expose-Headers", more.read.join(", ")]);
+  if (isPreflight) headers.push(["Access-Control-Max-Age", String(PREFLIGHT_SECONDS)]);
+  return headers;
+}
+
+function headerNames(list: string): string[] {
+  const names = list.split(",").map((name) => name.trim().toLowerCase());
+  return names.filter((name) => HEADER_NAME.test(name));
+}
+
+/** A Host header without port and brackets. */
+function hostName(host: string): string {
+  const match = /^\[([^\]]*)\](?::\d*)?$/.exec(host) ?? /^([^:]*):\d*$/.exec(host);
+  return match?.[1] ?? host;
+}
+
+function unknownHostText(host: string): string {
+  return `
+etcd received your request, but the Host header was unrecognized.
+
+To fix this, choose one of the following options:
+- Enable TLS, then any HTTPS request will be allowed.
+- Add the hostname you want to use to the whitelist in settings.
+  - e.g. etcd --host-whitelist ${JSON.stringify(host)}
+
+This requirement has been added to help prevent "DNS Rebinding" attacks (CVE-2018-5702).
+`;
+}

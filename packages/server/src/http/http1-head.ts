@@ -1,0 +1,42 @@
+/** What RFC 9112 requires of a request's head and Node's parser leaves to the server: version, Host, transfer codings, absolute-form targets. */
+import { badRequest, type HandlerResponse, textLine } from "./handler.ts";
+
+export type Http1Head = {
+  readonly target: string;
+  /** "1.1". */
+  readonly version: string;
+  /** The value of each Host line. */
+  readonly hosts: readonly string[];
+  readonly transferEncoding: string | undefined;
+};
+
+export type CheckedHead =
+  | { readonly kind: "valid"; readonly target: string; readonly host: string }
+  | { readonly kind: "invalid"; readonly response: HandlerResponse };
+
+/** The characters that Go accepts in a Host header. */
+const HOST = /^[\w!$%&'()*+,.:;=[\]~-]*$/;
+const ABSOLUTE_FORM = /^https?:\/\/([^/?]*)\/?(.*)$/is;
+
+/** A valid head has its target in origin-form; the host of an absolute-form target overrides the Host header (section 3.2.2). */
+export function checkHead({ target, version, hosts, transferEncoding }: Http1Head): CheckedHead {
+  if (!version.startsWith("1.")) return invalid(textLine(505, "505 HTTP Version Not Supported"));
+  const isOld = version === "1.0";
+  if (hosts.length > 1) return invalid(badRequest("too many Host headers"));
+  if (hosts.length === 0 && !isOld) return invalid(badRequest("missing required Host header"));
+  const [host = ""] = hosts;
+  if (!HOST.test(host)) return invalid(badRequest("malformed Host header"));
+  if (transferEncoding !== undefined) {
+    if (isOld) return invalid(badRequest("HTTP/1.0 has no Transfer-Encoding"));
+    // Node removes the chunks of "gzip, chunked" and would pass on the compressed bytes as the body.
+    if (transferEncoding.toLowerCase() !== "chunked") return invalid(textLine(501, "Unsupported transfer encoding"));
+  }
+  const [, authority, rest] = ABSOLUTE_FORM.exec(target) ?? [];
+  if (authority === undefined) return { kind: "valid", target, host };
+  if (authority === "" || !HOST.test(authority)) return invalid(badRequest("malformed host in the request target"));
+  return { kind: "valid", target: `/${rest}`, host: authority };
+}
+
+function invalid(response: HandlerResponse): CheckedHead {
+  return { kind: "invalid", response };
+}

@@ -1,0 +1,37 @@
+/** Applies the checks of `http1-head.ts` to the requests of node:http, and answers what does not reach a handler. */
+import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
+import type { Duplex } from "node:stream";
+import type { HandlerResponse } from "./handler.ts";
+import { checkHead } from "./http1-head.ts";
+
+/** Rewrites the target and host of a valid request to origin-form. Returns the refusal of an invalid one. */
+export function normalizeRequest(request: IncomingMessage): HandlerResponse | undefined {
+  const { url: target = "", httpVersion: version, rawHeaders, headers } = request;
+  const hosts = rawHeaders.filter((_, i) => i % 2 === 1 && rawHeaders[i - 1]?.toLowerCase() === "host");
+  const checked = checkHead({ target, version, hosts, transferEncoding: headers["transfer-encoding"] });
+  if (checked.kind === "invalid") return checked.response;
+  request.url = checked.target;
+  headers.host = checked.host;
+  return undefined;
+}
+
+/** Returns false where the request is invalid: it has been answered, and its connection closes. */
+export function admitRequest(request: IncomingMessage, response: ServerResponse): boolean {
+  const refusal = normalizeRequest(request);
+  if (refusal === undefined) return true;
+  response.writeHead(refusal.status, closingHeaders(refusal)).end(refusal.body);
+  return false;
+}
+
+/** Answers on a connection that node:http has released, and closes it. */
+export function refuseOnSocket(socket: Duplex, refusal: HandlerResponse): void {
+  const { status, body } = refusal;
+  const fields = Object.entries(closingHeaders(refusal)).map(([name, value]) => `${name}: ${value}\r\n`);
+  socket.on("error", () => socket.destroy());
+  socket.write(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${fields.join("")}\r\n`);
+  socket.end(body, () => socket.destroy());
+}
+
+function closingHeaders({ headers, body }: HandlerResponse): Record<string, string> {
+  return { ...Object.fromEntries(headers), "Content-Length": String(Buffer.byteLength(body)), Connection: "close" };
+}

@@ -1,0 +1,43 @@
+/** The part of the `ws` package that is used here, which has no types of its own. It is loaded for the first WebSocket: most members never see one. */
+import type { IncomingMessage } from "node:http";
+import { createRequire } from "node:module";
+import type { Socket } from "node:net";
+
+export interface WebSocket {
+  readonly readyState: number;
+  readonly OPEN: number;
+  /** Bytes that were sent and have not reached the kernel. */
+  readonly bufferedAmount: number;
+  send(data: Uint8Array | string, options?: { readonly binary: boolean; readonly fin: boolean }): void;
+  pong(data: Uint8Array, mask: boolean, onWritten: () => void): void;
+  close(code: number): void;
+  terminate(): void;
+  pause(): void;
+  resume(): void;
+  on(event: "message" | "ping" | "pong", listener: (data: Uint8Array) => void): this;
+  on(event: "close", listener: (code: number) => void): this;
+  on(event: "error", listener: (error: Error) => void): this;
+}
+
+type ServerOptions = {
+  readonly noServer: true;
+  readonly clientTracking: boolean;
+  readonly autoPong: boolean;
+  readonly maxPayload: number;
+  readonly closeTimeout: number;
+  readonly handleProtocols: (offered: ReadonlySet<string>) => string | false;
+};
+
+type WebSocketServer = {
+  /** Answers an invalid handshake itself, and does not call back then. */
+  handleUpgrade(request: IncomingMessage, socket: Socket, early: Uint8Array, onOpen: (ws: WebSocket) => void): void;
+};
+
+type WsModule = { readonly WebSocketServer: new (options: ServerOptions) => WebSocketServer };
+
+/** @throws where the package cannot be loaded. */
+export function newWebSocketServer(options: ServerOptions): WebSocketServer {
+  const require = createRequire(import.meta.url);
+  const { WebSocketServer }: WsModule = require("ws");
+  return new WebSocketServer(options);
+}
