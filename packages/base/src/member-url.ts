@@ -35,7 +35,7 @@ export function parseMemberUrl(text: string): Parsed<MemberUrl> {
   if (!isSocket && scheme !== "http" && scheme !== "https") {
     return { problem: `URL scheme must be http, https, unix, or unixs: ${text}` };
   }
-  const [badEscape] = BAD_ESCAPE.exec(rest) ?? [];
+  const [badEscape] = BAD_ESCAPE.exec(rest) ?? BAD_ESCAPE.exec(suffix.replace(/^[^#]*/, "")) ?? [];
   if (badEscape !== undefined) return unparsable(text, `invalid URL escape ${JSON.stringify(badEscape)}`);
   let parsed: Parsed<Omit<MemberUrl, "secure">>;
   try {
@@ -72,7 +72,7 @@ function parseAuthority(rest: string, text: string): Parsed<Omit<MemberUrl, "sec
   if (port === "" || Number(port) > MAX_PORT) return { problem: `the port must be a number up to 65535: ${text}` };
   const host = decodeURIComponent(literal ?? name);
   const escaped = host.replaceAll("%", "%25").replace(NON_ASCII, encodeURIComponent);
-  const printed = `//${userinfo}${literal === undefined ? escaped : `[${escaped}]`}:${port}`;
+  const printed = `//${userinfo.replace(/@(?!$)/g, "%40")}${literal === undefined ? escaped : `[${escaped}]`}:${port}`;
   return { value: { text: printed, host, port: Number(port) } };
 }
 

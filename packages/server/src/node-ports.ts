@@ -206,7 +206,12 @@ export class Ports {
 
   #boundsOf({ streams }: Site): HandlerBounds {
     const { takesCommonNames } = this.#options.auth;
-    return { streams, commonNameOf: takesCommonNames ? (socket) => grpcPeerOf(socket).commonName : undefined };
+    const maxRequestBytes = this.#options.maxRequestBytes + GRPC_OVERHEAD_BYTES;
+    return {
+      streams,
+      maxRequestBytes,
+      commonNameOf: takesCommonNames ? (socket) => grpcPeerOf(socket).commonName : undefined,
+    };
   }
 
   /** One port for URLs that differ in their scheme alone. */

@@ -5,6 +5,7 @@ import { connect } from "node:net";
 import { describe, it, type TestContext } from "node:test";
 import { request, until } from "@quorate/testkit";
 import { HOST, type HttpLab, MAX_REQUEST_BYTES, openHttpLab } from "../testing/node-http-lab.ts";
+import { LabCluster } from "../testing/node-lab-cluster.ts";
 import type { WebSocket } from "./node-ws.ts";
 
 type ClientSocket = WebSocket & NodeJS.EventEmitter & { ping(data: string): void };
@@ -22,7 +23,12 @@ const HANDSHAKE = {
   "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ==",
 };
 
-async function open(t: TestContext, { port }: HttpLab, path: string, options: ClientOptions = {}): Promise<Client> {
+async function open(
+  t: TestContext,
+  { port }: Pick<HttpLab, "port">,
+  path: string,
+  options: ClientOptions = {},
+): Promise<Client> {
   const ws = new ClientSocket(`ws://${HOST}:${port}${path}`, options.protocols ?? [], { headers: options.headers });
   t.after(() => ws.terminate());
   const messages: string[] = [];
@@ -107,6 +113,19 @@ describe("server/node-websocket", () => {
     const huge = await open(t, lab, "/v3/kv/put");
     huge.ws.send(new Uint8Array(MAX_REQUEST_BYTES * 3 + 1));
     assert.equal(await huge.closed, 1009);
+  });
+
+  it("works in the bundled program, with its --cors and --max-request-bytes", async (t) => {
+    const flags = ["--cors=https://app.example/,chrome-extension://abc", "--max-request-bytes=6000000"];
+    const cluster = await LabCluster.start({ mode: "spawned", size: 1, flags });
+    t.after(() => cluster.stop());
+    const member = { port: cluster.members[0]!.place.clientPort };
+    const { ws, messages, closed } = await open(t, member, "/v3/kv/put", {
+      headers: { origin: "https://app.example" },
+    });
+    ws.send(JSON.stringify({ key: "YQ==", value: Buffer.alloc(5_000_000).toString("base64") }));
+    assert.equal(await closed, 1000);
+    assert.match(messages.join(""), /"revision":"2"/);
   });
 
   it("closes for text that is not UTF-8", async (t) => {
