@@ -1,6 +1,6 @@
 /**
  * Lease requests on their way to whoever leads: here where that is this member, over the peer port where it is another, and again after
- * a while where nobody is there or the answer got lost. It gives up after the request timeout.
+ * a while where nobody is there, the answer got lost or the leader has changed. It gives up after the request timeout.
  */
 import {
   decodeLeaseInternalResponse,
@@ -12,7 +12,8 @@ import {
   newLeaseTimeToLiveRequest,
   ProtoError,
 } from "@quorate/proto";
-import type { EtcdServer } from "../etcd-server.ts";
+import type { ServiceErrorCode } from "../call/statuses.ts";
+import type { EtcdServer, PeerAnswer } from "../etcd-server.ts";
 import type { LeaseAnswer, LeaseKeeper } from "./keeper.ts";
 
 /** Pause before the leader is asked again. */
@@ -20,6 +21,8 @@ const RETRY_MS = 50;
 const HTTP_OK = 200;
 const HTTP_NOT_FOUND = 404;
 const CONTENT_TYPE = "application/protobuf";
+/** This member has lost its leadership during the request, or has just won it and not yet applied the first entry of its term. */
+const LEADER_CHANGED: ReadonlySet<ServiceErrorCode> = new Set(["NotPrimary", "TimeoutDueToLeaderFail"]);
 
 /** Who waits for an answer: the call, which may be gone before there is one. */
 type Waiter = { readonly isFinished: boolean };
@@ -42,12 +45,16 @@ export class LeaseForwarder {
     this.#keeper = keeper;
   }
 
-  /** Renews a lease and tells its TTL in seconds. */
-  renew(id: bigint, waiter: Waiter, done: (answer: LeaseAnswer<number>) => void): void {
+  /** Renews a lease and tells its TTL in seconds. @param arrivedAfter as for the keeper. */
+  renew(
+    { id, arrivedAfter }: { readonly id: bigint; readonly arrivedAfter: number },
+    waiter: Waiter,
+    done: (answer: LeaseAnswer<number>) => void,
+  ): void {
     const errand: Errand<number> = {
       path: "/leases",
       body: encodeLeaseKeepAliveRequest(newLeaseKeepAliveRequest({ ID: id })),
-      here: (answer) => this.#keeper.renew(id, answer),
+      here: (answer) => this.#keeper.renew(id, answer, arrivedAfter),
       decode: (body) => decodeLeaseKeepAliveResponse(body).TTL,
     };
     this.#run(errand, waiter, done);
@@ -80,11 +87,14 @@ export class LeaseForwarder {
       }
       server.timers.after(RETRY_MS, attempt);
     };
+    const answeredHere = (answer: LeaseAnswer<T>): void => {
+      if (answer.kind === "failed" && LEADER_CHANGED.has(answer.code)) again();
+      else done(answer);
+    };
     const attempt = (): void => {
-      if (server.raft.isLeader) return errand.here(done);
+      if (server.raft.isLeader) return errand.here(answeredHere);
       if (server.raft.lead === 0n) return again();
-      const { path, body } = errand;
-      server.askLeader({ path, contentType: CONTENT_TYPE, body }, (answer) => {
+      this.#askLeader(errand, (answer) => {
         if (answer?.status === HTTP_NOT_FOUND) return done({ kind: "failed", code: "LeaseNotFound" });
         const value = answer?.status === HTTP_OK ? decodeAnswer(errand, answer.body) : undefined;
         if (value === undefined) again();
@@ -92,6 +102,23 @@ export class LeaseForwarder {
       });
     };
     attempt();
+  }
+
+  /** Gives up as soon as the leader is replaced: a request to a lost host would take longer to time out than a short lease lasts. */
+  #askLeader({ path, body }: Errand<unknown>, done: (answer: PeerAnswer | undefined) => void): void {
+    const server = this.#server;
+    const { lead } = server.raft;
+    let isOver = false;
+    const finish = (answer: PeerAnswer | undefined): void => {
+      if (isOver) return;
+      isOver = true;
+      stopWatching();
+      done(answer);
+    };
+    const stopWatching = server.timers.every(RETRY_MS, () => {
+      if (server.raft.lead !== lead) finish(undefined);
+    });
+    server.askLeader({ path, contentType: CONTENT_TYPE, body }, finish);
   }
 }
 

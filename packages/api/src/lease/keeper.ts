@@ -1,7 +1,8 @@
 /**
  * Leases in the leader's hands: renewals and what is left of them, for clients of this member and for those of others, whose requests
- * come in at the peer port. Neither goes through the log, so the keeper answers only while it is sure that this member still leads:
- * a member that was stopped for a while may find itself in the past, where leases live that have been revoked since.
+ * come in at the peer port. Neither goes through the log, so the keeper answers only after a quorum has confirmed, since the request
+ * arrived, that this member leads. No earlier confirmation counts, however recent: when this member's port refuses connections, the others
+ * elect a successor within a tick, and that one may revoke the lease.
  */
 import { type LeaseTimeToLiveResponse, newLeaseCheckpointRequest, newLeaseTimeToLiveResponse } from "@quorate/proto";
 import type { ServiceErrorCode } from "../call/statuses.ts";
@@ -9,8 +10,6 @@ import type { EtcdServer } from "../etcd-server.ts";
 
 /** How long what is committed may take to be applied, in milliseconds; etcd's applyTimeout. */
 const APPLY_WAIT_MS = 1_000;
-/** A confirmation of leadership counts for this part of an election timeout: nobody can have been elected meanwhile. */
-const CONFIRMED_PART = 4;
 
 /** What the leader says of a lease. Of the codes, `LeaseNotFound` is final; another member may be asked again after the others. */
 export type LeaseAnswer<T> =
@@ -21,25 +20,33 @@ type Answer<T> = (answer: LeaseAnswer<T>) => void;
 
 export class LeaseKeeper {
   readonly #server: EtcdServer;
-  #confirmedAtMs = Number.NEGATIVE_INFINITY;
-  #confirmedTerm = 0;
+  #startedRounds = 0;
+  /** The latest round that confirmed leadership, and its term. */
+  #confirmed = { round: 0, term: 0 };
 
   constructor(server: EtcdServer) {
     this.#server = server;
   }
 
+  /** Confirmations that were started so far. A request that is queued notes this when it arrives: any later one is valid for it. */
+  get startedRounds(): number {
+    return this.#startedRounds;
+  }
+
   /**
    * Starts a lease anew and tells its TTL in seconds. Codes: `LeaseNotFound`, `NotPrimary`, `TimeoutWaitAppliedIndex`, and those of the
    * log where it has to be told.
+   * @param arrivedAfter `startedRounds` when the request arrived.
    */
-  renew(id: bigint, done: Answer<number>): void {
+  renew(id: bigint, done: Answer<number>, arrivedAfter: number = this.#startedRounds): void {
     // A grant or a revocation may be committed and not applied yet: a lease that is gone must not be found again.
-    this.#whenLeading(done, () => this.#whenApplied(done, () => this.#renew(id, done)));
+    this.#whenLeading(arrivedAfter, done, () => this.#whenApplied(done, () => this.#renew(id, done)));
   }
 
   /** What is left of a lease. The answer has a header without anything in it. Codes as of `renew`. */
   timeToLive(id: bigint, withKeys: boolean, done: Answer<LeaseTimeToLiveResponse>): void {
-    this.#whenApplied(done, () => this.#whenLeading(done, () => this.#timeToLive(id, withKeys, done)));
+    const arrivedAfter = this.#startedRounds;
+    this.#whenApplied(done, () => this.#whenLeading(arrivedAfter, done, () => this.#timeToLive(id, withKeys, done)));
   }
 
   #renew(id: bigint, done: Answer<number>): void {
@@ -77,19 +84,17 @@ export class LeaseKeeper {
     });
   }
 
-  /** Goes on once a quorum has said, not long ago, that this member leads. */
-  #whenLeading(done: Answer<never>, go: () => void): void {
+  /** Continues once a round that started after the request arrived has confirmed that this member leads. */
+  #whenLeading(arrivedAfter: number, done: Answer<never>, go: () => void): void {
     const server = this.#server;
     const { term, isLeader } = server.raft;
     if (!isLeader) return done(failed("NotPrimary"));
-    const startedMs = server.now();
-    const fresh = startedMs - this.#confirmedAtMs < server.limits.electionTimeoutMs / CONFIRMED_PART;
-    if (fresh && this.#confirmedTerm === term) return go();
+    if (this.#confirmed.round > arrivedAfter && this.#confirmed.term === term) return go();
+    const round = ++this.#startedRounds;
     server.confirmRead((failure) => {
       const { raft } = server;
       if (failure !== undefined || !raft.isLeader || raft.term !== term) return done(failed("NotPrimary"));
-      this.#confirmedAtMs = startedMs;
-      this.#confirmedTerm = term;
+      this.#confirmed = { round, term };
       go();
     });
   }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { bytesFromLatin1 } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
 import {
@@ -14,6 +15,7 @@ import {
 } from "@quorate/proto";
 import { StatusCode } from "../call/status-code.ts";
 import { ServiceLab, SingleMember, type SingleMemberOptions } from "../testing/index.ts";
+import { MAX_READ_AHEAD } from "./keep-alive-queue.ts";
 import { type LeaseAnswer, LeaseKeeper } from "./keeper.ts";
 import { LeaseService } from "./lease-service.ts";
 
@@ -117,8 +119,6 @@ describe("api/lease-service", () => {
   it("finds no lease whose revocation is committed, though not applied when it was asked", async () => {
     const { lab, server, keeper } = await start();
     await lab.ok(Methods.leaseGrant, { ID: 1n, TTL: 10 });
-    // Leadership is confirmed for a while.
-    await new Promise<LeaseAnswer<number>>((done) => keeper.renew(1n, done));
     server.isHeld = true;
     server.propose(NOBODY, { kind: "leaseRevoke", value: { ID: 1n } }, () => undefined);
     const answered = new Promise<LeaseAnswer<number>>((done) => keeper.renew(1n, done));
@@ -127,24 +127,57 @@ describe("api/lease-service", () => {
     lab.close();
   });
 
-  it("confirms that it leads before it renews, and again when that is some time ago", async () => {
+  it("asks the successor, however recently its own leadership was confirmed", async () => {
     const lab = await start();
     const { server } = lab;
     await lab.lab.ok(Methods.leaseGrant, { ID: 5n, TTL: 60 });
-    await keepAlive(lab, [5n, 5n, 5n]);
-    assert.equal(server.confirmedReads, 1);
-    server.advance(250);
-    await keepAlive(lab, [5n]);
+    assert.deepEqual(await keepAlive(lab, [5n]), [[5n, 60]]);
+    // No time passes. The successor has revoked the lease, and this member has not heard of either.
+    server.leaderAnswers = () => ({ status: NOT_FOUND, body: new Uint8Array(0) });
+    server.isHeld = true;
+    const renewed = keepAlive(lab, [5n]);
+    const left = lab.lab.ok(Methods.leaseTimeToLive, { ID: 5n, keys: false });
     assert.equal(server.confirmedReads, 2);
-    server.raft.term++;
-    await keepAlive(lab, [5n]);
-    assert.equal(server.confirmedReads, 3);
-    server.advance(1_000);
-    server.failure = "Timeout";
-    const stream = lab.lab.stream(Methods.leaseKeepAlive);
-    stream.write({ ID: 5n });
-    assert.deepEqual(await stream.ended, { code: StatusCode.Unknown, message: "not a primary lessor" });
-    lab.lab.close();
+    server.follow(OTHER);
+    server.release();
+    assert.deepEqual([await renewed, (await left).TTL], [[[5n, 0]], -1]);
+  });
+
+  it("confirms its leadership once for the requests that wait on a stream", async () => {
+    const lab = await start();
+    await lab.lab.ok(Methods.leaseGrant, { ID: 5n, TTL: 60 });
+    const ids = Array.from({ length: 4 * MAX_READ_AHEAD }, (_, i) => BigInt(i % 7));
+    assert.deepEqual(
+      await keepAlive(lab, ids),
+      ids.map((id) => [id, id === 5n ? 60 : 0]),
+    );
+    // In each batch the first request starts a round before the others arrive.
+    assert.equal(lab.server.confirmedReads, 8);
+  });
+
+  it("waits until a new leader's lessor is primary", async () => {
+    const lab = await start();
+    const { server } = lab;
+    await lab.lab.ok(Methods.leaseGrant, { ID: 5n, TTL: 60 });
+    server.machine.parts.lessor.demote();
+    const renewed = keepAlive(lab, [5n]);
+    const left = lab.lab.ok(Methods.leaseTimeToLive, { ID: 5n, keys: false });
+    await nextTurn();
+    server.follow(server.memberId);
+    assert.deepEqual([await renewed, (await left).grantedTTL], [[[5n, 60]], 60]);
+  });
+
+  it("does not wait for the response of a leader that has been replaced", { timeout: 60_000 }, async () => {
+    const lab = await start();
+    const { server } = lab;
+    await lab.lab.ok(Methods.leaseGrant, { ID: 5n, TTL: 60 });
+    server.follow(OTHER);
+    server.isHeld = true;
+    const renewed = keepAlive(lab, [5n]);
+    // The request to the old leader stays held.
+    server.isHeld = false;
+    server.follow(server.memberId);
+    assert.deepEqual(await renewed, [[5n, 60]]);
   });
 
   it("tells what is left, with keys where they are asked for", async () => {
@@ -219,7 +252,8 @@ describe("api/lease-service", () => {
 
   it("tells other members' requests why there is no answer", async () => {
     const { lab, server, keeper } = await start();
-    const renew = (id: bigint): Promise<LeaseAnswer<number>> => new Promise((done) => keeper.renew(id, done));
+    // All share the first confirmation of leadership.
+    const renew = (id: bigint): Promise<LeaseAnswer<number>> => new Promise((done) => keeper.renew(id, done, 0));
     assert.deepEqual(await renew(5n), { kind: "failed", code: "LeaseNotFound" });
     server.failure = "TimeoutWaitAppliedIndex";
     assert.deepEqual(await renew(5n), { kind: "failed", code: "TimeoutWaitAppliedIndex" });

@@ -28,6 +28,7 @@ import type { Identities } from "../gates/identities.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
 import { LeaseForwarder } from "./forward.ts";
+import { KeepAliveQueue } from "./keep-alive-queue.ts";
 import type { LeaseKeeper } from "./keeper.ts";
 
 /** The ids that the server draws are positive numbers of 63 bits. */
@@ -37,10 +38,12 @@ const MAX_LEASES = 8_000_000;
 
 export class LeaseService {
   readonly #server: EtcdServer;
+  readonly #keeper: LeaseKeeper;
   readonly #leader: LeaseForwarder;
 
   constructor(server: EtcdServer, keeper: LeaseKeeper) {
     this.#server = server;
+    this.#keeper = keeper;
     this.#leader = new LeaseForwarder(server, keeper);
   }
 
@@ -77,33 +80,27 @@ export class LeaseService {
     });
   }
 
-  /** Requests of one stream are served one after the other, so their answers come in order. */
   #keepAlive(call: Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse>, identities: Identities): void {
-    let isBusy = false;
-    let isPaused = false;
+    const queue = new KeepAliveQueue<{ readonly id: bigint; readonly arrivedAfter: number }>(
+      call,
+      (request, served) => {
+        const ID = request.id;
+        // etcd's header says where the store stood before the renewal.
+        const header = newHeader(this.#server, this.#server.machine.parts.store.currentRev);
+        const renew = (): void =>
+          this.#leader.renew(request, call, (answer) => {
+            if (answer.kind === "failed" && answer.code !== "LeaseNotFound") return failCall(call, answer.code);
+            call.write({ header, ID, TTL: answer.kind === "ok" ? answer.value : 0 });
+            served();
+          });
+        if (identities.areAsked) this.#ifMayRenew(ID, call, identities, renew);
+        else renew();
+      },
+    );
     // What is under way hears of it by the state of the call.
     call.onCancel = () => {};
-    call.onEnd = () => call.end();
-    call.onMessage = ({ ID }) => {
-      // etcd's header says where the store stood before the renewal.
-      const header = newHeader(this.#server, this.#server.machine.parts.store.currentRev);
-      isBusy = true;
-      const renew = (): void =>
-        this.#leader.renew(ID, call, (answer) => {
-          isBusy = false;
-          if (answer.kind === "ok") call.write({ header, ID, TTL: answer.value });
-          else if (answer.code === "LeaseNotFound") call.write({ header, ID, TTL: 0 });
-          else return failCall(call, answer.code);
-          if (!isPaused) return;
-          isPaused = false;
-          call.resume();
-        });
-      if (identities.areAsked) this.#ifMayRenew(ID, call, identities, renew);
-      else renew();
-      if (!isBusy) return;
-      isPaused = true;
-      call.pause();
-    };
+    call.onEnd = () => queue.end();
+    call.onMessage = ({ ID }) => queue.add({ id: ID, arrivedAfter: this.#keeper.startedRounds });
   }
 
   #ifMayRenew(

@@ -90,6 +90,12 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
     draw: ({ prng, target }) => ({ target, oneWay: prng.chance(ONE_WAY), ms: logBetween(prng, 50, 10_000) }),
     says: (f) => `${whom(f.target)} alone${f.oneWay ? ", one way" : ""}${lasting(f.ms)}`,
   },
+  refuse: {
+    needs: PAIR,
+    fields: { target, ms: whole },
+    draw: ({ prng, target }) => ({ target, ms: logBetween(prng, 50, 10_000) }),
+    says: (f) => `${whom(f.target)} refuses connections of its peers${lasting(f.ms)}`,
+  },
   clog: {
     needs: PAIR,
     fields: { from: whole, to: whole, ms: whole },

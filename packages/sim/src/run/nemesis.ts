@@ -66,6 +66,8 @@ export class Nemesis {
         const member = this.#find(fault.target);
         return member !== undefined && this.#part(new Set([member.id]), fault);
       }
+      case "refuse":
+        return this.#refuse(fault);
       case "clog":
       case "reset":
         return this.#link(fault);
@@ -138,6 +140,17 @@ export class Nemesis {
     const undo = this.#cluster.part(side, oneWay);
     this.#cluster.queue.after(ms, undo);
     return true;
+  }
+
+  /** The others take the refusal for the end of its process, and elect a successor at once if it leads. */
+  #refuse({ target, ms }: Of<"refuse">): boolean {
+    return this.#onRunning(target, (member) => {
+      this.#part(new Set([member.id]), { oneWay: false, ms });
+      for (const other of this.#cluster.current) {
+        const { running } = other;
+        if (other !== member) running?.clock.after(0, () => running.host.push({ kind: "down", id: member.id }));
+      }
+    });
   }
 
   #link(fault: Of<"clog" | "reset">): boolean {

@@ -24,6 +24,8 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: "partition"; readonly side: readonly Slot[]; readonly oneWay: boolean; readonly ms: number }
   /** The leader, or a follower, alone on one side. */
   | { readonly kind: "isolate"; readonly target: Target; readonly oneWay: boolean; readonly ms: number }
+  /** A member lives and serves its clients, but is cut off from the others, and its peer port refuses their connections. */
+  | { readonly kind: "refuse"; readonly target: Target; readonly ms: number }
   /** Messages from one member to another pile up and arrive in a burst. */
   | { readonly kind: "clog"; readonly from: Slot; readonly to: Slot; readonly ms: number }
   | { readonly kind: "reset"; readonly from: Slot; readonly to: Slot }

@@ -10,6 +10,8 @@ const CLOCK_COUNTS_GAPS = {
   replace: "this.#nowMs += step;",
 } as const;
 
+const IS_CONFIRMED = "if (this.#confirmed.round > arrivedAfter && this.#confirmed.term === term) return go();";
+
 export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     name: "old-leader-revokes-leases",
@@ -33,9 +35,27 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     bug: "etcd PR 16822: a leader that had been deposed without knowing it went on renewing leases, and its successor let them expire.",
     expects: "C7 a keep-alive that succeeded holds for the TTL",
     module: "api/dist/lease/keeper.js",
-    find: "if (fresh && this.#confirmedTerm === term) return go();",
-    replace: "if (fresh || startedMs >= 0) return go();",
+    find: IS_CONFIRMED,
+    replace: "if (arrivedAfter >= 0) return go();",
     hint: { ...LEASES, favour: ["isolate", "partition", "pause"] },
+  },
+  {
+    name: "renewed-on-a-recent-confirmation",
+    bug: "Ours: a confirmation of leadership counted for a quarter of an election timeout, in which a leader whose port refused connections was replaced and renewed a revoked lease.",
+    expects: "C7 a keep-alive succeeds only where the lease lives at some moment of the call",
+    module: "api/dist/lease/keeper.js",
+    find: IS_CONFIRMED,
+    replace: `const startedMs = server.now();
+      if (startedMs - this.#confirmed.startedMs < server.limits.electionTimeoutMs / 4 && this.#confirmed.term === term) return go();`,
+    also: [{ module: "api/dist/lease/keeper.js", find: "{ round, term }", replace: "{ round, term, startedMs }" }],
+    hint: {
+      only: ["refuse"],
+      favour: ["refuse"],
+      voters: 3,
+      durationMs: 30_000,
+      member: { tickMs: 50, electionTicks: 100, preVote: true },
+      workload: { profile: "leaseStorm", rate: 100, clients: 10, timeoutMs: 200 },
+    },
   },
   {
     name: "lease-renewed-on-an-old-clock",
