@@ -59,7 +59,13 @@ export class Services {
 
   /** What was applied in this turn is visible now. */
   afterStep(): void {
+    this.#registry.leaderGate.update();
     this.pump.flush();
+  }
+
+  /** Calls back when the election that follows the loss of a leader is over or overdue; at once if there is no such election. */
+  afterElection(done: () => void): void {
+    this.#registry.leaderGate.afterElection(done);
   }
 
   /** To be called once each election timeout. */

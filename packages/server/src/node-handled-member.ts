@@ -38,6 +38,7 @@ export function handledMember(
     clusterVersion: () => cluster().version,
     storageVersion: () => (isNewer ? (storageVersionOf(cluster().version) ?? "unknown") : undefined),
     hasLeader: () => server.raft.lead !== NONE,
+    afterElection: (done) => services.afterElection(done),
     isLearner: () => isLearner(server),
     alarms: () => alarmsOf(server),
     shortDisk: () => server.disk.shortDir,

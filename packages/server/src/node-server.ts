@@ -3,6 +3,7 @@
  * other; and the way back. The one place where everything meets; every decision is made elsewhere.
  */
 import { randomBytes } from "node:crypto";
+import { setTimeout as after } from "node:timers/promises";
 import type { ServiceLimits } from "@quorate/api";
 import { assert, idToHex, messageOf, Prng } from "@quorate/base";
 import { Router, Turn } from "@quorate/grpc";
@@ -425,13 +426,18 @@ class QuorateServer implements RunningServer {
       );
   }
 
-  /** Takes no more calls, and lets the open ones end while leadership goes over: what they ask for goes to the next leader. */
+  /**
+   * Transfers leadership first, so that clients whose streams end find a leader at the next member. Then takes no more calls, and lets the
+   * open ones finish.
+   */
   async #leave({ handsOver, graceMs }: Farewell): Promise<void> {
     clearInterval(this.#readyTimer);
-    clearInterval(this.#pollTimer);
     this.#corruptionWatch?.stop();
+    // A member that fails during the transfer never reports its end.
+    if (handsOver) await Promise.race([this.#member?.handOver(), after(graceMs, undefined, { ref: false })]);
+    clearInterval(this.#pollTimer);
     this.#services?.stop();
-    await Promise.all([this.#ports.closeForClients(graceMs), handsOver ? this.#member?.handOver() : undefined]);
+    await this.#ports.closeForClients(graceMs);
   }
 
   /** From the outside in. Data that cannot be closed, because its directory is gone, keeps no port open. */

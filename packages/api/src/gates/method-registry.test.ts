@@ -64,6 +64,7 @@ describe("api/gates/method-registry", () => {
       for (const request of [PLAIN, FULL]) {
         const { lab, server } = start(options);
         prepare(server);
+        for (let i = 0; i < 3; i++) lab.registry.pollLeader();
         const { status } = await lab.call(KVService.put, request, { wantsLeader: true });
         assert.equal(`${status.code} ${status.message}`, expected);
         assert.ok(!server.proposed.includes("put"));

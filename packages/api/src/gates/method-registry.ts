@@ -9,7 +9,8 @@ import { failCall } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { Needs } from "../methods.ts";
 import { Identities } from "./identities.ts";
-import { LeaderStreams, OpenStreams } from "./open-streams.ts";
+import { LeaderGate } from "./leader-gate.ts";
+import { OpenStreams } from "./open-streams.ts";
 import { QuotaGate } from "./quota-gate.ts";
 
 /** The kinds as the labels of metrics have them. */
@@ -45,17 +46,18 @@ export type OnRequested = (isStream: boolean, clientVersion: string) => void;
 export class MethodRegistry {
   /** For services whose clients stream: who calls is asked for each request. */
   readonly identities: Identities;
+  readonly leaderGate: LeaderGate;
   readonly #server: EtcdServer;
   readonly #quota: QuotaGate;
   readonly #onRequested: OnRequested;
   readonly #methods = new Map<string, ServedMethod>();
-  readonly #leaderStreams = new LeaderStreams();
   /** Those whose clients may stream for as long as they like. */
   readonly #streams = new OpenStreams();
 
   constructor(server: EtcdServer, onRequested: OnRequested = () => {}) {
     this.#server = server;
     this.identities = new Identities(server);
+    this.leaderGate = new LeaderGate(server);
     this.#quota = new QuotaGate(server);
     this.#onRequested = onRequested;
   }
@@ -79,34 +81,50 @@ export class MethodRegistry {
       else if (growth === undefined || this.#quota.fits(growth(request))) handle(request, call);
       else this.#quota.raise(() => failCall(call, "NoSpace"));
     };
+    const authorize: RequestHandler<Req, Res> = (request, call) => {
+      if (permission === "anybody" || !this.identities.areAsked) serve(request, call);
+      else this.identities.admit(call, permission, () => serve(request, call));
+    };
     const onRequest: RequestHandler<Req, Res> = (request, call) => {
       if (isLearner(this.#server) && !(onLearner?.(request) ?? false)) failCall(call, "NotSupportedForLearner");
       else if (!this.#admit(call, isStream)) return;
-      else if (permission === "anybody" || !this.identities.areAsked) serve(request, call);
-      else this.identities.admit(call, permission, () => serve(request, call));
+      else if (call.client.wantsLeader) this.leaderGate.admit(call, isStream, () => authorize(request, call));
+      else authorize(request, call);
     };
     return this.#add(definition, { onRequest, onCall: undefined });
   }
 
   /** A method whose clients stream. What they need is a matter of each request, which its service judges (`identities`). */
   stream<Req, Res>(definition: MethodDefinition<Req, Res>, _needs: Needs<Req>, handle: CallHandler<Req, Res>): this {
+    const open: CallHandler<Req, Res> = (call) => {
+      this.#streams.add(call);
+      handle(call);
+    };
+    const openWithLeader: CallHandler<Req, Res> = (call) => {
+      // Its requests wait until the service is there to take them.
+      call.pause();
+      this.leaderGate.admit(call, true, () => {
+        open(call);
+        call.resume();
+      });
+    };
     const onCall: CallHandler<Req, Res> = (call) => {
       if (isLearner(this.#server)) failCall(call, "NotSupportedForLearner");
-      else if (this.#admit(call, true)) {
-        this.#streams.add(call);
-        handle(call);
-      }
+      else if (!this.#admit(call, true)) return;
+      else if (call.client.wantsLeader) openWithLeader(call);
+      else open(call);
     };
     return this.#add(definition, { onRequest: undefined, onCall });
   }
 
-  /** The host calls it once each election timeout: cancels streams whose clients want a leader when there was none three times. */
+  /** The host calls it once each election timeout: fails the calls that require a leader when an election is overdue. */
   pollLeader(): void {
-    this.#leaderStreams.poll(this.#server.raft.lead !== 0n);
+    this.leaderGate.poll();
   }
 
   /** Ends the streams of clients, which would not end by themselves: this member stops. */
   stop(): void {
+    this.leaderGate.stop();
     this.#streams.endAll("Stopped");
   }
 
@@ -115,18 +133,12 @@ export class MethodRegistry {
 
   /** Lets a call through, or ends it. A call counts even where it then wants a leader and there is none. */
   #admit<Req, Res>(call: Call<Req, Res>, isStream: boolean): boolean {
-    const { apiVersion, wantsLeader } = call.client;
+    const { apiVersion } = call.client;
     if (apiVersion === undefined) {
       failCall(call, "InvalidClientAPIVersion");
       return false;
     }
     this.#onRequested(isStream, apiVersion);
-    if (!wantsLeader) return true;
-    if (this.#server.raft.lead === 0n) {
-      failCall(call, "NoLeader");
-      return false;
-    }
-    if (isStream) this.#leaderStreams.add(call);
     return true;
   }
 

@@ -26,4 +26,13 @@ describe("api/open-streams", () => {
     );
     assert.equal(streams.size, 0);
   });
+
+  it("does not count an earlier time without a leader against a new stream", () => {
+    const streams = new LeaderStreams();
+    for (let i = 0; i < 3; i++) streams.poll(false);
+    const stream = new Stream();
+    streams.add(stream);
+    streams.poll(false);
+    assert.deepEqual(stream.failures, []);
+  });
 });

@@ -3,7 +3,7 @@ import type { Call } from "../call/call.ts";
 import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
 
 /** Polls without a leader, one election timeout apart, after which streams that want one are cancelled. */
-const MAX_POLLS_WITHOUT_LEADER = 3;
+export const MAX_POLLS_WITHOUT_LEADER = 3;
 /** The sweep of ended streams begins with so many. */
 const LEAST_SWEEP = 64;
 
@@ -48,6 +48,12 @@ export class OpenStreams {
 /** The open streams whose clients want a leader. */
 export class LeaderStreams extends OpenStreams {
   #pollsWithout = 0;
+
+  /** Streams are added while there is a leader, so polls that found none before do not count against them. */
+  override add(call: Stream): void {
+    this.#pollsWithout = 0;
+    super.add(call);
+  }
 
   /** To be called once each election timeout. */
   poll(hasLeader: boolean): void {

@@ -108,11 +108,12 @@ describe("server/fronts/grpc", () => {
     await lab.close();
   });
 
-  it("refuses clients that want a leader while there is none, and serves the others", async () => {
+  it("refuses clients that want a leader when an election is overdue, and serves the others", async () => {
     const server = new SingleMember();
     const { lab, counts } = await start(server);
     assert.equal((await lab.call(ECHO, bytes(1), WANTS_LEADER)).status.code, StatusCode.OK);
     server.follow(0n);
+    for (let i = 0; i < 3; i++) lab.router.pollLeader();
     assert.equal(await lab.failure(ECHO, bytes(1), WANTS_LEADER), NO_LEADER);
     assert.ok(counts.lines.includes("requested false unknown"), "a refused call counts too");
     assert.equal((await lab.call(ECHO, bytes(1), Metadata.of([["hasleader", "yes"]]))).status.code, StatusCode.OK);

@@ -71,6 +71,8 @@ export interface HandledServer {
   /** N.N.N for servers that claim 3.6 or later; undefined leaves it out. */
   storageVersion(): string | undefined;
   hasLeader(): boolean;
+  /** Calls back when the election that follows the loss of a leader is over or overdue; at once if there is no such election. */
+  afterElection?(done: () => void): void;
   isLearner(): boolean;
   alarms(): readonly Alarm[];
   /** The directory whose disk has too little room; undefined where all is well. */

@@ -64,9 +64,12 @@ function healthHandler({ server, metrics, logger }: HealthDeps): Handler {
     if (alarm !== undefined) return finish(alarm);
     if (server.isRoomShort?.() === true && !request.query.getAll("exclude").includes("NOSPACE"))
       return finish(`NO SPACE LEFT: ${server.shortDisk?.() ?? "on most members"}`);
-    if (!isSerializable && !server.hasLeader()) return finish("RAFT NO LEADER");
-    const read = isSerializable ? SERIALIZABLE_READ : LINEARIZABLE_READ;
-    read.run(server, (reason) => finish(reason === undefined ? "" : `RANGE ERROR:${reason}`));
+    const read = ({ run }: Check): void =>
+      run(server, (reason) => finish(reason === undefined ? "" : `RANGE ERROR:${reason}`));
+    if (isSerializable) return read(SERIALIZABLE_READ);
+    const readWithLeader = (): void => (server.hasLeader() ? read(LINEARIZABLE_READ) : finish("RAFT NO LEADER"));
+    if (server.afterElection === undefined) readWithLeader();
+    else server.afterElection(readWithLeader);
   });
 }
 

@@ -219,6 +219,7 @@ describe("server/node-json-gateway", () => {
     assert.deepEqual(await learner.post("/v3/kv/put", '{"key":"eA=="}').then(({ status }) => status), 503);
     const lab = await Lab.start(t);
     lab.member.follow(0n);
+    for (let i = 0; i < 3; i++) lab.services.pollLeader();
     const refused = await lab.post("/v3/lease/leases", "{}", { "Grpc-Metadata-HasLeader": "true" });
     assert.deepEqual([refused.status, refused.body], [503, '{"code":14,"message":"etcdserver: no leader"}']);
     assert.equal((await lab.post("/v3/lease/leases", "{}")).status, 200);

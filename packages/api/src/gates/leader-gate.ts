@@ -1,0 +1,103 @@
+/**
+ * The gate for calls that require a leader (`hasleader: true`). While an election can still be expected they wait for it, and open streams
+ * stay open. Only after that do they fail with "no leader", which makes clients such as kube-apiserver drop their watches and caches.
+ */
+import type { Call } from "../call/call.ts";
+import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
+import type { EtcdServer } from "../etcd-server.ts";
+import { MAX_POLLS_WITHOUT_LEADER, OpenStreams } from "./open-streams.ts";
+
+/**
+ * Election timeouts that calls wait for the first leader after a start. etcd accepts no connection until then, so its clients wait or use
+ * other members. Ours are connected already, and must be sent elsewhere at some point.
+ */
+const MAX_POLLS_AFTER_START = 60;
+/** Further calls fail at once. */
+export const MAX_HELD_CALLS = 10_000;
+const RELEASES_PER_TURN = 250;
+
+type GatedCall = Pick<Call<never, unknown>, "isFinished" | "fail" | "onCancel">;
+
+type Waiter = {
+  /** Whether its client has left. */
+  readonly isGone: () => boolean;
+  readonly settle: (failure: ServiceErrorCode | undefined) => void;
+};
+
+export class LeaderGate {
+  readonly #server: Pick<EtcdServer, "raft" | "timers">;
+  readonly #streams = new OpenStreams();
+  #waiters: Waiter[] = [];
+  #hasSeenLeader = false;
+  /** Polls without a leader until no election is expected any more. */
+  #pollsLeft = MAX_POLLS_AFTER_START;
+  #isStopped = false;
+
+  constructor(server: Pick<EtcdServer, "raft" | "timers">) {
+    this.#server = server;
+    this.update();
+  }
+
+  get #hasLeader(): boolean {
+    return this.#server.raft.lead !== 0n;
+  }
+
+  /** Calls `serve` once there is a leader, or fails the call. A stream is failed later too, if the member stays without one. */
+  admit(call: GatedCall, isStream: boolean, serve: () => void): void {
+    const settle = (failure: ServiceErrorCode | undefined): void => {
+      // A cancelled call counts as running until it is answered.
+      if (failure !== undefined || call.isFinished) return failCall(call, failure ?? "Timeout");
+      if (isStream) this.#streams.add(call);
+      serve();
+    };
+    if (this.#hasLeader) settle(undefined);
+    else this.#hold({ isGone: () => call.isFinished, settle });
+  }
+
+  /** Calls back when the election that follows the loss of a leader is over or overdue; at once if there is no such election. */
+  afterElection(done: () => void): void {
+    if (this.#hasLeader || !this.#hasSeenLeader) done();
+    else this.#hold({ isGone: () => false, settle: done });
+  }
+
+  /** To be called after each step of the member. */
+  update(): void {
+    if (!this.#hasLeader) return;
+    this.#hasSeenLeader = true;
+    this.#pollsLeft = MAX_POLLS_WITHOUT_LEADER;
+    if (this.#waiters.length === 0) return;
+    const released = this.#waiters.splice(0, RELEASES_PER_TURN);
+    if (this.#waiters.length > 0) this.#server.timers.nextTurn(() => this.update());
+    for (const { settle } of released) settle(undefined);
+  }
+
+  /** To be called once each election timeout. */
+  poll(): void {
+    this.#streams.sweep();
+    if (this.#hasLeader) return this.update();
+    if (--this.#pollsLeft > 0) return this.#fail("Timeout", ({ isGone }) => isGone());
+    this.#fail("NoLeader");
+    this.#streams.endAll("NoLeader");
+  }
+
+  /** Fails the held calls, and holds no more. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#fail("Stopped");
+  }
+
+  #hold(waiter: Waiter): void {
+    if (this.#isStopped) waiter.settle("Stopped");
+    else if (this.#pollsLeft <= 0 || this.#waiters.length >= MAX_HELD_CALLS) waiter.settle("NoLeader");
+    else this.#waiters.push(waiter);
+  }
+
+  #fail(code: ServiceErrorCode, isAffected: (waiter: Waiter) => boolean = () => true): void {
+    const waiters = this.#waiters;
+    this.#waiters = [];
+    for (const waiter of waiters) {
+      if (isAffected(waiter)) waiter.settle(code);
+      else this.#waiters.push(waiter);
+    }
+  }
+}
