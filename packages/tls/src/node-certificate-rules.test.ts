@@ -104,6 +104,18 @@ describe("tls/node-certificate-rules, revoked certificates", () => {
     assert.match(await hear(t, port, pair), /alert certificate revoked/);
   });
 
+  it("accepts a serial number that only another CA has revoked", async (t) => {
+    const { list, ended, rules } = lists();
+    const { port } = await start(t, rules);
+    const pair = authority.issue("x");
+    const foreign = createCertificateAuthority("other").revoke(serialOf(pair));
+    list.now = revokedSerials(foreign);
+    assert.equal(await hear(t, port, pair), "hello");
+    assert.deepEqual(ended, []);
+    list.now = revokedSerials(foreign + authority.revoke(serialOf(pair)));
+    assert.match(await hear(t, port, pair), /alert certificate revoked/);
+  });
+
   it("ends a connection whose certificate was revoked between its handshake and now", async (t) => {
     const { list, ended, rules } = lists();
     const { port } = await start(t, undefined);

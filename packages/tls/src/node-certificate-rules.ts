@@ -4,7 +4,7 @@
  */
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 import { commonNameOf, isNamed, parseSubjectAltName } from "./certificate-names.ts";
-import { type RevokedSerials, serialOf } from "./revocation-list.ts";
+import { isRevoked, type RevokedSerials, serialOf } from "./revocation-list.ts";
 import { Alert, type Refusal } from "./verdict.ts";
 
 export type CertificateRulesOptions = {
@@ -20,12 +20,15 @@ export type CertificateRulesOptions = {
   readonly lookEveryMs?: number;
 };
 
+/** A certificate, as a revocation list is searched for it. */
+type Issued = { readonly serial: string; readonly der: Uint8Array };
+
 const LOOK_EVERY_MS = 1_000;
 
 export class CertificateRules {
   readonly #options: CertificateRulesOptions;
-  /** Open connections with the serial numbers of their certificates. Ports bound how many there are. */
-  readonly #open = new Map<TLSSocket, readonly string[]>();
+  /** Open connections with their certificates. Ports bound how many there are. */
+  readonly #open = new Map<TLSSocket, readonly Issued[]>();
   #timer: NodeJS.Timeout | undefined;
   /** The list that all open connections were compared with. */
   #looked: RevokedSerials | undefined;
@@ -36,7 +39,7 @@ export class CertificateRules {
 
   /** Why whoever shows this certificate is refused; undefined where it may stay. */
   refusalOf(certificate: DetailedPeerCertificate): Refusal | undefined {
-    const revoked = this.#revokedAmong(serialsOf(certificate));
+    const revoked = this.#revokedAmong(chainOf(certificate));
     if (revoked !== undefined) return revoked;
     if (this.#isAllowed(certificate)) return undefined;
     const { subject, subjectaltname = "no other name" } = certificate;
@@ -48,12 +51,12 @@ export class CertificateRules {
   watch(socket: TLSSocket, certificate: DetailedPeerCertificate): void {
     const { revoked, lookEveryMs = LOOK_EVERY_MS } = this.#options;
     if (revoked === undefined || socket.destroyed || this.#open.has(socket)) return;
-    const serials = serialsOf(certificate);
-    this.#open.set(socket, serials);
+    const chain = chainOf(certificate);
+    this.#open.set(socket, chain);
     socket.once("close", () => this.#leave(socket));
     this.#timer ??= setInterval(() => this.#look(revoked()), lookEveryMs).unref();
     // The list may have been renewed since the handshake.
-    this.#endIfRevoked(socket, serials);
+    this.#endIfRevoked(socket, chain);
   }
 
   #leave(socket: TLSSocket): void {
@@ -66,21 +69,21 @@ export class CertificateRules {
   #look(revoked: RevokedSerials): void {
     if (revoked === this.#looked) return;
     this.#looked = revoked;
-    for (const [socket, serials] of this.#open) this.#endIfRevoked(socket, serials);
+    for (const [socket, chain] of this.#open) this.#endIfRevoked(socket, chain);
   }
 
-  #endIfRevoked(socket: TLSSocket, serials: readonly string[]): void {
-    const refusal = this.#revokedAmong(serials);
+  #endIfRevoked(socket: TLSSocket, chain: readonly Issued[]): void {
+    const refusal = this.#revokedAmong(chain);
     if (refusal === undefined) return;
     this.#options.onEnded?.(socket.remoteAddress ?? "", refusal.why);
     socket.destroy();
   }
 
-  #revokedAmong(serials: readonly string[]): Refusal | undefined {
+  #revokedAmong(chain: readonly Issued[]): Refusal | undefined {
     const revoked = this.#options.revoked?.();
-    const serial = serials.find((one) => revoked?.has(one));
-    if (serial === undefined) return undefined;
-    return { alert: Alert.CertificateRevoked, why: `transport: certificate serial ${serial} revoked` };
+    const found = revoked && chain.find(({ serial, der }) => isRevoked(revoked, serial, der));
+    if (found === undefined) return undefined;
+    return { alert: Alert.CertificateRevoked, why: `transport: certificate serial ${found.serial} revoked` };
   }
 
   #isAllowed({ subject, subjectaltname }: DetailedPeerCertificate): boolean {
@@ -91,13 +94,13 @@ export class CertificateRules {
   }
 }
 
-/** Of a certificate and of those that vouch for it, without the root: that is trusted because somebody put it on a list, and leaves by the same way. */
-function serialsOf(certificate: DetailedPeerCertificate): string[] {
-  const serials = [serialOf(certificate.serialNumber)];
+/** A certificate and those that vouch for it, without the root: that is trusted because somebody put it on a list, and leaves by the same way. */
+function chainOf(certificate: DetailedPeerCertificate): Issued[] {
+  const chain = [certificate];
   let above: DetailedPeerCertificate | undefined = certificate.issuerCertificate;
   while (above !== undefined && above.issuerCertificate !== above) {
-    serials.push(serialOf(above.serialNumber));
+    chain.push(above);
     above = above.issuerCertificate;
   }
-  return serials;
+  return chain.map(({ serialNumber, raw }) => ({ serial: serialOf(serialNumber), der: raw }));
 }

@@ -1,24 +1,48 @@
 /**
- * Reads certificate revocation lists (RFC 5280, 5.1), in PEM or DER, for the serial numbers on them. As with etcd nothing else counts: whose list it is, and
- * until when it is good, is up to whoever puts it there.
+ * Reads certificate revocation lists (RFC 5280, 5.1), in PEM or DER, and tells whether they revoke a certificate. A serial number is unique only
+ * within its issuer. As with etcd, signatures and expiry are not checked: the operator vouches for the file.
  */
 import { type DerElement, elementsIn, Tag } from "./der.ts";
+import { contentOf, extensionIn, type Issuer, isSameIssuer, issuerOf, issuerOfCertificate, toHex } from "./issuer.ts";
 import { blocksIn, isCutShort } from "./pem.ts";
 
-/** Serial numbers, as `serialOf` writes them. */
-export type RevokedSerials = ReadonlySet<string>;
+/** Serial numbers, as `serialOf` writes them. Without `issuers` they are revoked whoever issued them. */
+export type RevokedSerials = ReadonlySet<string> & { readonly issuers?: ReadonlyMap<string, readonly Issuer[]> };
+
+type Entry = { readonly serial: string; readonly issuer: Issuer };
 
 const PEM_KIND = "X509 CRL";
+const LIST_EXTENSIONS = 0xa0;
+/** The entry extension certificateIssuer, 2.5.29.29. */
+const CERTIFICATE_ISSUER = "551d1d";
+const DIRECTORY_NAME = 0xa4;
 
 /** @param text of a file, a character for each byte. @throws what is wrong with it, in words that follow its name. */
 export function revokedSerials(text: string): RevokedSerials {
   const blocks = blocksIn(text).filter(({ kind }) => kind === PEM_KIND);
   if (isCutShort(text)) throw new Error("is cut short: a block in it has no end");
   const lists = blocks.length > 0 ? blocks.map(({ base64 }) => bytesOf(atob(base64))) : [bytesOf(text)];
+  const issuers = new Map<string, Issuer[]>();
   try {
-    return new Set(lists.flatMap(serialsOf));
+    for (const { serial, issuer } of lists.flatMap(entriesOf)) {
+      const known = issuers.get(serial);
+      if (known === undefined) issuers.set(serial, [issuer]);
+      else known.push(issuer);
+    }
   } catch {
     throw new Error("holds no revocation list, or a damaged one");
+  }
+  return Object.defineProperty(new Set(issuers.keys()), "issuers", { value: issuers });
+}
+
+/** @param certificate in DER. If its issuer cannot be read, the serial number decides. */
+export function isRevoked(revoked: RevokedSerials, serial: string, certificate: Uint8Array): boolean {
+  if (!revoked.has(serial)) return false;
+  try {
+    const issuer = issuerOfCertificate(certificate);
+    return revoked.issuers?.get(serial)?.some((listed) => isSameIssuer(listed, issuer)) ?? true;
+  } catch {
+    return true;
   }
 }
 
@@ -31,7 +55,7 @@ function bytesOf(text: string): Uint8Array {
   return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }
 
-function serialsOf(bytes: Uint8Array): string[] {
+function entriesOf(bytes: Uint8Array): Entry[] {
   const [list] = elementsIn(bytes);
   const [content, algorithm, signature] = elementsIn(contentOf(list, Tag.Sequence));
   contentOf(algorithm, Tag.Sequence);
@@ -42,18 +66,23 @@ function serialsOf(bytes: Uint8Array): string[] {
   if (first < 0) throw new Error("no time of the list");
   const revoked = fields.slice(first).find((field) => !isTime(field));
   if (revoked?.tag !== Tag.Sequence) return [];
+  let issuer = issuerOf(
+    fields[first - 1],
+    fields.find(({ tag }) => tag === LIST_EXTENSIONS),
+  );
   return elementsIn(revoked.content).map((entry) => {
-    const [serial] = elementsIn(contentOf(entry, Tag.Sequence));
-    const hex = Array.from(contentOf(serial, Tag.Integer), (byte) => byte.toString(16).padStart(2, "0"));
-    return serialOf(hex.join(""));
+    const [serial, , extensions] = elementsIn(contentOf(entry, Tag.Sequence));
+    issuer = otherIssuerIn(extensions) ?? issuer;
+    return { serial: serialOf(toHex(contentOf(serial, Tag.Integer))), issuer };
   });
+}
+
+/** In an indirect list, an entry may name the issuer of itself and of the entries after it (RFC 5280, 5.3.3). */
+function otherIssuerIn(extensions: DerElement | undefined): Issuer | undefined {
+  const name = extensionIn(extensions, CERTIFICATE_ISSUER).find(({ tag }) => tag === DIRECTORY_NAME);
+  return name && issuerOf(elementsIn(name.content)[0], undefined);
 }
 
 function isTime({ tag }: DerElement): boolean {
   return tag === Tag.UtcTime || tag === Tag.GeneralizedTime;
-}
-
-function contentOf(element: DerElement | undefined, tag: number): Uint8Array {
-  if (element?.tag !== tag) throw new Error("another element was to come");
-  return element.content;
 }
