@@ -7,6 +7,8 @@ import { join } from "node:path";
 
 const program = join(import.meta.dirname, "quorate");
 const [, , , ...flags] = readFileSync(program, "utf8").split("\n", 1)[0].split(" ");
-if (process.execve !== undefined && process.platform !== "win32")
-  process.execve(process.execPath, [process.execPath, ...flags, program, ...process.argv.slice(2)]);
+const hasFlags = flags.every((flag) => process.execArgv.includes(flag));
+// This file runs again, by the path that it was called with: that path names the process.
+if (!hasFlags && process.execve !== undefined && process.platform !== "win32")
+  process.execve(process.execPath, [process.execPath, ...flags, ...process.argv.slice(1)]);
 await import("../dist/quorate.js");

@@ -1,0 +1,17 @@
+/** Makes the process show in `ps` and `pgrep` like a native program: under the name of its command, such as a link called etcd, with its arguments. */
+import { writeFileSync } from "node:fs";
+import { basename } from "node:path";
+
+export function nameProcess(): void {
+  const [, command = "", ...args] = process.argv;
+  // Started as `node quorate.js`, not as a command.
+  if (command.endsWith(".js")) return;
+  process.title = [command, ...args].join(" ");
+  try {
+    // The title has also set the short name, to its first 15 bytes.
+    writeFileSync("/proc/self/comm", basename(command));
+  } catch {
+    // Only Linux has this file, and a sandbox may protect it. The first word of the title is the name then.
+    process.title = [basename(command), ...args].join(" ");
+  }
+}
