@@ -4,7 +4,7 @@
  */
 import { connect as connectNet, type Socket } from "node:net";
 import { connect as connectTls, type ConnectionOptions as TlsConnectionOptions } from "node:tls";
-import { clientOptions } from "@quorate/tls";
+import { clientOptions, lookup } from "@quorate/tls";
 import type { CallListener, ClientCall } from "./client-call.ts";
 import { type CallOptions, ClientConnection, type UnaryCallback } from "./client-connection.ts";
 import { ErrorCode } from "./http2/frame.ts";
@@ -61,7 +61,7 @@ export class GrpcClient {
     const limits: Limits = { ...DEFAULT_LIMITS, ...CLIENT_WINDOWS, ...options.limits };
     const turn = options.turn ?? new Turn();
     this.#turn = turn;
-    const socket = tls === undefined ? connectNet({ host, port, noDelay: true }) : secure(options, tls);
+    const socket = tls === undefined ? connectNet({ host, port, lookup, noDelay: true }) : secure(options, tls);
     if (options.connectMs !== undefined) limitConnecting(socket, options.connectMs, tls !== undefined);
     this.#link = new Link(socket, turn, {
       limits,
@@ -147,5 +147,5 @@ function limitConnecting(socket: Socket, ms: number, isTls: boolean): void {
 }
 
 function secure({ host, port }: GrpcClientOptions, tls: TlsConnectionOptions): Socket {
-  return connectTls({ host, port, ALPNProtocols: ["h2"], ...clientOptions(tls), ...tls });
+  return connectTls({ host, port, lookup, ALPNProtocols: ["h2"], ...clientOptions(tls), ...tls });
 }

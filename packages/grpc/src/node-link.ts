@@ -4,6 +4,7 @@
  */
 import type { Socket } from "node:net";
 import { readDirectly } from "@quorate/base";
+import { tlsReason } from "@quorate/tls";
 import type { CloseReason, Connection } from "./http2/connection.ts";
 import { ErrorCode } from "./http2/frame.ts";
 import type { Limits } from "./http2/limits.ts";
@@ -49,7 +50,7 @@ export class Link<C, H> implements Flushable, Reader {
       this.readOn();
       this.#lost("the other end closed the connection");
     });
-    socket.on("error", (error) => this.#lost(error.message));
+    socket.on("error", (error) => this.#lost(error.message || tlsReason(error)));
     socket.on("close", () => this.#onClose());
   }
 

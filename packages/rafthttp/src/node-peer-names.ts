@@ -1,13 +1,12 @@
 /** Looks whether a client comes from where its certificate belongs, before any request of it is looked at. */
-import { lookup, reverse } from "node:dns/promises";
 import type { TLSSocket } from "node:tls";
 import { messageOf } from "@quorate/base";
-import { parseSubjectAltName } from "@quorate/tls";
+import { parseSubjectAltName, systemResolver } from "@quorate/tls";
 import { type NameLookup, refusePeerAddress } from "./peer-names.ts";
 
 const SYSTEM: NameLookup = {
-  addressesOf: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
-  hostsOf: (address) => reverse(address),
+  addressesOf: (host) => systemResolver.addressesOf(host),
+  hostsOf: (address) => systemResolver.namesOf(address),
 };
 
 /** Why a client is refused that has shown a good certificate; undefined where it may stay. */

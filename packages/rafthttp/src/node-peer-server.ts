@@ -36,7 +36,8 @@ export function createPeerServer(
     }
     socket.destroy();
   });
-  guardHttp(server, { ...BOUNDS, ...bounds, onRefused, secure: tls === undefined ? undefined : secured(tls) });
+  const secure = tls === undefined ? undefined : secured(tls);
+  guardHttp(server, { ...BOUNDS, ...bounds, kind: "peer", onRefused, secure });
   return server;
 }
 

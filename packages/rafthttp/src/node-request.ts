@@ -3,7 +3,7 @@ import * as http from "node:http";
 import * as https from "node:https";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { urlToHttpOptions } from "node:url";
-import { type Credentials, certificatesIn, clientOptions } from "@quorate/tls";
+import { type Credentials, certificatesIn, clientOptions, lookup } from "@quorate/tls";
 import { RafthttpError } from "./errors.ts";
 import { DialCauses, type OnUnreachable } from "./node-dial-causes.ts";
 import type { TlsOptions } from "./tls-options.ts";
@@ -20,11 +20,12 @@ export type Dialer = {
 
 /** What a member says in a handshake that it begins, and whom it trusts. Without certificates of its own: the system's authorities. */
 export function secureContextOf(tls: Partial<TlsOptions>): ConnectionOptions & { readonly ALPNProtocols: string[] } {
-  const { cert, key, ca, minVersion, maxVersion, ciphers, rules, verifiesNobody = false } = tls;
+  const { cert, key, ca, minVersion, maxVersion, ciphers, rules, serverName, verifiesNobody = false } = tls;
   const options = { cert, key, ca: ca === undefined ? ca : certificatesIn(ca), minVersion, maxVersion, ciphers };
   return {
     ...options,
     ...clientOptions(options, rules),
+    ...(serverName === undefined ? {} : { servername: serverName }),
     ALPNProtocols: ["http/1.1"],
     rejectUnauthorized: !verifiesNobody,
   };
@@ -65,7 +66,7 @@ export function createDialer(
 /** Where a peer is: behind a socket of this machine, whose path is all that the URL says, or at a host. */
 function placeOf(url: string): http.RequestOptions {
   const [, socketPath] = /^unixs?:\/\/(.+)$/.exec(url) ?? [];
-  return socketPath === undefined ? urlToHttpOptions(new URL(url)) : { socketPath, host: "localhost" };
+  return socketPath === undefined ? { ...urlToHttpOptions(new URL(url)), lookup } : { socketPath, host: "localhost" };
 }
 
 /** Connections with TLS: each begins with the certificates of its time, and stays as long as it works. */

@@ -28,10 +28,18 @@ describe("rafthttp/peer-names", () => {
     ["a wrong address and a right name", "IP Address:10.0.0.9, DNS:a.example", "10.0.0.1", true],
     ["a wildcard that its name ends with", "DNS:*.peers.example", "10.0.0.1", true],
     ["a wildcard of the domain that is its name", "DNS:*.peers.example", "10.0.0.2", false],
+    ["the name of its address", "DNS:peers.example", "10.0.0.2", true],
     ["a wildcard, and no name", "DNS:*.peers.example", "10.0.0.3", false],
   ] as const)
     it(`${isFine ? "takes" : "refuses"} a peer with ${why}`, async () => {
       const refusal = await refusePeerAddress(parseSubjectAltName(san), remote, lookup);
       assert.equal(refusal === undefined, isFine, refusal);
     });
+
+  it("does not wait for other names once one matches", async () => {
+    const silent = new Promise<never>(() => {});
+    const slow: NameLookup = { addressesOf: async (host) => ADDRESSES[host] ?? silent, hostsOf: () => silent };
+    const names = parseSubjectAltName("DNS:down.example, DNS:a.example");
+    assert.equal(await refusePeerAddress(names, "10.0.0.1", slow), undefined);
+  });
 });

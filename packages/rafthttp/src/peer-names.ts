@@ -7,7 +7,7 @@ import { type CertificateNames, canonicalAddress } from "@quorate/tls";
 /** The resolver of the system. A failed lookup rejects. */
 export type NameLookup = {
   readonly addressesOf: (host: string) => Promise<readonly string[]>;
-  /** The names of an address, for wildcards. */
+  /** The names of an address. */
   readonly hostsOf: (address: string) => Promise<readonly string[]>;
 };
 
@@ -20,28 +20,28 @@ export async function refusePeerAddress(
   if (addresses.length === 0 && hosts.length === 0) return undefined;
   const remote = canonicalAddress(remoteAddress);
   if (addresses.some((address) => canonicalAddress(address) === remote)) return undefined;
-  for (const host of hosts) if (!host.startsWith("*.") && (await resolvesTo(host, remote, lookup))) return undefined;
-  const wildcards = hosts.filter((host) => host.startsWith("*."));
-  if (wildcards.length > 0 && (await isCalled(remote, wildcards, lookup))) return undefined;
+  if (hosts.length > 0 && (await isAmong(remote, hosts, lookup))) return undefined;
   return `tls: "${remote}" does not match any of the addresses [${addresses.join(", ")}] and names [${hosts.join(", ")}] of its certificate`;
 }
 
-async function resolvesTo(host: string, remote: string, lookup: NameLookup): Promise<boolean> {
-  try {
-    return (await lookup.addressesOf(host)).some((address) => canonicalAddress(address) === remote);
-  } catch {
-    return false;
-  }
+/** Runs all look-ups at once and takes the first match: a certificate may also name a member whose name gets no answer. */
+function isAmong(remote: string, hosts: readonly string[], lookup: NameLookup): Promise<boolean> {
+  const forward = hosts
+    .filter((host) => !host.startsWith("*."))
+    .map(async (host) => (await lookup.addressesOf(host)).some((address) => canonicalAddress(address) === remote));
+  const reverse = lookup
+    .hostsOf(remote)
+    .then((names) => names.some((name) => hosts.some((host) => covers(host, name))));
+  return new Promise((resolve) => {
+    const checks = [...forward, reverse].map(async (check) => {
+      if (await check) resolve(true);
+    });
+    void Promise.allSettled(checks).then(() => resolve(false));
+  });
 }
 
 /** A wildcard stands for any name that ends like it. */
-async function isCalled(remote: string, wildcards: readonly string[], lookup: NameLookup): Promise<boolean> {
-  let names: readonly string[];
-  try {
-    names = await lookup.hostsOf(remote);
-  } catch {
-    return false;
-  }
-  const endings = wildcards.map((wildcard) => wildcard.slice(1).toLowerCase());
-  return names.some((name) => endings.some((ending) => name.replace(/\.$/, "").toLowerCase().endsWith(ending)));
+function covers(pattern: string, name: string): boolean {
+  const [wanted, found] = [pattern.toLowerCase(), name.replace(/\.$/, "").toLowerCase()];
+  return wanted.startsWith("*.") ? found.endsWith(wanted.slice(1)) : found === wanted;
 }

@@ -15,6 +15,8 @@ export type TlsOptions = {
   readonly clientCertAuth: boolean;
   /** Dial any peer, whatever certificate it shows: all have made theirs themselves. */
   readonly verifiesNobody?: boolean;
+  /** The name that the certificates of dialled peers must have, instead of the host of their URL. */
+  readonly serverName?: string | undefined;
   /** Do not compare where a peer comes from with the names in its certificate. */
   readonly skipClientSanVerification?: boolean;
   /** What certificates of peers have to be besides, at both ends. */

@@ -2,7 +2,7 @@
 import type { Server } from "node:http";
 import { silentTrace, type TracePoints } from "@quorate/base";
 import { MessageType } from "@quorate/proto";
-import { createPeerServer, Transport } from "@quorate/rafthttp";
+import { createPeerServer, systemResolver, Transport } from "@quorate/rafthttp";
 import { ReplicaError } from "./errors.ts";
 import type { Identity, OpenTransport, Receiver, ReplicaTransport } from "./ports.ts";
 
@@ -75,10 +75,14 @@ export async function openHttpTransport(
 function listen(server: Server, url: string): Promise<void> {
   const { hostname, port } = new URL(url);
   return new Promise((resolve, reject) => {
-    server.once("error", (error: NodeJS.ErrnoException) => {
+    const failed = (error: NodeJS.ErrnoException): void => {
       const reason = error.code === "EADDRINUSE" ? "the port is taken" : error.message;
       reject(new ReplicaError("ListenFailed", `cannot listen on ${hostname}:${port}: ${reason}`, error));
-    });
-    server.listen(Number(port), hostname.replace(/^\[|\]$/g, ""), resolve);
+    };
+    server.once("error", failed);
+    systemResolver
+      .addressesOf(hostname.replace(/^\[|\]$/g, ""))
+      .then(([address]) => server.listen(Number(port), address, resolve))
+      .catch(failed);
   });
 }

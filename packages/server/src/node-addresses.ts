@@ -1,6 +1,6 @@
 /** Hosts by their addresses, as Go's programs choose them: of a name that has both kinds, one of IPv4. */
-import { lookup } from "node:dns/promises";
 import { setTimeout as after } from "node:timers/promises";
+import { systemResolver } from "@quorate/tls";
 
 /** A cluster may start together with what knows its names. So long they are looked up again, as etcd does; the last answer may take its time. */
 const WITHIN_MS = 30_000;
@@ -8,7 +8,7 @@ const AGAIN_MS = 1_000;
 
 /** An address is its own. @throws where the name has none. */
 export async function addressOf(host: string): Promise<string> {
-  return (await lookup(host, { order: "ipv4first" })).address;
+  return (await systemResolver.addressesOf(host))[0]!;
 }
 
 /** Told once of each host that is not found at first. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import * as https from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -19,7 +19,8 @@ const SILENT = createLogger({ level: "fatal", format: "json" }, { sink: { write:
 describe("server/node-peer-client", () => {
   it("trusts the list it is given, also without a pair of its own, or else the system's authorities", async (t) => {
     const authority = createCertificateAuthority("ca");
-    const server = https.createServer(authority.issue("peer"), (_request, response) => response.end("fine"));
+    const pair = authority.issue("peer", { hosts: ["example.com"], ipv4: ["127.0.0.1"] });
+    const server = https.createServer(pair, (_request, response) => response.end("fine"));
     server.listen(0, "127.0.0.1");
     await once(server, "listening");
     const dir = mkdtempSync(join(tmpdir(), "peer-client-"));
@@ -45,6 +46,15 @@ describe("server/node-peer-client", () => {
     assert.equal(await ask(`--peer-trusted-ca-file=${file}`), 200);
     process.env["SSL_CERT_FILE"] = file;
     assert.equal(await ask(), 200);
+
+    // Peers from DNS need the domain, unless there is a CA file or the member has started before.
+    const foreign = ["--discovery-srv=example.org", `--data-dir=${dir}`];
+    assert.equal(await ask("--discovery-srv=example.com", `--data-dir=${dir}`), 200);
+    assert.equal(await ask(...foreign), undefined);
+    assert.equal(await ask(...foreign, `--peer-trusted-ca-file=${file}`), 200);
+    mkdirSync(join(dir, "member/wal"), { recursive: true });
+    writeFileSync(join(dir, "member/wal/0000000000000000-0000000000000000.wal"), "");
+    assert.equal(await ask(...foreign), 200);
   });
 
   it("shows a certificate of its own for dialling, where it has one", async (t) => {

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { Prng } from "@quorate/base";
 import type { MemberOptions } from "@quorate/member";
 import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
-import { type DataDir, dataDir } from "@quorate/storage";
+import { createNodeDisk, type DataDir, dataDir, hasWal } from "@quorate/storage";
 import { type HandshakeOptions, handshakeOf } from "@quorate/tls";
 import type { Config } from "./config/config.ts";
 import { type MemberUrl, textsOf } from "./config/urls.ts";
@@ -31,13 +31,24 @@ export function dataDirOf({ dataDir: root, walDir }: Config): DataDir {
 
 export function peerTlsOf(config: Config, logger: StructuredLogger): PeerTls | undefined {
   const { peerTls, peerSkipClientSanVerification: skipClientSanVerification } = config;
-  if (peerTls === undefined) return undefined;
+  const serverName = discoveryDomainOf(config);
+  if (peerTls === undefined) return serverName === undefined ? undefined : { clientCertAuth: false, serverName };
   const { clientCertAuth, minVersion, maxVersion } = peerTls;
   const ciphers = withTls13(peerTls.ciphers);
   const { rules, ...renewed } = renewedTls(peerTls, logger);
   const verifiesNobody = peerTls.own !== undefined;
-  const verifying = { clientCertAuth, skipClientSanVerification, verifiesNobody, rules };
+  const verifying = { clientCertAuth, skipClientSanVerification, verifiesNobody, rules, serverName };
   return { ...verifying, renewed, minVersion, maxVersion, ciphers };
+}
+
+/**
+ * DNS is not authenticated, and anybody can get a public certificate for a host of their own. So a member that finds its peers in DNS and has no CA
+ * file requires the domain in their certificates. As in etcd, this does not apply after a restart, when the members are known.
+ */
+function discoveryDomainOf(config: Config): string | undefined {
+  const { discovery, peerTls } = config;
+  if (discovery?.kind !== "dns" || peerTls?.ca !== undefined) return undefined;
+  return hasWal(createNodeDisk(), dataDirOf(config)) ? undefined : discovery.domain.replace(/\.$/, "");
 }
 
 /** How every https port for clients shakes hands: one context for all. */

@@ -23,6 +23,15 @@ export class Admission<G extends Guest> {
     this.#bounds = bounds;
   }
 
+  get size(): number {
+    return this.#newcomers.size + this.#proven.size;
+  }
+
+  /** Whether `enter` would succeed. */
+  get hasRoom(): boolean {
+    return this.#proven.size < this.#bounds.maxConnections;
+  }
+
   /** Takes a connection in, and perhaps ends another. False where all others have proven themselves, and no room is left: it is ended. */
   enter(guest: G): boolean {
     const { maxConnections, maxNewcomers } = this.#bounds;
@@ -55,6 +64,6 @@ export class Admission<G extends Guest> {
   }
 
   #isFull(maxConnections: number): boolean {
-    return this.#newcomers.size + this.#proven.size >= maxConnections;
+    return this.size >= maxConnections;
   }
 }

@@ -1,4 +1,4 @@
-/** Public surface of tls: who gets in at a port, and whom a client trusts. Start at node-door.ts and node-context.ts. */
+/** Public surface of tls: who gets in at a port, whom a client trusts, and how names are resolved. Start at node-door.ts and node-context.ts. */
 export { CauseMemory } from "./cause-memory.ts";
 export { type CertificateNames, canonicalAddress, commonNameOf, parseSubjectAltName } from "./certificate-names.ts";
 export * as der from "./der.ts";
@@ -18,11 +18,14 @@ export {
   clientOptions,
   handshakeOf,
 } from "./node-context.ts";
+export { descriptorBudget } from "./node-descriptors.ts";
 export { Door, type DoorOptions, guardHttp } from "./node-door.ts";
 export type { HandshakeOptions } from "./node-handshake.ts";
 export { certificatesFault, type KeyPair, readKeyPair } from "./node-key-pair.ts";
 export { RenewedFiles } from "./node-renewed-files.ts";
 export { selfSignedPair } from "./node-self-signed.ts";
 export { certificatesIn } from "./pem.ts";
+export { lookup, systemResolver } from "./resolver/node-lookup.ts";
+export { NameResolver } from "./resolver/node-resolver.ts";
 export { type RevokedSerials, revokedSerials } from "./revocation-list.ts";
 export { tlsReason } from "./verdict.ts";

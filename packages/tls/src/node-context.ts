@@ -4,6 +4,7 @@
  * certificate too; without a list the system's authorities count, not those that Node brings along.
  */
 import { constants } from "node:crypto";
+import { isIP } from "node:net";
 import {
   type ConnectionOptions,
   checkServerIdentity,
@@ -14,6 +15,7 @@ import {
   type SecureContextOptions,
   type TlsOptions,
 } from "node:tls";
+import { isNamed, parseSubjectAltName } from "./certificate-names.ts";
 import { systemAuthorities } from "./node-authorities.ts";
 import type { CertificateRules } from "./node-certificate-rules.ts";
 import type { HandshakeOptions } from "./node-handshake.ts";
@@ -106,5 +108,7 @@ function checkNames(host: string, certificate: PeerCertificate): Error | undefin
   if (certificate.subjectaltname === undefined) {
     return new Error("x509: certificate relies on legacy Common Name field, use SANs instead");
   }
+  // Go accepts a wildcard before a single label, such as *.etcd for the pods of a service; node:tls does not.
+  if (isIP(host) === 0 && isNamed(parseSubjectAltName(certificate.subjectaltname), host)) return undefined;
   return checkServerIdentity(host, { ...certificate, subject: { ...certificate.subject, CN: "" } });
 }

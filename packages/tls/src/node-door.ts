@@ -5,9 +5,12 @@
 import type { Server as HttpServer } from "node:http";
 import type { Socket } from "node:net";
 import { Admission, type AdmissionBounds } from "./admission.ts";
+import { descriptorBudget, type PortKind } from "./node-descriptors.ts";
 import { type HandshakeOptions, shakeHands } from "./node-handshake.ts";
 
 export type DoorOptions = AdmissionBounds & {
+  /** Whose share of the process's open files its connections use. Default: that of clients. */
+  readonly kind?: PortKind;
   /** Without it the port is plain. */
   readonly secure?: HandshakeOptions | undefined;
   /** Beside TLS: takes the connections that do not begin with a handshake. */
@@ -24,6 +27,7 @@ const HANDSHAKE_RECORD = 22;
 export class Door {
   readonly #options: DoorOptions;
   readonly #admission: Admission<Socket>;
+  readonly #descriptors = descriptorBudget();
   /** What was accepted, by what is spoken on. */
   readonly #accepted = new WeakMap<Socket, Socket>();
 
@@ -38,6 +42,7 @@ export class Door {
     raw.on("error", () => raw.destroy());
     if (!this.#admission.enter(raw)) return;
     raw.once("close", () => this.#admission.leave(raw));
+    if (!this.#takeDescriptor(raw)) return;
     if (secure === undefined) return deliver(raw);
     const timer = setTimeout(() => raw.destroy(), this.#options.handshakeTimeoutMs).unref();
     raw.once("close", () => clearTimeout(timer));
@@ -57,12 +62,24 @@ export class Door {
 
   /** The connection has shown what it is here for: it keeps its place. */
   prove(socket: Socket): void {
-    this.#admission.prove(this.#accepted.get(socket) ?? socket);
+    const raw = this.#accepted.get(socket) ?? socket;
+    this.#admission.prove(raw);
+    this.#descriptors.prove(raw);
   }
 
   /** Ends what has shown nothing. */
   close(): void {
     this.#admission.endNewcomers();
+  }
+
+  #takeDescriptor(raw: Socket): boolean {
+    const { kind = "client", onRefused } = this.#options;
+    // A closed socket has no address.
+    const { remoteAddress = "" } = raw;
+    if (this.#descriptors.admit(raw, kind, this.#admission.size)) return true;
+    const { limit } = this.#descriptors;
+    onRefused?.(remoteAddress, `too many ${kind} connections for a limit of ${limit} open files; raise it (ulimit -n)`);
+    return false;
   }
 
   #secure(raw: Socket, secure: HandshakeOptions, deliver: (socket: Socket) => void): void {
@@ -71,7 +88,7 @@ export class Door {
       accepted: (socket) => {
         this.#accepted.set(socket, raw);
         // A good certificate is proof enough.
-        if (secure.asksClients) this.#admission.prove(raw);
+        if (secure.asksClients) this.prove(raw);
         deliver(socket);
       },
       refused: (why) => this.#options.onRefused?.(remoteAddress, why),

@@ -43,6 +43,8 @@ export function refusalOf({ code = "", message }: Verdict): Refusal {
 
 /** Why a connection failed, in a form without addresses of memory and files. */
 export function tlsReason(error: Verdict): string {
+  // A host with several addresses fails with one error for all, which has no message.
+  if (error instanceof AggregateError && error.message === "") return error.errors.map(tlsReason).join("; ");
   const { reason, code = "" } = error;
   if (REFUSALS.has(code)) return refusalOf(error).why;
   if (typeof reason !== "string") return error.message;

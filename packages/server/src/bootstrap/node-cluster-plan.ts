@@ -43,6 +43,8 @@ async function standIn(some: UrlSets, others: UrlSets, onUnknownHost: OnUnknownH
   const [urls, otherUrls] = [some.flat(), others.flat()];
   // Where the numbers differ no address helps.
   if (urls.length !== otherUrls.length || areWrittenAlike(some, others)) return asWritten;
-  const addresses = await withAddresses([...urls, ...otherUrls], onUnknownHost);
+  // A URL that both sides have needs no address, and its member may be down.
+  const unmatched = [...urls, ...otherUrls].filter((url) => !urls.includes(url) || !otherUrls.includes(url));
+  const addresses = await withAddresses(unmatched, onUnknownHost);
   return (url) => addresses.get(url) ?? url;
 }

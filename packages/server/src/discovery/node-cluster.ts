@@ -25,9 +25,10 @@ export async function discoverCluster(
   const listed = answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
   const faults = answers.flatMap((answer) => (answer.status === "rejected" ? [messageOf(answer.reason)] : []));
   if (listed.length === 0) throw new StartError("BadCluster", `error querying DNS SRV records: ${faults.join("; ")}`);
-  const addresses = await withAddresses(
-    [...own, ...listed].map(({ text }) => text),
-    (host, error) => logger.warn("cannot resolve the host of a peer URL yet", { host, error }),
+  // A member that is listed as it advertises itself does not wait for the names of the others.
+  const isListed = own.every(({ text }) => listed.some((url) => url.text === text));
+  const addresses = await withAddresses(isListed ? [] : [...own, ...listed].map(({ text }) => text), (host, error) =>
+    logger.warn("cannot resolve the host of a peer URL yet", { host, error }),
   );
   const placeOf = ({ text }: MemberUrl): string => (addresses.get(text) ?? text).replace(/^.*:\/\//, "");
   const cluster = new Map<string, readonly MemberUrl[]>();

@@ -1,10 +1,9 @@
-/** Asks name servers for SRV records. */
-import { Resolver } from "node:dns/promises";
+/** Asks name servers for SRV records, with the system's search domains. */
+import { NameResolver } from "@quorate/tls";
 import type { SrvLookup } from "./srv.ts";
 
 /** @param servers address:port of each; those of the system if there are none. */
 export function newSrvLookup(servers: readonly string[] = []): SrvLookup {
-  const resolver = new Resolver();
-  if (servers.length > 0) resolver.setServers(servers);
-  return (name) => resolver.resolveSrv(name);
+  const resolver = new NameResolver({ servers });
+  return (name) => resolver.srvOf(name);
 }

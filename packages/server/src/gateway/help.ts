@@ -32,7 +32,7 @@ export const START_FLAGS: readonly SnapshotFlag[] = [
     name: "trusted-ca-file",
     kind: "string",
     initial: "",
-    help: "members from DNS must have a certificate of these authorities",
+    help: "members from DNS must have a certificate of these CAs for the domain",
   },
 ];
 

@@ -1,5 +1,6 @@
 /** A TCP connection to an endpoint, or the reason why there is none. */
 import { connect, type ServerOpts, type Socket } from "node:net";
+import { lookup } from "@quorate/tls";
 import type { Endpoint } from "./endpoint-list.ts";
 
 /** A host that is gone answers nothing at all; one that is there takes a fraction of this. */
@@ -24,7 +25,7 @@ export type Dialled =
 
 /** Connects. @returns gives up: `done` is not called then. */
 export function dial({ host, port }: Endpoint, done: (dialled: Dialled) => void): () => void {
-  const socket = connect({ host, port, ...SOCKET_OPTIONS });
+  const socket = connect({ host, port, lookup, ...SOCKET_OPTIONS });
   let isSettled = false;
   const settle = (): boolean => {
     clearTimeout(timer);

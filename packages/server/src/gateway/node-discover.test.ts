@@ -76,8 +76,10 @@ describe("server/gateway/node-discover", () => {
     assert.deepEqual(await discover({}), at(ports.ours, ports.domain, ports.others));
   });
 
-  it("takes members with a certificate of the authorities that are given, for the host or the domain", async () => {
-    assert.deepEqual(await discover({ trustedCaFile }), at(ports.ours, ports.domain));
+  it("takes members with a certificate of the given CAs for the domain, not one for their host alone", async () => {
+    for (const domain of [DOMAIN, `${DOMAIN}.`]) {
+      assert.deepEqual(await discover({ domain, trustedCaFile }), at(ports.domain));
+    }
   });
 
   it("asks for the service with its suffix", async () => {

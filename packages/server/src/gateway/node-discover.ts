@@ -1,13 +1,12 @@
 /**
  * The members that DNS names for clients. Unless insecure ones are allowed, a member counts if it has a record for TLS and answers; with
- * authorities given, it must show a certificate of theirs for its host or for the domain.
+ * authorities given, it must show a certificate of theirs for the domain. Its host name proves nothing: that comes from DNS, which is not authenticated.
  */
 import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
-import { type ConnectionOptions, connect, type PeerCertificate } from "node:tls";
+import { connect } from "node:tls";
 import { messageOf } from "@quorate/base";
 import { clientOptions } from "@quorate/tls";
-import { isIp } from "../config/urls.ts";
 import { type SrvLookup, type SrvRecord, srvName } from "../discovery/srv.ts";
 import type { StructuredLogger } from "../log/logger.ts";
 import type { Discovery } from "./command.ts";
@@ -18,7 +17,7 @@ export type DiscoveryHost = { readonly lookup: SrvLookup; readonly logger: Struc
 
 export type DiscoveredEndpoint = Endpoint & { readonly isSecure: boolean };
 
-type Handshake = (endpoint: Endpoint, socket: Socket) => Promise<void>;
+type Handshake = (socket: Socket) => Promise<void>;
 
 const HANDSHAKE_MS = 5_000;
 
@@ -38,6 +37,8 @@ export async function discoverEndpoints(
   if (discovery.isInsecure) return all;
   for (const endpoint of without) tellLeftOut(endpoint, "it does not use TLS", logger);
   const handshake = handshakeFor(discovery);
+  if (handshake === undefined)
+    logger.warn("the certificates of discovered endpoints are not checked without a CA file");
   const checked = await Promise.all(
     withTls.map(async (endpoint) => {
       const fault = await faultOf(endpoint, handshake);
@@ -69,7 +70,7 @@ function faultOf(endpoint: Endpoint, handshake: Handshake | undefined): Promise<
       };
       if (handshake === undefined) end();
       else
-        handshake(endpoint, socket).then(
+        handshake(socket).then(
           () => end(),
           (error: unknown) => end(messageOf(error)),
         );
@@ -79,16 +80,12 @@ function faultOf(endpoint: Endpoint, handshake: Handshake | undefined): Promise<
 
 function handshakeFor({ domain, trustedCaFile }: Discovery): Handshake | undefined {
   if (trustedCaFile === undefined) return undefined;
-  const { secureContext, checkServerIdentity } = clientOptions({ ca: readFileSync(trustedCaFile, "utf8") });
-  return ({ host }, socket) => {
-    const identityFault = (_: string, certificate: PeerCertificate): Error | undefined =>
-      checkServerIdentity?.(host, certificate) && checkServerIdentity?.(domain, certificate);
-    const name: ConnectionOptions = isIp(host) ? {} : { servername: host };
-    return new Promise((resolve, reject) => {
-      const options = { socket, secureContext, checkServerIdentity: identityFault, ...name };
-      const secured = connect(options, resolve);
+  const trust = clientOptions({ ca: readFileSync(trustedCaFile, "utf8") });
+  const servername = domain.replace(/\.$/, "");
+  return (socket) =>
+    new Promise((resolve, reject) => {
+      const secured = connect({ socket, servername, ...trust }, resolve);
       secured.setTimeout(HANDSHAKE_MS, () => secured.destroy(new Error("no TLS handshake in time")));
       secured.on("error", reject);
     });
-  };
 }

@@ -5,6 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { createServer, type Server, type Socket } from "node:net";
 import { Prng } from "@quorate/base";
+import { descriptorBudget } from "@quorate/tls";
 import { formatGoDuration } from "../config/go-values.ts";
 import type { MemberUrl } from "../config/urls.ts";
 import type { StructuredLogger } from "../log/logger.ts";
@@ -38,7 +39,7 @@ export class TcpProxy {
   readonly #retries = new Map<Endpoint, NodeJS.Timeout>();
   #isFull = false;
 
-  constructor({ endpoints, retryDelayMs, logger, maxConnections = MAX_CONNECTIONS }: TcpProxyOptions) {
+  constructor({ endpoints, retryDelayMs, logger, maxConnections = connectionLimit() }: TcpProxyOptions) {
     const draws = new Prng(randomBytes(SEED_BYTES).toString("hex"));
     this.#endpoints = new EndpointList(endpoints, () => draws.uint32() / 2 ** 32);
     this.#retryDelayMs = Math.min(Math.max(retryDelayMs, LEAST_DELAY_MS), MAX_DELAY_MS);
@@ -136,6 +137,12 @@ export class TcpProxy {
     this.#isFull = true;
     this.#logger.warn("too many connections; new ones are closed", { "max-connections": maxConnections });
   }
+}
+
+/** Every accepted connection must find a second descriptor for its endpoint. */
+function connectionLimit(): number {
+  const { limit, shares } = descriptorBudget();
+  return Math.min(MAX_CONNECTIONS, Math.floor((limit - shares.reserved) / 2));
 }
 
 /**

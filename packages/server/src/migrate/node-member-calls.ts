@@ -4,7 +4,7 @@ import { get as getSecure } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ConnectionOptions } from "node:tls";
 import { GrpcClient, type Metadata, type MethodDescriptor, NO_METADATA, StatusCode } from "@quorate/grpc";
-import { clientOptions } from "@quorate/tls";
+import { clientOptions, lookup } from "@quorate/tls";
 import { formatGoDuration } from "../config/go-values.ts";
 import type { MemberUrl } from "../config/urls.ts";
 import type { Connection } from "./command.ts";
@@ -75,7 +75,7 @@ export class MemberCalls {
   async page(path: string): Promise<Page | undefined> {
     const { host, port } = this.url;
     const signal = AbortSignal.timeout(this.#connection.answerTimeoutMs);
-    const place = { host, port, path, agent: false, signal };
+    const place = { host, port, lookup, path, agent: false, signal };
     const sentMs = Date.now();
     try {
       const answer = await new Promise<IncomingMessage>((resolve, reject) => {

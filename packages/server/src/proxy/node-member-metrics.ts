@@ -1,7 +1,7 @@
 /** /metrics of the proxy: those of one of the members. */
 import { get as getPlain, type IncomingMessage } from "node:http";
 import { get as getSecure } from "node:https";
-import { clientOptions } from "@quorate/tls";
+import { clientOptions, lookup } from "@quorate/tls";
 import type { MemberUrl } from "../config/urls.ts";
 import { type Handler, textLine } from "../http/handler.ts";
 import type { MemberCredentials } from "./node-member-dial.ts";
@@ -12,8 +12,13 @@ const CONTENT_TYPE = "text/plain; version=0.0.4";
 
 /** The same one is asked as long as it answers: figures of different members make no series. */
 export function memberMetrics(endpoints: () => readonly MemberUrl[], credentials: MemberCredentials): Handler {
+  // Concurrent requests share one connection to a member: each would take a descriptor.
+  let fetching: Promise<Uint8Array | undefined> | undefined;
   return (_request, respond) => {
-    void firstMetrics(endpoints(), credentials).then((body) => {
+    fetching ??= firstMetrics(endpoints(), credentials).finally(() => {
+      fetching = undefined;
+    });
+    void fetching.then((body) => {
       if (body === undefined) respond(textLine(500, "Internal server error"));
       else respond({ status: 200, headers: [["Content-Type", CONTENT_TYPE]], body, isCompressible: true });
     });
@@ -35,7 +40,7 @@ async function firstMetrics(
 }
 
 async function fetchMetrics({ secure, host, port }: MemberUrl, credentials: MemberCredentials): Promise<Uint8Array> {
-  const place = { host, port, path: "/metrics", agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
+  const place = { host, port, lookup, path: "/metrics", agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
     const tls = secure ? credentials() : {};
     const request = secure ? getSecure({ ...place, ...tls, ...clientOptions(tls) }, resolve) : getPlain(place, resolve);

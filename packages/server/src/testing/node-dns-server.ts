@@ -1,13 +1,16 @@
-/** A name server of its own on loopback that knows a few SRV records and nothing else: tests never ask a real one. */
+/** A name server on loopback for tests, which never ask a real one. It serves SRV and A records, and can leave names unanswered. */
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import type { SrvRecord } from "../discovery/srv.ts";
 
 const HEADER_BYTES = 12;
-/** Type and class behind the name that is asked for. */
+/** Type and class after the name that is asked for. */
 const QUESTION_TAIL_BYTES = 4;
+const TYPE_A = 1;
 const TYPE_SRV = 33;
 const CLASS_IN = 1;
+/** Long, so that a test notices a cache. */
+const TTL_SECONDS = 3_600;
 /** An answer, with the bits that the question set. */
 const ANSWERED = 0x8180;
 const NO_SUCH_NAME = 3;
@@ -15,19 +18,27 @@ const NO_SUCH_NAME = 3;
 const SAME_NAME = 0xc00c;
 
 export class DnsServer {
+  /** The IPv4 address of each host. */
+  readonly hosts: Map<string, string> = new Map();
+  /** Queries for names with one of these first labels get no answer. */
+  readonly silent: Set<string> = new Set();
+  /** The names of all queries for A records, in order. */
+  readonly asked: string[] = [];
   readonly #socket: Socket;
   readonly #records: ReadonlyMap<string, readonly SrvRecord[]>;
 
   private constructor(records: ReadonlyMap<string, readonly SrvRecord[]>) {
     this.#records = records;
     this.#socket = createSocket("udp4", (query, { port, address }) => {
-      this.#socket.send(this.#answer(query), port, address);
+      const answer = this.#answer(query);
+      if (answer !== undefined) this.#socket.send(answer, port, address);
     });
   }
 
-  static async start(records: Readonly<Record<string, readonly SrvRecord[]>>): Promise<DnsServer> {
+  /** @param port fixed only in a network namespace of the test's own. */
+  static async start(records: Readonly<Record<string, readonly SrvRecord[]>>, port = 0): Promise<DnsServer> {
     const server = new DnsServer(new Map(Object.entries(records)));
-    server.#socket.bind(0, "127.0.0.1");
+    server.#socket.bind(port, "127.0.0.1");
     await once(server.#socket, "listening");
     return server;
   }
@@ -41,17 +52,22 @@ export class DnsServer {
     this.#socket.close();
   }
 
-  #answer(query: Buffer): Buffer {
+  #answer(query: Buffer): Buffer | undefined {
     const { name, end } = readName(query, HEADER_BYTES);
+    const type = query.readUInt16BE(end);
+    if (type === TYPE_A) this.asked.push(name);
+    if (this.silent.has(name.split(".")[0] ?? "")) return undefined;
     const question = query.subarray(HEADER_BYTES, end + QUESTION_TAIL_BYTES);
-    const isForSrv = query.readUInt16BE(end) === TYPE_SRV;
-    const records = isForSrv ? (this.#records.get(name) ?? []) : [];
-    const header = Buffer.alloc(HEADER_BYTES);
-    header.writeUInt16BE(query.readUInt16BE(0), 0);
-    header.writeUInt16BE(ANSWERED + (records.length === 0 ? NO_SUCH_NAME : 0), 2);
-    header.writeUInt16BE(1, 4);
-    header.writeUInt16BE(records.length, 6);
-    return Buffer.concat([header, question, ...records.map(recordBytes)]);
+    const records = this.#dataOf(name, type).map((data) => recordBytes(type, data));
+    const status = this.hosts.has(name) || this.#records.has(name) ? 0 : NO_SUCH_NAME;
+    const header = uint16s(query.readUInt16BE(0), ANSWERED + status, 1, records.length, 0, 0);
+    return Buffer.concat([header, question, ...records]);
+  }
+
+  #dataOf(name: string, type: number): Buffer[] {
+    if (type === TYPE_SRV) return (this.#records.get(name) ?? []).map(srvBytes);
+    const address = type === TYPE_A ? this.hosts.get(name) : undefined;
+    return address === undefined ? [] : [Buffer.from(address.split(".").map(Number))];
   }
 }
 
@@ -65,12 +81,15 @@ function readName(bytes: Buffer, start: number): { readonly name: string; readon
   return { name: labels.join("."), end: at + 1 };
 }
 
-function recordBytes({ name, port, priority, weight }: SrvRecord): Buffer {
+function recordBytes(type: number, data: Buffer): Buffer {
+  return Buffer.concat([uint16s(SAME_NAME, type, CLASS_IN, 0, TTL_SECONDS, data.length), data]);
+}
+
+function srvBytes({ name, port, priority, weight }: SrvRecord): Buffer {
   const labels = name.split(".").map((label) => Buffer.from(`${String.fromCharCode(label.length)}${label}`, "latin1"));
-  const target = Buffer.concat([...labels, Buffer.alloc(1)]);
-  const head = Buffer.alloc(18);
-  for (const [i, value] of [SAME_NAME, TYPE_SRV, CLASS_IN, 0, 0, target.length + 6, priority, weight, port].entries()) {
-    head.writeUInt16BE(value, i * 2);
-  }
-  return Buffer.concat([head, target]);
+  return Buffer.concat([uint16s(priority, weight, port), ...labels, Buffer.alloc(1)]);
+}
+
+function uint16s(...values: readonly number[]): Buffer {
+  return Buffer.from(values.flatMap((value) => [value >> 8, value & 0xff]));
 }

@@ -1,0 +1,41 @@
+/** Limits how many tasks with the same key run at once. The others wait in order. */
+
+type Lane = { running: number; readonly waiting: Set<() => void> };
+
+export class ConcurrencyLimit {
+  readonly #maxRunning: number;
+  readonly #maxWaiting: number;
+  readonly #lanes = new Map<string, Lane>();
+
+  constructor(maxRunning: number, maxWaiting: number) {
+    this.#maxRunning = maxRunning;
+    this.#maxWaiting = maxWaiting;
+  }
+
+  /** Resolves with undefined, and does not run the task, if too many wait or its turn does not come within `waitMs`. */
+  async run<T>(key: string, waitMs: number, task: () => Promise<T>): Promise<T | undefined> {
+    const lane = this.#lanes.get(key) ?? { running: 0, waiting: new Set() };
+    this.#lanes.set(key, lane);
+    if (lane.running < this.#maxRunning) lane.running++;
+    else if (lane.waiting.size >= this.#maxWaiting || !(await turnIn(lane, waitMs))) return undefined;
+    try {
+      return await task();
+    } finally {
+      const [next] = lane.waiting;
+      if (next !== undefined) next();
+      else if (--lane.running === 0) this.#lanes.delete(key);
+    }
+  }
+}
+
+function turnIn({ waiting }: Lane, waitMs: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const settle = (hasTurn = true): void => {
+      clearTimeout(timer);
+      waiting.delete(settle);
+      resolve(hasTurn);
+    };
+    const timer = setTimeout(settle, waitMs, false);
+    waiting.add(settle);
+  });
+}

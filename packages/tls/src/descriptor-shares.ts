@@ -1,0 +1,31 @@
+/** Divides a process's limit of open files, so that connections cannot take the descriptors that storage and peers need. */
+
+export type DescriptorShares = {
+  /** Connections accepted on client and metrics ports. */
+  readonly clients: number;
+  /** For such ports while other ports hold all of `clients`: health checks must get through. */
+  readonly spare: number;
+  /** Connections accepted on peer ports. */
+  readonly peers: number;
+  /** Never given to an accepted connection: for files, threads, listeners and the connections that we open. */
+  readonly reserved: number;
+};
+
+/** A member uses about 50 descriptors when idle, 5 more for each of up to 4 images, and about 8 for each peer. */
+const MIN_RESERVED = 96;
+const MIN_PEERS = 48;
+const SPARE = 16;
+const MAX_SHARE = 2_048;
+/** Below this limit all shares shrink in proportion. */
+const SMALL_LIMIT = 256;
+
+/** @param limit may be infinite. */
+export function descriptorShares(limit: number): DescriptorShares {
+  const scaled = (share: number): number => Math.ceil(share * Math.min(1, limit / SMALL_LIMIT));
+  const eighth = Math.min(Math.floor(limit / 8), MAX_SHARE);
+  const reserved = scaled(Math.max(MIN_RESERVED, eighth));
+  const peers = scaled(Math.max(MIN_PEERS, eighth));
+  const spare = scaled(SPARE);
+  const clients = limit - reserved - peers - spare;
+  return { clients, spare, peers: Number.isFinite(limit) ? peers : limit, reserved };
+}

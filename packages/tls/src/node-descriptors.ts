@@ -1,0 +1,60 @@
+/** Counts the accepted connections of all ports against the limit of open files. The limit belongs to the process, and so does this state. */
+import { readFileSync } from "node:fs";
+import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
+import { Admission } from "./admission.ts";
+import { type DescriptorShares, descriptorShares } from "./descriptor-shares.ts";
+
+/** Who connects to a port. */
+export type PortKind = "client" | "peer";
+
+/** A port with up to this many connections may use the spare descriptors. */
+const QUIET_PORT_CONNECTIONS = 8;
+
+class DescriptorBudget {
+  readonly limit: number = openFileLimit();
+  readonly shares: DescriptorShares = descriptorShares(this.limit);
+  readonly #clients = poolOf(this.shares.clients);
+  readonly #spare = poolOf(this.shares.spare);
+  readonly #peers = poolOf(this.shares.peers);
+  readonly #pools = new WeakMap<Socket, Admission<Socket>>();
+
+  /** Counts a connection until it closes, and may close a silent one for it. Returns false, and closes it, if no descriptor can be freed. */
+  admit(socket: Socket, kind: PortKind, connectionsOfPort: number): boolean {
+    // One server may hand a connection to another, as it is or wrapped in TLS.
+    if (this.#pools.has(socket) || socket instanceof TLSSocket) return true;
+    const usesSpare = !this.#clients.hasRoom && connectionsOfPort <= QUIET_PORT_CONNECTIONS;
+    const forClients = usesSpare ? this.#spare : this.#clients;
+    const pool = kind === "peer" ? this.#peers : forClients;
+    if (!pool.enter(socket)) return false;
+    this.#pools.set(socket, pool);
+    socket.once("close", () => pool.leave(socket));
+    return true;
+  }
+
+  /** From now on the connection is not closed for a new one. */
+  prove(socket: Socket): void {
+    this.#pools.get(socket)?.prove(socket);
+  }
+}
+
+let budget: DescriptorBudget | undefined;
+
+export function descriptorBudget(): DescriptorBudget {
+  budget ??= new DescriptorBudget();
+  return budget;
+}
+
+function poolOf(size: number): Admission<Socket> {
+  return new Admission({ maxConnections: size, maxNewcomers: size });
+}
+
+/** Infinite where the system does not tell. Node has raised the soft limit to the hard one at its start. */
+function openFileLimit(): number {
+  try {
+    const soft = /^Max open files +(\d+)/m.exec(readFileSync("/proc/self/limits", "latin1"))?.[1];
+    return soft === undefined ? Number.POSITIVE_INFINITY : Number(soft);
+  } catch {
+    return Number.POSITIVE_INFINITY;
+  }
+}

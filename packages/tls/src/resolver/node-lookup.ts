@@ -1,0 +1,35 @@
+/** The resolver of this process, and its adapter for Node's sockets. Whatever connects to a host by name passes `lookup` as an option. */
+import { isIP, type LookupFunction } from "node:net";
+import { networkInterfaces } from "node:os";
+import { NameResolver } from "./node-resolver.ts";
+
+export const systemResolver: NameResolver = new NameResolver();
+
+export const lookup: LookupFunction = (host, { all = false }, done) => {
+  // Node's sockets may throw in the callback: that must not turn into a rejected promise.
+  systemResolver.addressesOf(host).then(
+    (found) => {
+      const addresses = reachable(found).map((address) => ({ address, family: isIP(address) }));
+      const { address, family } = addresses[0]!;
+      process.nextTick(() => (all ? done(null, addresses) : done(null, address, family)));
+    },
+    (error: NodeJS.ErrnoException) => process.nextTick(done, error, []),
+  );
+};
+
+/** Of addresses of both families, those of a family that this machine has (AI_ADDRCONFIG): Node would abandon a slow attempt for a hopeless one. */
+function reachable(addresses: readonly string[]): readonly string[] {
+  if (new Set(addresses.map(isIP)).size === 1) return addresses;
+  const families = ownFamilies();
+  return families.size === 1 ? addresses.filter((address) => families.has(isIP(address))) : addresses;
+}
+
+function ownFamilies(): Set<number> {
+  try {
+    const own = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses);
+    return new Set(own.filter(({ internal }) => !internal).map(({ address }) => isIP(address)));
+  } catch {
+    // Some sandboxes hide the interfaces.
+    return new Set();
+  }
+}

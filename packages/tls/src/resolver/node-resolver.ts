@@ -1,0 +1,133 @@
+/**
+ * Resolves names so that one that gets no answer delays nothing else. Node's `lookup` calls getaddrinfo on libuv's thread pool, two at a time and
+ * without a way to cancel, so one silent name can block all others. Like Go, we read the hosts file and query DNS ourselves, without threads.
+ * getaddrinfo remains for sources that only it knows. Nothing is cached: a restarted member may have a new address.
+ */
+import type { SrvRecord } from "node:dns";
+import { lookup, Resolver } from "node:dns/promises";
+import { isIP } from "node:net";
+import { hostname } from "node:os";
+import { canonicalAddress } from "../certificate-names.ts";
+import { RenewedFiles } from "../node-renewed-files.ts";
+import {
+  type HostsFile,
+  hasOtherSources,
+  hostKey,
+  parseHosts,
+  parseSearchRules,
+  type SearchRules,
+  searchNames,
+} from "./system-files.ts";
+
+export type NameResolverOptions = {
+  /** The directory of hosts, resolv.conf and nsswitch.conf. */
+  readonly directory?: string;
+  /** address:port of name servers to use instead of the system's. */
+  readonly servers?: readonly string[];
+};
+
+/** The timeout doubles with each try. The first is short, so that a second name server is reached within a peer's dial timeout. */
+const QUERY_LIMITS = { timeout: 1_000, tries: 4 };
+/** The answers which say that a name has no such record. All other failures are temporary. */
+const NO_RECORD: readonly string[] = ["ENOTFOUND", "ENODATA", "EBADNAME"];
+
+export class NameResolver {
+  readonly #hosts: () => HostsFile;
+  readonly #dns: () => { readonly client: Resolver; readonly rules: SearchRules };
+  readonly #hasOtherSources: () => boolean;
+  /** Look-ups in progress, by name: callers share them, so redialling adds no queries. */
+  readonly #inDns = new Map<string, Promise<string[]>>();
+  readonly #inLibc = new Map<string, Promise<string[]>>();
+
+  constructor({ directory = "/etc", servers = [] }: NameResolverOptions = {}) {
+    this.#hosts = parsedFile(`${directory}/hosts`, (text) => parseHosts(text, (word) => isIP(word) !== 0));
+    this.#hasOtherSources = parsedFile(`${directory}/nsswitch.conf`, hasOtherSources);
+    this.#dns = parsedFile(`${directory}/resolv.conf`, (text) => {
+      // A Resolver reads the system's name servers when it is created.
+      const client = new Resolver(QUERY_LIMITS);
+      if (servers.length > 0) client.setServers(servers);
+      const { LOCALDOMAIN: localDomain, RES_OPTIONS: options } = process.env;
+      return { client, rules: parseSearchRules(text, { hostname: hostname(), localDomain, options }) };
+    });
+  }
+
+  /** At least one address, IPv4 first. @throws with the code ENOTFOUND if the name does not exist, and EAI_AGAIN if nobody could tell. */
+  async addressesOf(host: string): Promise<string[]> {
+    if (isIP(host) !== 0) return [host];
+    const found = [...new Set(await this.#find(host))];
+    return found.sort((a, b) => isIP(a) - isIP(b));
+  }
+
+  /** The names of an address. @throws if it has none. */
+  async namesOf(address: string): Promise<readonly string[]> {
+    const canonical = canonicalAddress(address);
+    return this.#hosts().names.get(canonical) ?? this.#dns().client.reverse(canonical);
+  }
+
+  /** @throws like `addressesOf`. */
+  srvOf(service: string): Promise<SrvRecord[]> {
+    return this.#search(service, (client, name) => [client.resolveSrv(name)]);
+  }
+
+  async #find(host: string): Promise<readonly string[]> {
+    // Other systems do not keep their configuration in these files.
+    if (process.platform !== "linux") return this.#askLibc(host);
+    const listed = this.#hosts().addresses.get(hostKey(host));
+    if (listed !== undefined) return listed;
+    try {
+      return await shared(this.#inDns, host, () =>
+        this.#search(host, (client, name) => [client.resolve4(name), client.resolve6(name)]),
+      );
+    } catch (error) {
+      if (!this.#hasOtherSources()) throw error;
+      return this.#askLibc(host);
+    }
+  }
+
+  #askLibc(host: string): Promise<string[]> {
+    return shared(this.#inLibc, host, async () => (await lookup(host, { all: true })).map(({ address }) => address));
+  }
+
+  /** The records of the first name on the search list that has any. */
+  async #search<T>(wanted: string, query: (client: Resolver, name: string) => Promise<T[]>[]): Promise<T[]> {
+    const { client, rules } = this.#dns();
+    let trouble: string | undefined;
+    for (const name of searchNames(wanted, rules)) {
+      const answers = await Promise.allSettled(query(client, name));
+      const records = answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
+      if (records.length > 0) return records;
+      trouble ??= answers.map(codeOf).find((code) => !NO_RECORD.includes(code));
+    }
+    const why = trouble === undefined ? "no such host" : `the name servers gave no answer (${trouble})`;
+    const code = trouble === undefined ? "ENOTFOUND" : "EAI_AGAIN";
+    throw Object.assign(new Error(`lookup ${wanted}: ${why}`), { code });
+  }
+}
+
+function codeOf(answer: PromiseSettledResult<unknown>): string {
+  return answer.status === "fulfilled" ? "ENODATA" : String((answer.reason as NodeJS.ErrnoException).code);
+}
+
+function shared<T>(running: Map<string, Promise<T>>, key: string, start: () => Promise<T>): Promise<T> {
+  const promise = running.get(key) ?? start().finally(() => running.delete(key));
+  running.set(key, promise);
+  return promise;
+}
+
+/** The current content of a file, parsed on first use and after each change. A file that was never readable counts as empty. */
+function parsedFile<T>(path: string, parse: (text: string) => T): () => T {
+  const file = new RenewedFiles<T | undefined>({
+    paths: [path],
+    first: { texts: [""], value: undefined },
+    read: ([text = ""]) => parse(text),
+    onRenewed: () => {},
+    onFailure: () => {},
+  });
+  let empty: T | undefined;
+  return () => {
+    const value = file.current();
+    if (value !== undefined) return value;
+    empty ??= parse("");
+    return empty;
+  };
+}
