@@ -209,6 +209,11 @@ describe("server/process-proxy", () => {
     assert.match(own, /grpc_server_started_total\{grpc_method="Put"[^}]*\} [1-9]/);
     assert.match(await page("/debug/pprof/cmdline"), /^200 /);
     assert.equal(await page("/version"), "404 404 page not found\n");
+    // It has no --cors, so no foreign page may read it.
+    const head = await request(proxy.port, "HEAD", "http://proxy.example/health", {
+      headers: { origin: "http://page.example" },
+    });
+    assert.deepEqual([head.status, head.headers["access-control-allow-origin"]], [200, undefined]);
     const port = await freePort();
     const other = await start(`--metrics-addr=http://127.0.0.1:${port}`);
     t.after(() => other.stop());
