@@ -61,7 +61,7 @@ export function accessCheck({ hostWhitelist, corsOrigins }: AccessRules, more?: 
 
 /** Whether a request may change something. A WebSocket handshake is a GET, and carries POSTs. */
 export function mayWrite({ method, header }: RequestHead): boolean {
-  return !SAFE_METHODS.has(method) || header("upgrade")?.toLowerCase() === "websocket";
+  return !SAFE_METHODS.has(method) || header("sec-websocket-key") !== undefined;
 }
 
 /** A request with a client certificate that needs no preflight. A preflight that is answered with "*" stops all other such requests. */

@@ -137,7 +137,7 @@ describe("server/access", () => {
       [APP, "admitted"],
     ] as const) {
       assert.equal(kindOf("POST", { origin, "content-type": "text/plain" }), kind, origin);
-      assert.equal(kindOf("GET", { origin, upgrade: "websocket" }), kind, origin);
+      assert.equal(kindOf("GET", { origin, "sec-websocket-key": "a" }), kind, origin);
       // A browser asks first, and sends no certificate after a "*": this one is a proxy's.
       assert.equal(kindOf("POST", { origin, "content-type": "application/json" }), "admitted", origin);
     }

@@ -434,7 +434,7 @@ describe("server/node-json-gateway", () => {
       "Sec-WebSocket-Protocol": "Bearer, abc",
     };
     const refused = await request(port, "GET", "/v3/watch", { headers: { ...upgrade, Origin: "http://other" } });
-    assert.equal(refused.status, 501);
+    assert.equal(refused.status, 403);
     assert.equal((await request(port, "GET", "/other", { headers: upgrade })).status, 200);
     const outgoing = http.get({ host: HOST, port, path: "/v3/watch", headers: { ...upgrade, Origin: "http://page" } });
     const [{ statusCode, headers }, socket] = (await once(outgoing, "upgrade")) as [http.IncomingMessage, Socket];

@@ -154,7 +154,7 @@ describe("server/node-websocket", () => {
     }
     for (const origin of ["http://app.example", "null"]) {
       const { status } = await request(lab.port, "GET", "/v3/kv/put", { headers: { ...HANDSHAKE, cookie, origin } });
-      assert.equal(status, 501, origin);
+      assert.equal(status, 403, origin);
     }
   });
 
