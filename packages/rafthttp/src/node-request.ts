@@ -2,7 +2,8 @@
 import * as http from "node:http";
 import * as https from "node:https";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
-import { urlToHttpOptions } from "node:url";
+import { domainToASCII, urlToHttpOptions } from "node:url";
+import { parseMemberUrl } from "@quorate/base";
 import { type Credentials, certificatesIn, clientOptions, lookup } from "@quorate/tls";
 import { RafthttpError } from "./errors.ts";
 import { DialCauses, type OnUnreachable } from "./node-dial-causes.ts";
@@ -65,8 +66,12 @@ export function createDialer(
 
 /** Where a peer is: behind a socket of this machine, whose path is all that the URL says, or at a host. */
 function placeOf(url: string): http.RequestOptions {
-  const [, socketPath] = /^unixs?:\/\/(.+)$/.exec(url) ?? [];
-  return socketPath === undefined ? { ...urlToHttpOptions(new URL(url)), lookup } : { socketPath, host: "localhost" };
+  const parsed = parseMemberUrl(url);
+  // MemberUpdate stores any text, and programs on this transport may leave out the port.
+  if ("problem" in parsed) return { ...urlToHttpOptions(new URL(url)), lookup };
+  const { socket: socketPath, host, port } = parsed.value;
+  if (socketPath !== undefined) return { socketPath, host: "localhost" };
+  return { hostname: domainToASCII(host) || host || "localhost", port, lookup };
 }
 
 /** Connections with TLS: each begins with the certificates of its time, and stays as long as it works. */

@@ -1,5 +1,7 @@
 /** Hosts by their addresses, as Go's programs choose them: of a name that has both kinds, one of IPv4. */
 import { setTimeout as after } from "node:timers/promises";
+import { domainToASCII } from "node:url";
+import { parseMemberUrl } from "@quorate/base";
 import { systemResolver } from "@quorate/tls";
 
 /** A cluster may start together with what knows its names. So long they are looked up again, as etcd does; the last answer may take its time. */
@@ -21,11 +23,12 @@ export async function withAddresses(
 ): Promise<Map<string, string>> {
   const untilMs = performance.now() + WITHIN_MS;
   const resolve = async (text: string): Promise<[string, string]> => {
+    const parsed = parseMemberUrl(text);
     // A socket of this machine has no host.
-    if (text.startsWith("unix")) return [text, text];
-    const { protocol, hostname, port } = new URL(text);
-    const host = hostname.replace(/^\[|\]$/g, "");
-    return [text, `${protocol}//${await patientAddressOf(host, untilMs, onUnknownHost)}:${port}`];
+    if ("problem" in parsed || parsed.value.host === "") return [text, text];
+    const { secure, host, port } = parsed.value;
+    const address = await patientAddressOf(domainToASCII(host) || host, untilMs, onUnknownHost);
+    return [text, `${secure ? "https" : "http"}://${address}:${port}`];
   };
   return new Map(await Promise.all([...new Set(urls)].map(resolve)));
 }

@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo, ListenOptions } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { createDialer, exchange } from "./node-request.ts";
+
+describe("rafthttp/node-request", () => {
+  it("dials the URLs that Go parses and WHATWG does not", async (t) => {
+    const dir = mkdtempSync(join(tmpdir(), "peer-"));
+    t.after(() => rmSync(dir, { recursive: true, force: true }));
+    const listen = async (place: ListenOptions): Promise<number> => {
+      const server = createServer((_request, response) => response.writeHead(204).end()).listen(place);
+      t.after(() => server.close());
+      await once(server, "listening");
+      return (server.address() as AddressInfo).port;
+    };
+    await listen({ path: join(dir, "a b") });
+    const port = await listen({ host: "127.0.0.1", port: 0 });
+    const dialer = createDialer(undefined, 60_000);
+    t.after(() => dialer.close());
+    for (const url of [`unix://${dir}/a%20b`, `unix:${dir}/a%20b`, `http://:${port}`]) {
+      const { status } = await exchange(dialer, { method: "GET", url, path: "/", headers: {}, deadlineMs: 60_000 });
+      assert.equal(status, 204, url);
+    }
+  });
+});
