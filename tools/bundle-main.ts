@@ -17,7 +17,7 @@ const PACKAGES = join(ROOT, "packages");
 /** Loads a native library by its own place on disk. */
 const NATIVE = ["lmdb"];
 /** Loaded only when there is a configuration file, or when there are users. */
-const SELDOM = ["yaml", "@node-rs/bcrypt", "jose"];
+const SELDOM = ["yaml", "@node-rs/bcrypt"];
 
 const programs = {
   quorate: "server/quorate-main",

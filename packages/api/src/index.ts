@@ -1,6 +1,7 @@
 /** Public surface of api: etcd's services, and what they ask of the member that they speak for. Start at call.ts and methods.ts. */
 export { type AuthDeps, AuthService } from "./auth/auth-service.ts";
 export type { Passwords, SignedTokens } from "./auth/ports.ts";
+export { SharedWork } from "./auth/shared-work.ts";
 export { type Call, type Client, type Credentials, NO_CREDENTIALS } from "./call/call.ts";
 export { HeaderEncoder, type HeaderSource, newHeader } from "./call/header.ts";
 export { type CallSink, MessageCall } from "./call/message-call.ts";

@@ -305,7 +305,7 @@ export class Machine {
     if (user.options?.noPassword === true) throw new MachineError("NoPasswordUser");
     // As etcd has it, by the entry before: members of one cluster must give out the same token.
     const token = `${simpleToken}.${index - 1}`;
-    auth.tokens?.assign(token, name);
+    auth.logIn(token, name);
     return { kind: "authenticated", revision: store.currentRev, token, authRevision: auth.revision };
   }
 

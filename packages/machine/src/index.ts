@@ -9,13 +9,15 @@ export {
   checkMayRange,
   checkMayRead,
   checkMaySeeLease,
+  checkMaySeeLeaseKeys,
   checkMayTxn,
   checkMayUseLease,
+  checkMayWrite,
   checkRoot,
   checkUser,
   type Requester,
 } from "./auth/permissions.ts";
-export { SimpleTokens } from "./auth/simple-tokens.ts";
+export { type Login, SimpleTokens } from "./auth/simple-tokens.ts";
 export { failureCode, MACHINE_ERROR_TEXTS, MachineError, type MachineErrorCode } from "./errors.ts";
 export { checkDeleteRange, checkPut, checkRange, checkTxn } from "./kv/check.ts";
 export { FieldScanner } from "./kv/field-scanner.ts";

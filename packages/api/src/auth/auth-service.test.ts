@@ -129,22 +129,23 @@ describe("api/auth-service", () => {
     await assert.rejects(addUser({ name: "a" }), /user name is empty/);
   });
 
-  it("looks at the password again where users changed while it was being looked at", async () => {
-    let checks = 0;
-    const { server, enable, logIn } = start({
-      passwords: {
-        ...labPasswords,
-        verify: (password, hash, done) => {
-          // Somebody adds a role while the hash is being worked out.
-          if (++checks === 1) server.machine.parts.auth.saveRole({ name: ascii("r"), keyPermission: [] });
-          labPasswords.verify(password, hash, done);
-        },
-      },
+  for (const [what, change, expected] of [
+    ["the password changed", (auth) => auth.saveUser({ ...auth.user("root"), password: ascii("other") }), [2, FAILED]],
+    ["only a role was added", (auth) => auth.saveRole({ name: ascii("r"), keyPermission: [] }), [1, "0 "]],
+  ]) {
+    it(`checks a password ${expected[0]} times where ${what} during the check`, async () => {
+      let checks = 0;
+      const verify = (password, hash, done) => {
+        if (++checks === 1) change(server.machine.parts.auth);
+        return labPasswords.verify(password, hash, done);
+      };
+      const { server, lab, enable } = start({ passwords: { ...labPasswords, verify } });
+      await enable();
+      const request = newAuthenticateRequest({ name: "root", password: "secret" });
+      const outcome = await lab.failure(Methods.authenticate, request);
+      assert.deepEqual([checks, outcome], expected);
     });
-    await enable();
-    await logIn("root", "secret");
-    assert.equal(checks, 2);
-  });
+  }
 
   it("shows users their own roles, and root everybody's", async () => {
     const { lab, addUser, enable, logIn, as } = start();

@@ -2,7 +2,7 @@
  * etcd's Auth service: users, roles, and logging in. Changes go through the log, and every member judges them there (machine, auth-changes.ts);
  * questions are answered here once this member is up to date. A password never enters the log: only its hash does.
  */
-import { base64Encode, fail } from "@quorate/base";
+import { base64Encode, EMPTY_BYTES, equalBytes, fail } from "@quorate/base";
 import { checkRoot, isNameTooLong, nameOf } from "@quorate/machine";
 import {
   type AuthenticateRequest,
@@ -30,6 +30,7 @@ import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, Settled } from "../etcd-server.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
+import { PasswordQueue } from "./password-queue.ts";
 import type { Passwords } from "./ports.ts";
 
 /** What bcrypt takes, in octets. */
@@ -49,10 +50,12 @@ type Change = InternalRaftRequestBody;
 export class AuthService {
   readonly #server: EtcdServer;
   readonly #deps: AuthDeps;
+  readonly #passwords: PasswordQueue;
 
   constructor(server: EtcdServer, deps: AuthDeps) {
     this.#server = server;
     this.#deps = deps;
+    this.#passwords = new PasswordQueue(deps.passwords);
   }
 
   register(registry: MethodRegistry): void {
@@ -66,7 +69,7 @@ export class AuthService {
       .unary(AuthMethods.userAdd, auth.userAdd, (request, call) => this.#addUser(request, call))
       .unary(AuthMethods.userGet, auth.userGet, (request, call) => this.#getUser(request, call))
       .unary(AuthMethods.userList, auth.userList, (_request, call) =>
-        this.#upToDate(call, () => call.respond({ header: this.#header(), users: this.#auth.users().map(nameOf) })),
+        this.#asRoot(call, () => call.respond({ header: this.#header(), users: this.#auth.users().map(nameOf) })),
       )
       .unary(AuthMethods.userDelete, auth.userDelete, this.#changing("authUserDelete"))
       .unary(AuthMethods.userChangePassword, auth.userChangePassword, (request, call) =>
@@ -81,7 +84,7 @@ export class AuthService {
       })
       .unary(AuthMethods.roleGet, auth.roleGet, (request, call) => this.#getRole(request, call))
       .unary(AuthMethods.roleList, auth.roleList, (_request, call) =>
-        this.#upToDate(call, () => call.respond({ header: this.#header(), roles: this.#auth.roles().map(nameOf) })),
+        this.#asRoot(call, () => call.respond({ header: this.#header(), roles: this.#auth.roles().map(nameOf) })),
       )
       .unary(AuthMethods.roleDelete, auth.roleDelete, this.#changing("authRoleDelete"))
       .unary(AuthMethods.roleGrantPermission, auth.roleGrantPermission, this.#changing("authRoleGrantPermission"))
@@ -138,41 +141,45 @@ export class AuthService {
   /** Goes on with the hash as the log has it, in base64. */
   #hash<Req>(password: string, call: Call<Req, Done>, go: (hash: string) => void): void {
     if (encodeUtf8(password).length > MAX_PASSWORD_BYTES) return failCall(call, "PasswordTooLong");
-    this.#deps.passwords.hash(password, (hash) => {
-      if (hash === undefined) return failCall(call, "TooManyRequests");
+    this.#passwords.hash(password, call, (hash) => {
       const text = base64Encode(hash);
       go(text.padEnd(4 * Math.ceil(text.length / 4), "="));
     });
   }
 
   #authenticate(request: AuthenticateRequest, call: Call<AuthenticateRequest, AuthenticateResponse>): void {
+    // A login that waits must not count as work, which would hold back the connection's other calls.
+    call.onCancel = () => {};
     this.#upToDate(call, () => {
+      if (call.isFinished) return;
       const auth = this.#auth;
       if (!auth.isEnabled) return failCall(call, "AuthNotEnabled");
-      const { revision } = auth;
-      const user = auth.user(request.name);
+      const { name, password } = request;
+      const user = auth.user(name);
       if (user?.options?.noPassword === true) return failCall(call, "NoPasswordUser");
-      this.#deps.passwords.verify(request.password, user?.password, (isRight) => {
-        if (isRight === undefined) failCall(call, "TooManyRequests");
-        else if (!isRight) failCall(call, "AuthFailed");
-        else this.#logIn(request, call, revision);
+      // A copy: the row is only valid until the backend changes.
+      const hash = user === undefined ? undefined : Uint8Array.from(user.password);
+      this.#passwords.verify({ name, password, hash }, call, (isRight) => {
+        if (isRight && hash !== undefined) this.#logIn(request, call, hash);
+        else failCall(call, "AuthFailed");
       });
     });
   }
 
-  /** @param checkedRevision of users and roles, when the password was looked at. */
+  /** @param checkedHash against which the password was checked. */
   #logIn(
     request: AuthenticateRequest,
     call: Call<AuthenticateRequest, AuthenticateResponse>,
-    checkedRevision: number,
+    checkedHash: Uint8Array,
   ): void {
     const value = newInternalAuthenticateRequest({ name: request.name, simpleToken: this.#deps.newSecret() });
     this.#server.propose(call.client.caller, { kind: "authenticate", value }, (settled) => {
       if (settled.kind === "failed") return failCall(call, settled.code);
       if (settled.kind !== "authenticated") fail(`a login was settled as ${settled.kind}`);
-      // The password may be another one by now.
-      if (settled.authRevision !== checkedRevision) return this.#authenticate(request, call);
-      this.#handOut(request.name, settled, call);
+      // The password may have changed meanwhile. Other changes do not send the login back to the end of the queue.
+      const hash = this.#auth.user(request.name)?.password ?? EMPTY_BYTES;
+      if (equalBytes(hash, checkedHash)) this.#handOut(request.name, settled, call);
+      else this.#authenticate(request, call);
     });
   }
 
@@ -184,7 +191,8 @@ export class AuthService {
     const header = newHeader(this.#server, revision);
     const { signedTokens } = this.#server;
     if (signedTokens === undefined) return call.respond({ header, token });
-    signedTokens.sign({ user, authRevision }, (signed) => {
+    const passwordStamp = this.#auth.accessOf(user)?.passwordStamp ?? 0;
+    signedTokens.sign({ user, authRevision, passwordStamp }, (signed) => {
       if (signed === undefined) failCall(call, "VerifyOnly");
       else call.respond({ header, token: signed });
     });
@@ -222,6 +230,13 @@ export class AuthService {
   /** False where the call has ended: it is not root's. */
   #isRoot<Req, Res>(call: Call<Req, Res>): boolean {
     return passes(call, () => checkRoot({ auth: this.#auth }, call.client.caller));
+  }
+
+  /** The gate has checked the caller by this member's state, which may have been behind. */
+  #asRoot<Req, Res>(call: Call<Req, Res>, go: () => void): void {
+    this.#upToDate(call, () => {
+      if (this.#isRoot(call)) go();
+    });
   }
 
   /** Goes on once this member has applied everything that was committed when the call came. */

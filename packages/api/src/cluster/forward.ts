@@ -24,6 +24,9 @@ export function forwardPromotion(
   done: (promotion: Promotion) => void,
 ): void {
   const deadlineMs = server.now() + server.limits.requestTimeoutMs;
+  // While auth is disabled nobody has checked the token. One that does not fit into a header is not valid.
+  const given = waiter.client.credentials.token;
+  const token = given !== undefined && /^[!-~]+$/.test(given) ? given : undefined;
   const again = (): void => {
     if (!waiter.isFinished && server.now() < deadlineMs) {
       server.timers.after(RETRY_MS, attempt);
@@ -41,12 +44,7 @@ export function forwardPromotion(
       return;
     }
     if (server.raft.lead === 0n) return again();
-    const request = {
-      path: `/members/promote/${id}`,
-      contentType: "",
-      body: new Uint8Array(0),
-      token: waiter.client.credentials.token,
-    };
+    const request = { path: `/members/promote/${id}`, contentType: "", body: new Uint8Array(0), token };
     server.askLeader(request, (answer) => {
       const promotion = answer === undefined ? undefined : understand(answer);
       if (promotion === undefined) again();

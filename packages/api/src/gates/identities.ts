@@ -3,7 +3,7 @@
  * which the machine keeps, or signed ones, which say themselves whom they stand for.
  */
 import { type Caller, NOBODY } from "@quorate/host";
-import { checkRoot, checkUser, type Machine } from "@quorate/machine";
+import { checkRoot, checkUser, type Login, type Machine } from "@quorate/machine";
 import type { Call, Client } from "../call/call.ts";
 import { faultOf } from "../call/checks.ts";
 import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
@@ -13,7 +13,7 @@ import type { Permission } from "../methods.ts";
 /** Told who calls; undefined where a token stands for nobody. */
 type Found = (caller: Caller | undefined) => void;
 
-/** A user who may call whatever has changed since: the revision is that of the moment in which it is asked for. */
+/** The user that a certificate names, whatever has changed since: the revision is that of the moment in which it is asked for. */
 class KnownUser implements Caller {
   readonly user: string;
   readonly #server: { readonly machine: Machine };
@@ -26,6 +26,33 @@ class KnownUser implements Caller {
   get authRevision(): number {
     return this.#server.machine.parts.auth.revision;
   }
+}
+
+/** The holder of a simple token. A call may wait, so the revision follows the store's only for as long as the login is not withdrawn. */
+class LoggedInUser implements Caller {
+  readonly user: string;
+  readonly passwordStamp: number;
+  readonly #server: { readonly machine: Machine };
+  #revision: number;
+
+  constructor({ user, passwordStamp }: Login, server: { readonly machine: Machine }) {
+    this.user = user;
+    this.passwordStamp = passwordStamp;
+    this.#server = server;
+    this.#revision = server.machine.parts.auth.revision;
+  }
+
+  get authRevision(): number {
+    const { auth } = this.#server.machine.parts;
+    if (this.#revision !== auth.revision && auth.isCurrent(this)) this.#revision = auth.revision;
+    return this.#revision;
+  }
+}
+
+/** Keeps the simple token of a long call from expiring until the call has ended. */
+export function keepLoggedIn({ machine }: EtcdServer, call: Pick<Call<never, unknown>, "client" | "isFinished">): void {
+  const { token } = call.client.credentials;
+  if (token !== undefined) machine.parts.auth.tokens?.keepAlive(token, call);
 }
 
 export class Identities {
@@ -47,7 +74,7 @@ export class Identities {
       if (call.isFinished) return failCall(call, "Timeout");
       if (caller === undefined) return failCall(call, "InvalidAuthToken");
       call.client = { ...call.client, caller };
-      if (permission === "keys") return go();
+      if (permission !== "user" && permission !== "root") return go();
       const fault = this.#faultOf(permission, caller);
       if (fault !== "PermissionDenied") return fault === undefined ? go() : failCall(call, fault);
       // The role may have been given a moment ago, on another member.
@@ -80,8 +107,8 @@ export class Identities {
     const index = indexOf(token);
     if (index === undefined) return found(undefined);
     const look = (): void => {
-      const user = this.#server.machine.parts.auth.tokens?.use(token);
-      found(user === undefined ? undefined : new KnownUser(user, this.#server));
+      const login = this.#server.machine.parts.auth.useToken(token);
+      found(login === undefined ? undefined : new LoggedInUser(login, this.#server));
     };
     if (index <= this.#server.raft.appliedIndex) return look();
     // Another member gave it out, and this one has not come so far.

@@ -8,7 +8,7 @@ import type { Call } from "../call/call.ts";
 import { failCall } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { Needs } from "../methods.ts";
-import { Identities } from "./identities.ts";
+import { Identities, keepLoggedIn } from "./identities.ts";
 import { LeaderGate } from "./leader-gate.ts";
 import { OpenStreams } from "./open-streams.ts";
 import { QuotaGate } from "./quota-gate.ts";
@@ -139,6 +139,7 @@ export class MethodRegistry {
       return false;
     }
     this.#onRequested(isStream, apiVersion);
+    if (isStream) keepLoggedIn(this.#server, call);
     return true;
   }
 

@@ -3,9 +3,8 @@
  * and are fetched there (forward.ts).
  */
 
-import { fail } from "@quorate/base";
-import { checkMayRead, checkMaySeeLease, checkMayUseLease, checkUser } from "@quorate/machine";
-import { keyRange } from "@quorate/mvcc";
+import { fail, latin1FromBytes } from "@quorate/base";
+import { checkMaySeeLease, checkMaySeeLeaseKeys, checkMayUseLease, checkUser } from "@quorate/machine";
 import {
   type LeaseGrantRequest,
   type LeaseGrantResponse,
@@ -138,9 +137,8 @@ export class LeaseService {
   #mayRead(keys: readonly Uint8Array[], call: Call<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>): boolean {
     const { auth } = this.#server.machine.parts;
     if (!auth.isEnabled) return true;
-    return passes(call, () => {
-      for (const key of keys) checkMayRead({ auth }, call.client.caller, keyRange(key));
-    });
+    const names = keys.map((key) => latin1FromBytes(key));
+    return passes(call, () => checkMaySeeLeaseKeys({ auth }, call.client.caller, names));
   }
 
   #leases(call: Call<LeaseLeasesRequest, LeaseLeasesResponse>): void {

@@ -8,7 +8,8 @@
  */
 import { bytesFromLatin1, concatBytes, equalBytes, fail } from "@quorate/base";
 import type { Caller } from "@quorate/host";
-import type { OpOutcome, TxnOutcome } from "@quorate/machine";
+import { checkMayWrite, checkUser, type OpOutcome, type TxnOutcome } from "@quorate/machine";
+import { keyRange } from "@quorate/mvcc";
 import {
   decodeKeyValue,
   type KeyValue,
@@ -18,7 +19,9 @@ import {
   type RequestOpRequest,
 } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
+import { faultOf } from "../call/checks.ts";
 import type { EtcdServer } from "../etcd-server.ts";
+import { keepLoggedIn } from "../gates/identities.ts";
 import { LeaderStreams } from "../gates/open-streams.ts";
 import type { WatchPump } from "../watch/pump.ts";
 import { CreationReads, oldestUnder, prefixOf, youngestUnder } from "./creation-reads.ts";
@@ -113,9 +116,11 @@ export class LockQueue {
     this.#began(call);
     const wait = new OlderKeysWait(entry, call, this, (waited) => {
       this.#ended();
-      if (waited.kind === "first") first(waited.revision);
-      else if (waited.kind === "lost") failInner(call, lost);
-      else refuse(waited.code);
+      if (waited.kind === "lost") return failInner(call, lost);
+      if (waited.kind === "failed") return refuse(waited.code);
+      const fault = this.#accessFault(entry);
+      if (fault === undefined) first(waited.revision);
+      else refuse(fault);
     });
     call.onCancel = () => {
       wait.close();
@@ -124,17 +129,31 @@ export class LockQueue {
     };
   }
 
-  /** Deletes a key that nobody waits with any more, unless another one has taken its place. */
-  leave(entry: Pick<Entry, "caller" | "key" | "created">, triesLeft: number = LEAVE_TRIES): void {
-    this.requests.propose(entry.caller, { kind: "txn", value: deleteIfSame(entry) }, (left) => {
+  /**
+   * Deletes a key that nobody waits with any more, unless another one has taken its place. The member does so in its own name: the caller was
+   * allowed to write the key, and by now may have an old token or no rights.
+   */
+  leave(entry: Pick<Entry, "key" | "created">, triesLeft: number = LEAVE_TRIES): void {
+    const { ofMembers } = this.server.machine.parts.auth;
+    this.requests.propose(ofMembers, { kind: "txn", value: deleteIfSame(entry) }, (left) => {
       if (left.kind !== "failed" || left.code === "Stopped" || triesLeft <= 1) return;
       this.server.timers.after(LEAVE_RETRY_MS, () => this.leave(entry, triesLeft - 1));
+    });
+  }
+
+  /** Why a caller who has waited may no longer have the key, by today's users and roles. */
+  #accessFault({ caller, key }: Entry): InnerFailure | undefined {
+    const { auth } = this.server.machine.parts;
+    return faultOf(() => {
+      checkUser({ auth }, caller);
+      checkMayWrite({ auth }, { user: caller.user, authRevision: auth.revision }, keyRange(key));
     });
   }
 
   #began<Req, Res>(call: Call<Req, Res>): void {
     const { timers, limits } = this.server;
     this.#waiting++;
+    keepLoggedIn(this.server, call);
     if (call.client.wantsLeader) this.#leaderCalls.add(call);
     this.#stopPolling ??= timers.every(limits.electionTimeoutMs, () => {
       this.#leaderCalls.poll(this.server.raft.lead !== 0n);

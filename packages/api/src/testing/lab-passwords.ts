@@ -5,7 +5,12 @@ import type { Passwords } from "../auth/ports.ts";
 const PREFIX = "hash of ";
 
 export const labPasswords: Passwords = {
-  hash: (password, done) => done(bytesFromLatin1(`${PREFIX}${encodeURI(password)}`)),
-  verify: (password, hash, done) =>
-    done(hash !== undefined && latin1FromBytes(hash) === `${PREFIX}${encodeURI(password)}`),
+  hash: (password, done) => {
+    done(bytesFromLatin1(`${PREFIX}${encodeURI(password)}`));
+    return () => {};
+  },
+  verify: (password, hash, done) => {
+    done(hash !== undefined && latin1FromBytes(hash) === `${PREFIX}${encodeURI(password)}`);
+    return () => {};
+  },
 };

@@ -37,11 +37,13 @@ class RememberingMember extends SingleMember {
 
 export class UsersLab extends ServiceLab {
   readonly server: RememberingMember;
+  readonly services: Services;
 
   constructor() {
     const server = new RememberingMember();
+    const made: Services[] = [];
     super(server, (registry) => {
-      new Services(registry, server, {
+      const services = new Services(registry, server, {
         sha1: unused,
         newSha256: unused,
         isServingWhileDefragmenting: true,
@@ -50,8 +52,10 @@ export class UsersLab extends ServiceLab {
         passwords: labPasswords,
         newSecret: () => "secret",
       });
+      made.push(services);
     });
     this.server = server;
+    this.services = made[0]!;
   }
 
   async addRole(name: string, permissions: readonly LabPermission[]): Promise<void> {

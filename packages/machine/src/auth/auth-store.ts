@@ -2,7 +2,7 @@
  * Users and roles, and whether requests need them: the owner of etcd's rows for that. What a user may do is worked out when it is first asked
  * for, and again after any change. The revision counts the changes; who was let in under an older one has to be looked at again.
  */
-import { type Backend, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
+import { type Backend, crc32c, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { keyRange } from "@quorate/mvcc";
 import {
   decodeRole,
@@ -19,7 +19,7 @@ import {
 import { AUTH_ENABLED_KEY } from "../schema.ts";
 import { openAuthRevision, saveAuthRevision } from "./auth-revision.ts";
 import { KeySpans } from "./key-spans.ts";
-import type { SimpleTokens } from "./simple-tokens.ts";
+import type { Login, SimpleTokens } from "./simple-tokens.ts";
 
 /** The user that must be there, and the role that may do everything. */
 export const ROOT = "root";
@@ -29,7 +29,13 @@ const MAX_NAME_BYTES = 1_978;
 const NOBODY = { user: "", authRevision: 0 };
 
 /** What a user may do. */
-export type Access = { readonly isRoot: boolean; readonly reads: KeySpans; readonly writes: KeySpans };
+export type Access = {
+  readonly isRoot: boolean;
+  readonly reads: KeySpans;
+  readonly writes: KeySpans;
+  /** Changes whenever the password is set: a checksum of its salted hash. Without the salt it is of no use for guessing. */
+  readonly passwordStamp: number;
+};
 
 export class AuthStore {
   readonly #backend: Backend;
@@ -61,6 +67,8 @@ export class AuthStore {
   enable(): void {
     this.#backend.put("auth", AUTH_ENABLED_KEY, Uint8Array.of(1));
     this.#isEnabled = true;
+    // Tokens are left only if this member skipped the entry that disabled auth, by a snapshot.
+    this.tokens?.clear();
   }
 
   disable(): void {
@@ -128,9 +136,28 @@ export class AuthStore {
       isRoot: user.roles.includes(ROOT),
       reads: spansOf(permissions, PermissionType.READ),
       writes: spansOf(permissions, PermissionType.WRITE),
+      passwordStamp: crc32c(user.password),
     };
     this.#access.set(name, access);
     return access;
+  }
+
+  /** Gives a simple token to a user who exists. */
+  logIn(token: string, user: string): void {
+    this.tokens?.assign(token, user, this.accessOf(user)?.passwordStamp);
+  }
+
+  /** Whose simple token it is. The password is compared too, because a snapshot skips the entries that revoke tokens. */
+  useToken(token: string): Login | undefined {
+    const login = this.tokens?.loginOf(token);
+    if (login === undefined || !this.isCurrent(login)) return undefined;
+    this.tokens?.use(token);
+    return login;
+  }
+
+  /** Whether the user still exists and has the password of this login. */
+  isCurrent({ user, passwordStamp }: Login): boolean {
+    return this.accessOf(user)?.passwordStamp === passwordStamp;
   }
 
   #changed(): void {

@@ -20,6 +20,8 @@ export type Requester = {
   readonly user: string;
   /** The auth store's revision under which the requester was let in; 0 for nobody. */
   readonly authRevision: number;
+  /** Of the password with which the requester logged in. Log entries, certificates and etcd's JWTs have none. */
+  readonly passwordStamp?: number;
 };
 
 /** Who knows which keys a lease has. */
@@ -28,16 +30,21 @@ export type LeaseKeys = { has(id: bigint): boolean; attachedTo(id: bigint): Read
 /** What permissions are judged by. */
 export type Judging = { readonly auth: AuthStore; readonly leases: LeaseKeys };
 
-/** @throws MachineError `UserEmpty`, `PermissionDenied`. */
-export function checkRoot({ auth }: Pick<Judging, "auth">, { user }: Requester): void {
-  if (!auth.isEnabled) return;
-  if (user === "") throw new MachineError("UserEmpty");
-  if (auth.accessOf(user)?.isRoot !== true) throw new MachineError("PermissionDenied");
+/** A user with the role root. @throws MachineError as `checkUser`. */
+export function checkRoot({ auth }: Pick<Judging, "auth">, requester: Requester): void {
+  checkUser({ auth }, requester);
+  if (auth.isEnabled && !hasRootRole(auth, requester)) throw new MachineError("PermissionDenied");
 }
 
-/** A user, whoever it is. @throws MachineError `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
+/**
+ * Any user who exists. Changes to other users and to roles do not matter: as in etcd, only access to keys needs the current revision.
+ * @throws MachineError `UserEmpty`, `PermissionDenied`, and `AuthOldRevision` if the login has been withdrawn.
+ */
 export function checkUser({ auth }: Pick<Judging, "auth">, requester: Requester): void {
-  if (auth.isEnabled) accessOf(auth, requester);
+  if (!auth.isEnabled) return;
+  if (requester.user === "") throw new MachineError("UserEmpty");
+  checkPassword(auth, requester);
+  if (auth.accessOf(requester.user) === undefined) throw new MachineError("PermissionDenied");
 }
 
 /** @throws MachineError `UserEmpty`, `AuthOldRevision`, `PermissionDenied`, as all that follow. */
@@ -56,16 +63,24 @@ export function checkMayWrite({ auth }: Pick<Judging, "auth">, requester: Reques
 /** A lease is in the hands of who may write all its keys: revoking it deletes them. */
 export function checkMayUseLease(judging: Judging, requester: Requester, id: bigint): void {
   const { auth, leases } = judging;
-  if (!auth.isEnabled || !leases.has(id)) return;
-  if (requester.user !== "" && auth.accessOf(requester.user)?.isRoot === true) return;
+  if (!auth.isEnabled || !leases.has(id) || hasRootRole(auth, requester)) return;
   for (const key of leases.attachedTo(id)) checkMayWrite(judging, requester, oneKey(key));
 }
 
 /** Whoever may read all its keys may know which they are. */
 export function checkMaySeeLease(judging: Judging, requester: Requester, id: bigint): void {
   const { auth, leases } = judging;
-  if (!auth.isEnabled || !leases.has(id)) return;
-  for (const key of leases.attachedTo(id)) checkMayRead(judging, requester, oneKey(key));
+  if (leases.has(id)) checkMaySeeLeaseKeys({ auth }, requester, leases.attachedTo(id));
+}
+
+/** As in etcd, root may see them however old its token's revision is. */
+export function checkMaySeeLeaseKeys(
+  { auth }: Pick<Judging, "auth">,
+  requester: Requester,
+  keys: Iterable<string>,
+): void {
+  if (!auth.isEnabled || hasRootRole(auth, requester)) return;
+  for (const key of keys) checkMayRead({ auth }, requester, oneKey(key));
 }
 
 export function checkMayRange(judging: Judging, requester: Requester, { key, rangeEnd }: RangeRequest): void {
@@ -129,6 +144,16 @@ function accessOf(auth: AuthStore, { user, authRevision }: Requester): Access {
   const access = auth.accessOf(user);
   if (access === undefined) throw new MachineError("PermissionDenied");
   return access;
+}
+
+function hasRootRole(auth: AuthStore, { user }: Requester): boolean {
+  return auth.accessOf(user)?.isRoot === true;
+}
+
+/** A login ends with its password. One that is newer than this member's state cannot be compared with it. */
+function checkPassword(auth: AuthStore, { user, authRevision, passwordStamp }: Requester): void {
+  if (passwordStamp === undefined || authRevision >= auth.revision) return;
+  if (!auth.isCurrent({ user, passwordStamp })) throw new MachineError("AuthOldRevision");
 }
 
 function oneKey(key: string): KeyRange {

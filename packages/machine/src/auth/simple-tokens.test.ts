@@ -19,6 +19,23 @@ describe("machine/auth/simple-tokens", () => {
     assert.deepEqual([tokens.use("used"), tokens.size], [undefined, 0]);
   });
 
+  it("keeps a token while one of its streams is open, and for its TTL afterwards", () => {
+    const tokens = new SimpleTokens(5_000);
+    const streams = [{ isFinished: false }, { isFinished: false }];
+    for (const stream of streams) tokens.keepAlive("t", stream);
+    tokens.assign("t", "alice");
+    for (const [i, stream] of streams.entries()) {
+      tokens.advance((i + 1) * 60_000);
+      assert.equal(tokens.size, 1);
+      stream.isFinished = true;
+    }
+    tokens.advance(124_000);
+    tokens.advance(128_999);
+    assert.equal(tokens.size, 1);
+    tokens.advance(129_000);
+    assert.equal(tokens.size, 0);
+  });
+
   it("ends all tokens of a user, or of everybody", () => {
     const tokens = new SimpleTokens(1_000);
     for (const [token, user] of [

@@ -1,5 +1,6 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
+import { stat } from "node:fs/promises";
 import { after, describe, it } from "node:test";
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import { NodePasswords } from "./node-passwords.ts";
@@ -34,8 +35,21 @@ describe("server/auth/node-passwords", () => {
     assert.deepEqual(await Promise.all([verify("allmine", OF_GO), verify("allyours", OF_GO)]), [true, false]);
   });
 
-  it("refuses at once what would have to wait too long", async () => {
-    const answers = await Promise.all(Array.from({ length: 150 }, () => hash("x")));
-    assert.equal(answers.filter((answer) => answer === undefined).length, 50);
+  it("drops work that is cancelled while it waits or runs", async () => {
+    const answers = [];
+    const cancels = Array.from({ length: 10 }, (_, i) => passwords.hash("x", () => answers.push(i)));
+    for (const cancel of cancels) cancel();
+    await hash("x");
+    assert.deepEqual(answers, []);
+  });
+
+  it("leaves threads of the pool to disk work", async () => {
+    let hashed = 0;
+    const hashes = Array.from({ length: 100 }, () => hash("x").then(() => hashed++));
+    await Promise.race(hashes);
+    await stat(import.meta.dirname);
+    // In one queue with them, the file operation would end after nearly all.
+    assert.ok(hashed < 90, `${hashed} passwords were hashed first`);
+    await Promise.all(hashes);
   });
 });

@@ -1,30 +1,47 @@
-/** Hashes passwords as etcd does, with bcrypt, in Node's thread pool: each takes a tenth of a second, and the event loop has no time for that. */
+/**
+ * Hashes passwords with bcrypt, as etcd does, in Node's thread pool: each takes a tenth of a second. Only a few run at a time, in the order of
+ * arrival, so logins leave threads for disk work and a core for the event loop.
+ */
+import { availableParallelism } from "node:os";
 import type { Passwords } from "@quorate/api";
-import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
+import { bytesFromLatin1, type Cancel, latin1FromBytes, messageOf } from "@quorate/base";
 
 type Bcrypt = typeof import("@node-rs/bcrypt");
+type Job = () => Promise<void>;
 
-/** Passwords that may wait; at a tenth of a second each more would wait longer than a request may take. */
-const MAX_WAITING = 100;
+/** Half of the four threads that the pool has by default. */
+const MAX_RUNNING = availableParallelism() > 2 ? 2 : 1;
+
+// All members of a process share the pool, so they share the queue.
+const waiting = new Set<Job>();
+let running = 0;
+
+function runWaiting(): void {
+  for (const job of waiting) {
+    if (running >= MAX_RUNNING) return;
+    waiting.delete(job);
+    running++;
+    void job().finally(() => {
+      running--;
+      runWaiting();
+    });
+  }
+}
 
 export class NodePasswords implements Passwords {
   readonly #cost: number;
   /** Loaded for the first password: most clusters have none. */
   #bcrypt: Promise<Bcrypt> | undefined = undefined;
-  /** Done when the last one is: they are hashed one after the other, so that guesses leave the processor to others. */
-  #last: Promise<unknown> = Promise.resolve();
-  #waiting = 0;
-  /** Stands for users that are not there. */
-  #nobodysHash: string | undefined = undefined;
-  #isClosed = false;
+  /** The jobs whose results are still wanted. */
+  readonly #wanted = new Set<Job>();
 
   /** @param cost of new hashes, as bcrypt counts it: one more takes twice as long. */
   constructor(cost: number) {
     this.#cost = cost;
   }
 
-  hash(password: string, done: (hash: Uint8Array | undefined) => void): void {
-    this.#enqueue(async (bcrypt) => {
+  hash(password: string, done: (hash: Uint8Array | Error) => void): Cancel {
+    return this.#enqueue(async (bcrypt) => {
       const hash = await bcrypt.hash(password, this.#cost);
       // As etcd writes it; both names mean the same.
       return bytesFromLatin1(hash.replace(/^\$2y\$/, "$2a$"));
@@ -32,30 +49,33 @@ export class NodePasswords implements Passwords {
   }
 
   /** Without a hash the answer is no, after the same time. */
-  verify(password: string, hash: Uint8Array | undefined, done: (isRight: boolean | undefined) => void): void {
-    this.#enqueue(async (bcrypt) => {
+  verify(password: string, hash: Uint8Array | undefined, done: (isRight: boolean | Error) => void): Cancel {
+    return this.#enqueue(async (bcrypt) => {
       if (hash !== undefined) return bcrypt.verify(password, latin1FromBytes(hash));
-      this.#nobodysHash ??= await bcrypt.hash("", this.#cost);
-      await bcrypt.verify(password, this.#nobodysHash);
+      await bcrypt.hash(password, this.#cost);
       return false;
     }, done);
   }
 
-  /** What still waits is answered with undefined. */
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    await this.#last;
+  /** Drops all jobs. Their calls have ended with the member's ports. */
+  close(): Promise<void> {
+    for (const job of this.#wanted) waiting.delete(job);
+    this.#wanted.clear();
+    return Promise.resolve();
   }
 
-  #enqueue<T>(work: (bcrypt: Bcrypt) => Promise<T>, done: (answer: T | undefined) => void): void {
-    if (this.#waiting >= MAX_WAITING) return done(undefined);
-    this.#waiting++;
-    this.#bcrypt ??= import("@node-rs/bcrypt");
-    const loaded = this.#bcrypt;
-    this.#last = this.#last.then(async () => {
-      const answer = this.#isClosed ? undefined : await work(await loaded);
-      this.#waiting--;
-      done(answer);
-    });
+  #enqueue<T>(work: (bcrypt: Bcrypt) => Promise<T>, done: (result: T | Error) => void): Cancel {
+    const job: Job = async () => {
+      this.#bcrypt ??= import("@node-rs/bcrypt");
+      const result = await this.#bcrypt.then(work).catch((error: unknown) => new Error(messageOf(error)));
+      if (this.#wanted.delete(job)) done(result);
+    };
+    this.#wanted.add(job);
+    waiting.add(job);
+    runWaiting();
+    return () => {
+      this.#wanted.delete(job);
+      waiting.delete(job);
+    };
   }
 }

@@ -1,21 +1,26 @@
-/** JSON Web Tokens as etcd makes them: signed, with the user's name and the revision of users and roles at which they logged in. */
+/**
+ * JSON Web Tokens as etcd makes them: signed, with the user's name and the revision of users and roles at which they logged in. Ours also
+ * carry a stamp of the password, which etcd ignores. No token, however malformed, causes an exception.
+ */
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import type { SignedTokens } from "@quorate/api";
 import { bytesFromLatin1 } from "@quorate/base";
-import type { Caller } from "@quorate/host";
+import type { Requester } from "@quorate/machine";
 import type { JwtTokens } from "../config/auth.ts";
+import { isSignatureOf, signatureOf } from "./node-jws.ts";
 
 /** Tokens that were verified lately: a client sends the same one with each of its calls. */
 const MAX_KNOWN = 1_024;
+const MS = 1_000;
+const THREE_PARTS = /^([\w-]+)\.([\w-]+)\.([\w-]+)$/;
 
-type Known = { readonly caller: Caller; readonly expiryMs: number };
+type Known = { readonly caller: Requester; readonly expiryMs: number };
+type Fields = Readonly<Record<string, unknown>>;
 
 export class NodeSignedTokens implements SignedTokens {
   readonly #options: JwtTokens;
   readonly #signing: KeyObject | undefined;
   readonly #verifying: KeyObject;
-  /** Most members have no use for it, and its many modules take their time. */
-  readonly #jose = import("jose");
   readonly #known = new Map<string, Known>();
 
   /** @param options whose keys the configuration has found to be fit. */
@@ -29,12 +34,12 @@ export class NodeSignedTokens implements SignedTokens {
     this.#verifying = isSecret ? readPrivate(privateKey) : createPublicKey(publicKey ?? privateKey);
   }
 
-  sign(caller: Caller, done: (token: string | undefined) => void): void {
+  sign(caller: Requester, done: (token: string | undefined) => void): void {
     if (this.#signing === undefined) return done(undefined);
     this.#write(caller, this.#signing).then(done, () => done(undefined));
   }
 
-  verify(token: string, done: (caller: Caller | undefined) => void): void {
+  verify(token: string, done: (caller: Requester | undefined) => void): void {
     const known = this.#known.get(token);
     if (known !== undefined && known.expiryMs > Date.now()) return done(known.caller);
     this.#known.delete(token);
@@ -43,29 +48,29 @@ export class NodeSignedTokens implements SignedTokens {
         if (found !== undefined) this.#remember(token, found);
         done(found?.caller);
       },
-      async (error: unknown) => {
-        const { errors } = await this.#jose;
-        if (!(error instanceof errors.JOSEError)) throw error;
-        done(undefined);
-      },
+      () => done(undefined),
     );
   }
 
-  async #write({ user: username, authRevision: revision }: Caller, key: KeyObject): Promise<string> {
-    const { SignJWT } = await this.#jose;
+  async #write({ user, authRevision, passwordStamp }: Requester, key: KeyObject): Promise<string> {
     const { signMethod: alg, ttlMs } = this.#options;
-    return new SignJWT({ username, revision })
-      .setProtectedHeader({ alg, typ: "JWT" })
-      .setExpirationTime(new Date(Date.now() + ttlMs))
-      .sign(key);
+    const exp = Math.floor((Date.now() + ttlMs) / MS);
+    const claims = { username: user, revision: authRevision, exp, password_stamp: passwordStamp };
+    const signed = `${encodePart({ alg, typ: "JWT" })}.${encodePart(claims)}`;
+    const signature = await signatureOf(alg, key, Buffer.from(signed));
+    return `${signed}.${signature.toString("base64url")}`;
   }
 
+  /** Nothing is parsed before the signature is verified, with the configured method. @throws for some invalid tokens. */
   async #read(token: string): Promise<Known | undefined> {
-    const { jwtVerify } = await this.#jose;
-    const { payload } = await jwtVerify(token, this.#verifying, { algorithms: [this.#options.signMethod] });
-    const { username: user, revision: authRevision, exp } = payload;
-    if (typeof user !== "string" || typeof authRevision !== "number") return undefined;
-    return { caller: { user, authRevision }, expiryMs: exp === undefined ? Number.POSITIVE_INFINITY : exp * 1_000 };
+    const { signMethod } = this.#options;
+    const [, header, claims, signature] = THREE_PARTS.exec(token) ?? [];
+    if (header === undefined || claims === undefined || signature === undefined) return undefined;
+    const signed = Buffer.from(`${header}.${claims}`);
+    if (!(await isSignatureOf(signMethod, this.#verifying, signed, Buffer.from(signature, "base64url"))))
+      return undefined;
+    const { alg } = decodePart(header);
+    return alg === signMethod ? knownOf(decodePart(claims), Date.now()) : undefined;
   }
 
   #remember(token: string, known: Known): void {
@@ -73,4 +78,23 @@ export class NodeSignedTokens implements SignedTokens {
     if (this.#known.size >= MAX_KNOWN && oldest !== undefined) this.#known.delete(oldest);
     this.#known.set(token, known);
   }
+}
+
+function encodePart(fields: Fields): string {
+  return Buffer.from(JSON.stringify(fields)).toString("base64url");
+}
+
+function decodePart(part: string): Fields {
+  return { ...(JSON.parse(Buffer.from(part, "base64url").toString()) as Fields) };
+}
+
+/** Undefined unless the claims name a user and hold now. */
+function knownOf(claims: Fields, nowMs: number): Known | undefined {
+  const { username: user, revision, password_stamp: passwordStamp, exp = Number.POSITIVE_INFINITY, nbf = 0 } = claims;
+  if (typeof user !== "string" || typeof revision !== "number" || revision < 0) return undefined;
+  if (typeof exp !== "number" || typeof nbf !== "number" || nowMs >= exp * MS || nowMs < nbf * MS) return undefined;
+  // Other issuers write any number, and a log entry takes safe integers only.
+  const authRevision = Math.min(Math.floor(revision), Number.MAX_SAFE_INTEGER);
+  const caller = typeof passwordStamp === "number" ? { user, authRevision, passwordStamp } : { user, authRevision };
+  return { caller, expiryMs: exp * MS };
 }

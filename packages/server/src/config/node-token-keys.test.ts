@@ -24,6 +24,8 @@ const SECRET = new Uint8Array([0, 10, 128, 255]);
 const FILES = new Map<string, string | Uint8Array>([
   ...pems("rsa", rsa),
   ...pems("other", generateKeyPairSync("rsa", { modulusLength: 2_048 })),
+  ...pems("512", generateKeyPairSync("rsa", { modulusLength: 512 })),
+  ...pems("1024", generateKeyPairSync("rsa", { modulusLength: 1_024 })),
   ...pems("ec", ec),
   ...pems("ed", ed),
   ["ec.crt", createCertificateAuthority("ca").issue("member").cert],
@@ -51,6 +53,8 @@ const REFUSED = [
   ["jwt,sign-method=RS256,priv-key=words", ""],
   ["jwt,sign-method=RS256,priv-key=ec.key", ""],
   ["jwt,sign-method=RS256,pub-key=rsa.key", ""],
+  ["jwt,sign-method=RS256,priv-key=512.key", "auth: the key of priv-key has 512 bits", "ours"],
+  ["jwt,sign-method=PS512,pub-key=1024.pub", "auth: the key of pub-key has 1024 bits", "ours"],
   ["jwt,sign-method=ES384,priv-key=ec.key", "", "ours"],
 ] as const;
 
@@ -73,6 +77,7 @@ describe("server/config/node-token-keys", () => {
   it("reads the keys of every method", () => {
     for (const [options, expected] of [
       ["sign-method=RS256,pub-key=rsa.pub,priv-key=rsa.key,ttl=10m", { ttlMs: 600_000, signMethod: "RS256" }],
+      ["sign-method=RS256,priv-key=1024.key", { ttlMs: 300_000, signMethod: "RS256" }],
       ["sign-method=PS512,pub-key=rsa.pub", { ttlMs: 300_000, signMethod: "PS512" }],
       ["sign-method=ES256,priv-key=ec.key,ttl=", { ttlMs: 300_000, signMethod: "ES256" }],
       ["sign-method=ES256,pub-key=ec.crt", { ttlMs: 300_000, signMethod: "ES256" }],

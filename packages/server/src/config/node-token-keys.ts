@@ -2,7 +2,12 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import type { JwtTokens, SignMethod } from "./auth.ts";
 
-type KeyRule = { readonly type: string; readonly called: string; readonly curve?: string };
+type KeyRule = { readonly type: string; readonly called: string; readonly curve?: string; readonly minBits?: number };
+
+/** Go, and so etcd, signs and verifies with no shorter RSA key. */
+const MIN_RSA_BITS = 1_024;
+/** PSS needs room for the hash, a salt of the same length and two bytes (RFC 8017, 9.1.1). */
+const MIN_PS512_BITS = 1_034;
 
 /** What a method signs with; undefined: a secret of any bytes. */
 function ruleOf(method: SignMethod): KeyRule | undefined {
@@ -20,7 +25,7 @@ function ruleOf(method: SignMethod): KeyRule | undefined {
     case "EdDSA":
       return { type: "ed25519", called: "Ed25519" };
     default:
-      return { type: "rsa", called: "RSA" };
+      return { type: "rsa", called: "RSA", minBits: method === "PS512" ? MIN_PS512_BITS : MIN_RSA_BITS };
   }
 }
 
@@ -45,7 +50,11 @@ function publicKeyIn(text: string): KeyObject {
 }
 
 /** The key of an option, or what is wrong with it. */
-function read(option: string, readKey: () => KeyObject, { type, called, curve }: KeyRule): KeyObject | string {
+function read(
+  option: string,
+  readKey: () => KeyObject,
+  { type, called, curve, minBits = 0 }: KeyRule,
+): KeyObject | string {
   let key: KeyObject;
   try {
     key = readKey();
@@ -53,7 +62,9 @@ function read(option: string, readKey: () => KeyObject, { type, called, curve }:
     return `auth: the file of ${option} holds no key that can be read: ${(error as Error).message}`;
   }
   if (key.asymmetricKeyType !== type) return `auth: the key of ${option} is not a valid ${called} key`;
-  const { namedCurve } = key.asymmetricKeyDetails ?? {};
+  const { namedCurve, modulusLength: bits = 0 } = key.asymmetricKeyDetails ?? {};
+  if (bits < minBits)
+    return `auth: the key of ${option} has ${bits} bits, and the sign-method needs at least ${minBits}`;
   if (curve === undefined || namedCurve === curve) return key;
   return `auth: the key of ${option} is on the curve ${namedCurve}, and the sign-method needs ${curve}`;
 }

@@ -2,8 +2,8 @@
  * Users who send their name and password with every request, as `curl --user` does. The first request logs them in, and later ones go on with
  * its token for as long as that is good: a password is made slow to check on purpose.
  */
-import { type Digest, MessageCall, NO_CREDENTIALS, StatusCode } from "@quorate/api";
-import { base64Decode, toHex } from "@quorate/base";
+import { type Digest, MessageCall, NO_CREDENTIALS, SharedWork, StatusCode } from "@quorate/api";
+import { base64Decode, type Cancel, toHex } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
 import {
   AuthService,
@@ -25,57 +25,65 @@ export type LoginOutcome =
 
 type Found = (outcome: LoginOutcome) => void;
 
-/** A login: its token, or who waits for it. */
-type Login = { token: string | undefined; readonly waiting: Found[] };
-
 export type BasicUser = { readonly name: string; readonly password: string };
 
 export class BasicLogins {
   readonly #methods: HttpMethods;
   readonly #newSha256: () => Digest;
-  /** By a digest of name and password, the one that was used last at the end. */
-  readonly #logins = new Map<string, Login>();
+  /** By a digest of name and password, the one that was used last at the end. Wrong guesses never get here, so they evict nobody. */
+  readonly #tokens = new Map<string, string>();
+  readonly #pending = new SharedWork<LoginOutcome>();
 
   constructor(methods: HttpMethods, newSha256: () => Digest) {
     this.#methods = methods;
     this.#newSha256 = newSha256;
   }
 
-  /** Finds a token for a user: at once, or after a login. */
-  logIn(user: BasicUser, found: Found): void {
+  /** Finds a token for a user: at once, or after a login. Returns a function that gives up. */
+  logIn(user: BasicUser, found: Found): Cancel {
     const digest = this.#newSha256();
     digest.update(encodeUtf8(`${user.name}:${user.password}`));
     const id = toHex(digest.digest());
-    const known = this.#logins.get(id);
-    if (known === undefined) return this.#begin(id, user, found);
-    const { token } = known;
-    if (token === undefined) return void known.waiting.push(found);
-    this.#logins.delete(id);
-    this.#logins.set(id, known);
+    const token = this.#tokens.get(id);
+    if (token === undefined) return this.#begin(id, user, found);
+    this.#remember(id, token);
+    let isWanted = true;
+    let cancel: Cancel | undefined;
     this.#methods.identities.confirm(token, (isGood) => {
+      if (!isWanted) return;
       if (isGood) return found({ kind: "token", token });
-      // Somebody else may have found out before, and have begun anew.
-      if (this.#logins.get(id) === known) this.#logins.delete(id);
-      this.logIn(user, found);
+      // Another request may have a new token already.
+      if (this.#tokens.get(id) === token) this.#tokens.delete(id);
+      cancel = this.logIn(user, found);
     });
+    return () => {
+      isWanted = false;
+      cancel?.();
+    };
   }
 
-  #begin(id: string, user: BasicUser, found: Found): void {
-    const login: Login = { token: undefined, waiting: [found] };
-    this.#logins.set(id, login);
-    const [oldest] = this.#logins.keys();
-    if (this.#logins.size > MAX_LOGINS && oldest !== undefined) this.#logins.delete(oldest);
-    this.#authenticate(user, (outcome) => {
-      if (outcome.kind === "token") login.token = outcome.token;
-      else if (this.#logins.get(id) === login) this.#logins.delete(id);
-      for (const tell of login.waiting.splice(0)) tell(outcome);
-    });
+  #begin(id: string, user: BasicUser, found: Found): Cancel {
+    const start = (done: Found): Cancel =>
+      this.#authenticate(user, (outcome) => {
+        if (outcome.kind === "token") this.#remember(id, outcome.token);
+        done(outcome);
+      });
+    return this.#pending.join(id, start, found);
   }
 
-  #authenticate(user: BasicUser, found: Found): void {
+  #remember(id: string, token: string): void {
+    this.#tokens.delete(id);
+    this.#tokens.set(id, token);
+    const [oldest] = this.#tokens.keys();
+    if (this.#tokens.size > MAX_LOGINS && oldest !== undefined) this.#tokens.delete(oldest);
+  }
+
+  #authenticate(user: BasicUser, found: Found): Cancel {
     const method = this.#methods.find(AuthService.authenticate.path);
-    if (method === undefined)
-      return found({ kind: "failed", code: StatusCode.Unimplemented, message: "no logins here" });
+    if (method === undefined) {
+      found({ kind: "failed", code: StatusCode.Unimplemented, message: "no logins here" });
+      return () => {};
+    }
     let token = "";
     const sink = {
       message: (bytes: Uint8Array) => {
@@ -89,6 +97,7 @@ export class BasicLogins {
     const client = { caller: NOBODY, credentials: NO_CREDENTIALS, apiVersion: "unknown", wantsLeader: false };
     const call = new MessageCall(method, sink, { client, maxQueuedBytes: Number.POSITIVE_INFINITY });
     call.take(encodeAuthenticateRequest(user));
+    return () => call.cancel();
   }
 }
 

@@ -73,7 +73,7 @@ export async function openHttpLab(
       ...labPasswords,
       verify: (password, hash, done) => {
         verified.push(password);
-        labPasswords.verify(password, hash, done);
+        return labPasswords.verify(password, hash, done);
       },
     },
     newSecret: () => "secret",

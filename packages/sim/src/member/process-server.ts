@@ -82,8 +82,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       sha1,
       newSha256,
       isServingWhileDefragmenting: true,
-      // Nobody has a password here: users are not asked for.
-      passwords: { hash: (_password, done) => done(undefined), verify: (_password, _hash, done) => done(undefined) },
+      passwords: { hash: noPasswords, verify: noPasswords },
       newSecret: () => "",
       unixSeconds: deps.unixSeconds,
       random: () => deps.random.below(1_000) / 1_000,
@@ -200,4 +199,8 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       downgradeEnabled: () => fail("nobody asks for downgrades over the peer port"),
     };
   }
+}
+
+function noPasswords(): never {
+  throw new Error("simulated clients have no passwords");
 }

@@ -1,0 +1,69 @@
+/**
+ * Calls that wait for bcrypt. A call waits until its client gives up, and is then dropped. The queue is bounded, and equal logins share one
+ * check, because a fleet of clients that reconnects usually has one user.
+ */
+import { type Cancel, latin1FromBytes } from "@quorate/base";
+import type { Call } from "../call/call.ts";
+import { StatusCode } from "../call/status-code.ts";
+import { failCall } from "../call/statuses.ts";
+import type { Passwords } from "./ports.ts";
+import { SharedWork } from "./shared-work.ts";
+
+export const MAX_WAITING_CALLS = 4_096;
+/** Of the names and passwords of all waiting calls. */
+const MAX_WAITING_CHARS = 16 * 1024 * 1024;
+
+type Waiter = Pick<Call<never, unknown>, "fail" | "onCancel">;
+type Attempt = { readonly name: string; readonly password: string; readonly hash: Uint8Array | undefined };
+
+export class PasswordQueue {
+  readonly #passwords: Passwords;
+  readonly #checks = new SharedWork<boolean | Error>();
+  #calls = 0;
+  #chars = 0;
+
+  constructor(passwords: Passwords) {
+    this.#passwords = passwords;
+  }
+
+  /** `go` is not called if the call ends first. */
+  hash(password: string, call: Waiter, go: (hash: Uint8Array) => void): void {
+    this.#wait<Uint8Array>(call, password.length, (done) => this.#passwords.hash(password, done), go);
+  }
+
+  /** `go` is not called if the call ends first. */
+  verify({ name, password, hash }: Attempt, call: Waiter, go: (isRight: boolean) => void): void {
+    // With the name in the key, unknown users share no more checks than known ones, so timing does not tell them apart.
+    const key = JSON.stringify([name, password, hash && latin1FromBytes(hash)]);
+    const check = (done: (isRight: boolean | Error) => void): Cancel => this.#passwords.verify(password, hash, done);
+    this.#wait<boolean>(call, key.length, (done) => this.#checks.join(key, check, done), go);
+  }
+
+  #wait<T>(
+    call: Waiter,
+    chars: number,
+    start: (done: (result: T | Error) => void) => Cancel,
+    go: (result: T) => void,
+  ): void {
+    if (this.#calls >= MAX_WAITING_CALLS || this.#chars + chars > MAX_WAITING_CHARS) {
+      return failCall(call, "TooManyRequests");
+    }
+    this.#calls++;
+    this.#chars += chars;
+    const leave = (): void => {
+      call.onCancel = () => {};
+      this.#calls--;
+      this.#chars -= chars;
+    };
+    let cancel: Cancel | undefined;
+    call.onCancel = () => {
+      leave();
+      cancel?.();
+    };
+    cancel = start((result) => {
+      leave();
+      if (result instanceof Error) call.fail(StatusCode.Unknown, `quorate: bcrypt failed: ${result.message}`);
+      else go(result);
+    });
+  }
+}

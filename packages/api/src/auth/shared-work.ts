@@ -1,0 +1,32 @@
+/** Slow work that several callers ask for at the same time is done once, and is cancelled when the last of them gives up. */
+import type { Cancel } from "@quorate/base";
+
+type Done<T> = (result: T) => void;
+type Job<T> = { readonly waiters: Set<{ readonly done: Done<T> }>; cancel: Cancel };
+
+export class SharedWork<T> {
+  readonly #jobs = new Map<string, Job<T>>();
+
+  /** Waits for the job of `key`, which `start` begins unless it runs already. Returns a function that stops waiting. */
+  join(key: string, start: (done: Done<T>) => Cancel, done: Done<T>): Cancel {
+    const running = this.#jobs.get(key);
+    const job: Job<T> = running ?? { waiters: new Set(), cancel: () => {} };
+    const waiter = { done };
+    job.waiters.add(waiter);
+    if (running === undefined) {
+      this.#jobs.set(key, job);
+      job.cancel = start((result) => this.#finish(key, job, result));
+    }
+    return () => {
+      if (!job.waiters.delete(waiter) || job.waiters.size > 0 || this.#jobs.get(key) !== job) return;
+      this.#jobs.delete(key);
+      job.cancel();
+    };
+  }
+
+  #finish(key: string, job: Job<T>, result: T): void {
+    if (this.#jobs.get(key) === job) this.#jobs.delete(key);
+    for (const { done } of job.waiters) done(result);
+    job.waiters.clear();
+  }
+}
