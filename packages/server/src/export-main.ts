@@ -4,6 +4,7 @@ import { readExportCommand } from "./export/command.ts";
 import { exportMember } from "./export/node-export.ts";
 import { formatSummary } from "./export/summary.ts";
 import { Progress } from "./progress.ts";
+import { errorText } from "./terminal-text.ts";
 
 const EXIT_FAILED = 1;
 
@@ -30,7 +31,7 @@ async function main(argv: readonly string[]): Promise<void> {
 }
 
 function fail(problem: string, exitCode: number): void {
-  process.stderr.write(`Error: ${problem}\n`);
+  process.stderr.write(errorText(problem));
   process.exitCode = exitCode;
 }
 

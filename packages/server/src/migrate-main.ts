@@ -4,6 +4,7 @@ import { readMigrateCommand } from "./migrate/command.ts";
 import { lookAtCluster } from "./migrate/node-look.ts";
 import { formatReport, reportOn } from "./migrate/report.ts";
 import { nodeTlsHost } from "./proxy/node-tls-host.ts";
+import { errorText } from "./terminal-text.ts";
 
 const EXIT_MEND = 1;
 const EXIT_BLIND = 2;
@@ -31,7 +32,7 @@ async function main(argv: readonly string[]): Promise<void> {
 }
 
 function fail(problem: string): void {
-  process.stderr.write(`Error: ${problem}\n`);
+  process.stderr.write(errorText(problem));
   process.exitCode = EXIT_BLIND;
 }
 

@@ -4,6 +4,8 @@ import type { LogLevel, StructuredLogger } from "./log/logger.ts";
 import { openLog } from "./log/node-log.ts";
 import { endBySignal } from "./node-end-by-signal.ts";
 import { tellSystemd } from "./node-systemd.ts";
+import { redactCommandLine } from "./secrets.ts";
+import { errorText } from "./terminal-text.ts";
 
 export type FrontCommand<R> =
   | { readonly kind: "print"; readonly text: string }
@@ -37,7 +39,7 @@ export async function runFront<R>(command: FrontCommand<R>, { caller, start, exi
     case "start": {
       const log = openLog({ level: command.logLevel ?? "info", format: "json", outputs: ["stderr"] });
       const logger = log.logger.from(caller);
-      logger.info("Running: ", { args: process.argv.slice(1) });
+      logger.info("Running: ", { args: redactCommandLine(process.argv.slice(1)) });
       try {
         endOnSignals(await tellSystemd(start(command.request, logger), { logger, env: process.env }), exit);
       } catch (error) {
@@ -65,6 +67,6 @@ function endOnSignals({ stop = () => Promise.resolve() }: RunningFront, exit: (c
 }
 
 function fail(problem: string): void {
-  process.stderr.write(`Error: ${problem}\n`);
+  process.stderr.write(errorText(problem));
   process.exitCode = EXIT_FAILED;
 }

@@ -1,4 +1,5 @@
 /** Tells people how far a long piece of work is: on a terminal one line that changes, elsewhere a line for every tenth of it. */
+import { printableLines } from "./terminal-text.ts";
 
 /** What is shorter is done before anybody could read it. */
 const LONG_BYTES = 64 * 1024 * 1024;
@@ -28,7 +29,7 @@ export class Progress {
 
   /** A line of its own. */
   say(line: string): void {
-    this.#output.write(`${this.#isLineOpen ? "\n" : ""}${line}\n`);
+    this.#output.write(`${this.#isLineOpen ? "\n" : ""}${printableLines(line)}\n`);
     this.#isLineOpen = false;
   }
 }

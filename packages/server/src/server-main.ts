@@ -7,6 +7,8 @@ import { type NodeLog, openLog } from "./log/node-log.ts";
 import { failOnUncaught, type ProcessHost, runToEnd } from "./node-run.ts";
 import { type RunningServer, startServer } from "./node-server.ts";
 import { tellSystemd } from "./node-systemd.ts";
+import { redactCommandLine, redactText } from "./secrets.ts";
+import { printableLines } from "./terminal-text.ts";
 
 /** Of the package; a test compares. */
 const VERSION = "0.1.0";
@@ -23,7 +25,7 @@ async function main(): Promise<void> {
   if (reading.kind === "refuse") {
     process.exitCode = reading.exitCode;
     // What Go's flag package says is plain text; all else is a log line, as with etcd.
-    if (reading.exitCode === 2) process.stderr.write(`${reading.message}\n`);
+    if (reading.exitCode === 2) process.stderr.write(`${printableLines(redactText(reading.message))}\n`);
     else logRefusal(reading.message);
     return;
   }
@@ -43,7 +45,7 @@ async function main(): Promise<void> {
   process.on("SIGUSR1", () => {});
   const tell = ({ level, line, fields }: Notice): void => logger[level](line, fields);
   warnings.forEach(tell);
-  logger.info("Running: ", { args: process.argv.slice(1) });
+  logger.info("Running: ", { args: redactCommandLine(process.argv.slice(1)) });
   let server: RunningServer;
   let isTold = false;
   const claimed = (version: string): void => {

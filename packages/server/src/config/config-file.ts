@@ -3,6 +3,7 @@
  * key were not there, no value of another kind. Its keys are the flags' names but for the sections that the table of flags tells;
  * durations are whole nanoseconds. Keys that nothing knows have no effect, as with etcd, but are told.
  */
+import { isCredentialFlag } from "../secrets.ts";
 import type { FileFault, FileNode, FilePlace, ParseYaml } from "./file-tree.ts";
 import type { FlagSpec } from "./flag-spec.ts";
 import { FLAGS, FlagValues, parseFlagValue } from "./flags.ts";
@@ -20,7 +21,12 @@ type Entry = { readonly path: string; readonly node: FileNode };
 export function parseConfigFile(text: string, file: string, parseYaml: ParseYaml): Parsed<ConfigFile> {
   const at = ({ line, column }: FilePlace): string => `${file}:${line}:${column}`;
   const tree = parseYaml(text);
-  if ("problem" in tree) return { problem: `${at(tree.place)}: this is neither YAML nor JSON: ${tree.problem}` };
+  if ("problem" in tree) {
+    // The parser repeats what it cannot read.
+    const hasPassword = /password["']?\s*:/i.test(text.split(/\r\n?|\n/)[tree.place.line - 1] ?? "");
+    const problem = hasPassword ? "check this line, and put the password in single quotes" : tree.problem;
+    return { problem: `${at(tree.place)}: this is neither YAML nor JSON: ${problem}` };
+  }
   const values = new FlagValues();
   const remarks: FileRemark[] = tree.remarks.map(({ what, place }) => ({ what, line: place.line }));
   const { root } = tree;
@@ -81,6 +87,9 @@ function isUnset(node: FileNode): boolean {
 /** Takes a value of the file; what is wrong with it otherwise. */
 function setValue(values: FlagValues, spec: FlagSpec, node: FileNode): FileFault | undefined {
   const text = textOf(spec, node);
+  // The usual message repeats the value.
+  if ("problem" in text && isCredentialFlag(spec.name))
+    return { place: node.place, problem: "must be a text in quotes" };
   if ("problem" in text) return text;
   const parsed = parseFlagValue(spec, text.value);
   if ("problem" in parsed) {

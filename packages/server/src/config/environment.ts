@@ -1,4 +1,5 @@
 /** Flags from the environment: ETCD_ and the flag's name in upper case. A flag that was given on the command line must not be there too. */
+import { redactFlagValue } from "../secrets.ts";
 import type { FlagSpec } from "./flag-spec.ts";
 import { environmentName, type FlagValues, flagNamed, flagSpellings, IGNORED_FLAGS, parseFlagValue } from "./flags.ts";
 import { quote } from "./go-values.ts";
@@ -27,7 +28,7 @@ export function applyEnvironment(
     notices.push({
       level: "info",
       line: "recognized and used environment variable",
-      fields: { "variable-name": variable, "variable-value": text },
+      fields: { "variable-name": variable, "variable-value": redactFlagValue(spec.name, text) },
     });
   }
   for (const variable of Object.keys(env)) {

@@ -1,6 +1,7 @@
 /** The command that starts an etcd in a directory, for people to copy into a shell. */
 import type { ClusterMember } from "@quorate/machine";
 import { isIp, parseUrls } from "../config/urls.ts";
+import { shellWord } from "../terminal-text.ts";
 
 /** Lines of one command. What the member advertises is all that its data says of where it listens. */
 export function startCommand(dataDir: string, { name, peerUrls, clientUrls }: ClusterMember): string {
@@ -26,9 +27,4 @@ function listenUrls(urls: readonly string[]): string {
         : `${secure ? "https" : "http"}://0.0.0.0:${port}`,
     )
     .join(",");
-}
-
-/** A word that a shell takes as it is. */
-function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -1,6 +1,7 @@
 /** What an operator is told at the end of an export. */
 import { idToHex } from "@quorate/base";
 import { parseVersion } from "@quorate/machine";
+import { printable } from "../terminal-text.ts";
 import type { ExportRequest } from "./command.ts";
 import type { Exported } from "./node-export.ts";
 import { startCommand } from "./start-command.ts";
@@ -19,8 +20,7 @@ export function formatSummary({ dataDir, to }: ExportRequest, exported: Exported
   const lines = figures.flatMap(([name, value]) => (value === undefined ? [] : [`  ${name.padEnd(10)}${value}`]));
   const isSecure = [...member.peerUrls, ...member.clientUrls].some((url) => /^(https|unixs):/.test(url));
   return [
-    `exported ${dataDir} to ${to}`,
-    ...lines,
+    ...[`exported ${dataDir} to ${to}`, ...lines].map(printable),
     "",
     `Only one of the two may run from now on. To go on with ${etcdOf(version)}${isSecure ? ", with the flags of its certificates besides" : ""}:`,
     "",

@@ -1,11 +1,12 @@
 /** /debug/vars: what Go's expvar lists, as far as there is such a thing here. */
 import { idToHex } from "@quorate/base";
+import { redactCommandLine } from "../secrets.ts";
 import type { HandledServer, RaftStatus } from "./handled-server.ts";
 import { getOnly, type Handler, jsonString } from "./handler.ts";
 
 export function debugVarsHandler(server: HandledServer): Handler {
   return getOnly((_request, respond) => {
-    const cmdline = `[${server.commandLine.map(jsonString).join(",")}]`;
+    const cmdline = `[${redactCommandLine(server.commandLine).map(jsonString).join(",")}]`;
     respond({
       status: 200,
       headers: [["Content-Type", "application/json; charset=utf-8"]],

@@ -1,5 +1,6 @@
 /** /debug/pprof/: what the process spends its time and its memory on, at the paths of etcd and in the formats of Node. Off unless a flag asks for it. */
 import { encodeUtf8 } from "@quorate/proto";
+import { redactCommandLine } from "../secrets.ts";
 import { type Handler, type HandlerResponse, plainText, textLine } from "./handler.ts";
 
 /** Called once, with the profile as JSON; undefined where another one is being made. */
@@ -31,7 +32,7 @@ const INDEX = `<!DOCTYPE html>
 export function profileHandlers(profiler: Profiler, commandLine: readonly string[]): (readonly [string, Handler])[] {
   return [
     [PREFIX, (_request, respond) => respond({ status: 200, headers: [["Content-Type", "text/html"]], body: INDEX })],
-    [`${PREFIX}cmdline`, (_request, respond) => respond(plainText(commandLine.join("\0")))],
+    [`${PREFIX}cmdline`, (_request, respond) => respond(plainText(redactCommandLine(commandLine).join("\0")))],
     [`${PREFIX}profile`, cpuHandler(profiler)],
     [`${PREFIX}heap`, (_request, respond) => profiler.heap((profile) => respond(download(profile, "heapprofile")))],
     ...ABSENT.map((name) => [`${PREFIX}${name}`, absent(name)] as const),

@@ -29,6 +29,16 @@ describe("server/log/logger", () => {
     ]);
   });
 
+  for (const format of ["json", "console"] as const) {
+    it(`writes no control character and no password of a URL in the format ${format}`, () => {
+      const { logger, lines } = recording("info", format);
+      const text = "a\r\u001b[2J\u009b\u202e\u007f https://bob:hunter2@db:2379 \u00e9";
+      logger.info(text, { [text]: [text, new Error(text), { [text]: 1 }] });
+      const escaped = "a\\r\\u001b[2J\\u009b\\u202e\\u007f https://bob:xxxxx@db:2379 \u00e9";
+      assert.equal(lines[0]?.split(escaped).length, 6, lines[0]);
+    });
+  }
+
   it("has zap's console form", () => {
     const { logger, lines } = recording("info", "console");
     logger.named("raft").info("became leader", { term: 2, id: "8e9e05c52164694d" });

@@ -1,8 +1,10 @@
 /**
  * Log lines with fields, in the shape that etcd's tooling reads: level, time, logger, caller, message, then the fields in the order
- * given. Formatting only; where lines go is the sink's business (node-log.ts).
+ * given. Passwords in URLs are redacted, and characters that a terminal would obey are escaped. Formatting only; where lines go is the sink's business (node-log.ts).
  */
 import type { Logger } from "@quorate/base";
+import { redactText } from "../secrets.ts";
+import { printable } from "../terminal-text.ts";
 import type { LogRotation } from "./rotation.ts";
 
 export const LOG_LEVELS = ["debug", "info", "warn", "error", "panic", "fatal"] as const;
@@ -98,14 +100,14 @@ type LogEntry = {
 function formatJson({ level, ms, speaker, line, fields }: LogEntry): string {
   const name = speaker.logger === "" ? "" : `,"logger":${JSON.stringify(speaker.logger)}`;
   const head = `{"level":"${level}","ts":"${formatTime(ms)}"${name},"caller":${JSON.stringify(speaker.caller)}`;
-  return `${head},"msg":${JSON.stringify(line)}${members(fields, ",", ":")}}`;
+  return `${head},"msg":${quoted(line)}${members(fields, ",", ":")}}`;
 }
 
 /** zap's console form: tab separated, the fields as one JSON object with spaces. */
 function formatConsole({ level, ms, speaker, line, fields }: LogEntry): string {
   const name = speaker.logger === "" ? "" : `${speaker.logger}\t`;
   const rest = members(fields, ", ", ": ").replace(/^, /, "");
-  const plain = line.replaceAll("\n", "\\n");
+  const plain = printable(redactText(line));
   return `${formatTime(ms)}\t${level}\t${name}${speaker.caller}\t${plain}${rest === "" ? "" : `\t{${rest}}`}`;
 }
 
@@ -121,9 +123,13 @@ function members(fields: LogFields | undefined, separator: string, colon: string
   if (fields === undefined) return "";
   let text = "";
   for (const [name, value] of Object.entries(fields)) {
-    if (value !== undefined) text += `${separator}${JSON.stringify(name)}${colon}${valueText(value, 0)}`;
+    if (value !== undefined) text += `${separator}${quoted(name)}${colon}${valueText(value, 0)}`;
   }
   return text;
+}
+
+function quoted(text: string): string {
+  return printable(JSON.stringify(redactText(text)));
 }
 
 /** Deeper values are cut off: a field is something to read, and must not run in circles. */
@@ -133,7 +139,7 @@ function valueText(value: LogValue, depth: number): string {
   if (depth > MAX_DEPTH) return '"..."';
   switch (typeof value) {
     case "string":
-      return JSON.stringify(value);
+      return quoted(value);
     case "number":
       // JSON has no NaN and no Infinity; zap writes them as texts.
       return Number.isFinite(value) ? `${value}` : JSON.stringify(`${value}`);
@@ -148,11 +154,11 @@ function valueText(value: LogValue, depth: number): string {
 }
 
 function objectText(value: Error | readonly LogValue[] | LogFields, depth: number): string {
-  if (value instanceof Error) return JSON.stringify(value.message);
+  if (value instanceof Error) return quoted(value.message);
   if (isList(value)) return `[${value.map((one) => valueText(one, depth + 1)).join(",")}]`;
   const parts: string[] = [];
   for (const [name, member] of Object.entries(value)) {
-    if (member !== undefined) parts.push(`${JSON.stringify(name)}:${valueText(member, depth + 1)}`);
+    if (member !== undefined) parts.push(`${quoted(name)}:${valueText(member, depth + 1)}`);
   }
   return `{${parts.join(",")}}`;
 }

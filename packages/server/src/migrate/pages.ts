@@ -1,4 +1,5 @@
 /** What the pages of a member say that no call does. Texts in, observations out. */
+import { redactCommandLine } from "../secrets.ts";
 
 /** Only Quorate has metrics that begin so. */
 const OURS = /^quorate_/m;
@@ -21,11 +22,11 @@ export function quotaIn(metrics: string): number | undefined {
   return Number.isFinite(bytes) ? bytes : undefined;
 }
 
-/** @param variables of /debug/vars */
+/** Without passwords, which etcd shows there. @param variables of /debug/vars */
 export function flagsIn(variables: string, program: keyof typeof PROGRAM_WORDS): readonly string[] | undefined {
   const words = fieldOf(variables, "cmdline");
   if (!Array.isArray(words) || !words.every((word) => typeof word === "string")) return undefined;
-  return words.slice(PROGRAM_WORDS[program]);
+  return redactCommandLine(words.slice(PROGRAM_WORDS[program]));
 }
 
 /** @param keys the answer to /v2/keys: of a folder without keys it has no nodes. */

@@ -307,6 +307,7 @@ describe("server/migrate/report", () => {
     assert.ok(!/^rm /m.test(text));
     assert.ok(text.includes("ETCDCTL_CACERT='it'\\''s.crt'"));
     assert.ok(text.includes("df -h 'a b'"));
-    assert.ok(text.includes("quorate --name $'m2\\012rm -rf ~; $(reboot) `halt` \\'x\\' \\033[2J' --data-dir 'a b'"));
+    const word = "\"$(printf 'm2\\012rm -rf ~; $(reboot) `halt` \\047x\\047 \\033[2J')\"";
+    assert.ok(text.includes(`quorate --name ${word} --data-dir 'a b'`));
   });
 });

@@ -7,7 +7,7 @@ import { judgeFlags } from "./judge-flags.ts";
 import { judgeMembers } from "./judge-members.ts";
 import type { ClusterView, Seen } from "./observations.ts";
 import { type Direction, directionOf, type Step, stepsFor } from "./steps.ts";
-import { counted, listed, nameOf } from "./words.ts";
+import { counted, listed, nameOf, shown } from "./words.ts";
 
 export type Report = {
   readonly canGo: boolean;
@@ -29,7 +29,8 @@ export function reportOn(cluster: ClusterView, { isBack, variables }: Wishes): R
   if (direction === "to-quorate") findings.push(...judgeFlags(cluster));
   const canGo = findings.every(({ mark }) => mark !== "stop");
   const steps = canGo ? stepsFor(cluster, direction, variables) : [];
-  return { canGo, direction, members: describeMembers(cluster), findings, steps };
+  const safeFindings = findings.map((finding) => ({ ...finding, text: shown(finding.text) }));
+  return { canGo, direction, members: describeMembers(cluster), findings: safeFindings, steps };
 }
 
 function describeMembers(cluster: ClusterView): string {

@@ -2,9 +2,11 @@
 import { idToHex } from "@quorate/base";
 import { parseCommandLine } from "../config/command-line.ts";
 import { flagNamed } from "../config/flags.ts";
+import { isCredentialFlag } from "../secrets.ts";
+import { shellWord } from "../terminal-text.ts";
 import { MAX_COPIED_BYTES } from "./costs.ts";
 import { type ClusterView, leaderOf, type Present, presentIn } from "./observations.ts";
-import { nameOf, shellWord, shown } from "./words.ts";
+import { nameOf, shown } from "./words.ts";
 
 export type Direction = "to-quorate" | "to-etcd";
 
@@ -111,8 +113,9 @@ function toEtcd({ pages: { flags = [] }, status }: Present): string[] {
   ];
 }
 
+/** Without the credentials for discovery, which a member with data does not use. */
 function commandOf(program: string, flags: readonly string[]): string {
-  return [program, ...flags.map(shellWord)].join(" ");
+  return [program, ...without(flags, isCredentialFlag).map(shellWord)].join(" ");
 }
 
 /** The data directory, and that of the log if it is elsewhere. */

@@ -1,29 +1,13 @@
-/** Texts of a cluster, such as names and URLs, in our sentences and commands: they stay texts there, whatever is in them. */
+/** Texts of a cluster, such as names and URLs, in our sentences: they stay texts there, whatever is in them. */
 
 import { idToHex } from "@quorate/base";
-import { encodeUtf8, type Member } from "@quorate/proto";
-
-/** Needs no quotes in a shell. */
-const PLAIN = /^[\w@%+=:,./-]+$/;
-/** What a terminal might obey, or a reader not see: control characters, line breaks, marks that turn the direction. */
-const HIDDEN = /[\p{C}\p{Zl}\p{Zp}]/u;
-const ALL_HIDDEN = /[\p{C}\p{Zl}\p{Zp}]/gu;
-
-/** One word of a command. */
-export function shellWord(text: string): string {
-  if (PLAIN.test(text)) return text;
-  if (!HIDDEN.test(text)) return `'${text.replaceAll("'", "'\\''")}'`;
-  const escaped = text
-    .replaceAll(/['\\]/g, "\\$&")
-    .replaceAll(ALL_HIDDEN, (found) =>
-      Array.from(encodeUtf8(found), (byte) => `\\${byte.toString(8).padStart(3, "0")}`).join(""),
-    );
-  return `$'${escaped}'`;
-}
+import type { Member } from "@quorate/proto";
+import { redactText } from "../secrets.ts";
+import { printable } from "../terminal-text.ts";
 
 /** Within a sentence, or a comment of a shell. */
 export function shown(text: string): string {
-  return text.replaceAll(ALL_HIDDEN, "?");
+  return printable(redactText(text));
 }
 
 /** "m1"; the id of one that has no name yet. */

@@ -1,5 +1,6 @@
 /** The figures of a snapshot file as text, in the forms of `etcdutl --write-out`. */
 import { unreachable } from "@quorate/base";
+import { printable } from "../terminal-text.ts";
 import type { SnapshotStatus } from "./status.ts";
 
 export const STATUS_FORMATS = ["simple", "fields", "json", "table"] as const;
@@ -7,7 +8,8 @@ export type StatusFormat = (typeof STATUS_FORMATS)[number];
 
 /** Ends in a newline. */
 export function formatStatus(status: SnapshotStatus, format: StatusFormat): string {
-  const { hash, revision, totalKeys: totalKey, totalBytes: totalSize, version } = status;
+  const { hash, revision, totalKeys: totalKey, totalBytes: totalSize } = status;
+  const version = status.version && printable(status.version);
   switch (format) {
     case "simple":
       return `${columnsOf(status)
@@ -38,7 +40,7 @@ function columnsOf({ hash, revision, totalKeys, totalBytes, version }: SnapshotS
     ["total keys", `${totalKeys}`],
     ["total size", formatBytes(totalBytes)],
   ];
-  return version === undefined ? columns : [...columns, ["version", version]];
+  return version === undefined ? columns : [...columns, ["version", printable(version)]];
 }
 
 /** One row, to the right, below titles in the middle. */

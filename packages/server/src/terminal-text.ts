@@ -1,0 +1,46 @@
+/** Text from users and peers (names, URLs, paths, errors) in terminals and shell commands: it stays text there, whatever it contains. */
+import { encodeUtf8 } from "@quorate/proto";
+import { redactText } from "./secrets.ts";
+
+/** Needs no quotes in a shell. */
+const PLAIN = /^[\w@%+=:,./-]+$/;
+const NOT_PLAIN_ASCII = /[^\x20-\x7e]/;
+/** What a terminal might obey, or a reader not see: control characters, line breaks, marks that change the direction. */
+const HIDDEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
+
+/** One line, with hidden characters escaped as in JSON. So JSON text without line breaks keeps its meaning. */
+export function printable(text: string): string {
+  return NOT_PLAIN_ASCII.test(text) ? text.replaceAll(HIDDEN, escapeAsJson) : text;
+}
+
+/** `printable` for a message of several lines. */
+export function printableLines(text: string): string {
+  return text.split("\n").map(printable).join("\n");
+}
+
+/** What a command writes to standard error when it fails. */
+export function errorText(problem: string): string {
+  return `Error: ${printableLines(redactText(problem))}\n`;
+}
+
+/** One word of a command for any POSIX shell. Hidden characters are produced by printf, because dash has no `$'...'`. */
+export function shellWord(text: string): string {
+  if (PLAIN.test(text)) return text;
+  // Command substitution drops trailing newlines, so those stand in quotes as they are.
+  let end = text.length;
+  while (text[end - 1] === "\n") end--;
+  const body = text.slice(0, end);
+  if (printable(body) === body) return `'${text.replaceAll("'", "'\\''")}'`;
+  const format = body.replaceAll(/^-|['%\\!]/g, escapeAsOctal).replaceAll(HIDDEN, escapeAsOctal);
+  return `"$(printf '${format}')"${end === text.length ? "" : `'${text.slice(end)}'`}`;
+}
+
+function escapeAsJson(character: string): string {
+  if (character < " ") return JSON.stringify(character).slice(1, -1);
+  const units = character.split("");
+  return units.map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`).join("");
+}
+
+function escapeAsOctal(character: string): string {
+  return Array.from(encodeUtf8(character), (byte) => `\\${byte.toString(8).padStart(3, "0")}`).join("");
+}
