@@ -1,6 +1,6 @@
 /**
- * What a member does without being asked. A leader lets leases expire, writes checkpoints of long ones, keeps the cluster version, and
- * compacts; every member makes itself known, and raises an alarm when its space has run out. All of it goes through the log, and all
+ * What a member does without being asked. A leader lets leases expire, writes checkpoints of long ones, keeps the cluster version, disarms
+ * the alarms of removed members, and compacts; every member makes itself known, and raises an alarm when its space has run out. All of it goes through the log, and all
  * of it is repeated until the state says that it is done: nothing here remembers what it once proposed.
  */
 import { idToHex } from "@quorate/base";
@@ -42,6 +42,7 @@ export class Duties {
   #versionMs = 0;
   #publishMs = -REPEAT_MS;
   #alarmMs = -REPEAT_MS;
+  #disarmMs = -REPEAT_MS;
   #isOverQuota = false;
   #isConfirming = false;
 
@@ -62,6 +63,7 @@ export class Duties {
     const revision = this.#compaction.tick(nowMs, parts.store.currentRev, raft.isLeader);
     if (revision !== undefined) duties.push(propose({ kind: "compaction", value: { revision, physical: false } }));
     if (raft.isLeader) {
+      duties.push(this.#disarmRemoved(parts, nowMs));
       if (nowMs - this.#versionMs >= VERSION_INTERVAL_MS) duties.push(this.#askVersions(nowMs));
       if (nowMs - this.#expiryMs >= EXPIRY_INTERVAL_MS) duties.push(this.#startLeaseRound(parts, nowMs));
     }
@@ -132,6 +134,15 @@ export class Duties {
    */
   #speaksV3(clusterVersion: string): boolean {
     return isAtLeast(clusterVersion, 5) || isAtLeast(this.#options.version, 6);
+  }
+
+  /** Divergence: etcd keeps them, and refuses writes on behalf of a member that is gone. Through the log, so members of etcd follow. */
+  #disarmRemoved({ alarms, cluster }: MachineParts, nowMs: number): Duty | undefined {
+    if (!alarms.isAnyRaised || nowMs - this.#disarmMs < REPEAT_MS) return undefined;
+    const stale = alarms.list().find(({ memberID }) => cluster.removed.has(memberID));
+    if (stale === undefined) return undefined;
+    this.#disarmMs = nowMs;
+    return propose({ kind: "alarm", value: newAlarmRequest({ ...stale, action: AlarmAction.DEACTIVATE }) });
   }
 
   #raiseAlarm({ alarms }: MachineParts, nowMs: number): Duty | undefined {
