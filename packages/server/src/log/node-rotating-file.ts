@@ -79,7 +79,7 @@ export class RotatingFile {
       closeSync(this.#fd);
       this.#fd = next;
       const made = fstatSync(next);
-      if (made.uid !== uid || made.gid !== gid) chownSync(this.#path, uid, gid);
+      if (made.uid !== uid || made.gid !== gid) keepOwner(this.#path, uid, gid);
     } catch (error) {
       this.#deps.onFailure(`the log file could not be rotated: ${messageOf(error)}`);
     }
@@ -122,10 +122,20 @@ export class RotatingFile {
   }
 }
 
-/** What an earlier try has left is written over. */
+/** Only root can give a file away. Anyone else may have written to the old file through its group, and owns the new one. */
+function keepOwner(path: string, uid: number, gid: number): void {
+  try {
+    chownSync(path, uid, gid);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EPERM") throw error;
+  }
+}
+
+/** What an earlier try has left is replaced: it may have another owner. */
 async function compressFile(path: string): Promise<void> {
   const target = compressedName(path);
   const { mode } = await stat(path);
+  await rm(target, { force: true });
   await pipeline(createReadStream(path), createGzip(), createWriteStream(target, { mode: OWNER_ONLY }));
   await chmod(target, mode & 0o777);
   await rm(path);
