@@ -184,6 +184,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       const isLate = lines.ticked({ nowMs: performance.now(), isLeader, slowReads: readFigures.slow, alarms });
       if (isLate) metrics.server.heartbeatSendFailuresTotal++;
       this.host.push({ kind: "tick" });
+      this.#etcdCopy.tick();
     }, member.tickMs);
   }
 
@@ -309,7 +310,6 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   /** The backend finished a commit. */
   committed(): void {
     this.#backends.desk.committed();
-    this.#etcdCopy.committed();
   }
 
   async #askPeer(id: bigint, request: Omit<PeerRequest, "url" | "timeoutMs">): Promise<PeerAnswer | undefined> {

@@ -97,6 +97,8 @@ export type OpenOptions = BackendOptions & {
   /** Needed where there is no log yet. */
   readonly first: FirstStart | undefined;
   readonly forceNewCluster: boolean;
+  /** With `forceNewCluster` they replace the stored ones. */
+  readonly peerUrls?: readonly string[] | undefined;
   readonly keepSegments: number;
   readonly keepSnapshots: number;
   readonly logObserver: LogObserver;
@@ -151,13 +153,15 @@ type Found = {
 function openFound(options: OpenOptions): Promise<Found | undefined> {
   const file = findBackend(options.dir);
   if (file === undefined) return Promise.resolve(undefined);
-  const etcd = findEtcdBackend(options.dir, (error) =>
-    options.logger.warn("the backend of an etcd was changed and is passed over", { error: messageOf(error) }),
-  );
+  const etcd = findEtcdBackend(options.dir, (error) => warnIgnored(options, error));
   const opening = openState(file, options).then((state) => ({ file, state, etcd }));
   // What the log says against the start comes first.
   opening.catch(() => undefined);
   return opening;
+}
+
+function warnIgnored({ logger }: OpenOptions, error: unknown): void {
+  logger.warn("ignoring member/snap/db: the member's own backend is used", { error: messageOf(error) });
 }
 
 async function openBehind(
@@ -172,11 +176,18 @@ async function openBehind(
   let state = found?.state ?? (await openState(file, options));
   try {
     const logStart = snapshot?.index ?? 0;
-    const isOvertaken = found?.etcd !== undefined && found.etcd.applied.index >= logStart;
-    if (isOvertaken || state.backend.committed.index < logStart) {
-      // Behind the log: the process ended between the acknowledgement of a received snapshot and putting it in place.
+    if (state.backend.committed.index < logStart) {
+      // An etcd has continued here, or the process exited between acknowledging a received snapshot and installing it.
       await state.backend.close();
       file = await makeBackend(options, restored);
+      state = await openState(file, options);
+    } else if (found?.etcd !== undefined) {
+      await state.backend.close();
+      // Our backend and the log have the same data, so a damaged file does not stop the start.
+      file = await importEtcdBackend(found.etcd, restored, options).catch((error: unknown) => {
+        warnIgnored(options, error);
+        return found.file;
+      });
       state = await openState(file, options);
     }
     removeOtherBackends(options.dir, file);
@@ -212,11 +223,13 @@ async function maybeDefragment(backend: LmdbBackend, { defragThresholdBytes, log
 async function makeBackend(options: OpenOptions, restored: Restored): Promise<string> {
   const { dir, quotaBytes } = options;
   const snapshot = restored.snapshot?.metadata;
+  // Before the copy for etcd, which is older than a received image and may be damaged.
+  if (snapshot !== undefined && existsSync(imageFile(dir, snapshot)))
+    return importSnapshot(dir, positionOf(snapshot), quotaBytes);
   const etcd = readEtcdBackend(dir);
   if (etcd !== undefined && etcd.applied.index >= (snapshot?.index ?? 0))
     return importEtcdBackend(etcd, restored, options);
   if (snapshot === undefined) return newBackendFile(dir, 0);
-  if (existsSync(imageFile(dir, snapshot))) return importSnapshot(dir, positionOf(snapshot), quotaBytes);
   throw new StartError(
     "BadData",
     `${dir.root} cannot be started from: its log begins at index ${snapshot.index}, and neither the backend nor a received image reaches so far; ` +
@@ -249,6 +262,7 @@ async function startOf(
       confState: confStateOf(log, state),
       appliedIndex: applied,
       snapshotIndex: log.snapshot?.index ?? 0,
+      peerUrls: options.peerUrls,
     });
     await storage.save(lone.hardState, lone.added, true);
     log = { ...log, entries: lone.entries, hardState: lone.hardState };

@@ -1,22 +1,14 @@
 // @ts-nocheck: a test needs no annotations.
 /** A member's directory is etcd's, too: either goes on where the other stopped. */
 import assert from "node:assert/strict";
-import {
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  truncateSync,
-  utimesSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { decodeKeyValue, decodeUtf8, encodeUtf8, KVService } from "@quorate/proto";
 import { BboltImage, openFileSource } from "@quorate/storage";
 import { freePort } from "@quorate/testkit";
+import { STAMP_BYTES } from "./bootstrap/copy-stamp.ts";
 import { ETCD_RELEASES } from "./testing/node-etcd-releases.ts";
 import { filesIn } from "./testing/node-files-in.ts";
 import { LabMember } from "./testing/node-lab-member.ts";
@@ -70,15 +62,14 @@ describe("server, in place of etcd", () => {
   });
 
   it("does not go on from what a later etcd has made of the directory", async () => {
-    const { member, flags, copy } = await lone();
+    const { member, place, flags, copy } = await lone();
     await member.start([...flags, "--advertise-version=3.6.0"]);
     await member.ready();
     await member.wait("there is a copy of the agreed version", () =>
       existsSync(copy) && readFileSync(copy).includes("3.6.0") ? true : undefined,
     );
     await member.stop();
-    const later = new Date(Date.now() + 60_000);
-    utimesSync(copy, later, later);
+    rmSync(join(place.dataDir, "member/backend"), { recursive: true });
     await member.start([...flags, "--advertise-version=3.5.30"]);
     assert.notEqual((await member.ended()).code, 0);
     assert.match(member.log, /incompatible with the cluster of .*member\/snap\/db, which speaks 3\.6\.0/);
@@ -152,7 +143,7 @@ describe("server, in place of etcd", () => {
 
     it("refuses a backend of which the structure is damaged", async (t) => {
       const data = await etcds(t);
-      const bytes = readFileSync(data.db);
+      const bytes = readFileSync(data.db).subarray(0, -STAMP_BYTES);
       const whole = new Uint8Array(bytes);
       // The id of a page behind the two that say where the others are.
       bytes[2 * 4096] ^= 1;
@@ -165,6 +156,14 @@ describe("server, in place of etcd", () => {
       );
       writeFileSync(data.db, whole);
       await goesOn(data);
+    });
+
+    it("refuses a copy of ours with a flipped bit in a value", async (t) => {
+      const data = await etcds(t);
+      const bytes = readFileSync(data.db);
+      bytes[bytes.indexOf("0".repeat(100))] ^= 1;
+      writeFileSync(data.db, bytes);
+      await refuses(data, /member\/snap\/db cannot be imported: its checksum does not match/);
     });
 
     it("refuses a log that was cut before what the backend has", async (t) => {

@@ -5,12 +5,16 @@ import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { type BucketName, concatBytes, messageOf } from "@quorate/base";
 import {
+  AlarmAction,
+  AlarmType,
   decodeUtf8,
   encodeUtf8,
   KVService,
   MaintenanceService,
+  newAlarmRequest,
   newHashKVRequest,
   newSnapshotRequest,
+  newStatusRequest,
 } from "@quorate/proto";
 import { dataDir, findBackend, mapBytes, openLmdbBackend } from "@quorate/storage";
 import { fixturesFolder, freePort, skipWithoutFixtures } from "@quorate/testkit";
@@ -31,11 +35,17 @@ describe("server/restore", () => {
     cluster = await LabCluster.start({ mode: "inside", size: 3 });
     const { client } = await cluster.leader();
     for (let i = 0; i < KEYS; i++) await client.ok(KVService.put, put(`/k/${i}`, `${i}`));
+    const memberID = (await client.ok(MaintenanceService.status, newStatusRequest())).header?.memberId ?? 0n;
+    const alarm = (action: AlarmAction): Promise<unknown> =>
+      client.ok(MaintenanceService.alarm, newAlarmRequest({ action, memberID, alarm: AlarmType.NOSPACE }));
+    // Every restored cluster that takes a write below has dropped it.
+    await alarm(AlarmAction.ACTIVATE);
     const saving = client.stream(MaintenanceService.snapshot);
     saving.call.send(newSnapshotRequest());
     await saving.ended;
     backup = join(cluster.root, "backup.db");
     writeFileSync(backup, concatBytes(saving.messages.map(({ blob }) => blob)));
+    await alarm(AlarmAction.DEACTIVATE);
     await client.ok(KVService.put, put("/late", "lost"));
     await loseAll(cluster);
   });
@@ -154,15 +164,21 @@ describe("server/restore", () => {
     await holdsBackup(member);
   });
 
-  it("lowers a version that no member would serve", async (t) => {
+  it("keeps the version of the backup, so that the old flags start it", async (t) => {
     const { member, flags } = await loneMember("newer");
     const image = join(cluster.root, "newer.db");
     await restore(backup, ...flags);
-    await exportBackend(member, image, { cluster: ["clusterVersion", "3.7.0"] });
+    await exportBackend(member, image, { cluster: ["clusterVersion", "3.8.0"] });
+    await exportBackend(member, `${image}.3.7`, { cluster: ["clusterVersion", "3.7.0"] });
     rmSync(member.place.dataDir, { recursive: true });
-    await restore(image, ...flags, "--skip-hash-check");
-    await serve(t, member);
+    await assert.rejects(restore(image, ...flags, "--skip-hash-check"), /newer\.db, which speaks 3\.8\.0/);
+    assert.equal(existsSync(member.place.dataDir), false);
+    await restore(`${image}.3.7`, ...flags, "--skip-hash-check");
+    await serve(t, member, ["--advertise-version=3.7.1"]);
     await holdsBackup(member);
+    await member.stop();
+    await serve(t, member);
+    assert.equal((await member.ready()).version, "3.7.1");
   });
 
   it("asks for users where the restored data does", async (t) => {

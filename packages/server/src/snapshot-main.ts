@@ -1,11 +1,13 @@
 /** `quorate snapshot ...`: what etcdutl does with the files of `etcdctl snapshot save`. A program of its own: no start of a member loads it. */
+import { existsSync } from "node:fs";
 import { idToHex, messageOf, unreachable } from "@quorate/base";
 import { BboltImage } from "@quorate/storage";
 import { Progress } from "./progress.ts";
 import { type RestoreRequest, readSnapshotCommand } from "./snapshot/command.ts";
-import { formatStatus } from "./snapshot/format-status.ts";
+import { formatStatus, type StatusFormat } from "./snapshot/format-status.ts";
+import { findMemberSource } from "./snapshot/node-member-source.ts";
 import { restoreSnapshot } from "./snapshot/node-restore.ts";
-import { withFile } from "./snapshot/node-saved-file.ts";
+import { BadFileError, checkCopy, withFile } from "./snapshot/node-saved-file.ts";
 import { statusOf } from "./snapshot/status.ts";
 
 const EXIT_FAILED = 1;
@@ -20,11 +22,9 @@ async function main(argv: readonly string[]): Promise<void> {
     case "refuse":
       fail(command.problem, command.exitCode);
       return;
-    case "status": {
-      const status = withFile(command.file, (source) => statusOf(new BboltImage(source)));
-      process.stdout.write(formatStatus(status, command.format));
+    case "status":
+      status(command.file, command.format);
       return;
-    }
     case "restore":
       await restore(command.request);
       return;
@@ -33,9 +33,28 @@ async function main(argv: readonly string[]): Promise<void> {
   }
 }
 
-async function restore(request: RestoreRequest): Promise<void> {
+function status(file: string, format: StatusFormat): void {
+  const progress = stderrProgress();
+  const member = findMemberSource(file);
+  if (member !== undefined) {
+    const data = `the member's data is in ${member.backend}, which a restore from this path uses`;
+    if (!existsSync(file)) throw new BadFileError(`${file} does not exist: ${data}`);
+    progress.say(`Warning: ${data}`);
+  }
+  const figures = withFile(file, (source) => {
+    checkCopy(file, source, progress);
+    return statusOf(new BboltImage(source));
+  });
+  process.stdout.write(formatStatus(figures, format));
+}
+
+function stderrProgress(): Progress {
   const { stderr } = process;
-  const progress = new Progress({ isTerminal: stderr.isTTY, write: (text) => void stderr.write(text) });
+  return new Progress({ isTerminal: stderr.isTTY, write: (text) => void stderr.write(text) });
+}
+
+async function restore(request: RestoreRequest): Promise<void> {
+  const progress = stderrProgress();
   const { plan, revision } = await restoreSnapshot(request, progress);
   const [id, cluster] = [idToHex(plan.id), idToHex(plan.clusterId)];
   progress.say(

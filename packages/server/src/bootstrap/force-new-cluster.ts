@@ -1,9 +1,10 @@
 /**
  * --force-new-cluster: a member whose cluster has lost its quorum for good goes on alone. It keeps its whole log, as a leader would:
  * what it acknowledged may be at the end of it, and the commit index on disk lags. The log grows by one change of membership for each of
- * the others, as if they had been removed. Divergence: etcd drops what the disk does not say is committed.
+ * the others, as if they had been removed, and by one for its own peer URLs. Divergence: etcd drops what the disk does not say is committed,
+ * and keeps the old peer URLs.
  */
-import { encodeContext, newMember } from "@quorate/machine";
+import { encodeContext, encodeMember, newMember } from "@quorate/machine";
 import { ConfChangeType, type ConfState, type Entry, type HardState, newConfChange, newEntry } from "@quorate/proto";
 import { confChangeOfEntry, encodeConfChange } from "@quorate/raft";
 
@@ -24,6 +25,8 @@ export type LoneLogInput = {
   readonly appliedIndex: number;
   /** Where the log begins when `entries` is empty. */
   readonly snapshotIndex: number;
+  /** Where members that join will find this one; undefined keeps the stored URLs. */
+  readonly peerUrls?: readonly string[] | undefined;
 };
 
 export function forceNewCluster(input: LoneLogInput): LoneLog {
@@ -39,6 +42,11 @@ export function forceNewCluster(input: LoneLogInput): LoneLog {
   if (!voters.has(id)) {
     const context = encodeContext({ member: newMember({ id }), isPromote: true });
     changes.unshift(newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: id, context }));
+  }
+  // After the removals: the new address may be that of a lost member.
+  if (input.peerUrls !== undefined) {
+    const context = encodeMember(newMember({ id, peerUrls: [...input.peerUrls].sort() }));
+    changes.push(newConfChange({ type: ConfChangeType.ConfChangeUpdateNode, nodeId: id, context }));
   }
   const added = changes.map((change, i) =>
     newEntry({ ...encodeConfChange({ kind: "v1", change }), term: hardState.term, index: commit + 1 + i }),

@@ -2,8 +2,10 @@
  * etcd's own backend in a data directory, the bbolt file `member/snap/db` beside a log that both read as it is. A start makes a backend of
  * ours out of it where there is none, or where an etcd has gone on from the copy that a member keeps there.
  */
-import { existsSync, rmSync, statSync } from "node:fs";
-import { type AppliedPosition, bytesFromLatin1, MemoryBackend, messageOf } from "@quorate/base";
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { type AppliedPosition, bytesFromLatin1, crc32c, MemoryBackend, messageOf } from "@quorate/base";
 import { Cluster, type ClusterMember, memberRow } from "@quorate/machine";
 import { type ConfState, newConfState, newSnapshotMetadata } from "@quorate/proto";
 import {
@@ -14,9 +16,11 @@ import {
   findBackend,
   hasWal,
   type ImageExport,
+  type ImageSource,
   makeBackendOf,
   openFileSource,
   openImageSink,
+  PinnedPages,
   type Restored,
   readStoredLog,
 } from "@quorate/storage";
@@ -24,9 +28,12 @@ import { StartError } from "../errors.ts";
 import { positionOf } from "../image-position.ts";
 import type { StructuredLogger } from "../log/logger.ts";
 import { Progress } from "../progress.ts";
+import { checkStamp, encodeStamp } from "./copy-stamp.ts";
 import { votersInLog } from "./log-voters.ts";
 
 const ETCD_BACKEND_NAME = "db";
+/** Beside a backend that was imported: the bbolt transaction id of its source, in decimal. */
+const IMPORTED_TXID_NAME = "imported-txid";
 const WHAT_TO_DO =
   "put back the file that belongs here, or remove this member from the cluster, delete its data directory, and add it again";
 /** Few rows, which say what the others are. */
@@ -34,6 +41,7 @@ const ABOUT = ["auth", "cluster", "members", "members_removed", "meta"] as const
 
 export type EtcdBackend = {
   readonly path: string;
+  readonly txid: number;
   readonly applied: AppliedPosition;
   readonly members: readonly ClusterMember[];
   /** That the members had agreed on. */
@@ -41,8 +49,8 @@ export type EtcdBackend = {
 };
 
 /**
- * The one that a start begins with: where there is none of ours, or where somebody has written to it since ours was in use, which must not be open.
- * @param passedOver told why a broken one beside ours does not count. @throws StartError `BadData` where there is nothing but a broken one
+ * The one that a start begins with: where there is none of ours, or where it supersedes ours, which must not be open.
+ * @param passedOver told why a broken one beside ours is ignored. @throws StartError `BadData` where there is nothing but a broken one
  */
 export function findEtcdBackend(
   dir: DataDir,
@@ -51,13 +59,44 @@ export function findEtcdBackend(
   const ours = findBackend(dir);
   if (ours === undefined) return readFitting(dir);
   const path = pathIn(dir);
-  if (!existsSync(path) || statSync(path).mtimeMs <= statSync(ours).mtimeMs) return undefined;
   try {
-    return readFitting(dir);
+    if (!existsSync(path) || !isNewWork(path, ours)) return undefined;
+    const etcd = readEtcdBackend(dir);
+    if (etcd === undefined) return undefined;
+    if (!hasWal(createNodeDisk(), dir)) return etcd;
+    const log = readStoredLog(dir);
+    checkFits(etcd, log);
+    return supersedes(etcd.applied, positionIn(ours), log) ? etcd : undefined;
   } catch (error) {
     passedOver(error);
     return undefined;
   }
+}
+
+/**
+ * True if bbolt has committed to the file since we wrote or imported it. The transaction id is under bbolt's checksum, so damage cannot fake
+ * that. A wrong "false" loses nothing: whatever an etcd applied is in the WAL, and a backend that the WAL has left behind is replaced anyway.
+ */
+function isNewWork(path: string, ours: string): boolean {
+  const { isModified, txid } = withImage(path, (image) => image);
+  const note = importNoteOf(ours);
+  return isModified && !(existsSync(note) && readFileSync(note, "latin1") === `${txid}`);
+}
+
+function importNoteOf(backend: string): string {
+  return join(dirname(backend), IMPORTED_TXID_NAME);
+}
+
+function positionIn(backend: string): AppliedPosition {
+  const pages = new PinnedPages(backend, undefined);
+  void pages.close();
+  return pages.applied;
+}
+
+/** At the same index a tool has changed the file. An older one counts only if etcd has rewritten the log, as with --force-new-cluster. */
+function supersedes(etcd: AppliedPosition, ours: AppliedPosition, log: Log): boolean {
+  if (etcd.index < (log.snapshot?.metadata.index ?? 0)) return false;
+  return etcd.index >= ours.index || positionMismatch(ours, log) !== undefined;
 }
 
 /** Reads the log too, before a start repairs that: what does not fit is refused while the directory is as it was. */
@@ -71,16 +110,22 @@ function readFitting(dir: DataDir): EtcdBackend | undefined {
 export function readEtcdBackend(dir: DataDir): EtcdBackend | undefined {
   const path = pathIn(dir);
   if (!existsSync(path) || statSync(path).size === 0) return undefined;
-  const source = openFileSource(path);
-  try {
-    const image = new BboltImage(source);
+  return withImage(path, (image) => {
     const rows = new MemoryBackend();
     for (const name of ABOUT)
       for (const { key, value } of image.bucket(bytesFromLatin1(name))?.pairs() ?? []) rows.put(name, key, value);
     const applied = appliedOf(rows);
     if (applied === undefined) throw new Error("its applied position is no number");
     const cluster = new Cluster(rows, 0);
-    return { path, applied, members: cluster.list(), version: cluster.version };
+    return { path, txid: image.txid, applied, members: cluster.list(), version: cluster.version };
+  });
+}
+
+/** @throws StartError `BadData` for whatever `read` throws */
+function withImage<T>(path: string, read: (image: BboltImage, source: ImageSource) => T): T {
+  const source = openFileSource(path);
+  try {
+    return read(new BboltImage(source), source);
   } catch (error) {
     throw new StartError("BadData", `${path} cannot be imported: ${messageOf(error)}; ${WHAT_TO_DO}`, error);
   } finally {
@@ -109,6 +154,9 @@ export async function importEtcdBackend(
   checkFits(etcd, restored);
   const { path, applied, members } = etcd;
   const { index } = applied;
+  withImage(path, (image, source) => {
+    if (checkStamp(source, image)?.isIntact === false) throw new Error("its checksum does not match");
+  });
   // A member of etcd 3.5 may have forgotten to write down who was promoted.
   const voters = votersInLog(restored, index);
   const promoted = members.filter(({ id, isLearner }) => isLearner && voters.has(id));
@@ -123,6 +171,8 @@ export async function importEtcdBackend(
     rows: promoted.map((member) => memberRow({ ...member, isLearner: false })),
     onProgress: ({ readBytes, totalBytes }) => progress.report("importing", readBytes, totalBytes),
   });
+  await rm(importNoteOf(file), { force: true });
+  writeFileSync(importNoteOf(file), `${etcd.txid}`, { mode: 0o600 });
   logger.info("imported the backend of an etcd", { path, rows, "size-bytes": sizeBytes });
   return file;
 }
@@ -138,15 +188,19 @@ function checkFits(etcd: EtcdBackend, log: Log): void {
  * then leaves out entries that it believes to have.
  */
 function strangeness({ applied, members }: EtcdBackend, restored: Log): string | undefined {
-  const { index, term } = applied;
-  const last = restored.entries.at(-1)?.index ?? restored.snapshot?.metadata.index ?? 0;
-  if (index > last) return `it holds entry ${index}, and the log ends at ${last}`;
-  const known = termAt(restored, index);
-  if (term !== 0 && known !== 0 && term !== known)
-    return `its entry ${index} is of term ${term}, that of the log of term ${known}`;
-  const voters = votersInLog(restored, index);
+  const mismatch = positionMismatch(applied, restored);
+  if (mismatch !== undefined) return mismatch;
+  const voters = votersInLog(restored, applied.index);
   const isOther = voters.size > 0 && members.length > 0 && !members.some(({ id }) => voters.has(id));
   return isOther ? "it is of another cluster" : undefined;
+}
+
+function positionMismatch({ index, term }: AppliedPosition, log: Log): string | undefined {
+  const last = log.entries.at(-1)?.index ?? log.snapshot?.metadata.index ?? 0;
+  if (index > last) return `it holds entry ${index}, and the log ends at ${last}`;
+  const known = termAt(log, index);
+  if (term === 0 || known === 0 || term === known) return undefined;
+  return `its entry ${index} is of term ${term}, that of the log of term ${known}`;
 }
 
 /** Out of the list of members: what etcd keeps besides may be an older cluster's. */
@@ -162,37 +216,35 @@ function termAt({ snapshot, entries }: Log, index: number): number {
   return entries.find((entry) => entry.index === index)?.term ?? 0;
 }
 
-type WriteOptions = {
-  /** Told how many bytes are written. */
-  readonly onWritten?: (bytes: number) => void;
-  /** What the file says of when it was written; without it the truth. */
-  readonly modified?: Date;
-};
-
-/** Puts an image where etcd has its backend, whole and durable. */
+/** Puts an image where etcd has its backend: complete, stamped and durable. Returns its path. @param onWritten gets the bytes written so far */
 export async function writeEtcdBackend(
   { chunks }: Pick<ImageExport, "chunks">,
-  { snap }: DataDir,
-  { onWritten, modified }: WriteOptions = {},
-): Promise<void> {
-  const sink = await openImageSink(snap, ETCD_BACKEND_NAME);
+  dir: DataDir,
+  onWritten?: (bytes: number) => void,
+): Promise<string> {
+  const startedMs = Date.now();
+  const sink = await openImageSink(dir.snap, ETCD_BACKEND_NAME);
   let written = 0;
+  let checksum = 0;
   try {
     for await (const chunk of chunks) {
+      checksum = crc32c(chunk, checksum);
       await sink.write(chunk);
       written += chunk.length;
       onWritten?.(written);
     }
-    await sink.commit(modified);
+    await sink.write(encodeStamp(checksum, startedMs));
+    await sink.commit();
+    return pathIn(dir);
   } catch (error) {
     await sink.abort();
     throw error;
   }
 }
 
-export function removeEtcdBackend(dir: DataDir): void {
+export async function removeEtcdBackend(dir: DataDir): Promise<void> {
   if (!existsSync(pathIn(dir))) return;
-  rmSync(pathIn(dir));
+  await rm(pathIn(dir));
   createNodeDisk().syncDir(dir.snap);
 }
 

@@ -106,7 +106,7 @@ async function copyBackend(source: DataDir, to: DataDir, { log, progress }: Work
   try {
     checkRoomFor(image.byteLength, to.snap);
     const onWritten = (bytes: number): void => progress.report("exporting", bytes, image.byteLength);
-    await writeEtcdBackend(image, to, { onWritten });
+    await writeEtcdBackend(image, to, onWritten);
   } finally {
     await image.close();
   }

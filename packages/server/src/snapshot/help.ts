@@ -90,6 +90,8 @@ Each has a --help of its own. To save one, use \`etcdctl snapshot save FILE\`.
   restore: `Makes the data directory of a new cluster's member out of a saved snapshot. Do so for every member with the same file and
 --initial-cluster, and its own --name; then start them with the same flags.
 
+If FILE is member/snap/db in the data directory of a stopped member, the newer backend and the WAL beside it are used.
+
 Usage:
   quorate snapshot restore FILE [flags]
 

@@ -1,8 +1,11 @@
 /** Opens a file that `snapshot save` wrote, or a backend that was copied out of a data directory, and checks what can be checked before it is read. */
+import { statSync } from "node:fs";
 import { messageOf } from "@quorate/base";
 import { BboltImage, type FileSource, hasDigest, openFileSource, openSnapshot } from "@quorate/storage";
+import { checkStamp, STAMP_BYTES } from "../bootstrap/copy-stamp.ts";
 import { newSha256 } from "../node-digests.ts";
 import type { Progress } from "../progress.ts";
+import { describeCopyAge } from "./copy-age.ts";
 
 /** Why a file cannot be used, as a sentence that names it. */
 export class BadFileError extends Error {
@@ -26,12 +29,8 @@ export function withFile<T>(path: string, read: (source: FileSource) => T): T {
 /** Checks the SHA-256 at the end, or that none is wanted, and that it is an image. @throws BadFileError */
 export function checkSavedFile(path: string, skipHashCheck: boolean, progress: Progress): void {
   withFile(path, (source) => {
-    if (skipHashCheck) return new BboltImage(source);
-    if (!hasDigest(source.size)) {
-      throw new BadFileError(
-        `snapshot missing hash but --skip-hash-check=false: ${path} was cut short, or was copied from a data directory`,
-      );
-    }
+    if (skipHashCheck) return checkCopy(path, source, progress);
+    if (!hasDigest(source.size)) throw missingHash(path);
     const hash = newSha256();
     let done = 0;
     const update = (bytes: Uint8Array): void => {
@@ -39,6 +38,25 @@ export function checkSavedFile(path: string, skipHashCheck: boolean, progress: P
       done += bytes.length;
       if (done < source.size) progress.report("checking the SHA-256", done, source.size);
     };
-    return openSnapshot(source, { update, digest: () => hash.digest() });
+    openSnapshot(source, { update, digest: () => hash.digest() });
   });
+}
+
+export function missingHash(path: string): BadFileError {
+  return new BadFileError(
+    `snapshot missing hash but --skip-hash-check=false: ${path} was cut short, or was copied from a data directory`,
+  );
+}
+
+/** Checks that it is an image. Of a file from a data directory it verifies our checksum, if there is one, and reports the age. */
+export function checkCopy(path: string, source: FileSource, progress: Progress): void {
+  const image = new BboltImage(source);
+  if (hasDigest(source.size)) return;
+  const stamp = checkStamp(source, image);
+  if (stamp?.isIntact === false) {
+    throw new BadFileError(
+      `${path} is damaged: its checksum does not match; to use it regardless, cut off its last ${STAMP_BYTES} bytes`,
+    );
+  }
+  progress.say(describeCopyAge(path, stamp?.writtenMs ?? statSync(path).mtimeMs, Date.now()));
 }

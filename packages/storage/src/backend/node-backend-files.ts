@@ -6,7 +6,7 @@
  *     member/backend/00000000000186a0/db.lmdb     began with a snapshot at 100,000
  */
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
-import { copyFile, rename, rm, utimes } from "node:fs/promises";
+import { copyFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { hasCode } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
@@ -96,9 +96,6 @@ export async function importSnapshot(dir: DataDir, position: ImagePosition, quot
 async function installNativeImage(image: string, file: string): Promise<string> {
   try {
     inspectLmdbFile(image);
-    // A start takes a copy for etcd that is newer than the backend for the work of an etcd.
-    const now = new Date();
-    await utimes(image, now, now);
     await rename(image, file).catch(async (error: unknown) => {
       if (!hasCode(error, "EXDEV")) throw error;
       await copyFile(image, `${file}.tmp`);

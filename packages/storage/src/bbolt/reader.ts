@@ -11,7 +11,7 @@ import { type PageReader, type PageSpace, takeFreelist } from "./page-reader.ts"
 import { PageSet } from "./page-set.ts";
 import { type ImageSource, readExactly } from "./source.ts";
 import { TreeWalk } from "./tree-walk.ts";
-import type { Pair } from "./writer.ts";
+import { type Pair, WRITTEN_TXID } from "./writer.ts";
 
 /** Longest value that is read unless the caller says otherwise: what etcd's peers accept as one raft message, so no request was longer. */
 const DEFAULT_MAX_VALUE_BYTES = 512 * 1024 * 1024;
@@ -45,6 +45,11 @@ export class BboltImage {
   /** Bytes of the image. */
   get byteLength(): number {
     return this.pageSize * this.pageCount;
+  }
+
+  /** True once bbolt has committed to the file, as every etcd does at its start; false for an image as we wrote it. */
+  get isModified(): boolean {
+    return this.txid > WRITTEN_TXID;
   }
 
   /** The buckets in order. One iteration reads each page at most once, those of the buckets included. */

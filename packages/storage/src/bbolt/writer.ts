@@ -24,7 +24,7 @@ export type BucketPairs = {
 };
 
 /** Txid of meta page 0. Even, as bbolt writes even ones to page 0; page 1 says one less, so that the next transaction overwrites that. */
-const TXID = 2;
+export const WRITTEN_TXID = 2;
 
 /**
  * The image of these buckets, which come in the order of their names. Each chunk is a multiple of the page size and belongs to the caller.
@@ -65,7 +65,7 @@ function putMetas({ chunks, plan }: Output): void {
   const { pageSize, root, pageCount } = plan;
   for (const page of [0, 1]) {
     const at = chunks.reserve(pageSize);
-    putMetaPage(chunks.bytes, at, page, { pageSize, root, freelist: undefined, pageCount, txid: TXID - page });
+    putMetaPage(chunks.bytes, at, page, { pageSize, root, freelist: undefined, pageCount, txid: WRITTEN_TXID - page });
   }
 }
 

@@ -1,0 +1,54 @@
+/** When the copy for etcd is renewed: soon after the member becomes idle, rarely while it is busy, and with a bound on the bytes written. */
+
+/** Up to this size a copy is cheap, and follows every commit. */
+export const SMALL_COPY_BYTES: number = 1024 * 1024;
+/** The pause after a small copy: this many times its duration, within these bounds. */
+const SMALL_PAUSE_FACTOR = 30;
+const MIN_SMALL_PAUSE_MS = 500;
+const MAX_SMALL_PAUSE_MS = 2_000;
+/** The pause after a larger copy on a busy member: this many times its duration, and at least this long. */
+const BUSY_PAUSE_FACTOR = 100;
+const MIN_BUSY_PAUSE_MS = 60_000;
+/** A member that has committed nothing for this long is idle. */
+const IDLE_MS = 2_000;
+/** A token bucket for the copies of an idle member: one small write every few seconds must not wear out the disk. */
+const IDLE_BYTES_PER_MS = 1024;
+const IDLE_BURST_BYTES = 512 * 1024 * 1024;
+
+export class CopySchedule {
+  #committedMs: number;
+  #endedMs: number;
+  #tookMs = 0;
+  /** When the token bucket is full again. */
+  #refilledMs: number;
+
+  constructor(nowMs: number) {
+    this.#committedMs = nowMs;
+    this.#endedMs = nowMs - MIN_SMALL_PAUSE_MS;
+    this.#refilledMs = nowMs;
+  }
+
+  committed(nowMs: number): void {
+    this.#committedMs = nowMs;
+  }
+
+  /** Records an attempt, successful or not. */
+  copied(bytes: number, startedMs: number, endedMs: number): void {
+    this.#endedMs = endedMs;
+    this.#tookMs = endedMs - startedMs;
+    const emptyMs = endedMs + IDLE_BURST_BYTES / IDLE_BYTES_PER_MS;
+    this.#refilledMs = Math.min(Math.max(this.#refilledMs, endedMs) + bytes / IDLE_BYTES_PER_MS, emptyMs);
+  }
+
+  /** When an outdated copy is to be replaced by one of `bytes`. */
+  dueMs(bytes: number): number {
+    if (bytes <= SMALL_COPY_BYTES) {
+      const pauseMs = Math.max(MIN_SMALL_PAUSE_MS, this.#tookMs * SMALL_PAUSE_FACTOR);
+      return this.#endedMs + Math.min(pauseMs, MAX_SMALL_PAUSE_MS);
+    }
+    const busyMs = this.#endedMs + Math.max(MIN_BUSY_PAUSE_MS, this.#tookMs * BUSY_PAUSE_FACTOR);
+    const affordableMs = this.#refilledMs - (IDLE_BURST_BYTES - bytes) / IDLE_BYTES_PER_MS;
+    const idleMs = Math.max(this.#committedMs, this.#endedMs) + IDLE_MS;
+    return Math.min(busyMs, Math.max(idleMs, affordableMs));
+  }
+}
