@@ -1,7 +1,7 @@
 /** Processes with a limit of 256 open files, and more connections than that. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { connect, type NetConnectOpts, type Socket } from "node:net";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
@@ -20,6 +20,8 @@ import { type LabMember, SERVER_MAIN, spawnMember } from "./testing/node-lab-mem
 import { put } from "./testing/requests.ts";
 
 const LIMIT = 256;
+/** Enough for the threads and files of several images. */
+const MIN_FREE = 32;
 const CONNECTIONS = 300;
 const LIMITED = ["sh", "-c", `ulimit -n ${LIMIT} && exec "$@"`, "sh", process.execPath, SERVER_MAIN];
 const REQUEST = "GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n";
@@ -73,7 +75,12 @@ describe("server/process-descriptors", { skip: process.platform === "linux" ? fa
 
   it("closes silent connections on every port for clients that speak", async (t) => {
     const { clientPort, peerPort } = member.place;
-    for (const place of [at(clientPort), at(metricsPort), at(peerPort), { path }]) await flood(t, place);
+    for (const place of [at(clientPort), at(metricsPort), at(peerPort), { path }]) {
+      await flood(t, place);
+      assert.ok(member.running.kind === "spawned");
+      const open = readdirSync(`/proc/${member.running.child.pid}/fd`).length;
+      assert.ok(open <= LIMIT - MIN_FREE, `${open} descriptors are open`);
+    }
     const client = new LabClient(clientPort);
     t.after(() => client.close());
     await client.ok(KVService.put, put("a", "1"));
