@@ -41,8 +41,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "renewed-on-a-recent-confirmation",
-    bug: "Ours: a confirmation of leadership counted for a quarter of an election timeout, in which a leader whose port refused connections was replaced and renewed a revoked lease.",
-    expects: "C7 a keep-alive succeeds only where the lease lives at some moment of the call",
+    bug: "Ours: a confirmation of leadership counted for a quarter of an election timeout, in which a leader whose port refused connections was replaced and answered for leases that its successor had revoked or granted.",
+    expects: "C7 dead lease, lease not found",
     module: "api/dist/lease/keeper.js",
     find: IS_CONFIRMED,
     replace: `const startedMs = server.now();
@@ -54,7 +54,9 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
       voters: 3,
       durationMs: 30_000,
       member: { tickMs: 50, electionTicks: 100, preVote: true },
-      workload: { profile: "leaseStorm", rate: 100, clients: 10, timeoutMs: 200 },
+      workload: { profile: "leaseStorm", rate: 150, clients: 10, timeoutMs: 50 },
+      network: { minDelayMs: 0.25, meanDelayMs: 0.5, loss: 0 },
+      disk: { meanSyncMs: 1, maxSyncMs: 4 },
     },
   },
   {
