@@ -15,6 +15,7 @@ import { judgeEtcd3 } from "./etcd3.ts";
 import { judgeEtcdctl } from "./etcdctl.ts";
 import { judgeGrpcJs, judgeGrpcJsMany } from "./grpc-js.ts";
 import { judgeJetcd } from "./jetcd.ts";
+import { judgeKubernetes } from "./kubernetes.ts";
 import { judgePages } from "./pages.ts";
 import type { Judgement, Part } from "./part.ts";
 import { judgePatroni } from "./patroni.ts";
@@ -30,6 +31,7 @@ const PARTS: Readonly<Record<string, (part: Part) => Promise<Judgement>>> = {
   clientv3: judgeClientv3,
   python: judgePython,
   patroni: judgePatroni,
+  kubernetes: judgeKubernetes,
   jetcd: judgeJetcd,
   manual: judgePages,
 };
