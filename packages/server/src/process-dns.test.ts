@@ -20,7 +20,8 @@ const INSIDE = "--inside-namespaces";
 const UNSHARE = "unshare";
 const NAMESPACES = ["--map-root-user", "--net", "--mount", "sh", "-ec"];
 const ETC = {
-  hosts: "127.0.0.1 localhost\n127.0.0.1 m1.peers.test\n127.0.0.1 m2.peers.test m1.short m2.short\n",
+  // All connections come from 127.0.0.1. Its first name matches one wildcard, and only aliases match the other.
+  hosts: "127.0.0.1 m1.peers.test\n127.0.0.2 m2.peers.test\n127.0.0.1 localhost m1.short m2.short\n",
   "resolv.conf": "nameserver 127.0.0.1\nsearch other.test svc.test\noptions ndots:5 timeout:30\n",
   "nsswitch.conf": "hosts: files dns\n",
 };
@@ -111,7 +112,7 @@ async function startByName(t: TestContext, mode: LabMode, hosts: readonly string
   const urlOf = ({ place }: LabMember): string => `https://${place.name}:${place.peerPort}`;
   const start = (member: LabMember): Promise<void> =>
     member.start([
-      `--listen-peer-urls=https://127.0.0.1:${member.place.peerPort}`,
+      `--listen-peer-urls=https://0.0.0.0:${member.place.peerPort}`,
       `--initial-advertise-peer-urls=${urlOf(member)}`,
       `--initial-cluster=${members.map((one) => `${one.place.name}=${urlOf(one)}`).join()}`,
       "--peer-client-cert-auth",
