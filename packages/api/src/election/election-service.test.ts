@@ -9,6 +9,7 @@ import {
   type LeaderResponse,
   ElectionService as Methods,
   newPutRequest,
+  newUser,
 } from "@quorate/proto";
 import { until } from "@quorate/testkit";
 import { StatusCode } from "../call/status-code.ts";
@@ -182,6 +183,17 @@ describe("api/election-service", () => {
     const call = other.stream(Methods.observe);
     call.write({ name: NAME });
     assert.deepEqual(await call.ended, early);
+  });
+
+  it("keeps nothing of an observer that is refused", async () => {
+    const lab = await start();
+    const { auth } = lab.server.machine.parts;
+    auth.saveUser(newUser({ name: bytes("eve") }));
+    auth.enable();
+    const refused = lab.stream(Methods.observe, { credentials: { token: undefined, commonName: "eve" } });
+    refused.write({ name: NAME });
+    assert.deepEqual(await refused.ended, { code: StatusCode.Unknown, message: "etcdserver: permission denied" });
+    assert.equal(lab.server.pump.size, 0);
   });
 
   it("lets go of an observer that leaves", async () => {

@@ -34,14 +34,12 @@ export class Observer implements PumpedStream {
     this.#prefix = prefix;
     this.#call = call;
     this.#deps = deps;
-    call.onCancel = () => this.#close();
+    call.onCancel = () => this.#unwatch();
     call.onDrain = () => {
       this.#isBlocked = false;
       this.drain();
     };
-    deps.pump.add(this);
-    if (deps.pump.isStopped) this.stop();
-    else this.#look();
+    this.#look();
   }
 
   drain(): void {
@@ -60,22 +58,17 @@ export class Observer implements PumpedStream {
   /** The member stops. */
   stop(): void {
     failCall(this.#call, "Stopped");
-    this.#close();
-  }
-
-  #close(): void {
     this.#unwatch();
-    this.#deps.pump.delete(this);
   }
 
   #look(): void {
-    const { server, reads } = this.#deps;
+    const { server, pump, reads } = this.#deps;
+    if (pump.isStopped) return this.stop();
     this.#unwatch();
     server.confirmRead((failure) => {
       if (this.#call.isFinished) return;
       if (failure === undefined) return reads.oldest(this.#prefix, this.#call, (found) => this.#begin(found));
       failInner(this.#call, failure === "Stopped" ? failure : "ObserveClosed");
-      this.#close();
     });
   }
 
@@ -113,13 +106,17 @@ export class Observer implements PumpedStream {
   /** @param end of the whole prefix; undefined for one key. */
   #watch(key: Uint8Array, end: Uint8Array | undefined, startRevision: number): void {
     if (this.#call.isFinished) return;
+    if (this.#deps.pump.isStopped) return this.stop();
     this.#unwatch();
+    this.#deps.pump.add(this);
     this.#isVacant = end !== undefined;
     const watch = { key, rangeEnd: end, startRevision, noPut: false, noDelete: this.#isVacant };
     this.#stream = openWatches([watch], this, this.#deps);
   }
 
+  /** The pump knows an observer only while it watches, so a read that fails or is refused leaves nothing behind. */
   #unwatch(): void {
+    this.#deps.pump.delete(this);
     this.#stream?.close();
     this.#stream = undefined;
   }
