@@ -248,7 +248,7 @@ describe("grpc/at-work", () => {
     client.frames();
     assert.equal(client.calls.length, 100, "the next one goes on");
     client.core.connection.close({ code: 0, message: "gone" });
-    assert.deepEqual(holdings, { bytes: 0, running: 50_000, waiting: 199_997 });
+    assert.deepEqual(holdings, { bytes: 0, answerBytes: 0, running: 50_000, waiting: 199_997 });
   });
 
   it("makes uploads wait for each other when too much is held, and finishes them all", () => {

@@ -6,6 +6,7 @@ import type { CallContext } from "./call-context.ts";
 import { type Deadline, newDeadline } from "./deadlines.ts";
 import type { Exchange } from "./exchange.ts";
 import { HeaderField, Kind } from "./hpack/header-field.ts";
+import { HttpWork } from "./http-work.ts";
 import { ErrorCode } from "./http2/frame.ts";
 import type { Stream } from "./http2/stream.ts";
 import type { Metadata } from "./metadata.ts";
@@ -42,7 +43,7 @@ export class HttpExchange implements Exchange {
   #body: Uint8Array = new Uint8Array(0);
   #length = 0;
   readonly #deadline: Deadline;
-  #isWhole = false;
+  #work: HttpWork | undefined = undefined;
   #isAnswered = false;
 
   constructor(head: RequestHead<ServerMethod>, stream: Stream<Exchange>, context: CallContext, handler: HttpHandler) {
@@ -82,25 +83,31 @@ export class HttpExchange implements Exchange {
   onReset(): void {
     this.#release();
     this.#isAnswered = true;
+    this.#work?.cancel();
   }
 
   onDrained(): void {}
 
   /** A request that stopped half way is given up. */
   #expire(): void {
-    if (this.#isWhole || this.#isAnswered) return;
+    if (this.#work !== undefined || this.#isAnswered) return;
     this.#isAnswered = true;
     this.#release();
     this.#context.connection.cancel(this.#stream, ErrorCode.Cancel);
   }
 
   #dispatch(): void {
-    if (this.#isWhole) return;
-    this.#isWhole = true;
+    if (this.#work !== undefined) return;
     const { httpMethod: method, path, authority, metadata: headers } = this.#head;
     const body = this.#body.subarray(0, this.#length);
+    this.#work = new HttpWork(this.#context, body.length, (work) => {
+      this.#handler({ method, path, authority, headers, body }, (response) => {
+        work.finish();
+        this.#respond(response);
+      });
+    });
     this.#release();
-    this.#handler({ method, path, authority, headers, body }, (response) => this.#respond(response));
+    this.#work.start(this.#stream);
   }
 
   /** Nothing of the body is held, or waited for, any more. */

@@ -19,7 +19,7 @@ import { type Metadata, NO_METADATA } from "./metadata.ts";
 import { areTrailersLegal, type RequestHead } from "./request-head.ts";
 import type { MethodOf } from "./server-method.ts";
 import { OK, type Status, StatusCode } from "./status.ts";
-import type { Waiting } from "./workload.ts";
+import { LARGE_ANSWER_BYTES, SMALL_ANSWER_BYTES, type Waiting } from "./workload.ts";
 
 const PREFIX_BYTES = 5;
 /** A request up to this is no more than what the call costs anyway. */
@@ -28,8 +28,6 @@ const LITTLE_REQUEST_BYTES = 1024;
 const MAX_IGNORED_BYTES = 1024 * 1024;
 /** What one answer counts for at most: one of a gigabyte, which goes out in slices, does not keep all others waiting. */
 const MAX_RESERVED_BYTES = 4 * 1024 * 1024;
-/** An answer up to this is sent however much waits. */
-const LITTLE_ANSWER_BYTES = 64 * 1024;
 const GO_DEADLINE = "context deadline exceeded";
 
 export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recipient, Waiting {
@@ -148,9 +146,9 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
    */
   waitsForRoom(byteLength: number, again: () => void): boolean {
     const { workload } = this.#context;
-    if (this.#finished || byteLength <= LITTLE_ANSWER_BYTES || this.#reservedBytes > 0) return false;
-    if (!workload.isClogged) {
-      this.#reserve(byteLength);
+    if (this.#finished || byteLength <= SMALL_ANSWER_BYTES || this.#reservedBytes > 0) return false;
+    if (!workload.defersRead(byteLength)) {
+      if (byteLength > LARGE_ANSWER_BYTES) this.#reserve(byteLength);
       return false;
     }
     workload.waitToRead(this, () => {

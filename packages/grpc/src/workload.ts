@@ -12,6 +12,12 @@ const READS_A_TURN = 4;
 const CALLS_A_TURN = 500;
 /** Calls that a connection may have at work however many others have. */
 const MIN_RUNNING = 100;
+/** Bytes of responses that a connection may hold however much others do. */
+const MIN_ANSWER_BYTES = 4 * 1024 * 1024;
+/** A response up to this size is sent however much waits. */
+export const SMALL_ANSWER_BYTES: number = 4 * 1024;
+/** A longer response is reserved before it is made, and waits sooner. */
+export const LARGE_ANSWER_BYTES: number = 64 * 1024;
 
 /** A call that can wait. */
 export interface Waiting {
@@ -37,6 +43,8 @@ export class Workload {
   #inflated = 0;
   /** Of answers to large reads that are being made. */
   #reservedBytes = 0;
+  /** This connection's part of `holdings.answerBytes`. */
+  #reportedBytes = 0;
   readonly #calls = new Set<Waiting>();
   readonly #reads = new Map<Waiting, () => void>();
 
@@ -52,9 +60,10 @@ export class Workload {
     return this.#calls.size > 0 || !this.#hasRoom;
   }
 
-  /** Whether a large answer had better be made later. */
-  get isClogged(): boolean {
-    return (this.#queue.finishedBytes + this.#reservedBytes) * 2 > this.#options.limits.maxAnswerBytes;
+  /** Whether a read whose response has `byteLength` bytes has to wait. Large ones wait first, which leaves capacity for the others. */
+  defersRead(byteLength: number): boolean {
+    if (byteLength <= SMALL_ANSWER_BYTES) return false;
+    return byteLength > LARGE_ANSWER_BYTES ? this.#isClogged : this.#answerBytes > this.#maxAnswerBytes;
   }
 
   begin(isInflated: boolean): void {
@@ -72,6 +81,7 @@ export class Workload {
 
   reserve(change: number): void {
     this.#reservedBytes += change;
+    this.#report();
     if (this.#reads.size > 0) this.#wake();
   }
 
@@ -98,14 +108,16 @@ export class Workload {
   /** The connection ended, and nothing waits here any more. What still works counts for nobody else. */
   close(): void {
     this.#holdings.running -= this.#running;
+    this.#holdings.answerBytes -= this.#reportedBytes;
     this.#holdings = newHoldings();
   }
 
   /** Lets on whoever there is room for; as many as fit in a turn. */
   admit(): void {
+    this.#report();
     if (this.#reads.size === 0 && this.#calls.size === 0) return;
     for (const [call, read] of first(this.#reads, READS_A_TURN)) {
-      if (this.isClogged) break;
+      if (this.#isClogged) break;
       this.#reads.delete(call);
       read();
     }
@@ -114,11 +126,31 @@ export class Workload {
       this.#leaveLine(call);
       call.run();
     }
-    if ((this.#reads.size > 0 && !this.isClogged) || (this.#calls.size > 0 && this.#hasRoom)) this.#wake();
+    if ((this.#reads.size > 0 && !this.#isClogged) || (this.#calls.size > 0 && this.#hasRoom)) this.#wake();
   }
 
   #leaveLine(call: Waiting): void {
     if (this.#calls.delete(call)) this.#holdings.waiting--;
+  }
+
+  #report(): void {
+    const bytes = this.#answerBytes;
+    this.#holdings.answerBytes += bytes - this.#reportedBytes;
+    this.#reportedBytes = bytes;
+  }
+
+  get #answerBytes(): number {
+    return this.#queue.finishedBytes + this.#reservedBytes;
+  }
+
+  get #maxAnswerBytes(): number {
+    const { maxAnswerBytes, maxAnswerTogetherBytes } = this.#options.limits;
+    const isShort = this.#holdings.answerBytes > maxAnswerTogetherBytes;
+    return isShort ? Math.min(maxAnswerBytes, MIN_ANSWER_BYTES) : maxAnswerBytes;
+  }
+
+  get #isClogged(): boolean {
+    return this.#answerBytes * 2 > this.#maxAnswerBytes;
   }
 
   get #hasRoom(): boolean {

@@ -167,7 +167,7 @@ export class Ports {
       ...(traces === undefined ? [] : traceHandlers(traces)),
     ]);
     if (methods === undefined) return { handler, streams: undefined };
-    const deps = { methods, timers: nodeTimers, room: new AnswerRoom() };
+    const deps = { methods, timers: nodeTimers, room: new AnswerRoom(nodeTimers) };
     const limits = { maxRequestBytes: maxRequestBytes + GRPC_OVERHEAD_BYTES, maxCalls: maxConcurrentStreams };
     const hasV1Errors = memberBehavior(health.server.serverVersion).hasGatewayV1Errors;
     const gateway = new JsonGateway({ ...deps, ...limits, hasV1Errors });

@@ -49,8 +49,7 @@ export class KvEncoder {
     const packed = packedBytes(outcome);
     if (packed === 0) return undefined;
     const isRange = outcome.kind === "range";
-    const fields = isRange ? sizeRangeFields(outcome) : sizeTxnFields(outcome);
-    const byteLength = this.#header.size(outcome.revision) + fields;
+    const byteLength = this.#header.size(outcome.revision) + sizeRead(outcome);
     const w = new PartsWriter(byteLength - packed);
     this.#header.write(w, outcome.revision);
     if (isRange) writeRangeFields(w, outcome);
@@ -106,6 +105,11 @@ export class KvEncoder {
   #writer(length: number): Writer {
     return new Writer(this.#slab.allocate(length));
   }
+}
+
+/** The length of a read's response without its header. */
+export function sizeRead(outcome: RangeOutcome | TxnOutcome): number {
+  return outcome.kind === "range" ? sizeRangeFields(outcome) : sizeTxnFields(outcome);
 }
 
 /** Rows as they stand in the answer of a range. */

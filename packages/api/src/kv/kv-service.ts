@@ -44,7 +44,7 @@ import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, ReadPace, Settled } from "../etcd-server.ts";
 import type { MethodDefinition, MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
-import { KvEncoder } from "./encoding.ts";
+import { KvEncoder, sizeRead } from "./encoding.ts";
 import { AnswerRows, respondInParts } from "./long-answer.ts";
 import { awaitPhysicalCompaction } from "./physical-compaction.ts";
 import { decodePut, PlainPut } from "./plain-put.ts";
@@ -135,9 +135,10 @@ export class KvService {
     outcome: Outcome,
     again: () => void,
   ): void {
+    if (call.waitsForRoom(sizeRead(outcome), again)) return;
     const parts = this.#encoder.parts(outcome);
     if (parts === undefined) call.respond(outcome);
-    else if (!call.waitsForRoom(parts.byteLength, again)) respondInParts(call, parts);
+    else respondInParts(call, parts);
   }
 
   #put(request: PlainPut | PutRequest, call: PutCall): void {

@@ -67,7 +67,13 @@ export class RangeStreams {
   /** Sends pieces until the client has enough for now. */
   *#sending(store: Store, progress: Progress, call: StreamCall): Work<void> {
     while (!call.isFinished) {
+      const before = { ...progress };
       const piece = yield* this.#reading(store, progress);
+      if (call.waitsForRoom(byteLength(piece.rows), () => this.#send(progress, call))) {
+        // The piece is dropped, and read again when the connection has capacity.
+        Object.assign(progress, before);
+        return;
+      }
       const { first = piece, request, left } = progress;
       if (request.countOnly || !piece.more || left === 0) {
         call.write(this.#encoder.streamEnd({ ...piece, revision: first.revision, count: first.count }));

@@ -33,6 +33,8 @@ export type Limits = {
   readonly maxHeldTogetherBytes: number;
   /** Octets of finished answers that wait for the client. Beyond it its next calls wait; beyond half of it, large reads. */
   readonly maxAnswerBytes: number;
+  /** The same in all connections of a server. Beyond it the reads of a connection wait as soon as it holds a few MiB. */
+  readonly maxAnswerTogetherBytes: number;
   /** Calls that work at once and cannot be stopped, cancelled ones among them (CVE-2023-44487, CVE-2025-8671). More wait. */
   readonly maxRunningCalls: number;
   /** Calls that wait for those; one more is refused, unseen, for its client to try again. */
@@ -72,6 +74,7 @@ export const DEFAULT_LIMITS: Limits = {
   maxHeldBytes: 128 * 1024 * 1024,
   maxHeldTogetherBytes: 32 * 1024 * 1024,
   maxAnswerBytes: 64 * 1024 * 1024,
+  maxAnswerTogetherBytes: 128 * 1024 * 1024,
   maxRunningCalls: 10_000,
   maxWaitingCalls: 100_000,
   maxRunningTogether: 5_000,

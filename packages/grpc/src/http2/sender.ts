@@ -88,7 +88,7 @@ export class Sender<C> {
     if (!this.#fits(stream, length)) {
       this.#prefix(stream, message.length, false);
       this.#enqueue(stream, message);
-      stream.wantsDrain = true;
+      stream.wantsDrain = !isEnd;
       if (isEnd) this.queue.finish(stream, []);
       return false;
     }
@@ -162,6 +162,7 @@ export class Sender<C> {
 
   /** Ends the stream behind what is queued on it: with trailers, or without any by an empty DATA frame. */
   end(stream: Stream<C>, trailers: readonly HeaderField[]): void {
+    stream.wantsDrain = false;
     if (stream.queuedBytes > 0) this.queue.finish(stream, trailers);
     else this.#end(stream, trailers);
   }
@@ -286,13 +287,12 @@ export class Sender<C> {
     const at = this.#frame(length, FrameType.Data, isLast ? Flag.EndStream : 0, stream.id);
     this.queue.move(stream, length, this.out.bytes, at);
     this.#sent(stream, length);
-    if (stream.queuedBytes > 0) this.queue.line(stream);
-    else if (isLast) this.#ended(stream);
+    if (stream.queuedBytes > 0) return this.queue.line(stream);
+    if (isLast) this.#ended(stream);
     else if (stream.trailers !== undefined) this.#end(stream, stream.trailers);
-    else if (stream.wantsDrain) {
-      stream.wantsDrain = false;
-      this.#deps.onDrained(stream);
-    }
+    if (!stream.wantsDrain) return;
+    stream.wantsDrain = false;
+    this.#deps.onDrained(stream);
   }
 
   #fits(stream: Stream<C>, length: number): boolean {

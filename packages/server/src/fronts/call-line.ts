@@ -1,12 +1,12 @@
 /** Calls of the JSON gateway at a time. More wait in line, as in etcd, whose gateway is one client with `--max-concurrent-streams` calls. */
 import type { AnswerStream, BodyTaker } from "../http/streamed.ts";
-import { AnswerRoom } from "./json-room.ts";
+import { Semaphore } from "./semaphore.ts";
 
 export class CallLine {
-  readonly #room: AnswerRoom;
+  readonly #calls: Semaphore;
 
   constructor(maxCalls: number) {
-    this.#room = new AnswerRoom(maxCalls);
+    this.#calls = new Semaphore(maxCalls);
   }
 
   /** @param open begins the call, at once or in its turn. What its client sends until then is held. */
@@ -14,13 +14,13 @@ export class CallLine {
     let taker: BodyTaker | undefined;
     let hasEnd = false;
     const held: Uint8Array[] = [];
-    const place = this.#room.enter(1, () => {
+    const permit = this.#calls.acquire(1, () => {
       taker = open();
       for (const chunk of held.splice(0)) taker.data(chunk);
       if (hasEnd) taker.end();
       answer.resume();
     });
-    if (place.isIn) taker = open();
+    if (permit.isGranted) taker = open();
     else answer.pause();
     return {
       data: (chunk) => {
@@ -34,7 +34,7 @@ export class CallLine {
       drained: () => taker?.drained(),
       over: () => {
         taker?.over();
-        this.#room.leave(place);
+        this.#calls.release(permit);
       },
     };
   }

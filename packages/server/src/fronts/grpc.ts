@@ -13,12 +13,14 @@ import {
 } from "@quorate/api";
 import { fail } from "@quorate/base";
 import type { CallHandler, MethodDescriptor, MethodObserver, RequestHandler, Router, ServerCall } from "@quorate/grpc";
+import type { AuthStore } from "@quorate/machine";
 import { GrpcClients, type GrpcPeer } from "./grpc-clients.ts";
 import { type CallObserver, type CallTracing, observerOf, silentObserver } from "./grpc-observer.ts";
 
 /** A registry whose methods are served by gRPC as soon as they are there. */
 export class ServiceRouter extends MethodRegistry {
   readonly #router: Router;
+  readonly #server: EtcdServer;
   readonly #observer: CallObserver;
   readonly #tracing: CallTracing | undefined;
   readonly #clients = new GrpcClients();
@@ -27,8 +29,13 @@ export class ServiceRouter extends MethodRegistry {
   constructor(router: Router, server: EtcdServer, observer: CallObserver = silentObserver, tracing?: CallTracing) {
     super(server, (isStream, clientVersion) => observer.requested(isStream, clientVersion));
     this.#router = router;
+    this.#server = server;
     this.#observer = observer;
     this.#tracing = tracing;
+  }
+
+  get authStore(): AuthStore {
+    return this.#server.machine.parts.auth;
   }
 
   /** Who is told of the calls of a method. */
@@ -80,7 +87,7 @@ export type ServicesDeps = ServicesOfApiDeps & {
 /** All services of a member, served by gRPC. */
 export class Services extends ServicesOfApi {
   /** The methods, for other ways in. */
-  readonly served: Pick<ServiceRouter, "find" | "observerOf" | "identities">;
+  readonly served: Pick<ServiceRouter, "find" | "observerOf" | "identities" | "authStore">;
 
   constructor(router: Router, server: EtcdServer, deps: ServicesDeps) {
     const registry = new ServiceRouter(router, server, deps.observer, deps.tracing);

@@ -2,14 +2,21 @@
  * A call that came by plain HTTP, in whatever form its answers leave. It waits for room before a large answer is made, and long answers pass
  * through without ever being whole, where what takes them can do with pieces.
  */
-import { type CallSink, type Client, MessageCall, type ServedMethod } from "@quorate/api";
+import {
+  type CallSink,
+  type Client,
+  MessageCall,
+  type ServedMethod,
+  type StatusCode as ServiceCode,
+} from "@quorate/api";
 import type { Cancel, Timers } from "@quorate/base";
-import { StatusCode } from "@quorate/grpc";
-import type { AnswerRoom, Place } from "./json-room.ts";
+import { type RunningWork, StatusCode } from "@quorate/grpc";
+import type { AnswerStream } from "../http/streamed.ts";
+import { type AnswerRoom, isAdmitted, type Place } from "./json-room.ts";
 
 /** With so much on its way to the client no more is made for it, and services wait. */
 export const MAX_SENT_BYTES: number = 256 * 1024;
-/** An answer up to this is sent however much waits. */
+/** A response up to this size counts only against the limits of its connection. */
 const LITTLE_ANSWER_BYTES = 64 * 1024;
 /** Of answers that a client does not take; it is not listened to until it does. */
 const MAX_IGNORED_BYTES = 1024 * 1024;
@@ -43,6 +50,10 @@ export class HttpCall extends MessageCall {
   #isPaused = false;
   readonly #answers: CallAnswers;
   readonly #room: AnswerRoom;
+  /** Of a call with one request. */
+  #answer: AnswerStream | undefined = undefined;
+  /** Counts the call in the workload of its HTTP/2 connection. */
+  #work: RunningWork | undefined = undefined;
   /** Of a large answer. */
   #place: Place | undefined = undefined;
   /** Octets of an answer in slices that are still to come. */
@@ -72,20 +83,64 @@ export class HttpCall extends MessageCall {
     this.onResume();
   }
 
+  /**
+   * Starts a call with one request when its connection has capacity.
+   * @param take hands the request to the call.
+   */
+  start(answer: AnswerStream, requestBytes: number, take: () => void): void {
+    this.#answer = answer;
+    if (answer.connection === undefined) return take();
+    answer.connection.schedule(requestBytes, (work) => {
+      this.#work = work;
+      if (!this.isFinished) take();
+      // A call that can be cancelled, such as a lock's, may wait for ever and does not count as work.
+      if (this.isFinished || this.onCancel !== undefined) work.finish();
+    });
+  }
+
   override waitsForRoom(byteLength = 0, again: () => void = () => {}): boolean {
-    if (this.isFinished || byteLength <= LITTLE_ANSWER_BYTES || this.#place !== undefined) return false;
-    this.#place = this.#room.enter(byteLength, again);
-    return !this.#place.isIn;
+    const answer = this.#answer;
+    if (this.isFinished || answer === undefined || this.#place !== undefined) return false;
+    if (byteLength <= LITTLE_ANSWER_BYTES) return this.#work?.defersRead(byteLength, again) ?? false;
+    this.#place = this.#room.enter(byteLength, {
+      connection: answer.connection?.id,
+      again,
+      // What is still to be encoded counts too: the queue alone may be as long as before, although the client reads.
+      unreadBytes: () => (answer.queuedBytes() === 0 ? 0 : answer.queuedBytes() + this.queuedBytes + this.#bytesLeft),
+      abort: answer.abort,
+    });
+    return !isAdmitted(this.#place);
   }
 
   /** The client took the answer, or is gone. */
   over(): void {
     this.cancel();
-    if (this.#place !== undefined) this.#room.leave(this.#place);
+    const place = this.#place;
     this.#place = undefined;
+    // Any other handler continues, and counts until it responds.
+    if (this.onCancel !== undefined || (place !== undefined && !isAdmitted(place))) this.#work?.finish();
+    if (place !== undefined) this.#room.leave(place);
+  }
+
+  /** Ends the call for a reason of the front. Unlike `fail`, it tells the service, which may hold watches for the call. */
+  refuse(code: StatusCode, message: string): void {
+    if (this.isFinished) return;
+    this.cancel();
+    this.#answers.end(code, message);
+  }
+
+  override respond(response: unknown): void {
+    this.#work?.finish();
+    super.respond(response);
+  }
+
+  override fail(code: ServiceCode, message: string): void {
+    this.#work?.finish();
+    super.fail(code, message);
   }
 
   override respondSliced(byteLength: number): void {
+    this.#work?.finish();
     if (this.isFinished) return;
     this.#bytesLeft = byteLength;
     this.#answers.begin(byteLength);
@@ -104,9 +159,7 @@ export class HttpCall extends MessageCall {
   expireAfter(timeoutMs: number, timers: Timers): Cancel {
     if (!Number.isFinite(timeoutMs)) return () => {};
     return timers.after(Math.min(timeoutMs, MAX_TIMER_MS), () => {
-      if (this.isFinished) return;
-      this.cancel();
-      this.#answers.end(StatusCode.DeadlineExceeded, "context deadline exceeded");
+      this.refuse(StatusCode.DeadlineExceeded, "context deadline exceeded");
     });
   }
 }

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { MethodRegistry } from "@quorate/api";
 import { SingleMember } from "@quorate/api/testing";
+import { Router } from "@quorate/grpc";
 import { encodeUtf8, LeaseService } from "@quorate/proto";
 import { until } from "@quorate/testkit";
 import type { AnswerStream } from "../http/streamed.ts";
 import { nodeTimers } from "../node-timers.ts";
+import { ServiceRouter } from "./grpc.ts";
 import { JsonGateway } from "./json-gateway.ts";
 import { AnswerRoom } from "./json-room.ts";
 
@@ -22,7 +23,7 @@ const HEAD = {
 describe("server/fronts/json-gateway", () => {
   it("listens to no client that does not take its answers, and goes on when it does", async () => {
     let served = 0;
-    const registry = new MethodRegistry(new SingleMember());
+    const registry = new ServiceRouter(new Router(), new SingleMember());
     registry.stream(LeaseService.leaseKeepAlive, { permission: "anybody" }, (call) => {
       call.onMessage = ({ ID }) => {
         served++;
@@ -30,7 +31,7 @@ describe("server/fronts/json-gateway", () => {
       };
       call.onEnd = () => call.end();
     });
-    const deps = { timers: nodeTimers, room: new AnswerRoom() };
+    const deps = { timers: nodeTimers, room: new AnswerRoom(nodeTimers) };
     const gateway = new JsonGateway({ methods: registry, maxRequestBytes: 1_000, maxCalls: 1, ...deps });
     let queuedBytes = 0;
     let isPaused = false;

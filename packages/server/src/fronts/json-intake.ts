@@ -28,37 +28,48 @@ export type Intake = Pick<BodyTaker, "data" | "end" | "over">;
 /** Takes the first value, or that there is none; what follows it is ignored. */
 export class OneRequest implements Intake {
   readonly #call: HttpCall;
-  readonly #values: JsonValues;
+  readonly #answer: AnswerStream;
+  /** Undefined when no more is read. */
+  #values: JsonValues | undefined;
   readonly #stopWaiting: Cancel;
-  #isOver = false;
+  #receivedBytes = 0;
 
   constructor(call: HttpCall, { answer, timers, maxJsonBytes }: IntakeDeps) {
     this.#call = call;
+    this.#answer = answer;
     this.#values = new JsonValues(maxJsonBytes);
     this.#stopWaiting = timers.after(REQUEST_TIMEOUT_MS, answer.abort);
   }
 
   readonly data = (chunk: Uint8Array): void => {
-    if (this.#isOver) return;
+    if (this.#values === undefined) return;
     this.#values.push(chunk);
+    this.#receivedBytes += chunk.length;
+    this.#answer.connection?.hold(this.#receivedBytes);
     this.#read(false);
   };
 
-  readonly end = (): void => {
-    if (!this.#isOver) this.#read(true);
-  };
+  readonly end = (): void => this.#read(true);
 
   readonly over = (): void => {
-    this.#isOver = true;
+    this.#values = undefined;
     this.#stopWaiting();
   };
 
   #read(isLast: boolean): void {
-    try {
-      const request = this.#values.next(isLast);
-      if (request === undefined && !isLast) return;
+    const values = this.#values;
+    if (values === undefined) return;
+    this.#orRefuse(() => {
+      const request = values.next(isLast) ?? (isLast ? EMPTY_BYTES : undefined);
+      if (request === undefined) return;
       this.over();
-      this.#call.take(request ?? EMPTY_BYTES);
+      this.#call.start(this.#answer, request.length, () => this.#orRefuse(() => this.#call.take(request)));
+    });
+  }
+
+  #orRefuse(step: () => void): void {
+    try {
+      step();
     } catch (error) {
       this.over();
       refuse(this.#call, error);
@@ -83,6 +94,7 @@ export class ManyRequests implements Intake {
     this.#call = call;
     this.#deps = deps;
     this.#values = new JsonValues(deps.maxJsonBytes);
+    deps.answer.connection?.streamBody();
     call.onResume = () => this.#read();
   }
 
@@ -146,5 +158,5 @@ export class ManyRequests implements Intake {
 /** Ends the call for a fault of its request. */
 function refuse(call: HttpCall, error: unknown): void {
   if (!(error instanceof JsonError)) throw error;
-  call.fail(error.code === "TooLarge" ? StatusCode.ResourceExhausted : StatusCode.InvalidArgument, error.message);
+  call.refuse(error.code === "TooLarge" ? StatusCode.ResourceExhausted : StatusCode.InvalidArgument, error.message);
 }

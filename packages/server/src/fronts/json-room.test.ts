@@ -1,35 +1,29 @@
+// @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { AnswerRoom } from "./json-room.ts";
 
 describe("server/fronts/json-room", () => {
-  it("lets in what fits, and the others in their order as it leaves", () => {
-    const room = new AnswerRoom(100);
-    const went: string[] = [];
-    const enter = (name: string, bytes: number) => room.enter(bytes, () => went.push(name));
-    const [a, b, c, d, e] = [enter("a", 60), enter("b", 40), enter("c", 50), enter("d", 10), enter("e", 500)];
-    assert.deepEqual(
-      [a, b, c, d, e].map(({ isIn }) => isIn),
-      [true, true, false, false, false],
-    );
-    room.leave(b);
-    assert.deepEqual(went, [], "nobody passes one who waits longer");
-    room.leave(a);
-    assert.deepEqual(went, ["c", "d"]);
-    room.leave(c);
-    room.leave(d);
-    assert.deepEqual(went, ["c", "d", "e"], "alone any answer is let in");
-  });
-
-  it("forgets those who wait no longer", () => {
-    const room = new AnswerRoom(100);
-    const went: string[] = [];
-    const first = room.enter(100, () => {});
-    const second = room.enter(90, () => went.push("second"));
-    room.enter(20, () => went.push("third"));
-    room.leave(second);
-    room.leave(first);
-    assert.deepEqual(went, ["third"]);
-    assert.equal(room.enter(80, () => {}).isIn, true);
+  it("aborts only responses that make no progress, and only while others wait", () => {
+    const checks = [];
+    const room = new AnswerRoom({ after: (_ms, wake) => checks.push(wake) }, 100);
+    const events = [];
+    const enter = (name, unreadBytes) =>
+      room.enter(25, {
+        unreadBytes,
+        again: () => events.push(`${name} again`),
+        abort: () => events.push(`${name} aborted`),
+      });
+    let left = 25;
+    enter("slow", () => left--);
+    enter("unwritten", () => 0);
+    enter("stalled", () => 25);
+    enter("stalled too", () => 25);
+    assert.equal(checks.length, 0);
+    enter("waiter", () => 0);
+    for (let second = 0; second < 10; second++) checks.shift()();
+    assert.deepEqual(events, []);
+    checks.shift()();
+    assert.deepEqual([events, checks], [["stalled aborted", "waiter again"], []]);
   });
 });

@@ -21,6 +21,8 @@ type Read = Extract<Question, { readonly kind: "get" }>;
 
 /** Whoever keeps an answer asks whether it is still right before it is used again. */
 const NO_CACHE: Header = ["Cache-Control", "no-cache"];
+/** A Range header is ignored, as RFC 9110 allows. */
+const NO_RANGES: Header = ["Accept-Ranges", "none"];
 /** Of answers in JSON. */
 export const LIST_HEADERS: readonly Header[] = [NO_SNIFF, NO_CACHE];
 
@@ -28,12 +30,13 @@ export const LIST_HEADERS: readonly Header[] = [NO_SNIFF, NO_CACHE];
 export function answerToRead({ request, conditions }: Read, response: Uint8Array): HandlerResponse {
   const { header, kvs } = decodeRangeResponse(response);
   const kv = kvs[0];
-  const fault = unmet(conditions, kv?.modRevision ?? 0);
-  if (fault === "match") return conflict(header, kv);
+  // Conditions are ignored if the request fails without them (RFC 9110, section 13.2.1).
   if (kv === undefined) return missing(request.key, header);
+  const fault = unmet(conditions, kv.modRevision);
+  if (fault === "match") return conflict(header, kv);
   if (fault === "noneMatch") return { status: 304, headers: headersOf(header, kv), body: EMPTY_BYTES };
   const type: Header = ["Content-Type", "application/octet-stream"];
-  return { status: 200, headers: [type, NO_SNIFF, ...headersOf(header, kv)], body: kv.value };
+  return { status: 200, headers: [type, NO_SNIFF, NO_RANGES, ...headersOf(header, kv)], body: kv.value };
 }
 
 /** @param path of the method that was called. @param response as it came. */
@@ -45,7 +48,10 @@ export function answerToWrite({ kind, key }: Write, path: string, response: Uint
   }
   const { header, succeeded, responses } = decodeTxnResponse(response);
   const result = responses[0]?.response;
-  if (!succeeded) return conflict(header, rangeOf(result?.value)?.kvs[0]);
+  if (!succeeded) {
+    const kv = rangeOf(result?.value)?.kvs[0];
+    return kv === undefined && kind === "delete" ? missing(key, header) : conflict(header, kv);
+  }
   if (kind === "put") return stored(header);
   return result?.kind === "responseDeleteRange" && result.value.deleted === 0 ? missing(key, header) : done(header);
 }
@@ -66,7 +72,7 @@ function done(header: ResponseHeader | undefined): HandlerResponse {
 
 function missing(key: Uint8Array, header: ResponseHeader | undefined): HandlerResponse {
   const name = JSON.stringify(decodeUtf8(key) ?? latin1FromBytes(key));
-  return refusedWith(404, StatusCode.NotFound, `there is no key ${name}`, [revisionOf(header)]);
+  return refusedWith(404, StatusCode.NotFound, `there is no key ${name}`, [NO_CACHE, revisionOf(header)]);
 }
 
 /** @param kv the key as it is; undefined where there is none. */

@@ -33,6 +33,9 @@ export type Back = {
   readonly answer: AnswerStream;
   readonly timers: Timers;
   readonly observer: MethodObserver | undefined;
+  /** Whether a watch may still send events. */
+  readonly isPermitted: () => boolean;
+  readonly isHeadOnly: boolean;
 };
 
 export type RestCall = {

@@ -8,7 +8,8 @@ type Revisions = "any" | readonly number[];
 
 export type Conditions = { readonly match: Revisions | undefined; readonly noneMatch: Revisions | undefined };
 
-const ETAGS = /^(?:W\/)?"[^"]*"(?:\s*,\s*(?:W\/)?"[^"]*")*$/;
+/** A list may have empty elements (RFC 9110, section 5.6.1.2). */
+const ETAGS = /^[\s,]*(?:W\/)?"[^"]*"(?:\s*,[\s,]*(?:W\/)?"[^"]*")*[\s,]*$/;
 const ETAG = /(W\/)?"([^"]*)"/g;
 /** Of an ETag that is none of ours: no key has come so far. */
 const NEVER = Number.MAX_SAFE_INTEGER;
@@ -30,7 +31,14 @@ export function unmet({ match, noneMatch }: Conditions, modRevision: number): "m
   return noneMatch !== undefined && names(noneMatch, modRevision) ? "noneMatch" : undefined;
 }
 
-/** The same for the key as it will be when a transaction comes to it. @throws RestError */
+/** A list or a watch always exists and has no ETag. Conditions that could never hold there are a mistake. @throws RestError */
+export function checkWithoutEtag({ match, noneMatch }: Conditions): void {
+  if ((match !== undefined && match !== "any") || noneMatch === "any") {
+    throw new RestError("If-Match and If-None-Match are about one key, not a list or a watch");
+  }
+}
+
+/** `unmet` for the key as it will be when a transaction comes to it. @throws RestError */
 export function comparesOf({ match, noneMatch }: Conditions, key: Uint8Array): Compare[] {
   const { EQUAL, NOT_EQUAL, GREATER } = CompareResult;
   const compares: Compare[] = [];

@@ -19,4 +19,14 @@ describe("server/fronts/rest-events", () => {
     ];
     assert.equal(text, blocks.map((block) => `${block.join("\n")}\n\n`).join(""));
   });
+
+  it("does not name a revision that continues in the next fragment", () => {
+    const pieces = [...piecesOf({ events: [eventOf("a", 5), eventOf("b", 6)], fragment: true })];
+    assert.deepEqual(
+      Buffer.concat(pieces)
+        .toString()
+        .match(/^id: .*/gm),
+      ["id: 5"],
+    );
+  });
 });

@@ -2,21 +2,25 @@
  * What a watch tells as server-sent events. The id of an event is where a client goes on that lost its connection, so it stands at the last event
  * of a revision only: whoever heard half of a revision hears all of it again.
  */
+import { concatBytes } from "@quorate/base";
 import { type Event, EventType, encodeKeyValue, encodeUtf8, type WatchResponse } from "@quorate/proto";
 import { JsonResponse } from "./json-response.ts";
 import { jsonMessage } from "./json-schema.ts";
 
-const LINE_END: Uint8Array = encodeUtf8("\n");
+const EVENT_END: Uint8Array = encodeUtf8("\n\n");
 
-/** Events of a response, which has those of a revision all or not at all. */
-export function* piecesOf({ events }: Pick<WatchResponse, "events">): Iterable<Uint8Array> {
+/** The events of a response, one piece each. Only a fragment's last revision may continue in the next response. */
+export function* piecesOf({
+  events,
+  fragment,
+}: Pick<WatchResponse, "events" | "fragment">): Generator<Uint8Array, void> {
   for (const [i, event] of events.entries()) {
     const revision = event.kv?.modRevision;
-    const id = events[i + 1]?.kv?.modRevision === revision ? "" : `id: ${revision}\n`;
-    yield encodeUtf8(`event: ${event.type === EventType.DELETE ? "delete" : "put"}\n${id}data: `);
-    yield jsonOf(event);
-    yield LINE_END;
-    yield LINE_END;
+    const next = events[i + 1];
+    const continues = next === undefined ? fragment : next.kv?.modRevision === revision;
+    const id = continues ? "" : `id: ${revision}\n`;
+    const head = encodeUtf8(`event: ${event.type === EventType.DELETE ? "delete" : "put"}\n${id}data: `);
+    yield concatBytes([head, jsonOf(event), EVENT_END]);
   }
 }
 

@@ -1,7 +1,8 @@
 /** One request under /kv/ from its head to the end of its answer: its body, who sends it, and the call that it becomes. */
-import { type Client, StatusCode } from "@quorate/api";
+import { type Client, StatusCode, statusOf } from "@quorate/api";
 import { type Cancel, EMPTY_BYTES, type Timers } from "@quorate/base";
-import { encodeWatchRequest, newWatchProgressRequest, newWatchRequest } from "@quorate/proto";
+import { watchedRange } from "@quorate/mvcc";
+import { encodeWatchRequest, newWatchProgressRequest, newWatchRequest, type WatchCreateRequest } from "@quorate/proto";
 import type { RequestHead } from "../http/handler.ts";
 import { type AnswerStream, type BodyTaker, respondTo } from "../http/streamed.ts";
 import { type BasicLogins, basicUserOf } from "./basic-logins.ts";
@@ -9,6 +10,7 @@ import { type CallAnswers, HttpCall } from "./http-call.ts";
 import type { HttpMethods } from "./http-methods.ts";
 import { jsonClientOf } from "./json-client.ts";
 import type { AnswerRoom } from "./json-room.ts";
+import type { Grant, WatchGrants } from "./rest-access.ts";
 import { callOf } from "./rest-calls.ts";
 import type { Question } from "./rest-question.ts";
 import { refusedWith, restRefusal } from "./rest-status.ts";
@@ -41,16 +43,20 @@ const PROGRESS: Uint8Array = encodeWatchRequest(
 export class RestExchange implements BodyTaker {
   readonly #asked: Asked;
   readonly #deps: RestDeps;
+  readonly #grants: WatchGrants;
+  #grant: Grant | undefined;
   readonly #body: WholeBody | undefined;
   #call: HttpCall | undefined;
   #answers: CallAnswers | undefined;
+  #cancelLogin: Cancel = () => {};
   #cancelExpiry: Cancel = () => {};
   #stopAsking: Cancel = () => {};
   #isOver = false;
 
-  constructor(asked: Asked, deps: RestDeps) {
+  constructor(asked: Asked, deps: RestDeps, grants: WatchGrants) {
     this.#asked = asked;
     this.#deps = deps;
+    this.#grants = grants;
     if (asked.question.kind !== "put") this.#identify(EMPTY_BYTES);
     else {
       const { timers, maxRequestBytes: maxBytes } = deps;
@@ -66,8 +72,10 @@ export class RestExchange implements BodyTaker {
 
   readonly over = (): void => {
     this.#isOver = true;
+    this.#cancelLogin();
     this.#cancelExpiry();
     this.#stopAsking();
+    this.#grant?.close();
     this.#body?.over();
     this.#call?.over();
     this.#answers?.drop();
@@ -86,7 +94,7 @@ export class RestExchange implements BodyTaker {
     const client = jsonClientOf(header, commonName?.());
     const user = methods.identities.areAsked ? basicUserOf(header("authorization")) : undefined;
     if (user === undefined) return this.#ask(client, value);
-    logins.logIn(user, (outcome) => {
+    this.#cancelLogin = logins.logIn(user, (outcome) => {
       if (this.#isOver) return;
       if (outcome.kind === "failed") respondTo(this.#asked.answer, restRefusal(outcome.code, outcome.message));
       else this.#ask({ ...client, credentials: { token: outcome.token, commonName: undefined } }, value);
@@ -94,24 +102,51 @@ export class RestExchange implements BodyTaker {
   }
 
   #ask(client: Client, value: Uint8Array): void {
-    const { question, answer, timeoutMs } = this.#asked;
+    const { question } = this.#asked;
+    if (question.kind === "watch") this.#watch(client, question.request);
+    else this.#openCall(client, value);
+  }
+
+  /** Finds out whose watch it is, so that it ends with that user's access. */
+  #watch(client: Client, { key, rangeEnd }: WatchCreateRequest): void {
+    this.#deps.methods.identities.identify(client, (caller) => {
+      if (this.#isOver) return;
+      if (caller === undefined) {
+        const { code, message } = statusOf("InvalidAuthToken");
+        return respondTo(this.#asked.answer, restRefusal(code, message));
+      }
+      const range = watchedRange({ key, rangeEnd: rangeEnd.length === 0 ? undefined : rangeEnd });
+      const watcher = { user: caller.user, usesPassword: client.credentials.token !== undefined, range };
+      this.#grant = this.#grants.open(watcher, () => {
+        const { code, message } = statusOf("PermissionDenied");
+        this.#call?.refuse(code, message);
+      });
+      this.#openCall(client, EMPTY_BYTES);
+    });
+  }
+
+  #openCall(client: Client, value: Uint8Array): void {
+    const { question, head, answer, timeoutMs } = this.#asked;
     const { methods, timers, room } = this.#deps;
     const { path, request, answersTo } = callOf(question, value);
     const method = methods.find(path);
     if (method === undefined) return respondTo(answer, restRefusal(StatusCode.Unimplemented, `unknown method ${path}`));
     const observer = methods.observerOf?.(path);
-    const answers = answersTo({ answer, timers, observer });
+    const isPermitted = (): boolean => this.#grant?.check() ?? true;
+    const answers = answersTo({ answer, timers, observer, isPermitted, isHeadOnly: head.method === "HEAD" });
     const call = new HttpCall(method, answers, { client, room });
     this.#answers = answers;
     this.#call = call;
     this.#cancelExpiry = call.expireAfter(timeoutMs, timers);
-    if (question.kind === "watch") {
-      this.#stopAsking = timers.every(PROGRESS_MS, () => {
-        if (!call.isPaused) call.take(PROGRESS);
-      });
-    }
+    const take = (): void => {
+      observer?.received(request.length);
+      call.take(request);
+    };
+    if (question.kind !== "watch") return call.start(answer, request.length, take);
+    this.#stopAsking = timers.every(PROGRESS_MS, () => {
+      if (!call.isPaused) call.take(PROGRESS);
+    });
     call.open();
-    observer?.received(request.length);
-    call.take(request);
+    take();
   }
 }

@@ -4,10 +4,12 @@ import type { CorsHeaders, HttpFront } from "../http/client-handlers.ts";
 import type { HandlerResponse, RequestHead } from "../http/handler.ts";
 import { type AnswerStream, type BodyTaker, respondTo, type StreamHandler } from "../http/streamed.ts";
 import { jsonTimeoutOf } from "./json-client.ts";
+import { WatchGrants } from "./rest-access.ts";
+import { checkContent } from "./rest-content.ts";
 import { RestError } from "./rest-error.ts";
 import { type RestDeps, RestExchange } from "./rest-exchange.ts";
 import { PREFIX, questionOf } from "./rest-question.ts";
-import { refusedWith, restRefusal } from "./rest-status.ts";
+import { refusedWith } from "./rest-status.ts";
 import { WholeBody } from "./whole-body.ts";
 
 /** No POST: a page of another origin can send one in the name of a browser's user without asking first. */
@@ -21,9 +23,11 @@ export class RestFront implements HttpFront {
     read: ["etag", "kv-revision", "kv-create-revision", "kv-mod-revision", "kv-version", "kv-lease"],
   };
   readonly #deps: RestDeps;
+  readonly #grants: WatchGrants;
 
   constructor(deps: RestDeps) {
     this.#deps = deps;
+    this.#grants = new WatchGrants(() => deps.methods.authStore, deps.timers);
   }
 
   owns(path: string): boolean {
@@ -42,10 +46,11 @@ export class RestFront implements HttpFront {
     try {
       const timeoutMs = jsonTimeoutOf(head.header);
       if (timeoutMs === undefined) throw new RestError(`invalid Grpc-Timeout: ${head.header("grpc-timeout")}`);
-      return new RestExchange({ question: questionOf(head), head, answer, timeoutMs }, this.#deps);
+      checkContent(head);
+      return new RestExchange({ question: questionOf(head), head, answer, timeoutMs }, this.#deps, this.#grants);
     } catch (error) {
       if (!(error instanceof RestError)) throw error;
-      return this.#refuse(answer, restRefusal(StatusCode.InvalidArgument, error.message));
+      return this.#refuse(answer, refusedWith(error.status, StatusCode.InvalidArgument, error.message, error.headers));
     }
   }
 

@@ -9,7 +9,7 @@ import { RestError } from "./rest-error.ts";
 
 const REVISION = /^[1-9]\d{0,14}$/;
 /** Decimal as /v3/lease/grant gives it, or hexadecimal behind 0x as etcdctl prints it. */
-const LEASE = /^(?:\d{1,19}|0x[0-9a-f]{1,16})$/i;
+const LEASE = /^(?:-?\d{1,19}|0x[0-9a-f]{1,16})$/i;
 
 export class RestQuery {
   readonly #values = new Map<string, Uint8Array>();
@@ -53,7 +53,9 @@ export class RestQuery {
     const text = this.#text(name);
     if (text === undefined) return 0n;
     if (!LEASE.test(text)) throw new RestError(`${name} is the id of a lease: decimal, or hexadecimal behind 0x`);
-    return BigInt.asIntN(64, BigInt(text));
+    const id = BigInt.asIntN(64, BigInt(text));
+    if (!/^0x/i.test(text) && id !== BigInt(text)) throw new RestError(`${name} is outside the range of int64`);
+    return id;
   }
 
   /** To be called once everything was asked for. @throws RestError where there is more. */

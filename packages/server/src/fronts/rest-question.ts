@@ -12,7 +12,7 @@ import {
 } from "@quorate/proto";
 import type { RequestHead } from "../http/handler.ts";
 import { percentDecode } from "../http/percent.ts";
-import { type Conditions, comparesOf, conditionsOf } from "./rest-conditions.ts";
+import { type Conditions, checkWithoutEtag, comparesOf, conditionsOf } from "./rest-conditions.ts";
 import { RestError } from "./rest-error.ts";
 import { RestQuery } from "./rest-query.ts";
 
@@ -66,13 +66,17 @@ const reading: Reader = (key, query, header) => {
   const revision = query.count("rev");
   if (query.flag("watch")) {
     const startRevision = startOf(header("last-event-id")) ?? revision;
+    // The Watch service would take an empty key for the key \0.
+    if (!hasPrefix && key.length === 0) throw new RestError("key is not provided: add prefix to watch all keys");
+    checkWithoutEtag(conditionsOf(header));
     const interval = hasPrefix ? intervalOf(key) : { key };
-    return { kind: "watch", request: newWatchCreateRequest({ ...interval, startRevision }) };
+    return { kind: "watch", request: newWatchCreateRequest({ ...interval, startRevision, fragment: true }) };
   }
   const serializable = query.flag("serializable");
   if (!hasPrefix) {
     return { kind: "get", request: newRangeRequest({ key, revision, serializable }), conditions: conditionsOf(header) };
   }
+  checkWithoutEtag(conditionsOf(header));
   const interval = intervalOf(key, query.bytes("after"));
   const limit = query.count("limit");
   const keysOnly = query.flag("keys");

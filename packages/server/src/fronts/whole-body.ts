@@ -1,5 +1,5 @@
 /** The body of a request that is needed whole, in bounded time and size. */
-import { type Cancel, concatBytes, type Timers } from "@quorate/base";
+import { type Cancel, EMPTY_BYTES, type Timers } from "@quorate/base";
 import type { AnswerStream } from "../http/streamed.ts";
 import { type Intake, REQUEST_TIMEOUT_MS } from "./json-intake.ts";
 
@@ -20,7 +20,8 @@ export type WholeBodyOptions = {
 export class WholeBody implements Intake {
   readonly #options: WholeBodyOptions;
   readonly #stopWaiting: Cancel;
-  #chunks: Uint8Array[] = [];
+  /** One buffer, because a body may arrive one byte at a time. */
+  #buffer: Uint8Array = EMPTY_BYTES;
   #size = 0;
   #isOver = false;
 
@@ -32,23 +33,39 @@ export class WholeBody implements Intake {
   readonly data = (chunk: Uint8Array): void => {
     if (this.#isOver) return;
     this.#size += chunk.length;
-    if (!this.#isTooLarge) this.#chunks.push(chunk);
-    else if (this.#size <= MAX_DISCARDED_BYTES) this.#chunks = [];
+    if (!this.#isTooLarge) this.#append(chunk);
+    else if (this.#size <= MAX_DISCARDED_BYTES) this.#keep(EMPTY_BYTES);
     else this.#done(undefined);
   };
 
   readonly end = (): void => {
-    if (!this.#isOver) this.#done(this.#isTooLarge ? undefined : concatBytes(this.#chunks));
+    if (!this.#isOver) this.#done(this.#isTooLarge ? undefined : this.#buffer.subarray(0, this.#size));
   };
 
   readonly over = (): void => {
     this.#isOver = true;
-    this.#chunks = [];
+    this.#buffer = EMPTY_BYTES;
     this.#stopWaiting();
   };
 
   get #isTooLarge(): boolean {
     return this.#size > this.#options.maxBytes;
+  }
+
+  /** `#size` includes the chunk already. */
+  #append(chunk: Uint8Array): void {
+    if (this.#size === chunk.length) return this.#keep(chunk);
+    if (this.#size > this.#buffer.length) {
+      const larger = new Uint8Array(Math.min(2 * this.#size, this.#options.maxBytes));
+      larger.set(this.#buffer);
+      this.#keep(larger);
+    }
+    this.#buffer.set(chunk, this.#size - chunk.length);
+  }
+
+  #keep(buffer: Uint8Array): void {
+    this.#buffer = buffer;
+    this.#options.answer.connection?.hold(buffer.length);
   }
 
   #done(body: Uint8Array | undefined): void {

@@ -11,6 +11,7 @@ import {
   parseTarget,
   type RequestHead,
 } from "./handler.ts";
+import { serveInOrder } from "./node-pipeline.ts";
 import type { StreamedPaths, StreamHandler } from "./streamed.ts";
 
 /** A body that is not whole by then ends the connection. */
@@ -35,8 +36,17 @@ export type ServeOptions = PortTraits & {
   readonly streams?: StreamedPaths | undefined;
 };
 
-/** Serves one request. Never throws; a client that goes away is nobody's error. */
+/** Serves one request, after the earlier ones of its connection. Never throws; a client that goes away is nobody's error. */
 export function serveHandler(
+  handler: Handler,
+  options: ServeOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+): void {
+  serveInOrder(request, response, () => serveNow(handler, options, request, response));
+}
+
+function serveNow(
   handler: Handler,
   { bodyTimeoutMs = BODY_TIMEOUT_MS, streams, ...traits }: ServeOptions,
   request: IncomingMessage,

@@ -4,9 +4,11 @@ import { once } from "node:events";
 import * as http from "node:http";
 import * as http2 from "node:http2";
 import { describe, it } from "node:test";
+import { NOBODY } from "@quorate/host";
 import { request, until } from "@quorate/testkit";
 import { nodeTimers } from "../node-timers.ts";
 import { HOST, openHttpLab } from "../testing/node-http-lab.ts";
+import { put as putRequest } from "../testing/requests.ts";
 
 const ALL_OCTETS = Uint8Array.from({ length: 256 }, (_, i) => i);
 /** Every octet encoded, so that nothing on the way tidies the path. */
@@ -126,6 +128,10 @@ describe("server/node-rest", () => {
       { method: "GET", "If-None-Match": '"1"', status: 200 },
       { method: "GET", "If-Match": '"1"', status: 412 },
       { method: "GET", path: "/kv/b", "If-None-Match": "*", status: 404 },
+      { method: "GET", path: "/kv/b", "If-Match": '"2"', status: 404 },
+      { method: "DELETE", path: "/kv/b", "If-Match": '"2"', status: 404 },
+      { method: "GET", "If-None-Match": ', "1", ,"2",', status: 304 },
+      { method: "GET", Range: "bytes=0-0", status: 200 },
       { method: "PUT", "If-None-Match": "*", status: 412 },
       { method: "PUT", "If-Match": '"1"', status: 412 },
       { method: "PUT", "If-Match": 'W/"2"', status: 412 },
@@ -169,7 +175,7 @@ describe("server/node-rest", () => {
   });
 
   it("refuses what it does not understand, and says what would be right", async (t) => {
-    const { ask } = await open(t, { limits: { maxRequestBytes: 1_000 } });
+    const { ask, put } = await open(t, { limits: { maxRequestBytes: 1_000 } });
     for (const [method, path, status, message, headers] of [
       ["GET", "/kv/", 400, /key is not provided/],
       ["GET", "/kv/a?prefx", 400, /"prefx" means nothing here, where prefix, .* may be/],
@@ -189,6 +195,14 @@ describe("server/node-rest", () => {
       ["PUT", "/kv/a", 400, /one ETag/, { "If-Match": '"1", "2"' }],
       ["PUT", "/kv/a", 413, /at most 1000 octets/, { body: "x".repeat(1_001) }],
       ["DELETE", "/kv/a?prefix", 400, /not a prefix/, { "If-Match": "*" }],
+      ["PUT", "/kv/a", 400, /Content-Range is not supported/, { body: "x", "Content-Range": "bytes 0-0/5" }],
+      ["DELETE", "/kv/a", 400, /Content-Range is not supported/, { "Content-Range": "bytes 0-0/5" }],
+      ["PUT", "/kv/a", 415, /Content-Encoding is not supported/, { body: "x", "Content-Encoding": "identity, GZIP" }],
+      ["PUT", "/kv/a?lease=9223372036854775808", 400, /range of int64/],
+      ["PUT", "/kv/a?lease=-7", 404, /lease not found/],
+      ["GET", "/kv/?watch", 400, /key is not provided/],
+      ["GET", "/kv/a?prefix", 400, /not a list or a watch/, { "If-Match": '"1"' }],
+      ["GET", "/kv/a?watch", 400, /not a list or a watch/, { "If-None-Match": "*" }],
       ["POST", "/kv/a", 405, /GET, HEAD, PUT, DELETE/],
       ["PATCH", "/kv/a", 405, /GET, HEAD, PUT, DELETE/],
     ]) {
@@ -198,6 +212,7 @@ describe("server/node-rest", () => {
       assert.equal(answer.headers.get("x-content-type-options"), "nosniff");
     }
     assert.equal((await ask("DELETE", "/kv/a?prefix=false")).status, 404);
+    await put("/kv/a", "1", { "Content-Encoding": "identity" });
   });
 
   it("tells of changes as events, and goes on where a client stopped", async (t) => {
@@ -340,6 +355,65 @@ describe("server/node-rest", () => {
     assert.equal((await ask("GET", "/kv/a/1", basic("eve:new"))).status, 200);
   });
 
+  it("ends a watch when its user's access is withdrawn, and only then", async (t) => {
+    const ticks = new Set();
+    const every = (_ms, tick) => {
+      ticks.add(tick);
+      return () => ticks.delete(tick);
+    };
+    const { lab, put } = await open(t, { timers: { ...nodeTimers, every } });
+    const basic = (name) => ({ Authorization: `Basic ${Buffer.from(`${name}:p`).toString("base64")}` });
+    const key = Buffer.from("a").toString("base64");
+    const withdrawals = {
+      deleted: ["user/delete", { name: "deleted" }],
+      changed: ["user/changepw", { name: "changed", password: "new" }],
+      demoted: ["user/revoke", { name: "demoted", role: "demoted" }],
+      narrowed: ["role/revoke", { role: "narrowed", key }],
+    };
+    const names = [...Object.keys(withdrawals), "kept"];
+    for (const name of [...names, "root"]) {
+      await lab.ok("/v3/auth/user/add", { name, password: "p" });
+      await lab.ok("/v3/auth/role/add", { name });
+      await lab.ok("/v3/auth/role/grant", { name, perm: { permType: "READ", key } });
+      await lab.ok("/v3/auth/user/grant", { user: name, role: name });
+    }
+    const anonymous = listen(t, lab, "/kv/a?watch");
+    await until(() => anonymous.lastEventId !== "", "the anonymous watch");
+    await lab.ok("/v3/auth/enable", {});
+    for (const tick of ticks) tick();
+    await until(() => anonymous.isOver, "the end of an idle watch");
+
+    const sources = names.map((name) => listen(t, lab, "/kv/a?watch", basic(name)));
+    await until(() => sources.every(({ lastEventId }) => lastEventId !== ""), "the watches");
+    const { token } = await lab.ok("/v3/auth/authenticate", { name: "root", password: "p" });
+    for (const [path, message] of Object.values(withdrawals)) {
+      await lab.ok(`/v3/auth/${path}`, message, { Authorization: token });
+    }
+    // All tokens expire.
+    lab.member.machine.parts.auth.tokens.clear();
+    await put("/kv/a", "secret", basic("root"));
+    lab.services.afterStep();
+    await until(() => sources.every(({ isOver, events }) => isOver || events.length > 0), "the event or the end");
+    assert.deepEqual(
+      sources.map(({ isOver, events }, i) => [names[i], isOver, events.length]),
+      names.map((name) => (name === "kept" ? [name, false, 1] : [name, true, 0])),
+    );
+    assert.equal(lab.services.pump.size, 1);
+  });
+
+  it("sends all events of a revision that is longer than one response", async (t) => {
+    const { lab, ask } = await open(t);
+    const count = 3_000;
+    const keys = Array.from({ length: count }, (_, i) => `${"a".repeat(1_000)}${i}`);
+    for (const key of keys) lab.member.propose(NOBODY, { kind: "put", value: putRequest(key, "") }, () => {});
+    const source = listen(t, lab, "/kv/a?watch&prefix");
+    await until(() => source.lastEventId !== "", "the watch");
+    await ask("DELETE", "/kv/a?prefix");
+    lab.services.afterStep();
+    await until(() => source.lastEventId === String(count + 2), "the end of the revision");
+    assert.equal(source.events.length, count);
+  });
+
   it("keeps the rules of the port, and waits as long as the client says", async (t) => {
     const { lab } = await open(t, { rules: { hostWhitelist: ["good"], corsOrigins: ["http://page"] } });
     assert.equal((await request(lab.port, "GET", "/kv/a")).status, 421);
@@ -366,6 +440,7 @@ describe("server/node-rest", () => {
       ["GET", "/kv/a", 1],
       ["HEAD", "/kv/a", 0],
       ["HEAD", "/kv/?prefix", 0],
+      ["HEAD", "/kv/a?watch", 0],
       ["PUT", "/kv/b", 0],
     ]) {
       const stream = session.request({ ":method": method, ":path": path }, { endStream: method !== "PUT" });

@@ -1,4 +1,5 @@
 /** A handler whose requests and answers come in pieces, and the two ways that it needs, whatever carries them. */
+import type { SharedConnection } from "@quorate/grpc";
 import { encodeUtf8 } from "@quorate/proto";
 import type { HandlerResponse, Header, RequestHead } from "./handler.ts";
 
@@ -15,6 +16,8 @@ export type AnswerStream = {
   /** Nothing more of the request's body until `resume`; what is under way may still come. */
   readonly pause: () => void;
   readonly resume: () => void;
+  /** Only HTTP/2 has it: other connections carry one request at a time. */
+  readonly connection?: SharedConnection;
 };
 
 /** What takes the body of a request, and hears how the answer gets on. */

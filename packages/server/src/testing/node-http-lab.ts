@@ -1,12 +1,13 @@
-/** All services of one member in memory behind the ways in by plain HTTP, on a port as the server has it. */
+/** All services of one member in memory behind gRPC and the plain HTTP fronts, on a port as the server has it. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { MethodRegistry, Services } from "@quorate/api";
+import { Services } from "@quorate/api";
 import { labPasswords, SingleMember, type SingleMemberOptions } from "@quorate/api/testing";
 import type { Timers } from "@quorate/base";
 import { GrpcServer, Router } from "@quorate/grpc";
 import { type Reply, request } from "@quorate/testkit";
 import { BasicLogins } from "../fronts/basic-logins.ts";
+import { ServiceRouter } from "../fronts/grpc.ts";
 import { JsonGateway } from "../fronts/json-gateway.ts";
 import { AnswerRoom } from "../fronts/json-room.ts";
 import { RestFront } from "../fronts/rest-front.ts";
@@ -63,7 +64,8 @@ export async function openHttpLab(
   { rules = ANYBODY, tls, timers = nodeTimers, ...options }: HttpLabOptions = {},
 ): Promise<HttpLab> {
   const member = new SingleMember(options);
-  const registry = new MethodRegistry(member);
+  const router = new Router();
+  const registry = new ServiceRouter(router, member);
   const verified: string[] = [];
   const services = new Services(registry, member, {
     sha1,
@@ -80,14 +82,14 @@ export async function openHttpLab(
     unixSeconds: () => 0,
     random: () => 0,
   });
-  const deps = { methods: registry, timers, room: new AnswerRoom() };
+  const deps = { methods: registry, timers, room: new AnswerRoom(timers) };
   const gateway = new JsonGateway({ ...deps, maxRequestBytes: MAX_REQUEST_BYTES, maxCalls: 1_000 });
   const { maxRequestBytes } = member.limits;
   const keys = new RestFront({ ...deps, maxRequestBytes, logins: new BasicLogins(registry, newSha256) });
   const streams = clientStreams([gateway, keys], rules);
   const isSecure = tls !== undefined;
   const server = new GrpcServer({
-    router: new Router(),
+    router,
     http: createHttpHandler(other, isSecure),
     httpStreams: createHttpStreams(streams, isSecure),
     http1: createHandlerServer(other, isSecure, { streams }),

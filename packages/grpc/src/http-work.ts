@@ -1,0 +1,67 @@
+/**
+ * The work on one plain HTTP request, in the workload of its connection: it waits and counts as a gRPC call does. It counts until its handler
+ * has finished, even if the client resets the stream before.
+ */
+import type { CallContext } from "./call-context.ts";
+import type { Exchange } from "./exchange.ts";
+import { ErrorCode } from "./http2/frame.ts";
+import type { Stream } from "./http2/stream.ts";
+import type { Waiting } from "./workload.ts";
+
+/** What a handler knows of its running work. */
+export type RunningWork = {
+  /** The handler has responded, or can be cancelled from now on. */
+  finish(): void;
+  /** Whether a read must wait because the client has too many responses to read. `again` is then called when there is capacity. */
+  defersRead(byteLength: number, again: () => void): boolean;
+};
+
+export class HttpWork implements Waiting, RunningWork {
+  readonly #context: CallContext;
+  readonly #requestBytes: number;
+  readonly #handle: (work: RunningWork) => void;
+  #state: "waiting" | "running" | "finished" = "waiting";
+
+  constructor(context: CallContext, requestBytes: number, handle: (work: RunningWork) => void) {
+    this.#context = context;
+    this.#requestBytes = requestBytes;
+    this.#handle = handle;
+    context.connection.intake.holdWhole(requestBytes);
+  }
+
+  /** Runs the handler now or in its turn. If too many calls wait, the stream is refused, which clients may retry. */
+  start(stream: Stream<Exchange>): void {
+    const { workload, connection } = this.#context;
+    if (!workload.isFull) return this.run();
+    if (workload.wait(this)) return;
+    connection.cancel(stream, ErrorCode.RefusedStream);
+    stream.owner?.onReset(ErrorCode.RefusedStream, false);
+  }
+
+  run(): void {
+    this.#state = "running";
+    this.#context.workload.begin(false);
+    this.#handle(this);
+  }
+
+  defersRead(byteLength: number, again: () => void): boolean {
+    const { workload } = this.#context;
+    if (!workload.defersRead(byteLength)) return false;
+    workload.waitToRead(this, again);
+    return true;
+  }
+
+  /** Nobody waits for the response any more. A handler that is at work still has to call `finish`. */
+  cancel(): void {
+    const wasDeferred = this.#context.workload.forget(this);
+    if (wasDeferred || this.#state === "waiting") this.finish();
+  }
+
+  finish(): void {
+    const state = this.#state;
+    if (state === "finished") return;
+    this.#state = "finished";
+    this.#context.connection.intake.holdWhole(-this.#requestBytes);
+    if (state === "running") this.#context.workload.end(false);
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * Ends watches under /kv/ when their user is deleted, changes the password, or may no longer read the keys. Nothing else ends them: neither
+ * the expiry of a token nor a change of other users and roles.
+ */
+import { type Cancel, EMPTY_BYTES, equalBytes, type Timers } from "@quorate/base";
+import type { AuthStore } from "@quorate/machine";
+import type { KeyRange } from "@quorate/mvcc";
+
+/** How often idle watches are checked. Others are checked before each response. */
+const CHECK_MS = 1_000;
+
+export type Watcher = {
+  /** Empty for an anonymous client. */
+  readonly user: string;
+  /** False for a user that a certificate names. */
+  readonly usesPassword: boolean;
+  readonly range: KeyRange;
+};
+
+/** The access of one open watch. */
+export type Grant = {
+  /** Calls `onWithdrawn` and returns false if the access has ended. */
+  readonly check: () => boolean;
+  readonly close: () => void;
+};
+
+export class WatchGrants {
+  /** A snapshot replaces the store. */
+  readonly #authStore: () => AuthStore;
+  readonly #timers: Timers;
+  readonly #open = new Set<Grant>();
+  #stopChecking: Cancel = () => {};
+
+  constructor(authStore: () => AuthStore, timers: Timers) {
+    this.#authStore = authStore;
+    this.#timers = timers;
+  }
+
+  /** Notices changes from now on. Whether the watch may begin is decided by the Watch service. */
+  open(watcher: Watcher, onWithdrawn: () => void): Grant {
+    const password = passwordOf(this.#authStore(), watcher).slice();
+    let { revision, isEnabled } = this.#authStore();
+    const check = (): boolean => {
+      const auth = this.#authStore();
+      if (auth.revision === revision && auth.isEnabled === isEnabled) return true;
+      if (auth.isEnabled && !(mayRead(auth, watcher) && equalBytes(passwordOf(auth, watcher), password))) {
+        onWithdrawn();
+        return false;
+      }
+      ({ revision, isEnabled } = auth);
+      return true;
+    };
+    const grant: Grant = { check, close: () => this.#close(grant) };
+    if (this.#open.size === 0) this.#stopChecking = this.#timers.every(CHECK_MS, () => this.#checkAll());
+    this.#open.add(grant);
+    return grant;
+  }
+
+  #checkAll(): void {
+    for (const grant of this.#open) if (!grant.check()) grant.close();
+  }
+
+  #close(grant: Grant): void {
+    if (this.#open.delete(grant) && this.#open.size === 0) this.#stopChecking();
+  }
+}
+
+/** The hash has a random salt, so it also differs for a new user of the same name. */
+function passwordOf(auth: AuthStore, { user, usesPassword }: Watcher): Uint8Array {
+  return (usesPassword ? auth.user(user)?.password : undefined) ?? EMPTY_BYTES;
+}
+
+function mayRead(auth: AuthStore, { user, range }: Watcher): boolean {
+  const access = auth.accessOf(user);
+  return access !== undefined && (access.isRoot || access.reads.covers(range));
+}
