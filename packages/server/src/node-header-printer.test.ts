@@ -21,4 +21,12 @@ describe("server/node-header-printer", () => {
     assert.equal(headerPrinter({}), undefined);
     assert.equal(headerPrinter({ GODEBUG: "http2debug=1" }), undefined);
   });
+
+  it("hides the gateway's credentials too, and escapes control characters", () => {
+    const lines: string[] = [];
+    const names = ["cookie", "grpc-metadata-token", "other"];
+    const print = headerPrinter({ GODEBUG: "http2debug=2" }, (line) => lines.push(line.split(" = ")[1] ?? ""));
+    print?.(names.map((name) => ({ name, value: "\u009b" })));
+    assert.deepEqual(lines, ["hidden\n", "hidden\n", '"\\u009b"\n']);
+  });
 });

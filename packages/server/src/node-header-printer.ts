@@ -1,8 +1,10 @@
 /** `GODEBUG=http2debug=2`, as people set it for etcd to see what a client sends: the header fields of calls on stderr, in Go's words. */
 import type { OnFields } from "@quorate/grpc";
 import { quote } from "./config/go-values.ts";
+import { printable } from "./terminal-text.ts";
 
-const SECRETS: ReadonlySet<string> = new Set(["token", "authorization"]);
+/** Also in the forms that the JSON gateway takes. */
+const SECRET = /^(?:(?:grpc-metadata-)?(?:token|authorization)|cookie)$/;
 
 /** Undefined where nobody asks for it. */
 export function headerPrinter(
@@ -12,7 +14,7 @@ export function headerPrinter(
   if (!(env["GODEBUG"] ?? "").split(",").includes("http2debug=2")) return undefined;
   return (fields) => {
     for (const { name, value } of fields) {
-      const shown = SECRETS.has(name) ? "hidden" : quote(value);
+      const shown = SECRET.test(name) ? "hidden" : printable(quote(value));
       write(`http2: decoded hpack field header field ${quote(name)} = ${shown}\n`);
     }
   };

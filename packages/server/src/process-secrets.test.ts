@@ -57,6 +57,11 @@ describe("server/secrets", () => {
     assert.deepEqual(flagsIn(JSON.stringify({ cmdline }), "etcd"), expected);
   });
 
+  it("escapes control characters in the errors of every command", () => {
+    for (const command of ["snapshot", "export", "migrate", "gateway", "grpc-proxy"])
+      assert.match(run(command, "--a\u001b[2J"), /--a\\u001b\[2J/, command);
+  });
+
   it("repeats no password in a refusal", () => {
     assertClean(run(`---discovery-password=${SECRET}`), /bad flag syntax/);
     assertClean(run(`--advertise-client-urls=ftp://bob:${SECRET}@localhost:1`), /bob:xxxxx@/);

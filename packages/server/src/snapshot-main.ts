@@ -9,6 +9,7 @@ import { findMemberSource } from "./snapshot/node-member-source.ts";
 import { restoreSnapshot } from "./snapshot/node-restore.ts";
 import { BadFileError, checkCopy, withFile } from "./snapshot/node-saved-file.ts";
 import { statusOf } from "./snapshot/status.ts";
+import { errorText } from "./terminal-text.ts";
 
 const EXIT_FAILED = 1;
 
@@ -63,7 +64,7 @@ async function restore(request: RestoreRequest): Promise<void> {
 }
 
 function fail(problem: string, exitCode: number): void {
-  process.stderr.write(`Error: ${problem}\n`);
+  process.stderr.write(errorText(problem));
   process.exitCode = exitCode;
 }
 

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Metadata } from "@quorate/grpc";
 import * as proto from "@quorate/proto";
+import { freePort } from "@quorate/testkit";
 import { LabCluster } from "../testing/node-lab-cluster.ts";
 import { urlOf } from "../testing/node-lab-member.ts";
 import { get, put } from "../testing/requests.ts";
@@ -90,5 +91,15 @@ describe("server/auth/access", () => {
     const metadata = new Metadata([{ ...Metadata.of([["token", "abc"]]).fields[0], value: "a\u0001b" }]);
     const promoted = await follower.client.failure(ClusterService.memberPromote, { ID: 7n }, metadata);
     assert.match(promoted, /member not found/);
+  });
+
+  it("survives a peer URL that cannot be dialled", async (t) => {
+    const { cluster, leader } = await start(t, { mode: "spawned", size: 1 });
+    await leader.client.ok(ClusterService.memberAdd, { peerURLs: [`http://:${await freePort()}`], isLearner: true });
+    // A member asks all peers for their versions when it starts.
+    await leader.stop();
+    await cluster.boot(leader);
+    await cluster.leader();
+    await leader.client.ok(KVService.put, put("k", "v"));
   });
 });
