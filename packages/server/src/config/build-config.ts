@@ -5,6 +5,7 @@ import { authOf } from "./auth.ts";
 import type { BuildInput } from "./build-input.ts";
 import type { AutoCompaction, Config, TracingConfig } from "./config.ts";
 import { discoveryOf } from "./discovery-parts.ts";
+import { applyFallbacks } from "./fallbacks.ts";
 import { OLD_GATE_FLAGS, parseFeatureGates, resolveFeatureGates } from "./feature-gates.ts";
 import { FLAGS, type FlagValues } from "./flags.ts";
 import { bareText, formatGoDuration, type Parsed, parseGoDuration, parseGoInt, quote } from "./go-values.ts";
@@ -29,15 +30,16 @@ const MIN_PROGRESS_NOTIFY_MS = 100;
 
 export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
   const { values } = input;
+  applyFallbacks(values, input.notices);
   const log = logOptions(values);
   if ("problem" in log) return log;
   const problem = problemOf(input);
   if (problem !== undefined) return { problem };
   const cluster = clusterParts(input);
   if ("problem" in cluster) return cluster;
-  const gates = gatesOf(values);
+  const gates = gatesOf(input);
   if ("problem" in gates) return gates;
-  const autoCompaction = autoCompactionOf(values);
+  const autoCompaction = autoCompactionOf(input);
   if ("problem" in autoCompaction) return autoCompaction;
   // With the name just as it was given: data may lie there already.
   const dataDir = values.text("data-dir") || `${values.text("name")}.etcd`;
@@ -73,7 +75,7 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
       peerSkipClientSanVerification: values.isOn("peer-skip-client-san-verification"),
       cors: values.texts("cors"),
       hostWhitelist: values.texts("host-whitelist"),
-      metrics: values.text("metrics") === "extensive" ? "extensive" : "basic",
+      metrics: values.text("metrics").toLowerCase() === "extensive" ? "extensive" : "basic",
       enableGrpcGateway: values.isOn("enable-grpc-gateway"),
       enablePprof: values.isOn("enable-pprof") || log.value.level === "debug",
       forceNewCluster: values.isOn("force-new-cluster"),
@@ -92,7 +94,7 @@ function clocks(values: FlagValues) {
     grpcKeepaliveTimeoutMs: values.number("grpc-keepalive-timeout"),
     raftReadTimeoutMs: Math.max(values.number("raft-read-timeout"), MIN_RAFT_TIMEOUT_MS),
     raftWriteTimeoutMs: Math.max(values.number("raft-write-timeout"), MIN_RAFT_TIMEOUT_MS),
-    warningUnaryRequestDurationMs: values.number("warning-unary-request-duration"),
+    warningUnaryRequestDurationMs: values.number("warning-unary-request-duration") || 300,
     warningApplyDurationMs: values.number("warning-apply-duration"),
     corruptCheckTimeMs: values.number("corrupt-check-time"),
     compactHashCheckTimeMs: values.number("compact-hash-check-time"),
@@ -108,7 +110,7 @@ function limits(values: FlagValues) {
   const quota = values.number("quota-backend-bytes");
   return {
     snapshotCount: values.number("snapshot-count") || DEFAULT_SNAPSHOT_COUNT,
-    snapshotCatchupEntries: values.number("snapshot-catchup-entries"),
+    snapshotCatchupEntries: values.number("snapshot-catchup-entries") || 5_000,
     maxSnapshots: values.number("max-snapshots") || Number.POSITIVE_INFINITY,
     maxWals: values.number("max-wals") || Number.POSITIVE_INFINITY,
     quotaBackendBytes:
@@ -116,7 +118,7 @@ function limits(values: FlagValues) {
     backendBatchLimit: values.number("backend-batch-limit") || 10_000,
     maxTxnOps: values.number("max-txn-ops"),
     maxRequestBytes: values.number("max-request-bytes"),
-    maxConcurrentStreams: values.number("max-concurrent-streams"),
+    maxConcurrentStreams: values.number("max-concurrent-streams") || 0xffff_ffff,
     compactionBatchLimit: values.number("compaction-batch-limit") || 1_000,
     bootstrapDefragThresholdMegabytes: values.number("bootstrap-defrag-threshold-megabytes"),
     autoDefrag: values.isOn("auto-defrag"),
@@ -125,7 +127,7 @@ function limits(values: FlagValues) {
   } satisfies Partial<Config>;
 }
 
-function gatesOf(values: FlagValues): Parsed<Pick<Config, "featureGates" | "initialCorruptCheck">> {
+function gatesOf({ values, notices }: BuildInput): Parsed<Pick<Config, "featureGates" | "initialCorruptCheck">> {
   const asked = parseFeatureGates(values.text("feature-gates"));
   if ("problem" in asked) return asked;
   const all = new Map(asked.value);
@@ -134,6 +136,11 @@ function gatesOf(values: FlagValues): Parsed<Pick<Config, "featureGates" | "init
   }
   const gates = resolveFeatureGates(all);
   if ("problem" in gates) return gates;
+  if (all.get("SetMemberLocalAddr") ?? all.get("AllAlpha")) {
+    const line =
+      "feature gate SetMemberLocalAddr has no effect: the system chooses the local address of peer connections";
+    notices.push({ level: "warn", line, fields: {} });
+  }
   const isAskedFor = all.has("InitialCorruptCheck") || all.has("AllAlpha");
   // Who has running members compared hears by the alarm which one is wrong, as from etcd: it has to start for that.
   const unasked = values.number("corrupt-check-time") > 0 ? "off" : "quick";
@@ -161,20 +168,24 @@ function tracingOf(values: FlagValues): Parsed<TracingConfig> | undefined {
   };
 }
 
-function autoCompactionOf(values: FlagValues): Parsed<AutoCompaction> {
+function autoCompactionOf({ values, notices }: BuildInput): Parsed<AutoCompaction> {
   const mode = values.text("auto-compaction-mode");
   if (mode === "") return { problem: "undefined auto-compaction-mode" };
   if (mode !== "periodic" && mode !== "revision") return { problem: `unknown auto-compaction-mode ${quote(mode)}` };
   const text = values.text("auto-compaction-retention") || "0";
   const whole = parseGoInt(text, { min: 0, max: Number.MAX_SAFE_INTEGER });
-  if (mode === "revision") {
-    if ("problem" in whole)
-      return { problem: `error parsing CompactionRetention: ${quote(text)} is no count of revisions` };
+  if (mode === "revision" && "value" in whole) {
     return { value: whole.value === 0 ? { mode: "off" } : { mode, retentionRevisions: whole.value } };
   }
   const duration = "value" in whole ? { value: whole.value * 3_600_000 } : parseGoDuration(text);
-  if ("problem" in duration || duration.value < 0) {
+  if ("problem" in duration) {
     return { problem: `error parsing CompactionRetention: time: invalid duration ${quote(text)}` };
+  }
+  // For revisions etcd counts the nanoseconds of a duration, so it never compacts either.
+  if (mode === "revision" || duration.value < 0) {
+    const line = `--auto-compaction-retention ${quote(text)} means nothing in the mode ${mode}; auto-compaction is off`;
+    notices.push({ level: "warn", line, fields: {} });
+    return { value: { mode: "off" } };
   }
   return { value: duration.value === 0 ? { mode: "off" } : { mode, retentionMs: duration.value } };
 }

@@ -52,6 +52,8 @@ export function parseConfigFile(text: string, file: string, parseYaml: ParseYaml
 const KEYS: readonly { readonly spec: FlagSpec; readonly path: string }[] = FLAGS.flatMap((spec) => {
   const paths = spec.fileKey === undefined ? [] : [spec.fileKey];
   if (spec.oldName !== undefined) paths.push(spec.oldName);
+  // The file of etcd 3.6 spells it differently from the flag.
+  if (spec.name === "snapshot-catchup-entries") paths.push("experimental-snapshot-catch-up-entries");
   return paths.map((path) => ({ spec, path }));
 });
 
@@ -84,13 +86,15 @@ function isUnset(node: FileNode): boolean {
   return node.kind === "value" ? node.value === null : node.kind === "list" && node.items.length === 0;
 }
 
-/** Takes a value of the file; what is wrong with it otherwise. */
+/** Takes a value of the file; what is wrong with it otherwise. Some empty values mean the default here, though not on etcd's command line. */
 function setValue(values: FlagValues, spec: FlagSpec, node: FileNode): FileFault | undefined {
   const text = textOf(spec, node);
   // The usual message repeats the value.
   if ("problem" in text && isCredentialFlag(spec.name))
     return { place: node.place, problem: "must be a text in quotes" };
   if ("problem" in text) return text;
+  if (text.value === "" && spec.kind === "choice") return undefined;
+  if (text.value === "0" && spec.name === "self-signed-cert-validity") return undefined;
   const parsed = parseFlagValue(spec, text.value);
   if ("problem" in parsed) {
     const { place } = node;

@@ -1,4 +1,4 @@
-/** etcd's feature gates: A=true,B=false. A gate whose feature is not built can be named, but not turned on. */
+/** etcd's feature gates: A=true,B=false. A gate whose feature is not built is accepted and stays off. */
 import { type Parsed, parseGoBool } from "./go-values.ts";
 
 export const GATE_NAMES = [
@@ -22,9 +22,6 @@ const BETA: ReadonlySet<string> = new Set(["TxnModeWriteWithSharedBuffer", "Fast
 
 /** Divergence: etcd's are off unless asked for. Damaged data should be found without anybody having thought of it. */
 const ON_HERE: ReadonlySet<string> = new Set(["InitialCorruptCheck", "CompactHashCheck"]);
-
-/** What this release cannot do. */
-const NOT_BUILT: readonly GateName[] = ["SetMemberLocalAddr"];
 
 /** Switches of etcd 3.5 that have become gates. */
 export const OLD_GATE_FLAGS: ReadonlyMap<string, GateName> = new Map([
@@ -75,7 +72,7 @@ export function resolveFeatureGates(asked: GateSettings): Parsed<FeatureGates> {
     TxnModeWriteWithSharedBuffer: isOn("TxnModeWriteWithSharedBuffer"),
     LeaseCheckpoint: isOn("LeaseCheckpoint"),
     LeaseCheckpointPersist: isOn("LeaseCheckpointPersist"),
-    SetMemberLocalAddr: isOn("SetMemberLocalAddr"),
+    SetMemberLocalAddr: false,
     FastLeaseKeepAlive: isOn("FastLeaseKeepAlive"),
     PriorityRequest: isOn("PriorityRequest"),
   };
@@ -83,10 +80,6 @@ export function resolveFeatureGates(asked: GateSettings): Parsed<FeatureGates> {
     return {
       problem: "enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint",
     };
-  }
-  const missing = NOT_BUILT.find((name) => gates[name]);
-  if (missing !== undefined) {
-    return { problem: `feature gate ${missing} cannot be enabled: the feature is not part of this release` };
   }
   return { value: gates };
 }

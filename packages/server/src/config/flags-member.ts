@@ -27,13 +27,7 @@ const MEMBER: readonly FlagRow[] = [
   ["max-wals", "uint", "5", "Log files to keep (0 is unlimited)."],
   ["memory-mlock", "bool", "false", "Lock pages in memory.", { experimental: true, idle: NO_MLOCK }],
   ["quota-backend-bytes", "int", "0", "Largest size of the database in bytes: 0 is 2 GiB, below 0 no limit."],
-  [
-    "backend-bbolt-freelist-type",
-    "choice",
-    "map",
-    "How free pages are kept: map or array.",
-    { choices: ["map", "array"], idle: NO_FREE_LIST },
-  ],
+  ["backend-bbolt-freelist-type", "word", "map", "How free pages are kept: map or array.", { idle: NO_FREE_LIST }],
   ["backend-batch-interval", "duration", "0s", "Longest time before the backend commits; 0 is 100ms."],
   ["backend-batch-limit", "int", "0", "Most changes before the backend commits; 0 is 10000."],
   ["max-txn-ops", "uint", "128", "Most operations in a transaction."],
@@ -59,7 +53,7 @@ const MEMBER: readonly FlagRow[] = [
   ["enable-grpc-gateway", "bool", "true", "Serve the JSON gateway."],
   ["raft-read-timeout", "duration", "5s", "Read timeout of peer connections, at least 5s.", { file: "none" }],
   ["raft-write-timeout", "duration", "5s", "Write timeout of peer connections, at least 5s.", { file: "none" }],
-  ["feature-gates", "gates", "", "Features to turn on or off: A=true,B=false. SetMemberLocalAddr stays off."],
+  ["feature-gates", "gates", "", "Features to turn on or off: A=true,B=false. SetMemberLocalAddr has no effect."],
 ];
 
 const CLUSTERING: readonly FlagRow[] = [

@@ -96,7 +96,7 @@ const AUTH: readonly FlagRow[] = [
 
 const MONITORING: readonly FlagRow[] = [
   ["enable-pprof", "bool", "false", "Serve profiles at /debug/pprof/."],
-  ["metrics", "choice", "basic", "Detail of metrics: basic or extensive.", { choices: ["basic", "extensive"] }],
+  ["metrics", "word", "basic", "Detail of metrics: basic or extensive."],
   ["listen-metrics-urls", "urls", "", "Further URLs for /metrics and /health."],
 ];
 
@@ -186,7 +186,10 @@ const OLD: readonly FlagRow[] = [
     "choice",
     "not-yet",
     "How far the v2 store is given up.",
-    { choices: ["not-yet", "write-only", "write-only-drop-data", "gone"], idle: "nothing is kept of it" },
+    {
+      choices: ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
+      idle: "nothing is kept of it",
+    },
   ],
   [
     "log-package-levels",

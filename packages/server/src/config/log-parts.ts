@@ -17,12 +17,9 @@ export function logOptions(values: FlagValues): Parsed<LogOptions> | Refusal {
   }
   const rotation = rotationOf(values, outputs);
   if ("problem" in rotation) return rotation;
-  if (outputs.includes("systemd/journal")) {
-    return { problem: "--log-outputs systemd/journal is not supported: under systemd, stderr is the journal" };
-  }
   const level = levelOf(values.text("log-level"));
   if (level === undefined) return { problem: `unrecognized level: ${quote(values.text("log-level"))}`, exitCode: 2 };
-  const format = values.text("log-format");
+  const format = values.text("log-format") || "json";
   if (format !== "json" && format !== "console") {
     return { problem: `unknown log format: ${format}, supported values json, console` };
   }

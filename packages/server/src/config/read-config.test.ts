@@ -642,10 +642,6 @@ describe("server/config/read-config, what is printed and refused", () => {
       "--advertise-client-urls is required when --listen-client-urls is set explicitly",
     ],
     [
-      ["--listen-client-http-urls", "http://127.0.0.1:1"],
-      "--advertise-client-urls is required when --listen-client-urls is set explicitly",
-    ],
-    [
       ["--initial-advertise-peer-urls", "http://:2"],
       '--initial-advertise-peer-urls "http://:2" must be "host:port" (unexpected empty host (http://:2))',
     ],
@@ -695,18 +691,9 @@ describe("server/config/read-config, what is printed and refused", () => {
     [["--auto-compaction-mode", "foo"], 'unknown auto-compaction-mode "foo"'],
     [["--auto-compaction-retention", "foo"], 'error parsing CompactionRetention: time: invalid duration "foo"'],
     [["--auto-compaction-retention=-1"], 'error parsing CompactionRetention: time: invalid duration "-1"'],
-    [["--auto-compaction-retention=-1h"], 'error parsing CompactionRetention: time: invalid duration "-1h"'],
-    [
-      ["--auto-compaction-retention=1h", "--auto-compaction-mode=revision"],
-      'error parsing CompactionRetention: "1h" is no count of revisions',
-    ],
     [
       ["--feature-gates", "LeaseCheckpointPersist=true"],
       "enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint",
-    ],
-    [
-      ["--feature-gates", "AllAlpha=true"],
-      "feature gate SetMemberLocalAddr cannot be enabled: the feature is not part of this release",
     ],
     [["--tls-min-version", "x"], 'unexpected TLS version "x" (must be one of: TLS1.2, TLS1.3)'],
     [["--tls-max-version", "TLS1.1"], 'unexpected TLS version "TLS1.1" (must be one of: TLS1.2, TLS1.3)'],
@@ -765,7 +752,7 @@ describe("server/config/read-config, what is printed and refused", () => {
       "invalid log rotation config: compress must be true or false",
     ],
     [
-      ["--distributed-tracing-sampling-rate", "1000001"],
+      ["--enable-distributed-tracing", "--distributed-tracing-sampling-rate", "1000001"],
       "distributed tracing sampling rate must be between 0 and 1000000 (set to 1000001)",
     ],
     [
@@ -777,9 +764,10 @@ describe("server/config/read-config, what is printed and refused", () => {
     [["--advertise-version", "3.5"], '--advertise-version must be a version N.N.N, not "3.5"'],
     [["--advertise-version", "v3.5.1"], '--advertise-version must be a version N.N.N, not "v3.5.1"'],
     [["--advertise-version", "3.05.1"], '--advertise-version must be a version N.N.N, not "3.05.1"'],
-    [["--max-txn-ops", "0"], "--max-txn-ops must be >0 (set to 0)"],
+    [["--max-request-bytes", "0"], "--max-request-bytes must be >0 (set to 0)"],
     [["--max-learners", "-1"], "--max-learners must not be negative"],
-    [["--warning-apply-duration", "-1s"], "--warning-apply-duration must not be negative"],
+    [["--compact-hash-check-time", "-1s"], "--compact-hash-check-time must be >0 (set to -1s)"],
+    [["--cipher-suites", "TLS_RSA_WITH_RC4_128_SHA"], 'unexpected TLS cipher suite "TLS_RSA_WITH_RC4_128_SHA"'],
   ] as const) {
     it(`exits 1 for ${argv.join(" ")}`, () => {
       assert.deepEqual(read(argv), { kind: "refuse", message, exitCode: 1 });
@@ -790,7 +778,6 @@ describe("server/config/read-config, what is printed and refused", () => {
     ["--discovery", "http://a/b"],
     ["--discovery-fallback", "proxy"],
     ["--proxy", "on"],
-    ["--log-outputs", "systemd/journal"],
   ]) {
     it(`refuses ${argv.join(" ")}, which this release cannot honour, with a sentence`, () => {
       const reading = read([...LISTEN, ...argv]);

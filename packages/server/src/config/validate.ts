@@ -47,8 +47,7 @@ function urlProblem({ values, fromFile }: Checked): string | undefined {
       return `--${flag} ${quote(textsOf(urls).join(","))} ${form} (unexpected empty host (${empty.text}))`;
     }
   }
-  const listens = values.isGiven("listen-client-urls") || values.isGiven("listen-client-http-urls");
-  if (listens && !fromFile && !values.isGiven("advertise-client-urls")) {
+  if (values.isGiven("listen-client-urls") && !fromFile && !values.isGiven("advertise-client-urls")) {
     return "--advertise-client-urls is required when --listen-client-urls is set explicitly";
   }
   return undefined;
@@ -84,21 +83,14 @@ function timingProblem(values: FlagValues): string | undefined {
   }
   const check = values.number("compact-hash-check-time");
   if (check <= 0) return `--compact-hash-check-time must be >0 (set to ${formatGoDuration(check)})`;
-  for (const spec of FLAGS) {
-    if (spec.kind === "duration" && values.number(spec.name) < 0) return `--${spec.name} must not be negative`;
-  }
   return undefined;
 }
 
 function boundsProblem(values: FlagValues): string | undefined {
-  for (const name of ["backend-batch-limit", "compaction-batch-limit", "max-learners"]) {
-    if (values.number(name) < 0) return `--${name} must not be negative`;
-  }
-  for (const name of ["max-txn-ops", "max-request-bytes", "max-concurrent-streams"]) {
-    if (values.number(name) === 0) return `--${name} must be >0 (set to 0)`;
-  }
+  if (values.number("max-learners") < 0) return "--max-learners must not be negative";
+  if (values.number("max-request-bytes") === 0) return "--max-request-bytes must be >0 (set to 0)";
   const rate = values.number("distributed-tracing-sampling-rate");
-  if (rate < 0 || rate > MAX_SAMPLING_RATE) {
+  if (values.isOn("enable-distributed-tracing") && (rate < 0 || rate > MAX_SAMPLING_RATE)) {
     return `distributed tracing sampling rate must be between 0 and ${MAX_SAMPLING_RATE} (set to ${rate})`;
   }
   const gone = values.text("v2-deprecation");

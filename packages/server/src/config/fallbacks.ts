@@ -1,0 +1,50 @@
+/** Values that start etcd, but mean nothing or cannot be honoured here. Each is replaced by the nearest one that is no weaker, with a warning. */
+import { FLAGS, type FlagValue, type FlagValues } from "./flags.ts";
+import { quote } from "./go-values.ts";
+import type { Notice } from "./notice.ts";
+
+type Fallback = { readonly value: FlagValue; readonly why: string };
+type Rule = (values: FlagValues, name: string) => Fallback | undefined;
+
+/** What Go calls insecure and still offers on request. */
+const INSECURE_SUITE = /^TLS_(?:RSA|ECDHE_RSA|ECDHE_ECDSA)_WITH_(?:RC4_128_SHA|3DES_EDE_CBC_SHA|AES_128_CBC_SHA256)$/;
+const JOURNAL = "systemd/journal";
+
+const notNegative: Rule = (values, name) =>
+  values.number(name) < 0 ? { value: 0, why: "is negative; using 0" } : undefined;
+
+const RULES: Readonly<Record<string, Rule>> = {
+  // etcd refuses it, too.
+  "compact-hash-check-time": () => undefined,
+  "backend-batch-limit": notNegative,
+  "compaction-batch-limit": notNegative,
+  metrics: (values, name) => {
+    const text = values.text(name);
+    if (["", "basic", "extensive"].includes(text.toLowerCase())) return undefined;
+    return { value: "basic", why: `is ${quote(text)}, neither basic nor extensive; using basic` };
+  },
+  "log-outputs": (values, name) => {
+    const outputs = values.texts(name);
+    if (!outputs.includes(JOURNAL)) return undefined;
+    const value = [...new Set(outputs.map((output) => (output === JOURNAL ? "stderr" : output)))];
+    return { value, why: `names ${JOURNAL}; using stderr, which systemd passes to the journal` };
+  },
+  "cipher-suites": (values, name) => {
+    const insecure = values.texts(name).filter((suite) => INSECURE_SUITE.test(suite));
+    const value = values.texts(name).filter((suite) => !insecure.includes(suite));
+    // An empty list would allow suites that were not named.
+    if (insecure.length === 0 || value.length === 0) return undefined;
+    return { value, why: `names insecure suites, which are not offered: ${insecure.join(", ")}` };
+  },
+};
+
+/** Changes `values`, and adds a warning for each change. */
+export function applyFallbacks(values: FlagValues, notices: Notice[]): void {
+  for (const spec of FLAGS) {
+    const rule = RULES[spec.name] ?? (spec.kind === "duration" ? notNegative : undefined);
+    const fallback = rule?.(values, spec.name);
+    if (fallback === undefined) continue;
+    values.set(spec, fallback.value);
+    notices.push({ level: "warn", line: `--${spec.name} ${fallback.why}`, fields: {} });
+  }
+}
