@@ -71,7 +71,9 @@ def the_server_tells_of_itself(client):
     status = client.status()
     members = client.members()
     assert status["leader"] in [member["ID"] for member in members]
-    return [status["version"], sorted(status), sorted(member["name"] for member in members), client.api_path]
+    # Quorate shows these two whatever version it claims.
+    fields = sorted(set(status) - {"dbSizeQuota", "storageVersion"})
+    return [status["version"], fields, sorted(member["name"] for member in members), client.api_path]
 
 
 @check

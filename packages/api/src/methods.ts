@@ -2,7 +2,7 @@
  * Every method of etcd, and what a call of it needs. The compiler refuses a method without a row, and the registry one without needs, so
  * nothing is served that nobody has thought about. That a client may want a leader is the same for all, and stands in none of the rows.
  */
-import { putCost, quotaCost, txnCost } from "@quorate/machine";
+import { memberBehavior, putCost, quotaCost, txnCost } from "@quorate/machine";
 import type {
   AuthService,
   ClusterService,
@@ -22,10 +22,10 @@ import { PlainPut } from "./kv/plain-put.ts";
 import { PlainTxn } from "./kv/plain-txn.ts";
 
 /**
- * Who may call while users are asked for: anybody; a user who said who they are, though a service may ask for more, such as a right to the keys of a
+ * Who may call while users are asked for: anybody; anybody but the holder of an invalid token; a user who said who they are, though a service may ask for more, such as a right to the keys of a
  * lease; who may read or write the keys in question, of a stream those of each request; or root. Otherwise everybody may do everything.
  */
-export type Permission = "anybody" | "user" | "keys" | "root";
+export type Permission = "anybody" | "guest" | "user" | "keys" | "root";
 
 export type Needs<Req> = {
   readonly permission: Permission;
@@ -92,7 +92,7 @@ export const METHODS: {
   },
   maintenance: {
     alarm: { permission: "user" },
-    status: { permission: "root", onLearner: always },
+    status: { permission: "user", onLearner: always },
     defragment: { permission: "root" },
     hash: { permission: "root" },
     hashKV: { permission: "root" },
@@ -103,6 +103,7 @@ export const METHODS: {
   auth: {
     authEnable: { permission: "root" },
     authDisable: { permission: "root" },
+    // Up to 3.6: see authStatusNeeds.
     authStatus: { permission: "root" },
     authenticate: { permission: "anybody" },
     userAdd: { permission: "root", needsMemory: always },
@@ -137,6 +138,11 @@ export const METHODS: {
     resign: { permission: "user" },
   },
 };
+
+/** What AuthStatus needs on a member that claims this version. */
+export function authStatusNeeds(claimed: string): typeof METHODS.auth.authStatus {
+  return memberBehavior(claimed).hasOpenAuthStatus ? { permission: "guest" } : METHODS.auth.authStatus;
+}
 
 function growthOfPut(request: PlainPut | PutRequest): number {
   return putCost(request instanceof PlainPut ? request.payloadBytes : request.key.length + request.value.length);

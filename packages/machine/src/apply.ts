@@ -31,15 +31,10 @@ import { type ApplyContext, applyingTxn } from "./kv/txn.ts";
 import type { Work } from "./kv/work.ts";
 import type { Lessor } from "./lease/lessor.ts";
 import type { Cluster, ConfChangeOutcome } from "./membership/cluster.ts";
-import { compareMinor, parseVersion, type Version } from "./membership/version.ts";
+import { clusterBehavior } from "./membership/version-table.ts";
 import { fitsQuota, putsOnlyNested, quotaCost } from "./quota.ts";
 import { UnknownEntryError, unknownRequest } from "./unknown-entry.ts";
 import { isV2Request, readV2Change } from "./v2.ts";
-
-/** From this cluster version on, etcd writes checkpoints of leases to the backend. */
-const CHECKPOINTS_PERSIST = { major: 3, minor: 6, patch: 0 };
-/** From this one on, the alarm NOSPACE also stops the puts of nested transactions. */
-const NESTED_PUTS_COUNT = { major: 3, minor: 6, patch: 0 };
 
 export type MachineParts = {
   readonly store: Store;
@@ -78,6 +73,7 @@ export class Machine {
   /** Of the step under way; work holds on to it. */
   readonly #budget: Budget = { left: 0 };
   #underWay: UnderWay | undefined = undefined;
+  #lastRequest: InternalRaftRequestBody["kind"] | undefined = undefined;
 
   /** @param appliedIndex the entry up to which the backend behind `parts` holds everything. */
   constructor(parts: MachineParts, appliedIndex: number) {
@@ -88,6 +84,11 @@ export class Machine {
 
   get appliedIndex(): number {
     return this.#appliedIndex;
+  }
+
+  /** The kind of the request that was applied last, for metrics; undefined for a v2 request. */
+  get lastRequest(): InternalRaftRequestBody["kind"] | undefined {
+    return this.#lastRequest;
   }
 
   /** The owners of what was applied, for reading. */
@@ -150,12 +151,16 @@ export class Machine {
   /** Undefined where the entry is under way now. */
   #applyData(index: number, data: Uint8Array, options: ApplyOptions): Applied | undefined {
     const plain = this.#plain.apply(data, options);
-    if (plain !== undefined) return plain;
+    if (plain !== undefined) {
+      this.#lastRequest = plain.outcome.kind === "put" ? "put" : "txn";
+      return plain;
+    }
     if (isV2Request(data)) return this.#applyV2(data);
     const request = decodeInternalRaftRequest(data);
     const { header, body } = request;
     const requestId = header?.ID ?? request.ID;
     if (body === undefined) throw unknownRequest(index, data);
+    this.#lastRequest = body.kind;
     const wanted = options.isWanted(requestId);
     const cost = quotaCost(body);
     const overQuota = !fitsQuota(options.sizeBytes, cost, options.quotaBytes);
@@ -211,15 +216,9 @@ export class Machine {
 
   /** Members of etcd 3.5 apply it in spite of NOSPACE, so every member of their cluster must. A downgrade begins with newer ones. */
   #isOverlooked(body: InternalRaftRequestBody): boolean {
-    if (this.#speaks(NESTED_PUTS_COUNT) || this.#parts.cluster.downgradeTo !== undefined) return false;
+    const { version, downgradeTo } = this.#parts.cluster;
+    if (clusterBehavior(version).refusesNestedPutsOnNoSpace || downgradeTo !== undefined) return false;
     return body.kind === "txn" && putsOnlyNested(body.value);
-  }
-
-  /** Whether the cluster has agreed on this version or a later one. */
-  #speaks(least: Version): boolean {
-    const { cluster } = this.#parts;
-    const version = cluster.version === undefined ? undefined : parseVersion(cluster.version);
-    return version !== undefined && compareMinor(version, least) >= 0;
   }
 
   *#dispatch({ index, body, wanted }: Request): Work<Effect> {
@@ -318,13 +317,14 @@ export class Machine {
   }
 
   #checkpoint({ checkpoints }: LeaseCheckpointRequest): void {
-    const { lessor } = this.#parts;
-    const persist = this.#speaks(CHECKPOINTS_PERSIST);
+    const { lessor, cluster } = this.#parts;
+    const persist = clusterBehavior(cluster.version).persistsLeaseCheckpoints;
     for (const checkpoint of checkpoints) lessor.checkpoint(checkpoint, persist);
   }
 
   #applyV2(data: Uint8Array): Applied {
     const change = readV2Change(data);
+    this.#lastRequest = undefined;
     if (change.kind === "attributes") this.#parts.cluster.setAttributes(change.id, change.attributes);
     else if (change.kind === "version") this.#parts.cluster.setVersion(change.version);
     return this.#done(change.requestId);

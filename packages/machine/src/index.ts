@@ -75,15 +75,20 @@ export {
   decideClusterVersion,
   formatVersion,
   isDowngraded,
-  knowsStorageVersion,
   MIN_CLUSTER_VERSION,
   mayServe,
   parseVersion,
-  storageVersionOf,
   type Version,
   type VersionDecision,
 } from "./membership/version.ts";
-export { type MemberBehavior, memberBehavior } from "./membership/version-table.ts";
+export {
+  type ClusterBehavior,
+  clusterBehavior,
+  knowsStorageVersion,
+  type MemberBehavior,
+  memberBehavior,
+  storageVersionOf,
+} from "./membership/version-table.ts";
 export { type MachineOptions, MachineRestore, openMachine } from "./open-machine.ts";
 export { fitsQuota, putCost, quotaCost, txnCost } from "./quota.ts";
 export { UnknownEntryError } from "./unknown-entry.ts";

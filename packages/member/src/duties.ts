@@ -4,7 +4,13 @@
  * of it is repeated until the state says that it is done: nothing here remembers what it once proposed.
  */
 import { idToHex } from "@quorate/base";
-import { compareMinor, decideClusterVersion, isDowngraded, type MachineParts, parseVersion } from "@quorate/machine";
+import {
+  clusterBehavior,
+  decideClusterVersion,
+  isDowngraded,
+  type MachineParts,
+  memberBehavior,
+} from "@quorate/machine";
 import { AlarmAction, AlarmType, encodeUtf8, type InternalRaftRequestBody, newAlarmRequest } from "@quorate/proto";
 import { AutoCompaction, type AutoCompactionOptions } from "./auto-compaction.ts";
 
@@ -133,7 +139,9 @@ export class Duties {
    * older request. Before the cluster has settled on a version the own one says who may be there.
    */
   #speaksV3(clusterVersion: string): boolean {
-    return isAtLeast(clusterVersion, 5) || isAtLeast(this.#options.version, 6);
+    return (
+      clusterBehavior(clusterVersion).hasV3Membership || memberBehavior(this.#options.version ?? "").neverProposesV2
+    );
   }
 
   /** Divergence: etcd keeps them, and refuses writes on behalf of a member that is gone. Through the log, so members of etcd follow. */
@@ -161,11 +169,6 @@ export class Duties {
 
 function propose(body: InternalRaftRequestBody): Duty {
   return { kind: "propose", body };
-}
-
-function isAtLeast(version: string | undefined, minor: number): boolean {
-  const parsed = parseVersion(version ?? "");
-  return parsed !== undefined && compareMinor(parsed, { major: 3, minor, patch: 0 }) >= 0;
 }
 
 function sameTexts(a: readonly string[], b: readonly string[]): boolean {

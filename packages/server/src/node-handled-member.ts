@@ -2,7 +2,7 @@
 
 import type { Confirmed, Services } from "@quorate/api";
 import { type HashKvAnswer, hashKv, isLearner, promoteMember, statusOf } from "@quorate/api";
-import { formatVersion, knowsStorageVersion, parseVersion, storageVersionOf } from "@quorate/machine";
+import { formatVersion, memberBehavior, parseVersion, storageVersionOf } from "@quorate/machine";
 import { AlarmType, alarmTypeName } from "@quorate/proto";
 import { NONE, progressStateName, StateType } from "@quorate/raft";
 import type { HandledServer, HashedRevision, RaftStatus } from "./http/handled-server.ts";
@@ -28,15 +28,14 @@ export function handledMember(
   const sources = metricsSourcesOf(server, services, options);
   const reader = new ProcessReader();
   const countPromotion = promotionCounter(metrics);
-  // What these say that is new others expect of them only.
-  const isNewer = knowsStorageVersion(server.version);
+  const { reportsStorageVersion, reportsHashRevision } = memberBehavior(server.version);
   const cluster = (): MemberServer["machine"]["parts"]["cluster"] => server.machine.parts.cluster;
   return {
     clusterId: server.clusterId,
     serverVersion: server.version,
     commandLine: process.argv,
     clusterVersion: () => cluster().version,
-    storageVersion: () => (isNewer ? (storageVersionOf(cluster().version) ?? "unknown") : undefined),
+    storageVersion: () => (reportsStorageVersion ? (storageVersionOf(cluster().version) ?? "unknown") : undefined),
     hasLeader: () => server.raft.lead !== NONE,
     afterElection: (done) => services.afterElection(done),
     isLearner: () => isLearner(server),
@@ -62,7 +61,8 @@ export function handledMember(
       hashKv(
         server,
         revision,
-        (answer) => done(answer.kind === "failed" ? answer : { kind: "hashed", hashed: hashedOf(answer, isNewer) }),
+        (answer) =>
+          done(answer.kind === "failed" ? answer : { kind: "hashed", hashed: hashedOf(answer, reportsHashRevision) }),
         () => done({ kind: "failed", code: "Stopped" }),
       );
     },
@@ -184,8 +184,7 @@ function minorOf(version: string | undefined): string | undefined {
   return parsed === undefined ? undefined : formatVersion(parsed).replace(/\.\d+$/, "");
 }
 
-/** @param isNewer of 3.6 or later: members before that do not say which revision they hashed. */
-function hashedOf(answer: Extract<HashKvAnswer, { readonly kind: "hashed" }>, isNewer: boolean): HashedRevision {
+function hashedOf(answer: Extract<HashKvAnswer, { readonly kind: "hashed" }>, withRevision: boolean): HashedRevision {
   const { hash, compactRevision, currentRevision: revision, hashRevision } = answer;
-  return { revision, hash, compactRevision, hashRevision: isNewer ? hashRevision : undefined };
+  return { revision, hash, compactRevision, hashRevision: withRevision ? hashRevision : undefined };
 }

@@ -3,7 +3,7 @@
  * questions are answered here once this member is up to date. A password never enters the log: only its hash does.
  */
 import { base64Encode, EMPTY_BYTES, equalBytes, fail } from "@quorate/base";
-import { checkRoot, isNameTooLong, nameOf } from "@quorate/machine";
+import { checkRoot, isNameTooLong, memberBehavior, nameOf } from "@quorate/machine";
 import {
   type AuthenticateRequest,
   type AuthenticateResponse,
@@ -21,6 +21,8 @@ import {
   newAuthUserAddRequest,
   newAuthUserChangePasswordRequest,
   newInternalAuthenticateRequest,
+  newPermission,
+  PermissionType,
   type ResponseHeader,
 } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
@@ -29,7 +31,7 @@ import { newHeader } from "../call/header.ts";
 import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, Settled } from "../etcd-server.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
-import { METHODS } from "../methods.ts";
+import { authStatusNeeds, METHODS } from "../methods.ts";
 import { PasswordQueue } from "./password-queue.ts";
 import type { Passwords } from "./ports.ts";
 
@@ -47,6 +49,9 @@ type Done = { header: ResponseHeader | undefined };
 /** A request for a change, as the log has it. */
 type Change = InternalRaftRequestBody;
 
+/** What the role root may do. */
+const ALL_KEYS = newPermission({ permType: PermissionType.READWRITE, rangeEnd: Uint8Array.of(0) });
+
 export class AuthService {
   readonly #server: EtcdServer;
   readonly #deps: AuthDeps;
@@ -63,7 +68,7 @@ export class AuthService {
     registry
       .unary(AuthMethods.authEnable, auth.authEnable, this.#changing("authEnable"))
       .unary(AuthMethods.authDisable, auth.authDisable, this.#changing("authDisable"))
-      .unary(AuthMethods.authStatus, auth.authStatus, (_request, call) => this.#status(call))
+      .unary(AuthMethods.authStatus, authStatusNeeds(this.#server.version), (_request, call) => this.#status(call))
       .unary(AuthMethods.authenticate, auth.authenticate, (request, call) => this.#authenticate(request, call));
     registry
       .unary(AuthMethods.userAdd, auth.userAdd, (request, call) => this.#addUser(request, call))
@@ -223,7 +228,8 @@ export class AuthService {
       if (!isHolder && !this.#isRoot(call)) return;
       const role = auth.role(name);
       if (role === undefined) return failCall(call, "RoleNotFound");
-      call.respond({ header: this.#header(), perm: role.keyPermission });
+      const isAll = name === "root" && memberBehavior(this.#server.version).listsRootPermission;
+      call.respond({ header: this.#header(), perm: isAll ? [ALL_KEYS] : role.keyPermission });
     });
   }
 

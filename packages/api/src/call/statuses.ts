@@ -2,7 +2,7 @@
  * What a failed request looks like to a client: one table from codes to statuses. Clients match the sentence byte for byte and
  * etcd's own go by it alone, so sentences are never made up on the way.
  */
-import { MACHINE_ERROR_TEXTS } from "@quorate/machine";
+import { MACHINE_ERROR_TEXTS, memberBehavior } from "@quorate/machine";
 import { type FailureCode, MEMBER_ERROR_TEXTS } from "@quorate/member";
 import type { Call } from "./call.ts";
 import { StatusCode } from "./status-code.ts";
@@ -82,7 +82,7 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   ProposalDropped: Unknown,
   BadLeaderTransferee: FailedPrecondition,
   Unhealthy: Unavailable,
-  // FailedPrecondition from 3.6 on: a client of 3.5 goes on to the next endpoint for this one.
+  // This and ClusterVersionUnavailable depend on the version: see failCallAs.
   NotSupportedForLearner: Unavailable,
   NotPrimary: Unknown,
   RangeStreamSort: Unimplemented,
@@ -139,4 +139,13 @@ export function renderStatus(code: ServiceErrorCode): string {
 /** Ends a call with the status of a code. */
 export function failCall(call: Pick<Call<never, unknown>, "fail">, code: ServiceErrorCode): void {
   call.fail(STATUS_CODES[code], TEXTS[code]);
+}
+
+/**
+ * `failCall` with the status code of the claimed version. etcd's client tries the next endpoint after a learner only if the code is that of its
+ * own version.
+ */
+export function failCallAs(claimed: string, call: Pick<Call<never, unknown>, "fail">, code: ServiceErrorCode): void {
+  if (code !== "NotSupportedForLearner" && code !== "ClusterVersionUnavailable") return failCall(call, code);
+  call.fail(memberBehavior(claimed).hasUnavailableRefusals ? Unavailable : FailedPrecondition, TEXTS[code]);
 }

@@ -5,7 +5,7 @@
 import { assert } from "@quorate/base";
 import type { Method } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
-import { failCall } from "../call/statuses.ts";
+import { failCall, failCallAs } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { Needs } from "../methods.ts";
 import { Identities, keepLoggedIn } from "./identities.ts";
@@ -86,7 +86,8 @@ export class MethodRegistry {
       else this.identities.admit(call, permission, () => serve(request, call));
     };
     const onRequest: RequestHandler<Req, Res> = (request, call) => {
-      if (isLearner(this.#server) && !(onLearner?.(request) ?? false)) failCall(call, "NotSupportedForLearner");
+      if (isLearner(this.#server) && !(onLearner?.(request) ?? false))
+        failCallAs(this.#server.version, call, "NotSupportedForLearner");
       else if (!this.#admit(call, isStream)) return;
       else if (call.client.wantsLeader) this.leaderGate.admit(call, isStream, () => authorize(request, call));
       else authorize(request, call);
@@ -109,7 +110,7 @@ export class MethodRegistry {
       });
     };
     const onCall: CallHandler<Req, Res> = (call) => {
-      if (isLearner(this.#server)) failCall(call, "NotSupportedForLearner");
+      if (isLearner(this.#server)) failCallAs(this.#server.version, call, "NotSupportedForLearner");
       else if (!this.#admit(call, true)) return;
       else if (call.client.wantsLeader) openWithLeader(call);
       else open(call);

@@ -1,13 +1,7 @@
 /** What a request of the Downgrade method comes to. The cluster's version says which targets there are: its minor version less one. */
-import { compareMinor, formatVersion, parseVersion, type Version } from "@quorate/machine";
+import { clusterBehavior, compareMinor, formatVersion, parseVersion, type Version } from "@quorate/machine";
 import type { DowngradeInfoSetRequest } from "@quorate/proto";
 import type { ServiceErrorCode } from "../call/statuses.ts";
-
-/**
- * Divergence: below it a downgrade is found possible and is not begun. etcd 3.5 takes the request, answers with a timeout, and from then on no 3.5
- * member can start again: it reads in its own data that it is too new, even if the downgrade was cancelled meanwhile.
- */
-const FIRST_THAT_DOWNGRADES: Version = { major: 3, minor: 6, patch: 0 };
 
 export type DowngradeState = {
   /** Undefined while the cluster has not decided. */
@@ -39,14 +33,11 @@ export function refuseTarget(target: Version, state: DowngradeState): ServiceErr
 export function judgeEnable(target: Version, state: DowngradeState): DowngradeVerdict {
   const code = refuseTarget(target, state);
   if (code !== undefined) return { kind: "refused", code };
-  const version = parseVersion(state.clusterVersion ?? "");
-  if (version === undefined || compareMinor(version, FIRST_THAT_DOWNGRADES) < 0) {
-    return { kind: "refused", code: "InvalidDowngradeTarget" };
-  }
+  if (!clusterBehavior(state.clusterVersion).canDowngrade) return { kind: "refused", code: "InvalidDowngradeTarget" };
   return { kind: "set", request: { enabled: true, ver: formatVersion(target) } };
 }
 
-/** @param isForgiving whether cancelling nothing is fine, as from 3.6 on. */
+/** @param isForgiving whether cancelling nothing is fine. */
 export function judgeCancel(state: DowngradeState, isForgiving: boolean): DowngradeVerdict | { readonly kind: "fine" } {
   if (state.target !== undefined) return { kind: "set", request: { enabled: false, ver: "" } };
   return isForgiving ? { kind: "fine" } : { kind: "refused", code: "NoInflightDowngrade" };

@@ -86,7 +86,7 @@ describe("api/maintenance-service", () => {
   });
 
   it("tells its status without asking anybody, with the sentences of what is wrong", async () => {
-    const { lab, server } = await start();
+    const { lab, server } = await start({ limits: { quotaBytes: Number.POSITIVE_INFINITY } });
     await put(server, "a");
     await lab.ok(Methods.alarm, { action: AlarmAction.ACTIVATE, memberID: 3n, alarm: AlarmType.NOSPACE });
     server.follow(0n);
@@ -104,7 +104,7 @@ describe("api/maintenance-service", () => {
       dbSizeInUse: 16_384,
       isLearner: false,
       storageVersion: "",
-      dbSizeQuota: 0,
+      dbSizeQuota: -1,
       downgradeInfo: undefined,
     });
   });
@@ -218,7 +218,7 @@ describe("api/maintenance-service", () => {
     const { VALIDATE, ENABLE, CANCEL } = DowngradeAction;
     const ask = (action: DowngradeAction, version: string): Promise<string> =>
       lab.failure(Methods.downgrade, { action, version });
-    const unavailable = `${FailedPrecondition} etcdserver: cluster version not found during downgrade`;
+    const unavailable = `${Unavailable} etcdserver: cluster version not found during downgrade`;
     assert.equal(await ask(VALIDATE, "3.4"), unavailable);
     await setVersion(server, "3.5.0");
     const wrong = `${InvalidArgument} etcdserver: wrong downgrade target version format`;

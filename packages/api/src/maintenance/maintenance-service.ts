@@ -1,10 +1,7 @@
-/**
- * etcd's Maintenance service. What newer versions say is said by a server that claims to be one of them only: clients of the version that
- * is claimed must not meet fields that it does not have.
- */
+/** etcd's Maintenance service. It answers as the version that the member claims, but Status always has the quota and the storage version. */
 
 import { fail, hasCode } from "@quorate/base";
-import { checkRoot, knowsStorageVersion, storageVersionOf } from "@quorate/machine";
+import { checkRoot, type MemberBehavior, memberBehavior, storageVersionOf } from "@quorate/machine";
 import {
   AlarmAction,
   type AlarmMember,
@@ -35,7 +32,7 @@ import type { Call } from "../call/call.ts";
 import { passes } from "../call/checks.ts";
 import { newHeader } from "../call/header.ts";
 import { StatusCode } from "../call/status-code.ts";
-import { failCall, statusOf } from "../call/statuses.ts";
+import { failCall, failCallAs, statusOf } from "../call/statuses.ts";
 import type { EtcdServer, Failed } from "../etcd-server.ts";
 import { isLearner, type MethodRegistry } from "../gates/method-registry.ts";
 import type { HealthService } from "../health/health-service.ts";
@@ -53,13 +50,12 @@ export type MaintenanceDeps = {
 export class MaintenanceService {
   readonly #server: EtcdServer;
   readonly #deps: MaintenanceDeps;
-  /** It claims to be one of those whose storage has a version, whose hashes say of which revision they are, and for whom cancelling no downgrade is fine. */
-  readonly #isNewer: boolean;
+  readonly #behavior: MemberBehavior;
 
   constructor(server: EtcdServer, deps: MaintenanceDeps) {
     this.#server = server;
     this.#deps = deps;
-    this.#isNewer = knowsStorageVersion(server.version);
+    this.#behavior = memberBehavior(server.version);
   }
 
   register(registry: MethodRegistry): void {
@@ -111,9 +107,11 @@ export class MaintenanceService {
     const server = this.#server;
     const { raft, limits, backendSize } = server;
     const { store, alarms, cluster } = server.machine.parts;
-    const errors = alarms.list().map(describeAlarm);
+    const padding = this.#behavior.padsAlarmText ? " " : "";
+    const errors = alarms.list().map((alarm) => describeAlarm(alarm) + padding);
     if (raft.lead === 0n) errors.unshift(statusOf("NoLeader").message);
-    const status = newStatusResponse({
+    const downgradeInfo = { enabled: cluster.downgradeTo !== undefined, targetVersion: cluster.downgradeTo ?? "" };
+    return newStatusResponse({
       header: newHeader(server, store.currentRev),
       version: server.version,
       dbSize: backendSize.sizeBytes,
@@ -124,15 +122,11 @@ export class MaintenanceService {
       raftAppliedIndex: raft.appliedIndex,
       errors,
       isLearner: isLearner(server),
-    });
-    if (!this.#isNewer) return status;
-    const { downgradeTo } = cluster;
-    return {
-      ...status,
       storageVersion: this.#storageVersion(),
-      dbSizeQuota: Number.isFinite(limits.quotaBytes) ? limits.quotaBytes : 0,
-      downgradeInfo: { enabled: downgradeTo !== undefined, targetVersion: downgradeTo ?? "" },
-    };
+      // -1 is no limit, as in the flag.
+      dbSizeQuota: Number.isFinite(limits.quotaBytes) ? limits.quotaBytes : -1,
+      downgradeInfo: this.#behavior.reportsDowngrade ? downgradeInfo : undefined,
+    });
   }
 
   #hash(call: Call<HashRequest, HashResponse>): void {
@@ -148,14 +142,14 @@ export class MaintenanceService {
       const { hash, compactRevision, hashRevision, currentRevision } = answer;
       const header = newHeader(this.#server, currentRevision);
       const response = newHashKVResponse({ header, hash, compactRevision });
-      call.respond(this.#isNewer ? { ...response, hashRevision } : response);
+      call.respond(this.#behavior.reportsHashRevision ? { ...response, hashRevision } : response);
     };
     hashKv(this.#server, revision, answered, failBy(call));
   }
 
   #snapshot(call: SnapshotCall): void {
     const sum = this.#deps.newSha256();
-    const version = this.#isNewer ? this.#storageVersion() : "";
+    const version = this.#behavior.reportsStorageVersion ? this.#storageVersion() : "";
     sendSnapshot(call, this.#server, { sum, version, failed: failBy(call) });
   }
 
@@ -175,7 +169,7 @@ export class MaintenanceService {
     const { VALIDATE, ENABLE, CANCEL } = DowngradeAction;
     const { action, version } = request;
     if (action === CANCEL) {
-      const verdict = judgeCancel(this.#downgradeState(), this.#isNewer);
+      const verdict = judgeCancel(this.#downgradeState(), this.#behavior.cancelsAbsentDowngrade);
       if (verdict.kind === "fine") this.#answerDowngrade(call);
       else this.#carryOut(verdict, call);
       return;
@@ -189,12 +183,12 @@ export class MaintenanceService {
       if (action === ENABLE) return this.#carryOut(judgeEnable(target, state), call);
       const code = refuseTarget(target, state);
       if (code === undefined) this.#answerDowngrade(call);
-      else failCall(call, code);
+      else failCallAs(this.#server.version, call, code);
     });
   }
 
   #carryOut(verdict: DowngradeVerdict, call: Call<DowngradeRequest, DowngradeResponse>): void {
-    if (verdict.kind === "refused") return failCall(call, verdict.code);
+    if (verdict.kind === "refused") return failCallAs(this.#server.version, call, verdict.code);
     this.#server.propose(call.client.caller, { kind: "downgradeInfoSet", value: verdict.request }, (settled) => {
       if (settled.kind === "failed") failCall(call, settled.code);
       else this.#answerDowngrade(call);
@@ -204,9 +198,9 @@ export class MaintenanceService {
   #answerDowngrade(call: Call<DowngradeRequest, DowngradeResponse>): void {
     const { store, cluster } = this.#server.machine.parts;
     const header = newHeader(this.#server, store.currentRev);
-    const version = cluster.version ?? "";
-    // From 3.6 on without the patch number, which is always 0.
-    call.respond(newDowngradeResponse({ header, version: this.#isNewer ? version.replace(/\.\d+$/, "") : version }));
+    const full = cluster.version ?? "";
+    const version = this.#behavior.omitsDowngradePatch ? full.replace(/\.\d+$/, "") : full;
+    call.respond(newDowngradeResponse({ header, version }));
   }
 
   #downgradeState(): { readonly clusterVersion: string | undefined; readonly target: string | undefined } {
@@ -219,11 +213,11 @@ export class MaintenanceService {
   }
 }
 
-/** As Go's printer of compact messages has it, with the space behind each field. */
+/** As Go's printer of compact messages has it. */
 function describeAlarm({ memberID, alarm }: AlarmMember): string {
-  let text = memberID === 0n ? "" : `memberID:${memberID} `;
-  if (alarm !== AlarmType.NONE) text += `alarm:${alarm === AlarmType.NOSPACE ? "NOSPACE" : "CORRUPT"} `;
-  return text;
+  const fields = memberID === 0n ? [] : [`memberID:${memberID}`];
+  if (alarm !== AlarmType.NONE) fields.push(`alarm:${alarm === AlarmType.NOSPACE ? "NOSPACE" : "CORRUPT"}`);
+  return fields.join(" ");
 }
 
 /** For work that went wrong where nothing should: the client hears of it in the words of who did it. */

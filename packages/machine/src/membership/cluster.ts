@@ -22,7 +22,8 @@ import {
 import { formatConfState, parseConfState } from "./conf-state.ts";
 import { type ClusterMember, decodeContext, encodeMember } from "./member.ts";
 import { type CheckedChange, checkChange, type MembersView } from "./validate.ts";
-import { knowsStorageVersion, parseVersion } from "./version.ts";
+import { parseVersion } from "./version.ts";
+import { clusterBehavior } from "./version-table.ts";
 
 /** What became of a configuration change. A rejected one goes to raft with node id 0, which clears its pending change. */
 export type ConfChangeOutcome =
@@ -132,7 +133,8 @@ export class Cluster implements MembersView {
     this.#version = version;
     this.#backend.put("cluster", CLUSTER_VERSION_KEY, bytesFromLatin1(version));
     // An etcd finds by it, in an image or a copy of the backend, whether it can read that.
-    if (knowsStorageVersion(version)) this.#backend.put("meta", STORAGE_VERSION_KEY, bytesFromLatin1(version));
+    if (clusterBehavior(version).storesStorageVersion)
+      this.#backend.put("meta", STORAGE_VERSION_KEY, bytesFromLatin1(version));
     else this.#backend.delete("meta", STORAGE_VERSION_KEY);
     return true;
   }

@@ -1,13 +1,85 @@
-/** The table of what differs between the versions of etcd that a member can claim. */
-import { parseVersion } from "./version.ts";
+/**
+ * The table of what differs between the versions of etcd. Other code asks for a row by name and compares no version numbers. A difference that
+ * is missing here on purpose is in docs/divergence.md.
+ */
+import { compareMinor, parseVersion } from "./version.ts";
 
-/** What follows the version that this member claims. */
-export type MemberBehavior = {
+/** The minor versions of etcd 3 for which a row is true. */
+type Range = { readonly since: number } | { readonly before: number };
+
+/** Rows that follow the version that this member claims. They change only what it answers and proposes, so members may differ in them. */
+const BY_CLAIM = {
   /** JSON errors also carry `error`, and errors of JSON streams `grpc_code` and `http_code`. */
-  readonly hasGatewayV1Errors: boolean;
-};
+  hasGatewayV1Errors: { before: 6 },
+  /** "rpc not supported for learner" and "cluster version not found" have the code Unavailable, not FailedPrecondition. */
+  hasUnavailableRefusals: { before: 6 },
+  /** An alarm in the errors of Status ends with a space. */
+  padsAlarmText: { before: 7 },
+  /** /version and Snapshot report the storage version. */
+  reportsStorageVersion: { since: 6 },
+  /** HashKV and /members/hashkv report the revision that was hashed. */
+  reportsHashRevision: { since: 6 },
+  /** Status reports whether a downgrade is under way. */
+  reportsDowngrade: { since: 6 },
+  /** Downgrade answers "3.6", not "3.6.0". */
+  omitsDowngradePatch: { since: 6 },
+  /** Cancelling a downgrade succeeds although none is under way. */
+  cancelsAbsentDowngrade: { since: 6 },
+  /** RoleGet shows the role root with read and write access to all keys, whatever was granted to it. */
+  listsRootPermission: { since: 6 },
+  /** Proposes no v2 requests, even before the cluster has a version: its peers may be of 3.7, which cannot apply them. */
+  neverProposesV2: { since: 6 },
+  /** AuthStatus needs no login. */
+  hasOpenAuthStatus: { since: 7 },
+} as const;
 
-/** @param claimed such as "3.5.30". Parses it: look it up once, not for each request. */
+/** Rows that follow the cluster version. They change the log or how it is applied, so all members must agree on them at each index. */
+const BY_CLUSTER = {
+  /** Member attributes and the cluster version are proposed as v3 requests, which older members cannot apply. */
+  hasV3Membership: { since: 5 },
+  /** A storage version can be reported: it is the cluster version. */
+  hasStorageVersion: { since: 5 },
+  /** The storage version is written to the bucket `meta`. */
+  storesStorageVersion: { since: 6 },
+  /** Lease checkpoints are written to the backend without the feature gate. */
+  persistsLeaseCheckpoints: { since: 6 },
+  /** The alarm NOSPACE also refuses a transaction whose puts are all nested. */
+  refusesNestedPutsOnNoSpace: { since: 6 },
+  /** A downgrade can be enabled. etcd 3.5 accepts the request, times out, and none of its members starts again. */
+  canDowngrade: { since: 6 },
+} as const;
+
+export type MemberBehavior = { readonly [Row in keyof typeof BY_CLAIM]: boolean };
+export type ClusterBehavior = { readonly [Row in keyof typeof BY_CLUSTER]: boolean };
+
+/** @param claimed such as "3.5.30". Parses it: on a hot path, look it up once. */
 export function memberBehavior(claimed: string): MemberBehavior {
-  return { hasGatewayV1Errors: (parseVersion(claimed)?.minor ?? 0) < 6 };
+  return columnOf(BY_CLAIM, claimed);
+}
+
+/** @param clusterVersion undefined while the members have not agreed, which counts as the oldest. */
+export function clusterBehavior(clusterVersion: string | undefined): ClusterBehavior {
+  return columnOf(BY_CLUSTER, clusterVersion ?? "");
+}
+
+/** True of versions of etcd that keep and report a storage version. */
+export function knowsStorageVersion(version: string): boolean {
+  return memberBehavior(version).reportsStorageVersion;
+}
+
+/** The storage version that a member of this cluster reports. */
+export function storageVersionOf(clusterVersion: string | undefined): string | undefined {
+  return clusterBehavior(clusterVersion).hasStorageVersion ? clusterVersion : undefined;
+}
+
+function columnOf<Row extends string>(table: Readonly<Record<Row, Range>>, text: string): Record<Row, boolean> {
+  const version = parseVersion(text);
+  const isAtLeast = (minor: number): boolean =>
+    version !== undefined && compareMinor(version, { major: 3, minor, patch: 0 }) >= 0;
+  const column = {} as Record<Row, boolean>;
+  for (const row in table) {
+    const range: Range = table[row];
+    column[row] = "since" in range ? isAtLeast(range.since) : !isAtLeast(range.before);
+  }
+  return column;
 }

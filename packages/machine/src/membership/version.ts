@@ -26,22 +26,6 @@ export function mayServe(server: Version, cluster: Version): boolean {
   return compareMinor(cluster, server) <= 0;
 }
 
-/** True of versions of etcd that keep and tell which version their storage has. */
-export function knowsStorageVersion(version: string): boolean {
-  return isAtLeast(version, 6);
-}
-
-/** What such a member tells: it follows the cluster. The oldest that can be told is 3.5, which says nothing of it itself. */
-export function storageVersionOf(clusterVersion: string | undefined): string | undefined {
-  return isAtLeast(clusterVersion ?? "", 5) ? clusterVersion : undefined;
-}
-
-/** @param minor of version 3. */
-function isAtLeast(text: string, minor: number): boolean {
-  const version = parseVersion(text);
-  return version !== undefined && compareMinor(version, { major: 3, minor, patch: 0 }) >= 0;
-}
-
 export type VersionDecision = {
   /** Undefined while none is set. */
   readonly current: string | undefined;

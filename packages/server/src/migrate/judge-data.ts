@@ -63,7 +63,7 @@ function judgeSize(cluster: ClusterView): Finding[] {
   const { ok, look } = about("size");
   const findings = presentIn(cluster).flatMap(({ member, status, pages }) => {
     const quota = pages.quotaBytes || status.dbSizeQuota;
-    if (quota === 0 || status.dbSize <= quota * NEARLY_FULL) return [];
+    if (quota <= 0 || status.dbSize <= quota * NEARLY_FULL) return [];
     const [size, limit] = [formatBytes(status.dbSize), formatBytes(quota)];
     return [look(`${nameOf(member)} has ${size} of its quota of ${limit}: compact and defragment first`)];
   });
