@@ -10,6 +10,7 @@ import type { Settled } from "@quorate/member";
 import type { WatchableStore, WatchStreamOptions } from "@quorate/mvcc";
 import type { ConfChange, InternalRaftRequestBody } from "@quorate/proto";
 import type { SignedTokens } from "./auth/ports.ts";
+import type { ServiceObserver } from "./call/service-observer.ts";
 
 export type { Confirmed } from "@quorate/host";
 export type { Settled } from "@quorate/member";
@@ -101,6 +102,8 @@ export interface EtcdServer {
   readonly isMemoryLow?: boolean;
   /** Undefined where tokens are the simple ones that the machine keeps. */
   readonly signedTokens: SignedTokens | undefined;
+  /** Undefined where nothing is measured. */
+  readonly observer?: ServiceObserver;
   /** What services wait with: they have no other clock than this and `now`. */
   readonly timers: Timers;
   /** Monotonic milliseconds. */

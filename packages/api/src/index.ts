@@ -5,6 +5,7 @@ export { SharedWork } from "./auth/shared-work.ts";
 export { type Call, type Client, type Credentials, NO_CREDENTIALS } from "./call/call.ts";
 export { HeaderEncoder, type HeaderSource, newHeader } from "./call/header.ts";
 export { type CallSink, MessageCall } from "./call/message-call.ts";
+export type { ServiceObserver } from "./call/service-observer.ts";
 export { StatusCode } from "./call/status-code.ts";
 export { type ServiceErrorCode, statusOf } from "./call/statuses.ts";
 export { promoteMember } from "./cluster/changes.ts";

@@ -67,7 +67,12 @@ export class ServedMember<B extends HostBackend, I> {
     const request = newInternalRaftRequest({ header, body });
     const data = this.#slab.allocate(sizeInternalRaftRequest(request));
     writeInternalRaftRequest(new Writer(data), request);
-    this.#push({ kind: "propose", id, data, waiter: settle, isUrgent: this.isUrgent(body) });
+    this.#push({ kind: "propose", id, data, waiter: this.timed(body.kind, settle), isUrgent: this.isUrgent(body) });
+  }
+
+  /** The waiter of a proposal, for a server that measures how long it waits. */
+  protected timed(_kind: InternalRaftRequestBody["kind"], settle: Waiter): Waiter {
+    return settle;
   }
 
   /** A request that is let in although too many others wait. */
@@ -78,13 +83,15 @@ export class ServedMember<B extends HostBackend, I> {
   /** `propose` for a put that is encoded already, in the form of the codec: what most requests are. The bytes are copied. */
   proposePut(caller: Caller, request: Uint8Array, settle: Waiter): void {
     const id = this.newProposalId(caller);
-    this.#push({ kind: "propose", id, data: encodePutProposal(id, request, this.#slab, caller), waiter: settle });
+    const data = encodePutProposal(id, request, this.#slab, caller);
+    this.#push({ kind: "propose", id, data, waiter: this.timed("put", settle) });
   }
 
   /** `proposePut` for a transaction. */
   proposeTxn(caller: Caller, request: Uint8Array, settle: Waiter): void {
     const id = this.newProposalId(caller);
-    this.#push({ kind: "propose", id, data: encodeTxnProposal(id, request, this.#slab, caller), waiter: settle });
+    const data = encodeTxnProposal(id, request, this.#slab, caller);
+    this.#push({ kind: "propose", id, data, waiter: this.timed("txn", settle) });
   }
 
   confirmRead(confirmed: Confirmed): void {

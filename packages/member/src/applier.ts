@@ -21,6 +21,7 @@ import {
 } from "@quorate/proto";
 import { confChangeOfEntry } from "@quorate/raft";
 import type { Effects } from "./events.ts";
+import type { MemberFigures } from "./member-options.ts";
 import type { Proposals } from "./proposals.ts";
 
 /** What is applied in one step, in units of mvcc's budgets: about 1,000 small puts. A turn must not take more than a few milliseconds. */
@@ -53,6 +54,7 @@ export type ApplierOptions = {
   readonly backendBytes: () => number;
   /** Infinity for none. */
   readonly quotaBytes: number;
+  readonly figures?: MemberFigures | undefined;
 };
 
 export class Applier<W> {
@@ -60,6 +62,7 @@ export class Applier<W> {
   failures = 0;
   readonly #proposals: Proposals<W>;
   readonly #options: ApplyOptions;
+  readonly #figures: MemberFigures | undefined;
   #state: ReplicatedState;
   #index: number;
   #term: number;
@@ -68,11 +71,12 @@ export class Applier<W> {
 
   constructor(
     proposals: Proposals<W>,
-    { backendBytes, quotaBytes }: ApplierOptions,
+    { backendBytes, quotaBytes, figures }: ApplierOptions,
     state: ReplicatedState,
     { index, term }: Position,
   ) {
     this.#proposals = proposals;
+    this.#figures = figures;
     // Asked for each entry while it is applied: a record with the answers would have to be filled for each, too.
     this.#options = {
       isWanted: (id) => proposals.has(id),
@@ -192,6 +196,8 @@ export class Applier<W> {
     { waiters, settled }: Pick<Effects<W>, "waiters" | "settled">,
   ): ApplyEvent | undefined {
     if (data === undefined || data.length === 0) return { kind: "emptyEntry", term };
+    const kind = this.#state.machine.lastRequest;
+    if (kind !== undefined) this.#figures?.requestApplied?.(kind, outcome.kind === "failed" ? outcome.code : undefined);
     const waiter = requestId === 0n ? undefined : this.#proposals.take(requestId);
     if (waiter !== undefined) {
       assert(outcome.kind !== "skipped", "raft hands out each entry once");

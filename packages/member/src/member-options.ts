@@ -1,7 +1,7 @@
 /** What a member is told when it starts: its options, where it stands, what its host offers; and what raft is told of that. */
 import type { HostBackend, Logger, Random } from "@quorate/base";
 import { type Machine, minLeaseTtlSeconds } from "@quorate/machine";
-import type { ConfState } from "@quorate/proto";
+import type { ConfState, InternalRaftRequestBody } from "@quorate/proto";
 import type { Config, MemoryStorage, Peer, TraceLogger } from "@quorate/raft";
 import type { AutoCompactionOptions } from "./auto-compaction.ts";
 import type { RetentionOptions } from "./log-retention.ts";
@@ -81,6 +81,8 @@ export type MemberPorts = {
 export interface MemberFigures {
   /** A run of committed entries is about to be applied; `applied` follows, unless the member ends. */
   applying(): void;
+  /** One request of that run. @param failure the code of its error, if it had one. */
+  requestApplied?(kind: InternalRaftRequestBody["kind"], failure: string | undefined): void;
   applied(entries: number): void;
   /** A compaction has removed everything. */
   compacted(milliseconds: number): void;

@@ -46,7 +46,12 @@ export function newParts<W>(options: MemberOptions, start: MemberStart, ports: M
   const ids = new RequestIds(options.id, options.startedAtMs);
   const raft = new RaftDriver(options, start, ports.backendBytes);
   const proposals = new Proposals<W>(timeoutMs);
-  const applier = new Applier(proposals, { quotaBytes, backendBytes: ports.backendBytes }, start, applied);
+  const applier = new Applier(
+    proposals,
+    { quotaBytes, backendBytes: ports.backendBytes, figures: ports.figures },
+    start,
+    applied,
+  );
   const answers = new Answers(applier);
   const backlog = new Backlog();
   return {

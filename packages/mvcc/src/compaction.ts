@@ -69,9 +69,15 @@ export class Compaction {
     assert(budget > 0, "a slice does something");
     const phase = this.#running;
     if (phase === undefined) return true;
-    const { rev } = phase;
+    const { holds, reads, counts } = this.#state;
     // A hash or a read under way needs what this would remove.
-    if (this.#state.holds > 0 || this.#state.reads.isAnyBefore(rev)) return false;
+    if (holds > 0 || reads.isAnyBefore(phase.rev)) return false;
+    const slice = (): boolean => this.#slice(phase, budget);
+    return counts.timeCompaction === undefined ? slice() : counts.timeCompaction(phase.kind, slice);
+  }
+
+  #slice(phase: Phase, budget: number): boolean {
+    const { rev } = phase;
     if (phase.kind === "rows") {
       if (this.#deleteRows(phase, budget)) this.#running = { kind: "index", rev, from: "" };
       return false;

@@ -13,6 +13,8 @@ export type StoreCounts = {
   putSizeBytesTotal: number;
   /** Rows that compactions removed. */
   compactedKeysTotal: number;
+  /** Runs a slice of a compaction, for a host that has a clock to time it with. */
+  timeCompaction?<T>(phase: "rows" | "index", slice: () => T): T;
 };
 
 export function newStoreCounts(): StoreCounts {

@@ -15,7 +15,7 @@ import type {
 } from "@quorate/api";
 import { type AppliedPosition, idToHex, messageOf, type Timers } from "@quorate/base";
 import { Controller, clusterPortOf, DEFAULT_DEFRAG_OPTIONS, STATUS_PATH } from "@quorate/control";
-import { MemberHost, ServedMember } from "@quorate/host";
+import { MemberHost, ServedMember, type Waiter } from "@quorate/host";
 import type { MemberOptions } from "@quorate/member";
 import type { InternalRaftRequestBody } from "@quorate/proto";
 import type { Transport } from "@quorate/rafthttp";
@@ -25,8 +25,9 @@ import type { DiskWatch } from "./disk-watch.ts";
 import { readerOf } from "./image-reader.ts";
 import type { SlowLines } from "./log/slow-lines.ts";
 import { TickLines } from "./log/tick-lines.ts";
-import type { Histogram } from "./metrics/histogram.ts";
 import { memberFigures } from "./metrics/member-figures.ts";
+import { timed, timedExport } from "./metrics/observers.ts";
+import { ServiceTimes } from "./metrics/service-times.ts";
 import { NodeBackends } from "./node-backends.ts";
 import { DiskGuard } from "./node-disk-guard.ts";
 import { EtcdCopy } from "./node-etcd-copy.ts";
@@ -44,7 +45,6 @@ const PEER_TIMEOUT_MS = 5_000;
 const LINGER_AFTER_REMOVAL_MS = 1_000;
 /** The longest that slices of background work hold the event loop. */
 const SLICE_MS = 2;
-const MS = 1_000;
 
 export type MemberServerOptions = PeerLinksOptions & {
   readonly member: MemberOptions;
@@ -80,6 +80,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   readonly signedTokens: SignedTokens | undefined;
   readonly storage: DurableStorage;
   readonly timers: Timers = nodeTimers;
+  readonly observer: ServiceTimes;
   readonly memory: NodeMemory;
   readonly controller: Controller;
   readonly #options: MemberServerOptions;
@@ -104,6 +105,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.limits = options.limits;
     this.signedTokens = options.signedTokens;
     this.storage = opened.storage;
+    this.observer = new ServiceTimes(deps.metrics, () => performance.now());
     this.#guard = new DiskGuard({
       dir: options.dir,
       logger: deps.logger,
@@ -263,6 +265,10 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     return handOver(this, { heartbeatMs: member.tickMs, hasRoom: (id) => survey.hasRoom(id), logger });
   }
 
+  protected override timed(kind: InternalRaftRequestBody["kind"], settle: Waiter): Waiter {
+    return this.observer.proposing(kind, settle);
+  }
+
   protected override isUrgent({ kind }: InternalRaftRequestBody): boolean {
     return this.#options.priorityRequests && kind === "leaseRevoke";
   }
@@ -286,7 +292,9 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   }
 
   exportImage(done: (image: ServedImage) => void, failed: Failed): void {
-    this.#backends.desk.exportImage(this.raft.appliedIndex).then((image) => done(readerOf(image)), failed);
+    this.#backends.desk
+      .exportImage(this.raft.appliedIndex)
+      .then((image) => done(timedExport(this.#deps.metrics, readerOf(image))), failed);
   }
 
   hashBackend(done: (hashed: { readonly hash: number; readonly at: AppliedPosition }) => void, failed: Failed): void {
@@ -343,11 +351,4 @@ function partsOf(options: MemberServerOptions, opened: OpenedMember, deps: Membe
     },
   );
   return { host, links, backends };
-}
-
-async function timed<T>(histogram: Histogram, work: () => Promise<T>): Promise<T> {
-  const startedMs = performance.now();
-  const result = await work();
-  histogram.observe((performance.now() - startedMs) / MS);
-  return result;
 }

@@ -8,7 +8,7 @@ import type { Newcomer } from "./bootstrap/newcomer.ts";
 import { PromiseBook } from "./bootstrap/promises.ts";
 import type { StructuredLogger } from "./log/logger.ts";
 import type { Metrics } from "./metrics/metrics.ts";
-import { peerObserver } from "./metrics/observers.ts";
+import { peerObserver, timedStore } from "./metrics/observers.ts";
 import type { OpenedMember } from "./node-open-member.ts";
 import type { PeerClient } from "./node-peer-client.ts";
 
@@ -62,7 +62,7 @@ export class PeerLinks implements Peers<PeerImage> {
           reportDown: (peer) => void host().push({ kind: "down", id: peer }),
           reportSnapshot: (peer, outcome) => void host().push({ kind: "snapshotSent", id: peer, outcome }),
         },
-        snapshots: snapshotStore(options.dir, state.backend.nativeFormat),
+        snapshots: timedStore(metrics, snapshotStore(options.dir, state.backend.nativeFormat)),
         logger,
         observer: peerObserver(metrics),
         dialer: peerClient.dialer,

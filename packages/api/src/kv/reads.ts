@@ -27,6 +27,8 @@ export type Reading = (store: Store) => Work<void>;
 type Read = {
   readonly call: Call<unknown, unknown>;
   readonly begin: Reading;
+  readonly kind: "range" | "txn";
+  readonly startedMs: number;
   store: Store;
   work: Work<void> | undefined;
   /** Lets go of the store; there once the read goes on over more than one turn. */
@@ -61,11 +63,13 @@ export class KvReads {
   }
 
   /** Begins a read, which ends in this turn if it is short. */
-  add<Req, Res>(call: Call<Req, Res>, begin: Reading): void {
+  add<Req, Res>(call: Call<Req, Res>, begin: Reading, kind: Read["kind"] = "range"): void {
     const { store } = this.#server.machine.parts;
     const read: Read = {
       call: call as Call<unknown, unknown>,
       begin,
+      kind,
+      startedMs: this.#server.now(),
       store,
       work: undefined,
       release: undefined,
@@ -108,27 +112,33 @@ export class KvReads {
     }
     const units = Math.min(this.#pace.sliceUnits, this.#turnLeft);
     this.budget.left = units;
-    let isDone = true;
+    let state: ReadState = "failed";
     if (call.isFinished) failCall(call, "Timeout");
     else {
       read.work ??= read.begin(store);
-      isDone = stepped(call, read.work);
+      state = stepped(call, read.work);
     }
     this.spend(units - this.budget.left);
-    if (isDone) read.release?.();
-    else read.release ??= store.hold();
-    return isDone;
+    if (state === "running") {
+      read.release ??= store.hold();
+      return false;
+    }
+    read.release?.();
+    this.#server.observer?.read(read.kind, state === "done", this.#server.now() - read.startedMs);
+    return true;
   }
 }
 
-/** True where the work is done, or has failed as reads may. */
-function stepped(call: Call<unknown, unknown>, work: Work<void>): boolean {
+type ReadState = "running" | "done" | "failed";
+
+/** Ends the call where the work fails as reads may. */
+function stepped(call: Call<unknown, unknown>, work: Work<void>): ReadState {
   try {
-    return work.next().done === true;
+    return work.next().done === true ? "done" : "running";
   } catch (error) {
     const code = failureCode(error);
     if (code === undefined) throw error;
     failCall(call, code);
-    return true;
+    return "failed";
   }
 }

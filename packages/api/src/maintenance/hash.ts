@@ -32,6 +32,7 @@ export function hashKv(
 ): void {
   const { store } = server.machine.parts;
   const currentRevision = store.currentRev;
+  const startedMs = server.now();
   let run: HashRun;
   try {
     run = store.hashKv(revision);
@@ -55,6 +56,7 @@ export function hashKv(
     run.close();
     if (isReplaced()) return hashKv(server, revision, done, failed);
     const { hash, compactRevision, revision: hashRevision, isComparable } = run.result();
+    server.observer?.hashedKv(server.now() - startedMs);
     done({ kind: "hashed", hash, compactRevision, hashRevision, currentRevision, isComparable });
   };
   slice();

@@ -88,6 +88,7 @@ export class WatchPump {
   sent(bytes: number, events: number): void {
     this.#turnBytes += bytes;
     this.eventsSent += events;
+    this.#server.observer?.watchSent(events);
   }
 
   /** There may be something to catch up with: looks in the next turn, once for all who ask in this one. */
@@ -124,6 +125,7 @@ export class WatchPump {
     this.#ready = this.#spare;
     this.#spare = streams;
     let last: PumpedStream | undefined;
+    this.#server.observer?.watchSendStarted();
     for (const stream of streams) {
       if (this.#turnBytes >= TURN_BYTES) this.#ready.add(stream);
       else {
@@ -131,6 +133,7 @@ export class WatchPump {
         stream.drain();
       }
     }
+    this.#server.observer?.watchSendEnded();
     streams.clear();
     // Who used the share up comes after those who had none.
     if (last !== undefined && this.#ready.delete(last)) this.#ready.add(last);

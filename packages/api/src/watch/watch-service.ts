@@ -129,6 +129,7 @@ class ServedStream implements PumpedStream {
     const call = this.#call;
     const stream = this.#stream;
     const pump = this.#pump;
+    this.#server.observer?.watchSendStarted();
     while (stream.queued > 0 && !this.#isBlocked && !call.isFinished && pump.mayGoOn(this)) {
       const reply = stream.take()!;
       const { batch } = reply;
@@ -142,6 +143,7 @@ class ServedStream implements PumpedStream {
         this.#isBlocked = !call.writeParts(this.#encoder.bytes, this.#encoder.head(reply), body);
       }
     }
+    this.#server.observer?.watchSendEnded();
   }
 
   #makeRoom(): void {
@@ -200,8 +202,10 @@ class ServedStream implements PumpedStream {
   }
 
   #tick(): void {
+    const startedMs = this.#server.now();
     this.#stream.tickProgress();
     this.drain();
+    this.#server.observer?.watchProgressed(this.#server.now() - startedMs);
   }
 
   #onGone(): void {

@@ -1,10 +1,11 @@
 /** Counts the calls of clients by method, as metrics name them, and has slow ones logged. Nothing is made for it on a call. */
 
 import type { MethodName } from "@quorate/api";
-import type { StatusCode } from "@quorate/grpc";
+import { StatusCode } from "@quorate/grpc";
+import { KVService, LeaseService, WatchService } from "@quorate/proto";
 import type { CallObserver } from "../fronts/grpc-observer.ts";
 import type { SlowLines } from "../log/slow-lines.ts";
-import type { Metrics } from "./metrics.ts";
+import { type Metrics, Operation } from "./metrics.ts";
 import type { TurnClock } from "./turn-clock.ts";
 
 export type CallObserverDeps = {
@@ -16,7 +17,10 @@ export type CallObserverDeps = {
 const MS = 1_000;
 
 /** A method as it is counted here. */
-type Counted = { readonly index: number; readonly path: string; readonly isUnary: boolean };
+type Counted = { readonly index: number; readonly path: string; readonly isUnary: boolean; readonly isRange: boolean };
+
+/** How a stream ends whose request is too large, or cannot be decoded. */
+const UNREADABLE: readonly StatusCode[] = [StatusCode.ResourceExhausted, StatusCode.Internal];
 
 export function callObserver(metrics: Metrics, { clock, slow, methods }: CallObserverDeps): CallObserver {
   const { grpc, network, server } = metrics;
@@ -26,7 +30,12 @@ export function callObserver(metrics: Metrics, { clock, slow, methods }: CallObs
     if (found !== undefined) return found;
     const { service, name, type } = methods()[method]!;
     const path = `/${service}/${name}`;
-    const counted = { index: grpc.indexOf(path), path, isUnary: type === "unary" };
+    const counted = {
+      index: grpc.indexOf(path),
+      path,
+      isUnary: type === "unary",
+      isRange: path === KVService.range.path,
+    };
     known[method] = counted;
     return counted;
   };
@@ -36,10 +45,15 @@ export function callObserver(metrics: Metrics, { clock, slow, methods }: CallObs
       return clock.now();
     },
     handled: (method, code: StatusCode, started) => {
-      const { index, path, isUnary } = countedAs(method);
+      const { index, path, isUnary, isRange } = countedAs(method);
       const nowMs = clock.now();
       grpc.handled(index, code, (nowMs - started) / MS);
+      if (isRange) server.requestSeconds.observe(Operation.Range, code === StatusCode.OK, (nowMs - started) / MS);
       if (isUnary) slow.answered(path, nowMs - started, nowMs);
+      else if (UNREADABLE.includes(code)) {
+        if (path === WatchService.watch.path) network.watchReceiveFailuresTotal++;
+        if (path === LeaseService.leaseKeepAlive.path) network.leaseKeepAliveReceiveFailuresTotal++;
+      }
     },
     received: (method, byteLength) => {
       network.clientGrpcReceivedBytesTotal += byteLength;

@@ -18,14 +18,15 @@ export class Histogram {
     this.counts = new Float64Array(bounds.length + 1);
   }
 
-  observe(value: number): void {
+  /** @param times how many observations had this value. */
+  observe(value: number, times = 1): void {
     const { bounds } = this;
     let i = 0;
     // From below: what is worth measuring is mostly fast, and lands in one of the first buckets.
     while (i < bounds.length && value > bounds[i]!) i++;
-    this.counts[i]!++;
-    this.sum += value;
-    this.count++;
+    this.counts[i]! += times;
+    this.sum += value * times;
+    this.count += times;
   }
 }
 

@@ -58,9 +58,9 @@ export class OperationTimes {
     return hasSucceeded ? times?.succeeded : times?.failed;
   }
 
-  observe(operation: number, hasSucceeded: boolean, seconds: number): void {
+  observe(operation: number, hasSucceeded: boolean, seconds: number, count = 1): void {
     const times = this.#times[operation]!;
-    (hasSucceeded ? times.succeeded : times.failed).observe(seconds);
+    (hasSucceeded ? times.succeeded : times.failed).observe(seconds, count);
   }
 
   /** Writes the series that have an observation into the family that was started last. */

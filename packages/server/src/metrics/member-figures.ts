@@ -3,18 +3,23 @@ import type { MemberFigures } from "@quorate/member";
 import { formatGoDuration } from "../config/go-values.ts";
 import type { StructuredLogger } from "../log/logger.ts";
 import type { SlowLines } from "../log/slow-lines.ts";
-import type { Metrics } from "./metrics.ts";
+import { ApplyTimes } from "./apply-times.ts";
+import { type Metrics, operationOf } from "./metrics.ts";
 
 const MS = 1_000;
 
 export function memberFigures(metrics: Metrics, slow: SlowLines, logger: StructuredLogger): MemberFigures {
+  const times = new ApplyTimes(metrics.server.applySeconds);
   let startedMs = 0;
   return {
     applying: () => {
       startedMs = performance.now();
     },
+    // A compaction that came too late is no failure for etcd.
+    requestApplied: (kind, failure) => times.count(operationOf(kind), failure === undefined || failure === "Compacted"),
     applied: (entries) => {
       const nowMs = performance.now();
+      times.endRun(entries, (nowMs - startedMs) / MS);
       if (slow.applied(entries, nowMs - startedMs, nowMs)) metrics.server.slowApplyTotal++;
     },
     compacted: (milliseconds) => {

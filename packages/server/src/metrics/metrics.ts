@@ -3,6 +3,7 @@
  * (`metrics.mvcc.putTotal++`). It knows nothing of where it is written to, nor of text: families.ts turns it into the exposition. What is
  * known elsewhere already, such as an index or a size, is not kept here but read at each scrape (sources.ts).
  */
+import type { InternalRaftRequestBody } from "@quorate/proto";
 import { GrpcMetrics } from "./grpc-metrics.ts";
 import { exponentialBounds, Histogram } from "./histogram.ts";
 import { CheckCounter, LabelledCounter, OperationTimes } from "./labelled.ts";
@@ -51,10 +52,22 @@ export const Operation = {
   ClusterMemberAttrSet: 27,
   DowngradeInfoSet: 28,
   ReadonlyTxn: 29,
+  DowngradeVersionTest: 30,
 } as const;
 export type Operation = (typeof Operation)[keyof typeof Operation];
 
 const OPERATIONS = Object.keys(Operation);
+
+export type RequestKind = InternalRaftRequestBody["kind"];
+
+const BY_KIND: ReadonlyMap<string, Operation> = new Map(
+  Object.entries(Operation).map(([name, operation]) => [name.charAt(0).toLowerCase() + name.slice(1), operation]),
+);
+
+/** The operation of a request in the log. The type of `kind` makes the compiler refuse a kind that has none. */
+export function operationOf(kind: Uncapitalize<keyof typeof Operation>): Operation {
+  return kind === "put" ? Operation.Put : BY_KIND.get(kind)!;
+}
 
 class ServerMetrics {
   tracingSpansDroppedTotal = 0;
@@ -95,15 +108,11 @@ class DiskMetrics {
   readonly walFsyncSeconds: Histogram = new Histogram(MILLISECONDS_AND_UP);
   readonly walWriteSeconds: Histogram = new Histogram(MILLISECONDS_AND_UP);
   readonly backendCommitSeconds: Histogram = new Histogram(MILLISECONDS_AND_UP);
-  /** The part of a commit that writes pages. */
-  readonly backendCommitWriteSeconds: Histogram = new Histogram(MILLISECONDS_AND_UP);
   readonly backendDefragSeconds: Histogram = new Histogram(exponentialBounds(0.1, 2, 13));
   readonly backendSnapshotSeconds: Histogram = new Histogram(exponentialBounds(0.01, 2, 17));
   defragInflight = 0;
   /** Files of raft's snapshots. */
-  readonly snapFsyncSeconds: Histogram = new Histogram(MILLISECONDS_AND_UP);
   readonly snapSaveSeconds: Histogram = new Histogram(MILLISECONDS_AND_UP);
-  readonly snapMarshalSeconds: Histogram = new Histogram(MILLISECONDS_AND_UP);
   /** Images of the backend that a leader sent. */
   readonly snapDbFsyncSeconds: Histogram = new Histogram(MILLISECONDS_AND_UP);
   readonly snapDbSaveSeconds: Histogram = new Histogram(TRANSFER_BOUNDS);
@@ -125,6 +134,14 @@ class MvccMetrics {
   readonly indexCompactionPauseMs: Histogram = new Histogram(exponentialBounds(0.5, 2, 14));
   readonly compactionPauseMs: Histogram = new Histogram(exponentialBounds(1, 2, 13));
   readonly compactionTotalMs: Histogram = new Histogram(exponentialBounds(100, 2, 14));
+
+  /** Runs and times a slice of a compaction. */
+  timeCompaction<T>(phase: "rows" | "index", slice: () => T): T {
+    const startedMs = performance.now();
+    const result = slice();
+    (phase === "rows" ? this.compactionPauseMs : this.indexCompactionPauseMs).observe(performance.now() - startedMs);
+    return result;
+  }
 }
 
 class LeaseMetrics {
@@ -154,11 +171,9 @@ export class PeerMetrics {
 class NetworkMetrics {
   clientGrpcReceivedBytesTotal = 0;
   clientGrpcSentBytesTotal = 0;
-  /** Streams of clients that broke while this end read or wrote. */
+  /** Streams of clients that ended because a request could not be read. */
   watchReceiveFailuresTotal = 0;
-  watchSendFailuresTotal = 0;
   leaseKeepAliveReceiveFailuresTotal = 0;
-  leaseKeepAliveSendFailuresTotal = 0;
   readonly #peers = new Map<bigint, PeerMetrics>();
 
   /** Those of one member, made when they are first asked for. Members are few; those that left keep theirs, as in etcd. */

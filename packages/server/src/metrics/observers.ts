@@ -1,7 +1,9 @@
 /** What storage and the transport tell of times, written where metrics have them. */
-import type { PeerObserver } from "@quorate/rafthttp";
+import type { ImageExport } from "@quorate/api";
+import type { PeerObserver, SnapshotStore } from "@quorate/rafthttp";
 import type { BackendObserver, LogObserver } from "@quorate/storage";
 import type { SlowLines } from "../log/slow-lines.ts";
+import type { Histogram } from "./histogram.ts";
 import type { Metrics } from "./metrics.ts";
 
 const MS = 1_000;
@@ -21,7 +23,55 @@ export function backendObserver({ disk }: Metrics): BackendObserver {
   return { committed: (seconds) => disk.backendCommitSeconds.observe(seconds) };
 }
 
-export function peerObserver({ network }: Metrics): PeerObserver {
+/** `store`, with the time that it takes to make a received backend durable. */
+export function timedStore(metrics: Metrics, store: SnapshotStore): SnapshotStore {
+  return {
+    openSink: async (index) => {
+      const sink = await store.openSink(index);
+      return {
+        write: (chunk) => sink.write(chunk),
+        commit: () => timed(metrics.disk.snapDbFsyncSeconds, () => sink.commit()),
+        abort: () => sink.abort(),
+      };
+    },
+    forFormat: (format) => {
+      const other = store.forFormat?.(format);
+      return other && timedStore(metrics, other);
+    },
+  };
+}
+
+/** Observes the seconds of work that succeeds. */
+export async function timed<T>(histogram: Histogram, work: () => Promise<T>): Promise<T> {
+  const startedMs = performance.now();
+  const result = await work();
+  histogram.observe((performance.now() - startedMs) / MS);
+  return result;
+}
+
+/** `image`, with the time until its reader is done with it. */
+export function timedExport({ disk }: Metrics, image: ImageExport): ImageExport {
+  const startedMs = performance.now();
+  let isOpen = true;
+  const end = (): void => {
+    if (isOpen) disk.backendSnapshotSeconds.observe((performance.now() - startedMs) / MS);
+    isOpen = false;
+  };
+  return {
+    byteLength: image.byteLength,
+    read: (next, failed) =>
+      image.read((chunk) => {
+        if (chunk === undefined) end();
+        next(chunk);
+      }, failed),
+    close: () => {
+      end();
+      image.close();
+    },
+  };
+}
+
+export function peerObserver({ network, disk }: Metrics): PeerObserver {
   return {
     roundTrip: (peer, seconds) => network.peer(peer).roundTripSeconds.observe(seconds),
     snapshotStarted: (peer, direction) => {
@@ -36,11 +86,13 @@ export function peerObserver({ network }: Metrics): PeerObserver {
         if (isWhole) figures.snapshotSendSuccesses++;
         else figures.snapshotSendFailures++;
         if (isWhole) figures.snapshotSendSeconds.observe(seconds);
+        disk.backendSnapshotSeconds.observe(seconds);
       } else {
         figures.snapshotReceivesInflight--;
         if (isWhole) figures.snapshotReceiveSuccesses++;
         else figures.snapshotReceiveFailures++;
         if (isWhole) figures.snapshotReceiveSeconds.observe(seconds);
+        if (isWhole) disk.snapDbSaveSeconds.observe(seconds);
       }
     },
   };

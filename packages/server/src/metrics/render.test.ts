@@ -105,7 +105,7 @@ function busyMetrics(): Metrics {
   server.streamRequests.increment("unknown");
   server.learnerPromoteFailures.increment("membership: ID not found");
   health.checks.count("readyz", "non_learner", true);
-  network.watchSendFailuresTotal++;
+  network.watchReceiveFailuresTotal++;
   const peer = network.peer(PEER);
   peer.disconnectedTotal++;
   peer.receiveFailuresTotal++;

@@ -89,9 +89,7 @@ function writeRequests(out: Exposition, { server, network }: Metrics): void {
     .family("etcd_network_server_stream_failures_total", "counter", "Streams of clients that broke.");
   const failures: readonly [number, string, string][] = [
     [network.watchReceiveFailuresTotal, "watch", "receive"],
-    [network.watchSendFailuresTotal, "watch", "send"],
     [network.leaseKeepAliveReceiveFailuresTotal, "lease-keepalive", "receive"],
-    [network.leaseKeepAliveSendFailuresTotal, "lease-keepalive", "send"],
   ];
   for (const [count, api, kind] of failures) if (count > 0) out.sample(count, ["API", api, "Type", kind]);
 }

@@ -1,11 +1,8 @@
 /** Families of what a member stores: the log and the backend on disk, the revisioned keys, leases. Names, types and labels are etcd's. */
 import type { Exposition } from "./exposition.ts";
-import { exponentialBounds, Histogram } from "./histogram.ts";
+import { Histogram } from "./histogram.ts";
 import type { Metrics } from "./metrics.ts";
 import type { MetricsSources } from "./sources.ts";
-
-/** For what this server does not have, and dashboards may ask for. */
-const NEVER_OBSERVED = new Histogram(exponentialBounds(0.001, 2, 14));
 
 export function writeStoreFamilies(out: Exposition, metrics: Metrics, sources: MetricsSources): void {
   writeDisk(out, metrics);
@@ -17,6 +14,15 @@ export function writeStoreFamilies(out: Exposition, metrics: Metrics, sources: M
   writeAbsentParts(out);
 }
 
+const ABSENT_PHASE = "Always 0 seconds: this server has no such phase.";
+
+/** An observation of 0 for each one of `whole`, so that a dashboard's average is 0 and not NaN. */
+function zerosFor(whole: Histogram): Histogram {
+  const zeros = new Histogram(whole.bounds);
+  zeros.observe(0, whole.count);
+  return zeros;
+}
+
 function writeDisk(out: Exposition, { disk }: Metrics): void {
   const commit = "etcd_debugging_disk_backend_commit";
   const snap = "etcd_debugging_snap_save";
@@ -25,20 +31,18 @@ function writeDisk(out: Exposition, { disk }: Metrics): void {
     .histogram("etcd_disk_wal_fsync_duration_seconds", "Seconds to sync the log.", disk.walFsyncSeconds)
     .histogram("etcd_disk_wal_write_duration_seconds", "Seconds to write to the log.", disk.walWriteSeconds)
     .histogram("etcd_disk_backend_commit_duration_seconds", "Seconds to commit the backend.", disk.backendCommitSeconds)
-    .histogram(
-      `${commit}_write_duration_seconds`,
-      "Seconds of a commit to write pages.",
-      disk.backendCommitWriteSeconds,
-    )
+    .histogram(`${commit}_write_duration_seconds`, "The same: a commit has one phase.", disk.backendCommitSeconds)
+    .histogram(`${commit}_rebalance_duration_seconds`, ABSENT_PHASE, zerosFor(disk.backendCommitSeconds))
+    .histogram(`${commit}_spill_duration_seconds`, ABSENT_PHASE, zerosFor(disk.backendCommitSeconds))
     .histogram("etcd_disk_backend_defrag_duration_seconds", "Seconds to defragment.", disk.backendDefragSeconds)
     .histogram(
       "etcd_disk_backend_snapshot_duration_seconds",
       "Seconds to send the backend.",
       disk.backendSnapshotSeconds,
     )
-    .histogram("etcd_snap_fsync_duration_seconds", "Seconds to sync a snapshot file.", disk.snapFsyncSeconds)
+    .histogram("etcd_snap_fsync_duration_seconds", "Seconds to write and sync a snapshot file.", disk.snapSaveSeconds)
     .histogram(`${snap}_total_duration_seconds`, "Seconds to save a snapshot file.", disk.snapSaveSeconds)
-    .histogram(`${snap}_marshalling_duration_seconds`, "Seconds to encode a snapshot.", disk.snapMarshalSeconds)
+    .histogram(`${snap}_marshalling_duration_seconds`, ABSENT_PHASE, zerosFor(disk.snapSaveSeconds))
     .histogram("etcd_snap_db_fsync_duration_seconds", "Seconds to sync a received backend.", disk.snapDbFsyncSeconds)
     .histogram(
       "etcd_snap_db_save_total_duration_seconds",
@@ -94,14 +98,11 @@ function writeWatchesAndLeases(out: Exposition, { mvcc, lease }: Metrics, source
     .gauge("etcd_debugging_auth_revision", "Revision of users and roles.", sources.authRevision());
 }
 
-/** Always zero here: phases that LMDB has none of, the store of the old API, the proxy. Every etcd process lists them. */
+/** Always zero here: the v2 store and the proxy. Every etcd process lists them. */
 function writeAbsentParts(out: Exposition): void {
-  const commit = "etcd_debugging_disk_backend_commit";
   const store = "etcd_debugging_store";
   const proxy = "etcd_grpc_proxy";
   out
-    .histogram(`${commit}_rebalance_duration_seconds`, "Not a phase of this backend.", NEVER_OBSERVED)
-    .histogram(`${commit}_spill_duration_seconds`, "Not a phase of this backend.", NEVER_OBSERVED)
     .counter(`${store}_expires_total`, "This server has no v2 store.", 0)
     .counter(`${store}_watch_requests_total`, "This server has no v2 store.", 0)
     .gauge(`${store}_watchers`, "This server has no v2 store.", 0)

@@ -1,0 +1,37 @@
+/** Times to apply entries, by operation. Entries are applied in runs and only a run is timed, so its entries share its time equally. */
+import type { OperationTimes } from "./labelled.ts";
+import { Operation } from "./metrics.ts";
+
+const SERIES = 2 * Object.keys(Operation).length;
+
+export class ApplyTimes {
+  readonly #times: OperationTimes;
+  /** Entries of this run, at 2 * operation, + 1 for those that succeeded. */
+  readonly #counts = new Uint32Array(SERIES);
+  #total = 0;
+  #seconds = 0;
+
+  constructor(times: OperationTimes) {
+    this.#times = times;
+  }
+
+  count(operation: Operation, hasSucceeded: boolean): void {
+    this.#counts[2 * operation + Number(hasSucceeded)]!++;
+    this.#total++;
+  }
+
+  /** @param entries that the run finished. With none it was a slice of a long entry, whose time adds up until it is done. */
+  endRun(entries: number, seconds: number): void {
+    this.#seconds += seconds;
+    if (entries === 0) return;
+    const each = this.#seconds / entries;
+    this.#seconds = 0;
+    for (let series = 0; this.#total > 0; series++) {
+      const count = this.#counts[series]!;
+      if (count === 0) continue;
+      this.#times.observe(series >> 1, series % 2 === 1, each, count);
+      this.#counts[series] = 0;
+      this.#total -= count;
+    }
+  }
+}
