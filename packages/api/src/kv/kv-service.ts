@@ -50,7 +50,7 @@ import { awaitPhysicalCompaction } from "./physical-compaction.ts";
 import { decodePut, PlainPut } from "./plain-put.ts";
 import { decodeTxn, PlainTxn } from "./plain-txn.ts";
 import { RangeStreams } from "./range-stream.ts";
-import { KvReads } from "./reads.ts";
+import { KvReads, type Reading } from "./reads.ts";
 
 type RangeCall = Call<RangeRequest, RangeOutcome>;
 type PutCall = Call<PlainPut | PutRequest, PutOutcome>;
@@ -117,13 +117,17 @@ export class KvService {
 
   /** What most reads are. */
   #readKey(request: RangeRequest, call: RangeCall): void {
+    const { observer } = this.#server;
     let outcome: RangeOutcome;
+    observer?.readingKey();
     try {
       outcome = readRange(this.#server.machine.parts.store, request);
     } catch (error) {
+      observer?.keyRead(false);
       failExpected(call, error);
       return;
     }
+    observer?.keyRead(true);
     const row = outcome.rows[0];
     this.#reads.spend(row === undefined ? LOOK_UNITS : rowUnits(row));
     if (!call.waitsForRoom(row?.length ?? 0, () => this.#readRange(request, call))) call.respond(outcome);
@@ -184,9 +188,10 @@ export class KvService {
     if (!this.#mayTxn(request, call)) return;
     const host = this.#host;
     const answer = (outcome: TxnOutcome): void => this.#answer(call, outcome, () => this.#readTxn(request, call));
-    this.#reads.add(call, function* (store) {
+    const reading: Reading = function* (store) {
       answer(yield* readingTxn(store, request, host));
-    });
+    };
+    this.#reads.add(call, reading, "txn");
   }
 
   /**
