@@ -68,6 +68,7 @@ export class NodeBackends implements Backends<LmdbBackend, PinnedImage> {
     const file = await importSnapshot(dir, positionOf(snapshot), options.quotaBytes);
     const state = await openState(file, options);
     this.desk.replace(state.backend);
+    void state.backend.verify();
     return state;
   }
 }

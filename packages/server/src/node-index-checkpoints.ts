@@ -1,7 +1,9 @@
 /**
- * The index checkpoint beside a backend's file: loads it at a start, then checks all rows and writes new checkpoints in the background.
- * The format and the decisions are in mvcc. A checkpoint that cannot be read or written costs time at a start, and nothing else.
+ * The index checkpoint beside a backend's file: loads it at a start. In the background it then has the backend verified, checks all rows
+ * against the index, and writes new checkpoints. The format and the decisions are in mvcc. A checkpoint that cannot be read or written costs
+ * time at a start, and nothing else.
  */
+import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -65,6 +67,7 @@ export class IndexCheckpoints {
   readonly #policies = new WeakMap<Machine, CheckpointPolicy>();
   #work: Promise<unknown> | undefined;
   #isAbandoned = false;
+  #isVerified = false;
 
   constructor(deps: IndexCheckpointsDeps) {
     this.#deps = deps;
@@ -76,11 +79,15 @@ export class IndexCheckpoints {
 
   /** Writes a last checkpoint. Call it while the member still runs, because the checkpoint waits for a commit. */
   async stop(): Promise<void> {
+    const { host } = this.#deps;
+    // Damage that is not found yet may be why it failed. Without a checkpoint the next start reads every row, and names the damage.
+    const isSuspect = host.isStopped && !this.#isVerified;
     this.#stopping.abort();
     // A member that has failed commits nothing more.
-    const deadline = sleep(this.#deps.host.isStopped ? 0 : SHUTDOWN_MS, undefined, { ref: false });
+    const deadline = sleep(host.isStopped ? 0 : SHUTDOWN_MS, undefined, { ref: false });
     await Promise.race([this.#work, deadline]);
     this.#isAbandoned = true;
+    if (isSuspect) await removeQuietly(checkpointPath(host.backend.file));
   }
 
   async #saveWhenDue(): Promise<void> {
@@ -149,6 +156,11 @@ export class IndexCheckpoints {
     const { host, logger } = this.#deps;
     const { backend, machine } = host;
     const { openedWith } = machine.parts.store;
+    // First, because LMDB may crash on a damaged page.
+    const stopped = once(this.#stopping.signal, "abort").then(() => false);
+    this.#isVerified = await Promise.race([backend.verify(), stopped]);
+    if (!this.#isVerified) return;
+    logger.info("verified the backend", { path: backend.file });
     if (openedWith.revision < 0) return;
     const check = new RowCheck(backend, openedWith);
     try {

@@ -1,6 +1,6 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { KVService, LeaseService, newTxnRequest } from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
@@ -13,7 +13,7 @@ const KEYS = 15_000;
 async function fill(member, prefix) {
   for (let first = 0; first < KEYS; first += 100) {
     const numbers = Array.from({ length: 100 }, (_, i) => first + i);
-    const success = numbers.map((i) => putOp(`${prefix}${(i * 7_919) % KEYS}`, `<value ${i}>`));
+    const success = numbers.map((i) => putOp(`${prefix}${(i * 7_919) % KEYS}`, `<value ${i}>`.padEnd(300)));
     await member.client.ok(KVService.txn, newTxnRequest({ success }));
   }
 }
@@ -84,13 +84,16 @@ describe("server/process-index-checkpoint", () => {
     }
   });
 
-  it("finds a damaged row in the background, and exits", async (t) => {
-    const { member, backend, checkpoint } = await filledMember(t);
+  it("finds a damaged row in the background, exits, and refuses the next start", async (t) => {
+    const { member, backend } = await filledMember(t);
     await member.stop();
     writeFileSync(backend, readFileSync(backend, "latin1").replaceAll("<value 7050>", "<value 7O50>"), "latin1");
     await member.start([]);
     assert.equal((await member.ended()).code, 1);
     assert.match(member.log, /loaded index checkpoint.*db\.lmdb is damaged.*replace this member/s);
-    assert.equal(existsSync(checkpoint), false);
+    const { length } = member.log;
+    await member.start([]);
+    assert.equal((await member.ended()).code, 1);
+    assert.match(member.log.slice(length), /failed to start.*db\.lmdb is damaged.*replace this member/);
   });
 });

@@ -30,6 +30,7 @@ export {
   type LmdbBackendOptions,
   openLmdbBackend,
 } from "./backend/node-lmdb-backend.ts";
+export { checkAddressSpace } from "./backend/node-lmdb-preflight.ts";
 export { PinnedPages } from "./backend/node-pinned-pages.ts";
 export { BboltError, type BboltErrorCode } from "./bbolt/errors.ts";
 export { type FileSource, openFileSource, prefetch } from "./bbolt/node-file-source.ts";

@@ -4,7 +4,17 @@
  */
 import { existsSync, mkdirSync } from "node:fs";
 import { type ClusterMember, encodeMember } from "@quorate/machine";
-import { createNodeDisk, type DataDir, type DataDirLock, dataDir, hasWal, lockDataDir } from "@quorate/storage";
+import {
+  checkAddressSpace,
+  createNodeDisk,
+  type DataDir,
+  type DataDirLock,
+  dataDir,
+  findBackend,
+  hasWal,
+  lockDataDir,
+  mapBytes,
+} from "@quorate/storage";
 import type { Config } from "../config/config.ts";
 import { textsOf } from "../config/urls.ts";
 import { withFoundMembers } from "../discovery/node-found-members.ts";
@@ -22,6 +32,9 @@ import { checkDataDir, permissionProblem, strangersIn } from "./node-data-checks
 import { askMembers, askSpokenVersion } from "./node-join.ts";
 import { refuseStartedBefore } from "./node-past.ts";
 import { type ClusterPlan, planNewCluster } from "./plan.ts";
+
+/** For the threads of the log, the backend and one image. V8 aborts the process if it cannot reserve a thread's share. */
+const THREADS_ADDRESS_BYTES = 2 * 1024 ** 3;
 
 export type StartPlan = {
   readonly first: FirstStart | undefined;
@@ -51,6 +64,7 @@ export async function planStart(
       if (existsSync(place === dir.wal ? place : `${place}/member`)) await holds.take(place);
     }
     let plan = await planFor(options, dir, deps);
+    checkAddressSpace(findBackend(dir) ?? dir.root, mapBytes(options.quotaBackendBytes) + THREADS_ADDRESS_BYTES);
     for (const place of places) await holds.take(place);
     // Another process may have begun there, and ended, since it was looked at.
     if (hasLogIn(dir) !== hadLog) plan = await planFor(options, dir, deps);

@@ -25,10 +25,13 @@ export type BackendRequest =
   | { readonly kind: "commit"; readonly chunks: Chunk[] }
   /** The file has another name from now on. */
   | { readonly kind: "renamed"; readonly file: string }
+  /** Verify the rest of the file between commits, and rest this many times as long as each step takes. */
+  | { readonly kind: "verify"; readonly restFactor: number }
   | { readonly kind: "close" };
 
 export type BackendReply =
-  | { readonly kind: "opened"; readonly stats: BackendStats }
+  | { readonly kind: "opened"; readonly stats: BackendStats; readonly isVerified: boolean }
+  | { readonly kind: "verified" }
   /** Durable and visible. The chunks come back for reuse. */
   | { readonly kind: "committed"; readonly chunks: Chunk[]; readonly stats: BackendStats; readonly seconds: number }
   | { readonly kind: "followed"; readonly chunks: Chunk[] }

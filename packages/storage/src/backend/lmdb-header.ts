@@ -5,7 +5,8 @@
  *     page header (24) | magic (4) | version (4) | address (8) | map size (8) | free tree (48, its first 4: page size) | main tree (48)
  *     | last page (8) | transaction (8) | ...          little-endian; the second header follows one page later
  */
-import { TREE_DEPTH_AT, TREE_ROOT_AT } from "./lmdb-layout.ts";
+import { equalBytes } from "@quorate/base";
+import { PAGE_KIND_AT, PageKind, TREE_DEPTH_AT, TREE_FLAGS_AT, TREE_ROOT_AT } from "./lmdb-layout.ts";
 
 const META_AT = 24;
 const FREE_TREE_AT = META_AT + 24;
@@ -16,6 +17,9 @@ const PAGE_SIZE_AT = FREE_TREE_AT;
 const LAST_PAGE_AT = META_AT + 120;
 const TRANSACTION_AT = LAST_PAGE_AT + 8;
 const HEADER_BYTES = TRANSACTION_AT + 8;
+/** Of the free tree's flags, which include the environment's: those that change how the file is read, and the one that must be set. */
+const LAYOUT_FLAGS = 0x207f;
+const INTEGER_KEYS = 0x08;
 const MIN_PAGE_BYTES = 512;
 const MAX_PAGE_BYTES = 65_536;
 
@@ -30,6 +34,8 @@ export type LmdbHeader = {
   readonly transaction: bigint;
   /** The record of its main tree. */
   readonly mainTree: Uint8Array;
+  /** The record of its free list. */
+  readonly freeTree: Uint8Array;
   /** Where in the file the number of the last page stands. */
   readonly lastPageAt: number;
   /** The header as it is stored. */
@@ -43,7 +49,7 @@ export function parseLmdbHeader(start: Uint8Array): LmdbHeader | string {
   if (typeof first === "string") return first;
   const second = parseMeta(view, first.pageBytes);
   if (typeof second === "string") return second;
-  if (second.pageBytes !== first.pageBytes) return "its two headers disagree";
+  if (!arePair(start, first, second)) return "its two headers disagree";
   const newest = second.transaction > first.transaction ? second : first;
   const { pageBytes, lastPage, transaction } = newest;
   const at = newest === second ? pageBytes : 0;
@@ -55,6 +61,7 @@ export function parseLmdbHeader(start: Uint8Array): LmdbHeader | string {
     usedBytes: (lastPage + 1) * pageBytes,
     transaction,
     mainTree,
+    freeTree: start.slice(at + FREE_TREE_AT, at + MAIN_TREE_AT),
     lastPageAt: at + LAST_PAGE_AT,
   };
 }
@@ -85,11 +92,23 @@ export function nativeFormatOf({ pageBytes }: LmdbHeader): string {
 
 type Meta = { readonly pageBytes: number; readonly lastPage: number; readonly transaction: bigint };
 
+/** Commit N writes header N % 2, and LMDB looks for it there. A native image starts with the same commit in both. */
+function arePair(start: Uint8Array, first: Meta, second: Meta): boolean {
+  if (first.pageBytes !== second.pageBytes) return false;
+  const lead = second.transaction - first.transaction;
+  if (lead !== 0n) return (lead === 1n || lead === -1n) && first.transaction % 2n === 0n;
+  const trees = (at: number): Uint8Array => start.subarray(at + FREE_TREE_AT, at + HEADER_BYTES);
+  return equalBytes(trees(0), trees(first.pageBytes));
+}
+
 function parseMeta(view: DataView, at: number): Meta | string {
   if (view.byteLength < at + HEADER_BYTES) return "it is shorter than its header";
   if (view.getUint32(at + META_AT, true) !== MAGIC) return "it is not an LMDB file";
+  if (view.getUint16(at + PAGE_KIND_AT, true) !== PageKind.Header) return "its header page has a wrong type";
   const version = view.getUint32(at + META_AT + 4, true) & 0xffff;
   if (version !== DATA_VERSION) return `it has LMDB's data format ${version} instead of ${DATA_VERSION}`;
+  if ((view.getUint16(at + FREE_TREE_AT + TREE_FLAGS_AT, true) & LAYOUT_FLAGS) !== INTEGER_KEYS)
+    return "its header has unknown flags";
   const pageBytes = view.getUint32(at + PAGE_SIZE_AT, true);
   if (pageBytes < MIN_PAGE_BYTES || pageBytes > MAX_PAGE_BYTES) return "its page size is impossible";
   const lastPage = Number(view.getBigUint64(at + LAST_PAGE_AT, true));

@@ -9,6 +9,7 @@
  *     tree      - (4) | flags (2) | depth (2) | branches (8) | leaves (8) | overflow pages (8) | rows (8) | root page (8)
  */
 
+export const HEADER_PAGES = 2;
 export const PAGE_HEADER_BYTES = 24;
 export const NODE_HEADER_BYTES = 8;
 export const PLACE_BYTES = 2;
@@ -21,7 +22,7 @@ export const NODES_START_AT = 22;
 /** Of an overflow page: how many it is. */
 export const RUN_PAGES_AT = 20;
 
-export const PageKind = { Branch: 1, Leaf: 2, Overflow: 4 } as const;
+export const PageKind = { Branch: 1, Leaf: 2, Overflow: 4, Header: 8 } as const;
 
 /** Flags of a leaf's node: its value lies on overflow pages, or is the record of a tree. */
 export const NodeFlag = { Overflow: 1, Tree: 2 } as const;
@@ -30,6 +31,7 @@ export const NodeFlag = { Overflow: 1, Tree: 2 } as const;
 export const OVERFLOW_PLACE_BYTES = 24;
 
 export const TREE_BYTES = 48;
+export const TREE_FLAGS_AT = 4;
 export const TREE_DEPTH_AT = 6;
 export const TREE_BRANCHES_AT = 8;
 export const TREE_LEAVES_AT = 16;
@@ -38,6 +40,27 @@ export const TREE_ROWS_AT = 32;
 export const TREE_ROOT_AT = 40;
 /** The root of a tree without rows. */
 export const NO_PAGE: bigint = 2n ** 64n - 1n;
+
+/** What the record of a tree says about it. An empty tree has no root. */
+export type TreeShape = {
+  readonly root: number | undefined;
+  readonly flags: number;
+  readonly depth: number;
+  readonly pages: number;
+  readonly rows: number;
+};
+
+export function shapeOf(record: Uint8Array): TreeShape {
+  const view = new DataView(record.buffer, record.byteOffset, TREE_BYTES);
+  const count = (at: number): number => Number(view.getBigUint64(at, true));
+  return {
+    root: view.getBigUint64(TREE_ROOT_AT, true) === NO_PAGE ? undefined : count(TREE_ROOT_AT),
+    flags: view.getUint16(TREE_FLAGS_AT, true),
+    depth: view.getUint16(TREE_DEPTH_AT, true),
+    pages: count(TREE_BRANCHES_AT) + count(TREE_LEAVES_AT) + count(TREE_OVERFLOW_AT),
+    rows: count(TREE_ROWS_AT),
+  };
+}
 
 /** The largest node that a leaf of this page size takes; a longer value goes to pages of its own. */
 export function maxNodeBytes(pageBytes: number): number {

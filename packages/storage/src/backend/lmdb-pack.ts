@@ -1,30 +1,25 @@
 /**
  * Copies one commit of an LMDB file, page by page, into a stream that is a complete, compact file. Pages are renumbered, children
- * before their parent, so the root is last and the header can be written first. The reader uses the result as it is, so rows, key order and
- * counts are all validated here.
+ * before their parent, so the root is last and the header can be written first. The reader uses the result as it is, so pages, rows, key
+ * order and counts are all validated here.
  */
 import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { PageRun, TreeFill } from "./lmdb-fill.ts";
 import { type LmdbHeader, packedHeaderPages } from "./lmdb-header.ts";
 import {
+  HEADER_PAGES,
   NODE_HEADER_BYTES,
-  NODES_START_AT,
   NodeFlag,
   OVERFLOW_PLACE_BYTES,
   PAGE_HEADER_BYTES,
-  PLACE_BYTES,
   RUN_PAGES_AT,
-  TREE_BRANCHES_AT,
+  shapeOf,
   TREE_BYTES,
-  TREE_DEPTH_AT,
-  TREE_LEAVES_AT,
-  TREE_OVERFLOW_AT,
   TREE_ROOT_AT,
-  TREE_ROWS_AT,
 } from "./lmdb-layout.ts";
-import { childOf, type LmdbPages, type Page, rootOf } from "./lmdb-pages.ts";
+import { childOf, keyOf, nodeAt, type Page } from "./lmdb-page.ts";
+import type { LmdbPages } from "./lmdb-pages.ts";
 
-const HEADER_PAGES = 2;
 /** After the headers come the free list and the one page that it lists. */
 const FREE_PAGE = HEADER_PAGES + 1;
 const CHUNK_BYTES = 1024 * 1024;
@@ -73,8 +68,7 @@ export class PagePacker {
   }
 
   *#copyTree(bucket: BucketName | undefined, record: Uint8Array): Chunks<void> {
-    const { depth, rows } = shapeOf(record);
-    const root = rootOf(record);
+    const { root, depth, rows } = shapeOf(record);
     const tree: Tree = { bucket, lastKey: EMPTY_BYTES, rows: 0 };
     if (root !== undefined) {
       const copied = yield* this.#copyPage(tree, root, depth, EMPTY_BYTES);
@@ -85,12 +79,12 @@ export class PagePacker {
 
   /** Copies a page after everything under it, and returns its new number. No key in it may be below `floor`. */
   *#copyPage(tree: Tree, number: number, height: number, floor: Uint8Array): Chunks<number> {
-    const page = this.#pages.page(number);
-    if (page.isLeaf !== (height === 1) || page.count === 0) throw this.#pages.damaged(`page ${number} is misplaced`);
+    const page = this.#pages.page(number, tree.bucket === undefined ? "main" : "bucket");
+    if (page.isLeaf !== (height === 1)) throw this.#pages.damaged(`page ${number} is misplaced`);
     for (let at = 0; at < page.count; at++) {
-      const node = this.#pages.nodeAt(page, at);
+      const node = nodeAt(page, at);
       const isOpen = at === 0 && !page.isLeaf;
-      const key = isOpen ? floor : this.#slice(page, node + NODE_HEADER_BYTES, page.view.getUint16(node + 6, true));
+      const key = isOpen ? floor : keyOf(page, node);
       if (!isOpen && (compareBytes(tree.lastKey, key) >= 0 || (at === 0 && compareBytes(key, floor) < 0)))
         throw this.#pages.damaged(`the keys of page ${number} are out of order`);
       if (page.isLeaf) this.#copyRow(tree, page, node, key);
@@ -113,10 +107,9 @@ export class PagePacker {
       const root = this.#roots.get(latin1FromBytes(key.subarray(0, -1)));
       if (root !== undefined) view.setBigUint64(valueAt + TREE_ROOT_AT, BigInt(root), true);
     } else if (flags === NodeFlag.Overflow) {
-      const run = this.#copyOverflow(viewOf(this.#slice(page, valueAt, OVERFLOW_PLACE_BYTES)));
+      const run = this.#copyOverflow(viewOf(sliceOf(page, valueAt, OVERFLOW_PLACE_BYTES)));
       this.#check(tree.bucket, key, run.subarray(PAGE_HEADER_BYTES, PAGE_HEADER_BYTES + length));
-    } else if (flags === 0) this.#check(tree.bucket, key, this.#slice(page, valueAt, length));
-    else throw this.#pages.damaged("a row has unknown flags");
+    } else this.#check(tree.bucket, key, sliceOf(page, valueAt, length));
   }
 
   /** Copies the pages of a long value, points `place` at the copy, and returns them. */
@@ -128,15 +121,6 @@ export class PagePacker {
       throw this.#pages.damaged("a long value has a wrong count of pages");
     place.setBigUint64(0, BigInt(this.#append(run)), true);
     return run;
-  }
-
-  /** Part of a node. It must not be in the gap of the page, where LMDB would put the next node. */
-  #slice({ view, bytes, buffer, count }: Page, start: number, length: number): Uint8Array {
-    const gapEnd = view.getUint16(NODES_START_AT, true);
-    const first = PAGE_HEADER_BYTES + gapEnd + NODE_HEADER_BYTES;
-    if (gapEnd < count * PLACE_BYTES || start < first || start + length > bytes.length)
-      throw this.#pages.damaged("a row lies outside its page");
-    return new Uint8Array(buffer, bytes.byteOffset + start, length);
   }
 
   /** Appends whole pages. Returns the number that the first one gets. */
@@ -180,12 +164,8 @@ function setChild({ view }: Page, node: number, child: number): void {
   view.setUint16(node + 4, Math.floor(child / 2 ** 32), true);
 }
 
-/** What the record of a tree says about it. */
-function shapeOf(record: Uint8Array): { readonly depth: number; readonly pages: number; readonly rows: number } {
-  const view = viewOf(record);
-  const count = (at: number): number => Number(view.getBigUint64(at, true));
-  const pages = count(TREE_BRANCHES_AT) + count(TREE_LEAVES_AT) + count(TREE_OVERFLOW_AT);
-  return { depth: view.getUint16(TREE_DEPTH_AT, true), pages, rows: count(TREE_ROWS_AT) };
+function sliceOf({ bytes, buffer }: Page, start: number, length: number): Uint8Array {
+  return new Uint8Array(buffer, bytes.byteOffset + start, length);
 }
 
 function viewOf(bytes: Uint8Array): DataView {

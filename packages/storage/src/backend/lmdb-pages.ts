@@ -1,222 +1,155 @@
 /**
- * Reads all rows of an LMDB file from its pages, in the order of their keys: many times faster than by the library, which is asked for
- * each row. It sees the commit of the header that it is given. Where the file is in use, a read transaction of the library must keep that
- * commit's pages from being used again.
+ * Reads one commit of an LMDB file from its pages, and checks each page that it reads: damage is an error here, where the library could
+ * crash. It sees the commit of the header that it is given. Where the file is in use, that commit's pages must be kept from being reused.
  */
-import { type BucketName, compareBytes, EMPTY_BYTES } from "@quorate/base";
+import { BUCKETS, type BucketName } from "@quorate/base";
 import type { ImageSource } from "../bbolt/source.ts";
-import { StorageError } from "../errors.ts";
+import type { StorageError } from "../errors.ts";
+import { type Digest, decodeDigest, digestName } from "./bucket-digest.ts";
+import { damagedFile } from "./damage-errors.ts";
 import type { LmdbHeader } from "./lmdb-header.ts";
 import {
-  NO_PAGE,
-  NODE_HEADER_BYTES,
   NodeFlag,
+  overflowPages,
   PAGE_HEADER_BYTES,
   PAGE_KIND_AT,
   PAGE_TRANSACTION_AT,
   PageKind,
   PLACE_BYTES,
   PLACES_END_AT,
+  RUN_PAGES_AT,
+  shapeOf,
   TREE_BYTES,
-  TREE_ROOT_AT,
+  type TreeShape,
 } from "./lmdb-layout.ts";
+import { nodesProblem, type Page, type TreeKind } from "./lmdb-page.ts";
+import { LmdbWalk } from "./lmdb-walk.ts";
 
-/** As LMDB's own cursors. */
-const MAX_DEPTH = 32;
+/** A row of the main tree, and where its value is in the file. */
+export type TreeRecord = { readonly at: number; readonly record: Uint8Array; readonly shape: TreeShape };
 
-/** The record of a bucket's tree, and where it lies in the file. */
-export type TreeRecord = { readonly at: number; readonly record: Uint8Array };
+export type PagesOptions = {
+  /** Called for the pages that are read. Returns false if they cannot be part of this tree. */
+  readonly mayUse?: (first: number, count: number, transaction: bigint, tree: TreeKind) => boolean;
+  /** How many checked branches are kept, for a caller that seeks often. */
+  readonly cachedBranches?: number;
+};
 
 export class LmdbPages {
   readonly header: LmdbHeader;
-  readonly #file: string;
+  readonly file: string;
   readonly #source: ImageSource;
-  readonly #trees: ReadonlyMap<string, TreeRecord>;
+  readonly #options: PagesOptions;
+  readonly #branches = new Map<number, Page>();
+  readonly #records: ReadonlyMap<string, TreeRecord>;
 
   /** @throws StorageError `Corrupt` */
-  constructor(file: string, source: ImageSource, header: LmdbHeader) {
-    this.#file = file;
+  constructor(file: string, source: ImageSource, header: LmdbHeader, options: PagesOptions = {}) {
+    this.file = file;
     this.#source = source;
     this.header = header;
-    this.#trees = this.#readTrees();
+    this.#options = options;
+    this.#records = this.#readRecords();
   }
 
   /** The record of a bucket's tree. @throws StorageError where there is no such bucket */
   tree(bucket: BucketName): TreeRecord {
-    const place = this.#trees.get(bucket);
+    const place = this.#records.get(bucket);
     if (place === undefined) throw this.damaged(`it has no bucket "${bucket}"`);
     return place;
   }
 
-  /** A cursor before the first row of a bucket, or before the first whose key is not below `from`. */
-  walk(bucket: BucketName, from?: Uint8Array): LmdbWalk {
-    return new LmdbWalk(this, rootOf(this.tree(bucket).record), from);
+  digestRecord(bucket: BucketName): TreeRecord | undefined {
+    return this.#records.get(digestName(bucket));
   }
 
-  /** A page of a tree, checked to be what a parent takes it for. */
-  page(number: number): Page {
-    const { pageBytes, transaction } = this.header;
+  /** The digest that this commit stored; undefined if it stored none. */
+  digest(bucket: BucketName): Digest | undefined {
+    const stored = this.digestRecord(bucket);
+    const digest = stored === undefined ? "stale" : decodeDigest(stored.record, this.header.transaction);
+    if (digest === "damaged") throw this.damaged(`the digest of bucket "${bucket}" does not match its checksum`);
+    return digest === "stale" ? undefined : digest;
+  }
+
+  /** Compares all rows of a bucket with what was committed. Without a stored digest only LMDB's own count can be compared. */
+  checkDigest(bucket: BucketName, found: Digest): void {
+    const stored = this.digest(bucket);
+    for (const rows of [stored?.rows ?? found.rows, this.tree(bucket).shape.rows])
+      if (rows !== found.rows) throw this.damaged(`bucket "${bucket}" has ${found.rows} of its ${rows} rows`);
+    if (stored !== undefined && stored.sum !== found.sum)
+      throw this.damaged(`the rows of bucket "${bucket}" do not match their digest`);
+  }
+
+  /** A cursor before the first row of a bucket, or before the first whose key is not below `from`. */
+  walk(bucket: BucketName, from?: Uint8Array): LmdbWalk {
+    return new LmdbWalk(this, "bucket", this.tree(bucket).shape, from);
+  }
+
+  /** A branch or leaf whose header and nodes are sound. */
+  page(number: number, tree: TreeKind = "bucket"): Page {
+    const cached = this.#branches.get(number);
+    if (cached !== undefined) return cached;
+    const { pageBytes } = this.header;
     const offset = number * pageBytes;
     const bytes = this.read(offset, pageBytes);
     const view = new DataView(bytes.buffer, bytes.byteOffset, pageBytes);
-    const kind = view.getUint16(PAGE_KIND_AT, true);
-    if (Number(view.getBigUint64(0, true)) !== number || (kind !== PageKind.Leaf && kind !== PageKind.Branch))
-      throw this.damaged(`page ${number} is not part of a tree`);
-    if (view.getBigUint64(PAGE_TRANSACTION_AT, true) > transaction)
-      throw this.damaged(`page ${number} is of a later commit than its tree`);
+    const isLeaf = view.getUint16(PAGE_KIND_AT, true) === PageKind.Leaf;
+    this.#checkHeader(view, number, isLeaf ? PageKind.Leaf : PageKind.Branch, 1, tree);
     const count = view.getUint16(PLACES_END_AT, true) / PLACE_BYTES;
-    if (PAGE_HEADER_BYTES + count * PLACE_BYTES > pageBytes) throw this.damaged(`page ${number} has no end`);
-    return { offset, bytes, buffer: bytes.buffer, view, isLeaf: kind === PageKind.Leaf, count };
+    const page = { number, offset, bytes, buffer: bytes.buffer, view, isLeaf, count };
+    const problem = nodesProblem(page, tree);
+    if (problem !== undefined) throw this.damaged(`page ${number} ${problem}`);
+    if (!isLeaf && this.#branches.size < (this.#options.cachedBranches ?? 0)) this.#branches.set(number, page);
+    return page;
   }
 
-  /** Where in its page a node starts. */
-  nodeAt({ view, bytes }: Page, at: number): number {
-    const node = PAGE_HEADER_BYTES + view.getUint16(PAGE_HEADER_BYTES + at * PLACE_BYTES, true);
-    if (node + NODE_HEADER_BYTES > bytes.length) throw this.damaged("a row lies outside its page");
-    return node;
+  /** The first `length` bytes of a value on overflow pages. @param placeAt where its node says which pages these are. */
+  longValue({ view }: Page, placeAt: number, length: number): Uint8Array {
+    const { pageBytes, usedBytes } = this.header;
+    const first = Number(view.getBigUint64(placeAt, true));
+    const count = Number(view.getBigUint64(placeAt + 16, true));
+    if (count < overflowPages(length, pageBytes) || (first + count) * pageBytes > usedBytes)
+      throw this.damaged("a long value has a wrong count of pages");
+    const bytes = this.read(first * pageBytes, PAGE_HEADER_BYTES + length);
+    const head = new DataView(bytes.buffer, bytes.byteOffset, PAGE_HEADER_BYTES);
+    if (head.getUint32(RUN_PAGES_AT, true) !== count) throw this.damaged("a long value has a wrong count of pages");
+    this.#checkHeader(head, first, PageKind.Overflow, count, "bucket");
+    return bytes.subarray(PAGE_HEADER_BYTES);
   }
 
-  /** @throws StorageError where the file ends before */
+  /** @throws StorageError where the commit or the file ends before */
   read(offset: number, length: number): Uint8Array {
-    const isThere = offset + length <= this.#source.size;
+    const isThere = offset + length <= Math.min(this.#source.size, this.header.usedBytes);
     const bytes = isThere ? this.#source.read(offset, length) : undefined;
     if (bytes?.length !== length) throw this.damaged(`it ends before ${offset} + ${length}`);
     return bytes;
   }
 
   damaged(problem: string): StorageError {
-    const path = this.#file;
-    return new StorageError("Corrupt", `${path} is damaged: ${problem}; replace this member from a healthy one`, {
-      path,
-    });
+    return damagedFile(this.file, problem);
   }
 
-  /** The main tree has the record of each bucket's, under its name and a zero byte. */
-  #readTrees(): Map<string, TreeRecord> {
-    const trees = new Map<string, TreeRecord>();
-    const walk = new LmdbWalk(this, rootOf(this.header.mainTree));
+  #checkHeader(view: DataView, number: number, kind: number, count: number, tree: TreeKind): void {
+    if (Number(view.getBigUint64(0, true)) !== number || view.getUint16(PAGE_KIND_AT, true) !== kind)
+      throw this.damaged(`page ${number} is not part of a tree`);
+    const transaction = view.getBigUint64(PAGE_TRANSACTION_AT, true);
+    if (transaction > this.header.transaction) throw this.damaged(`page ${number} is of a later commit than its tree`);
+    if (this.#options.mayUse?.(number, count, transaction, tree) === false)
+      throw this.damaged(`page ${number} is part of a tree, but is also free or part of another`);
+  }
+
+  /** The keys of the main tree are names with a zero byte after them. */
+  #readRecords(): Map<string, TreeRecord> {
+    const records = new Map<string, TreeRecord>();
+    const walk = new LmdbWalk(this, "main", shapeOf(this.header.mainTree));
     while (walk.next()) {
-      if (walk.valueBytes !== TREE_BYTES) throw this.damaged("its main tree holds what is no bucket");
-      const name = String.fromCharCode(...walk.key.subarray(0, walk.key.length - 1));
-      trees.set(name, { at: walk.valueAt, record: walk.value() });
+      const name = String.fromCharCode(...walk.key.subarray(0, -1));
+      const isTree = walk.flags === NodeFlag.Tree;
+      if (walk.valueBytes !== TREE_BYTES || walk.key.at(-1) !== 0 || isTree !== BUCKETS.includes(name as BucketName))
+        throw this.damaged("its main tree has a row that is neither a bucket nor a digest");
+      const record = walk.value();
+      records.set(name, { at: walk.valueAt, record, shape: shapeOf(record) });
     }
-    return trees;
+    return records;
   }
-}
-
-/** Undefined where the tree is empty. */
-export function rootOf(record: Uint8Array): number | undefined {
-  const root = new DataView(record.buffer, record.byteOffset, record.byteLength).getBigUint64(TREE_ROOT_AT, true);
-  return root === NO_PAGE ? undefined : Number(root);
-}
-
-export type Page = {
-  readonly offset: number;
-  readonly bytes: Uint8Array;
-  /** Of `bytes`: to ask an array for it costs as much as to make a view. */
-  readonly buffer: ArrayBufferLike;
-  readonly view: DataView;
-  readonly isLeaf: boolean;
-  readonly count: number;
-};
-
-/** One row after the other. What it gives out stays as it is. */
-export class LmdbWalk {
-  /** Of the current row. */
-  key: Uint8Array = EMPTY_BYTES;
-  valueBytes = 0;
-  /** Where in the file the value begins. */
-  valueAt = 0;
-  readonly #pages: LmdbPages;
-  /** From the root to the leaf, and which node of each is the current one. */
-  readonly #path: Page[] = [];
-  readonly #at: number[] = [];
-
-  constructor(pages: LmdbPages, root: number | undefined, from?: Uint8Array) {
-    this.#pages = pages;
-    if (root === undefined) return;
-    this.#descend(root);
-    if (from !== undefined) this.#seek(from);
-  }
-
-  /** Steps to the next row; false behind the last. */
-  next(): boolean {
-    for (;;) {
-      const depth = this.#path.length - 1;
-      if (depth < 0) return false;
-      const page = this.#path[depth]!;
-      const at = ++this.#at[depth]!;
-      if (at >= page.count) {
-        this.#path.pop();
-        this.#at.pop();
-      } else if (page.isLeaf) {
-        this.#take(page, at);
-        return true;
-      } else this.#descend(childOf(page, this.#pages.nodeAt(page, at)));
-    }
-  }
-
-  /** The current row's value, as it is stored. */
-  value(): Uint8Array {
-    const page = this.#path[this.#path.length - 1]!;
-    const start = this.valueAt - page.offset;
-    const { valueBytes } = this;
-    // A plain view costs a third of what `subarray` does.
-    if (start >= 0 && start + valueBytes <= page.bytes.length)
-      return new Uint8Array(page.buffer, page.bytes.byteOffset + start, valueBytes);
-    return this.#pages.read(this.valueAt, valueBytes);
-  }
-
-  #seek(from: Uint8Array): void {
-    for (let depth = 0; ; depth++) {
-      const page = this.#path[depth]!;
-      const at = this.#lastBelow(page, from);
-      this.#at[depth] = at;
-      if (page.isLeaf) return;
-      this.#descend(childOf(page, this.#pages.nodeAt(page, at)));
-    }
-  }
-
-  /** The last node whose key is below `key`, or -1. The first node of a branch counts as below every key. */
-  #lastBelow(page: Page, key: Uint8Array): number {
-    let low = page.isLeaf ? 0 : 1;
-    let high = page.count;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const node = this.#pages.nodeAt(page, middle);
-      const start = node + NODE_HEADER_BYTES;
-      const own = page.bytes.subarray(start, start + page.view.getUint16(node + 6, true));
-      if (compareBytes(own, key) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low - 1;
-  }
-
-  #descend(number: number): void {
-    if (this.#path.length === MAX_DEPTH) throw this.#pages.damaged("a tree is too deep");
-    this.#path.push(this.#pages.page(number));
-    this.#at.push(-1);
-  }
-
-  #take(page: Page, at: number): void {
-    const { view, bytes, offset } = page;
-    const node = this.#pages.nodeAt(page, at);
-    const flags = view.getUint16(node + 4, true);
-    const keyBytes = view.getUint16(node + 6, true);
-    const valueAt = node + NODE_HEADER_BYTES + keyBytes;
-    const valueBytes = view.getUint32(node, true);
-    const isElsewhere = (flags & NodeFlag.Overflow) !== 0;
-    if (valueAt + (isElsewhere ? 8 : valueBytes) > bytes.length)
-      throw this.#pages.damaged("a row lies outside its page");
-    this.key = new Uint8Array(page.buffer, bytes.byteOffset + node + NODE_HEADER_BYTES, keyBytes);
-    this.valueBytes = valueBytes;
-    this.valueAt = isElsewhere
-      ? Number(view.getBigUint64(valueAt, true)) * this.#pages.header.pageBytes + PAGE_HEADER_BYTES
-      : offset + valueAt;
-  }
-}
-
-/** Two bytes of the number stand where a leaf's node has its flags. */
-export function childOf({ view }: Page, node: number): number {
-  return view.getUint32(node, true) + view.getUint16(node + 4, true) * 2 ** 32;
 }

@@ -6,14 +6,14 @@
 import { closeSync, fdatasync, fsyncSync, openSync, writeSync } from "node:fs";
 import { promisify } from "node:util";
 import { assert, type BucketName, compareBytes, EMPTY_BYTES } from "@quorate/base";
-import { openFileSource } from "../bbolt/node-file-source.ts";
 import { StorageError } from "../errors.ts";
+import { Digest, encodeDigest } from "./bucket-digest.ts";
 import { PageRun, TreeFill } from "./lmdb-fill.ts";
 import { TREE_BYTES } from "./lmdb-layout.ts";
-import { LmdbPages } from "./lmdb-pages.ts";
+import type { LmdbPages } from "./lmdb-pages.ts";
 import { BackendWriter } from "./node-backend-writer.ts";
-import { createLmdbFile, MAX_KEY_BYTES, mapFull, readHeader, removeLmdbFile } from "./node-lmdb-file.ts";
-import { rowChecksum } from "./node-row-checksum.ts";
+import { createLmdbFile, MAX_KEY_BYTES, mapFull, readRecords, removeLmdbFile } from "./node-lmdb-file.ts";
+import { rowChecksum, rowHash } from "./node-row-checksum.ts";
 import { BUCKET_NUMBER } from "./row-layout.ts";
 
 /** Written bytes between two syncs that go on beside the work, so that the last one is short. */
@@ -21,7 +21,7 @@ const SYNC_BYTES = 32 * 1024 * 1024;
 const sync = promisify(fdatasync);
 
 /** The bucket that is being filled. */
-type Open = { readonly name: BucketName; readonly tree: TreeFill; last: Uint8Array };
+type Open = { readonly name: BucketName; readonly tree: TreeFill; readonly digest: Digest; last: Uint8Array };
 
 export class BackendFiller {
   readonly #file: string;
@@ -40,12 +40,7 @@ export class BackendFiller {
   private constructor(file: string, mapSizeBytes: number) {
     this.#file = file;
     this.#mapSizeBytes = mapSizeBytes;
-    const source = openFileSource(file);
-    try {
-      this.#template = new LmdbPages(file, source, readHeader(file));
-    } finally {
-      source.close();
-    }
+    this.#template = readRecords(file);
     const { pageBytes, usedBytes, transaction } = this.#template.header;
     const firstPage = usedBytes / pageBytes;
     this.#run = new PageRun({ firstPage, pageBytes, transaction }, (offset, bytes) => this.#write(offset, bytes));
@@ -77,7 +72,9 @@ export class BackendFiller {
       );
     const open = this.#open?.name === bucket ? this.#open : this.#startBucket(bucket);
     assert(compareBytes(open.last, key) < 0, "rows come in the order of their keys");
-    open.tree.add(key, value, rowChecksum(BUCKET_NUMBER[bucket], key, value));
+    const number = BUCKET_NUMBER[bucket];
+    open.tree.add(key, value, rowChecksum(number, key, value));
+    open.digest.update(rowHash(number, key, value), 1);
     // The caller's own is a view that may be used again.
     if (open.last.length === key.length) open.last.set(key);
     else open.last = key.slice();
@@ -108,6 +105,7 @@ export class BackendFiller {
     fsyncSync(this.#descriptor);
     this.#closeFile();
     this.#writer = await BackendWriter.open(this.#file, this.#mapSizeBytes);
+    this.#writer.skipVerification();
     return this.#writer;
   }
 
@@ -128,11 +126,11 @@ export class BackendFiller {
     this.#finishBucket();
     assert(!this.#filled.has(name), "the rows of a bucket follow one another");
     this.#filled.add(name);
-    this.#open = { name, tree: new TreeFill(this.#run), last: EMPTY_BYTES };
+    this.#open = { name, tree: new TreeFill(this.#run), digest: new Digest(), last: EMPTY_BYTES };
     return this.#open;
   }
 
-  /** The record of a bucket's tree stands in the main tree, which stays where it is. */
+  /** The records of a bucket's tree and digest are in the main tree, which stays where it is. */
   #finishBucket(): void {
     const open = this.#open;
     if (open === undefined) return;
@@ -140,6 +138,9 @@ export class BackendFiller {
     const changed = record.slice();
     open.tree.finish(new DataView(changed.buffer, 0, TREE_BYTES));
     writeAll(this.#descriptor, changed, at);
+    const digestAt = this.#template.digestRecord(open.name)?.at;
+    assert(digestAt !== undefined, "a new file has digests");
+    writeAll(this.#descriptor, encodeDigest(open.digest, this.#template.header.transaction), digestAt);
     this.#open = undefined;
   }
 

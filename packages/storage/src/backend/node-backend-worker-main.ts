@@ -1,6 +1,6 @@
 /**
  * The backend's writer thread: takes batches in order, answers each when it is durable, and stops at the first failure. It may start
- * with a copy of another backend, whose writer it is going to follow.
+ * with a copy of another backend, whose writer it is going to follow. Between commits it verifies the file.
  */
 import { dirname } from "node:path";
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
@@ -11,12 +11,15 @@ import type { Chunk } from "./change-log.ts";
 import { BackendCopy } from "./node-backend-copy.ts";
 import { BackendWriter } from "./node-backend-writer.ts";
 import { lmdbFailure } from "./node-lmdb-file.ts";
+import { markSuspect } from "./node-verification.ts";
 
 const MS = 1_000;
 /** How often a commit that found the disk full is tried again. */
 const ROOM_POLL_MS = 100;
 /** What a commit may need beyond twice its changes, and leave free. */
 const SPARE_BYTES = 4 * 1024 * 1024;
+/** How long a step of the verification may delay a commit. */
+const VERIFY_STEP_MS = 5;
 
 class WriterMain {
   readonly #port: MessagePort;
@@ -24,6 +27,7 @@ class WriterMain {
   #writer: BackendWriter | undefined;
   #copy: BackendCopy | undefined;
   #isClosing = false;
+  #verifyTimer: NodeJS.Timeout | undefined;
 
   constructor(port: MessagePort, file: string) {
     this.#port = port;
@@ -41,13 +45,14 @@ class WriterMain {
       return;
     }
     if (this.#isClosing) this.#close(this.#writer);
-    else this.#reply({ kind: "opened", stats: this.#writer.stats });
+    else this.#reply({ kind: "opened", stats: this.#writer.stats, isVerified: this.#writer.isVerified });
   }
 
   #take(request: BackendRequest): void {
     const writer = this.#writer;
     if (request.kind === "close") {
       this.#isClosing = true;
+      clearTimeout(this.#verifyTimer);
       this.#copy?.stop();
       if (writer !== undefined) this.#close(writer);
       return;
@@ -65,6 +70,9 @@ class WriterMain {
       case "renamed":
         this.#file = request.file;
         writer.renamed(request.file);
+        return;
+      case "verify":
+        this.#verify(writer, request.restFactor);
         return;
       default:
         unreachable(request);
@@ -88,6 +96,18 @@ class WriterMain {
     this.#reply({ kind: "committed", chunks, stats: writer.stats, seconds: (performance.now() - startedMs) / MS });
   }
 
+  #verify(writer: BackendWriter, restFactor: number): void {
+    const untilMs = performance.now() + VERIFY_STEP_MS;
+    try {
+      writer.verify(() => performance.now() >= untilMs);
+    } catch (error) {
+      this.#fail("verifying", error);
+      return;
+    }
+    if (writer.isVerified) this.#reply({ kind: "verified" });
+    else this.#verifyTimer = setTimeout(() => this.#verify(writer, restFactor), restFactor * VERIFY_STEP_MS);
+  }
+
   #close(writer: BackendWriter): void {
     writer.close().then(
       () => {
@@ -100,6 +120,8 @@ class WriterMain {
 
   #fail(doing: string, error: unknown): void {
     const { code, message } = lmdbFailure(this.#file, doing, error);
+    clearTimeout(this.#verifyTimer);
+    if (code === "Corrupt" && this.#writer?.isVerified === false) markSuspect(this.#file);
     this.#reply({ kind: "failed", code, message });
     this.#port.close();
   }

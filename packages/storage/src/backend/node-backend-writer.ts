@@ -1,23 +1,27 @@
 /**
  * The one writer of a backend's file: it lives on a thread of its own, because a commit blocks until the disk has it. One batch is one
- * transaction. A commit that failed is never followed by another.
+ * transaction, which includes the digests of the buckets. A commit that failed is never followed by another.
  */
 import { statSync, truncateSync } from "node:fs";
-import { BUCKETS, compareBytes } from "@quorate/base";
+import { BUCKETS, compareBytes, EMPTY_BYTES } from "@quorate/base";
 import type { BackendStats } from "./backend-protocol.ts";
+import type { Digest } from "./bucket-digest.ts";
 import { type Chunk, readChanges } from "./change-log.ts";
 import type { LmdbTable, PageCounts } from "./node-lmdb.ts";
 import {
   createLmdbFile,
   inspectLmdbFile,
-  keysOnly,
   type LmdbFile,
   mapFull,
   openLmdbFile,
+  putDigests,
+  storedRows,
   unusable,
 } from "./node-lmdb-file.ts";
-import { rowChecksum, writeChecksum } from "./node-row-checksum.ts";
-import { CHECKSUM_BYTES } from "./row-layout.ts";
+import { rowHash, sealRow } from "./node-row-checksum.ts";
+import { checkedValue } from "./node-row-scan.ts";
+import { type KeyScan, type Verified, verifyAtOpen } from "./node-verification.ts";
+import { KEY_BUCKET } from "./row-layout.ts";
 
 /**
  * The file is kept longer than its used part by this and twice the batch, as a hole that costs no disk: LMDB may leave the last pages
@@ -40,10 +44,15 @@ export class BackendWriter {
   readonly #lastKeys: (Uint8Array | undefined)[];
   /** The pages of each bucket; undefined where it has changed since they were counted. */
   readonly #pages: (number | undefined)[] = BUCKETS.map(() => undefined);
+  readonly #digests: (Digest | undefined)[];
+  /** Until all of the file is verified. */
+  #scan: KeyScan | undefined;
   #stats: BackendStats;
   #fileBytes: number;
 
-  private constructor(file: string, mapSizeBytes: number, lmdb: LmdbFile) {
+  private constructor(file: string, mapSizeBytes: number, lmdb: LmdbFile, { digests, rest }: Verified) {
+    this.#digests = digests;
+    this.#scan = rest;
     this.#file = file;
     this.#mapSizeBytes = mapSizeBytes;
     this.#lmdb = lmdb;
@@ -56,13 +65,31 @@ export class BackendWriter {
   /** Opens the file, and makes it first where there is none. @throws StorageError */
   static async open(file: string, mapSizeBytes: number): Promise<BackendWriter> {
     if (!inspectLmdbFile(file)) await createLmdbFile(file, mapSizeBytes);
-    const lmdb = openLmdbFile({ file, mapSizeBytes, readOnly: false, rows: keysOnly });
+    const verified = verifyAtOpen(file);
+    const lmdb = openLmdbFile({ file, mapSizeBytes, readOnly: false, rows: storedRows });
     lmdb.root.readerCheck();
-    return new BackendWriter(file, mapSizeBytes, lmdb);
+    return new BackendWriter(file, mapSizeBytes, lmdb, verified);
   }
 
   get stats(): BackendStats {
     return this.#stats;
+  }
+
+  get isVerified(): boolean {
+    return this.#scan === undefined;
+  }
+
+  /** Continues the verification of the file until `isOver`. @throws StorageError `Corrupt` */
+  verify(isOver: () => boolean): void {
+    const digest = this.#scan?.step(isOver);
+    if (digest === undefined) return;
+    this.#digests[KEY_BUCKET] = digest;
+    this.#scan = undefined;
+  }
+
+  /** For a file that this thread has just filled. */
+  skipVerification(): void {
+    this.#scan = undefined;
   }
 
   /** Writes all changes in one transaction; when it returns they are on the disk. */
@@ -70,9 +97,15 @@ export class BackendWriter {
     const batchBytes = chunks.reduce((sum, { length }) => sum + length, 0);
     this.#checkRoom(batchBytes);
     this.#keepSlack(batchBytes);
-    this.#lmdb.root.transactionSync(() => {
-      for (const chunk of chunks) readChanges(chunk, (bucket, key, room) => this.#write(bucket, key, room));
-    });
+    const { root } = this.#lmdb;
+    try {
+      root.transactionSync(() => {
+        for (const chunk of chunks) readChanges(chunk, (bucket, key, room) => this.#write(bucket, key, room));
+        putDigests(root, this.#digests);
+      });
+    } finally {
+      this.#scan?.release();
+    }
     this.#stats = this.#measure();
   }
 
@@ -88,20 +121,39 @@ export class BackendWriter {
   #write(bucket: number, key: Uint8Array, room: Uint8Array | undefined): void {
     const table = this.#tables[bucket]!;
     this.#pages[bucket] = undefined;
-    if (room === undefined) {
-      // Where this was the last key, appending only above it stays right.
-      table.removeSync(key);
-      return;
-    }
-    const end = room.length - CHECKSUM_BYTES;
-    writeChecksum(room, end, rowChecksum(bucket, key, new Uint8Array(room.buffer, room.byteOffset, end)));
     const last = this.#lastKeys[bucket];
-    if (last === undefined || compareBytes(key, last) > 0) {
+    const isAbove = last === undefined || compareBytes(key, last) > 0;
+    if (!isAbove) this.#replace(bucket, key, room);
+    else if (room !== undefined) {
+      this.#count(bucket, key, sealRow(bucket, key, room), 1);
       if (!table.putSync(key, room, APPEND)) throw new Error("a key above the last one was not accepted at the end");
       // A view would keep pointing into a chunk that is used again.
       if (last !== undefined && last.length === key.length) last.set(key);
       else this.#lastKeys[bucket] = key.slice();
-    } else table.putSync(key, room);
+    }
+  }
+
+  /** Overwrites, inserts or removes a row that is not above the last key. If that one is removed, appending only above it stays right. */
+  #replace(bucket: number, key: Uint8Array, room: Uint8Array | undefined): void {
+    const table = this.#tables[bucket]!;
+    if (bucket === KEY_BUCKET) {
+      this.#scan?.beforeChange(key);
+      const existed = room === undefined ? table.removeSync(key) : table.doesExist(key);
+      if (existed) this.#count(bucket, key, rowHash(bucket, key, EMPTY_BYTES), -1);
+    } else {
+      const stored = table.get(key);
+      const old = stored && checkedValue(this.#file, BUCKETS[bucket]!, key, stored);
+      if (old !== undefined) this.#count(bucket, key, rowHash(bucket, key, old), -1);
+      if (room === undefined) table.removeSync(key);
+    }
+    if (room === undefined) return;
+    this.#count(bucket, key, sealRow(bucket, key, room), 1);
+    table.putSync(key, room);
+  }
+
+  #count(bucket: number, key: Uint8Array, hash: number, sign: 1 | -1): void {
+    this.#digests[bucket]?.update(hash, sign);
+    if (bucket === KEY_BUCKET) this.#scan?.changed(key, hash, sign);
   }
 
   /** The library enlarges a map that is full without a word; the bound is kept here, before anything is written. */

@@ -234,9 +234,8 @@ function describeDefragment(): void {
     it("fails on a damaged row, and the old file goes on", async () => {
       const dir = newDir();
       const file = join(dir, "db");
-      const first = await openAt(file);
-      await fillAndEmpty(first);
-      await first.backend.close();
+      const opened = await openAt(file);
+      await fillAndEmpty(opened);
       const bytes = readFileSync(file);
       for (
         let at = bytes.indexOf(Buffer.alloc(1_000, 50));
@@ -244,8 +243,8 @@ function describeDefragment(): void {
         at = bytes.indexOf(Buffer.alloc(1_000, 50), at + 1_000)
       )
         bytes[at + 500] = (bytes[at + 500] as number) ^ 1;
-      writeFileSync(file, bytes);
-      const { backend, commit } = await openAt(file);
+      writeFileSync(file, bytes, { flag: "r+" });
+      const { backend, commit } = opened;
       await assert.rejects(backend.defragment(), { code: "Corrupt", message: /does not match its checksum/ });
       assert.deepEqual(readdirSync(dir).sort(), [".quorate.lock", "db", "db-lock"]);
       backend.put("key", rowKey(1), NOTHING);

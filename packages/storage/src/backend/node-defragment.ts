@@ -11,13 +11,14 @@
  */
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { messageOf } from "@quorate/base";
+import { assert, BUCKETS, messageOf } from "@quorate/base";
 import { StorageError } from "../errors.ts";
 import { syncPath } from "../node-files.ts";
 import type { BackendStats } from "./backend-protocol.ts";
 import type { Chunk } from "./change-log.ts";
 import { HEADER_AREA_BYTES } from "./lmdb-header.ts";
-import { lmdbFailure, removeLmdbFile } from "./node-lmdb-file.ts";
+import type { ImageJob } from "./node-image-job.ts";
+import { lmdbFailure, readRecords, removeLmdbFile } from "./node-lmdb-file.ts";
 import { LmdbReader } from "./node-lmdb-reader.ts";
 import { WriterThread } from "./node-writer-thread.ts";
 
@@ -51,6 +52,14 @@ export type Copy = {
   readonly oldFile: FileHandle;
 };
 
+/** What reads a file that was replaced. */
+export type Retired = {
+  readonly writer: WriterThread;
+  readonly reader: LmdbReader;
+  readonly jobs: readonly ImageJob[];
+  readonly file: FileHandle;
+};
+
 /** Removes what a process that ended in the middle has left. Nobody has the backend open. */
 export function removeUnfinishedCopy(file: string): void {
   const fresh = freshFile(file);
@@ -72,6 +81,16 @@ export async function releasePages(oldFile: FileHandle): Promise<void> {
 
 function freshFile(file: string): string {
   return `${file}.tmp-defragment`;
+}
+
+/** Rows that the old file had lost would be missing from the copy without a trace. No commit may be under way. @throws StorageError `Corrupt` */
+function checkSameRows(file: string, fresh: string): void {
+  const [original, copy] = [readRecords(file), readRecords(fresh)];
+  for (const bucket of BUCKETS) {
+    const digest = copy.digest(bucket);
+    assert(digest !== undefined, "a copy has digests");
+    original.checkDigest(bucket, digest);
+  }
 }
 
 export class Defragmentation {
@@ -191,6 +210,7 @@ export class Defragmentation {
   /** The copy has all that is committed, and no commit is under way. */
   async #takePlace(stats: BackendStats): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
+    checkSameRows(this.#file, this.#fresh);
     this.#isTakingPlace = true;
     const writer = this.#thread;
     const reader = new LmdbReader(this.#fresh, this.#mapSizeBytes);

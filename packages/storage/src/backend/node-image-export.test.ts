@@ -230,17 +230,15 @@ describe("storage/node-image-export", () => {
     const { backend, commit } = await openAt(file);
     fill(backend, 100);
     await commit(1);
-    await backend.close();
     const bytes = readFileSync(file);
     const at = bytes.indexOf(Buffer.alloc(300, 50));
     bytes[at + 7] = (bytes[at + 7] as number) ^ 1;
-    writeFileSync(file, bytes);
-    const again = (await openAt(file)).backend;
-    const image = await again.exportImage();
+    writeFileSync(file, bytes, { flag: "r+" });
+    const image = await backend.exportImage();
     await assert.rejects(collect(image), { code: "Corrupt", message: /does not match its checksum/ });
-    await assert.rejects(again.hash(), { code: "Corrupt" });
-    await assert.rejects(exportImage(again.snapshot()), { code: "Corrupt" });
-    await again.close();
+    await assert.rejects(backend.hash(), { code: "Corrupt" });
+    await assert.rejects(exportImage(backend.snapshot()), { code: "Corrupt" });
+    await backend.close();
   });
 
   it("lets the loop go on while it works on its thread", async () => {

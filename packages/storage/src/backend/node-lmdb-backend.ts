@@ -5,8 +5,8 @@
  *     put, delete -> open buffer --startCommit--> sealed buffer --writer: one transaction--> file
  *     get, range  <- open buffer  over            sealed buffer  over                        file
  */
-import type { FileHandle } from "node:fs/promises";
-import { dirname } from "node:path";
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
 import {
   type AppliedPosition,
   assert,
@@ -16,6 +16,7 @@ import {
   compareBytes,
   type HostBackend,
 } from "@quorate/base";
+import { LOCK_NAME } from "../data-dir.ts";
 import { StorageError } from "../errors.ts";
 import { type DataDirLock, lockDataDir } from "../node-lock.ts";
 import type { BackendObserver } from "../observer.ts";
@@ -25,9 +26,16 @@ import { ChangeLog, type Chunk } from "./change-log.ts";
 import type { ImageExport, ImageJobInit, PinnedImage } from "./image-protocol.ts";
 import { nativeFormatOf } from "./lmdb-header.ts";
 import { appliedOf, CONSISTENT_INDEX_KEY, TERM_KEY, uint64Bytes } from "./meta-rows.ts";
-import { Defragmentation, type DefragmentHost, releasePages, removeUnfinishedCopy } from "./node-defragment.ts";
+import {
+  Defragmentation,
+  type DefragmentHost,
+  type Retired,
+  releasePages,
+  removeUnfinishedCopy,
+} from "./node-defragment.ts";
 import { ImageJob } from "./node-image-job.ts";
 import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./node-lmdb-file.ts";
+import { checkAddressSpace } from "./node-lmdb-preflight.ts";
 import { LmdbReader, overlaid, visitRows } from "./node-lmdb-reader.ts";
 import { SnapshotPins } from "./node-snapshot-pins.ts";
 import { type Committed, type WriterEvents, WriterThread } from "./node-writer-thread.ts";
@@ -40,6 +48,8 @@ const MAX_IMAGE_JOBS = 4;
 const TRIM_MS = 1_000;
 /** Beyond this share of the map, snapshots are given up, oldest first: they keep free pages from being used again. */
 const SNAPSHOT_ROOM = 0.75;
+/** The verification rests this many times as long as it runs; less after a crash, because reads are slower until it ends. */
+const REST_FACTOR = { afterStop: 9, afterCrash: 1 } as const;
 
 export type LmdbBackendOptions = {
   /** Path of the file; its directory exists and belongs to this backend. */
@@ -55,9 +65,12 @@ export type LmdbBackendOptions = {
 
 /** Opens the backend, and makes it where there is none. @throws StorageError `Locked`, `Corrupt`, `IoFailed` */
 export async function openLmdbBackend(options: LmdbBackendOptions): Promise<LmdbBackend> {
+  checkAddressSpace(options.file, options.mapSizeBytes);
+  // Closing a backend removes its lock.
+  const hasCrashed = existsSync(join(dirname(options.file), LOCK_NAME));
   const lock = await lockDataDir(dirname(options.file));
   removeUnfinishedCopy(options.file);
-  const backend = new LmdbBackend(options, lock);
+  const backend = new LmdbBackend(options, lock, hasCrashed);
   try {
     return await backend.opened();
   } catch (error) {
@@ -66,20 +79,13 @@ export async function openLmdbBackend(options: LmdbBackendOptions): Promise<Lmdb
   }
 }
 
-/** What reads a file that was replaced. */
-type Retired = {
-  readonly writer: WriterThread;
-  readonly reader: LmdbReader;
-  readonly jobs: readonly ImageJob[];
-  readonly file: FileHandle;
-};
-
 /** What defragmentation did. */
 export type Defragmented = { readonly sizeBytesBefore: number; readonly sizeBytesAfter: number };
 
 class LmdbBackend implements HostBackend {
   readonly #options: LmdbBackendOptions;
   readonly #lock: DataDirLock;
+  readonly #hasCrashed: boolean;
   #writer: WriterThread;
   readonly #pool = new BlockPool();
   readonly #trimTimer = setInterval(() => this.#pool.trim(), TRIM_MS).unref();
@@ -109,7 +115,8 @@ class LmdbBackend implements HostBackend {
   #failure: StorageError | undefined;
   #closed: Promise<void> | undefined;
 
-  constructor(options: LmdbBackendOptions, lock: DataDirLock) {
+  constructor(options: LmdbBackendOptions, lock: DataDirLock, hasCrashed: boolean) {
+    this.#hasCrashed = hasCrashed;
     this.#options = options;
     this.#lock = lock;
     const { file, mapSizeBytes } = options;
@@ -120,8 +127,21 @@ class LmdbBackend implements HostBackend {
   async opened(): Promise<this> {
     this.#stats = await this.#writer.whenOpen;
     this.#reader = new LmdbReader(this.#options.file, this.#options.mapSizeBytes);
+    if (!this.#writer.isVerified) this.#reader.bypassLibrary();
     this.#committed = this.#positionIn(this.#reader);
     return this;
+  }
+
+  /**
+   * Verifies in the background what opening has left out. Damage goes to `onFailure`. Resolves to false if the backend fails or closes first.
+   * Reads bypass LMDB until this is called; after a crash, which damage may have caused, until it is done.
+   */
+  async verify(): Promise<boolean> {
+    const reader = this.#reader;
+    if (!this.#hasCrashed) reader?.useLibrary();
+    await this.#writer.verify(REST_FACTOR[this.#hasCrashed ? "afterCrash" : "afterStop"]);
+    reader?.useLibrary();
+    return this.#failure === undefined && this.#closed === undefined;
   }
 
   get file(): string {

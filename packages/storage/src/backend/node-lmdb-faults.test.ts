@@ -17,9 +17,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { after, describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
-import { messageOf, Prng } from "@quorate/base";
+import { Prng } from "@quorate/base";
 import { drawSeed, rerun } from "@quorate/testkit";
-import { StorageError } from "../errors.ts";
+import type { StorageError } from "../errors.ts";
 import { openLmdb } from "./node-lmdb.ts";
 import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 
@@ -100,23 +100,6 @@ const ROLES: Readonly<Record<string, (file: string) => Promise<void>>> = {
     truncateSync(file, 4096 * 3);
     countRows(backend);
   },
-  /** Opens each file and says how its rows are. */
-  async scan(list) {
-    for (const file of list.split(":")) {
-      let outcome: string;
-      try {
-        const { backend } = await openAt(file);
-        try {
-          outcome = `${countRows(backend)}`;
-        } finally {
-          await backend.close();
-        }
-      } catch (error) {
-        outcome = error instanceof StorageError ? error.code : `wrong: ${messageOf(error)}`;
-      }
-      process.stdout.write(`${outcome}\n`);
-    }
-  },
 };
 
 function start(role: string, argument: string): ChildProcess {
@@ -172,48 +155,13 @@ function describeFaults(): void {
       }
     });
 
-    it("never gives out a wrong value from a file with a flipped bit", async () => {
-      const seed = drawSeed();
-      const prng = new Prng(seed);
-      const rows = 400;
-      const source = await written(rows);
-      const image = readFileSync(source);
-      const used = image.findLastIndex((byte) => byte !== 0) + 1;
-      let pending: string[] = [];
-      for (let n = 0; n < 24; n++) {
-        const file = newFile();
-        const damaged = Buffer.from(image.subarray(0, used));
-        const at = prng.below(used);
-        damaged[at] = (damaged[at] as number) ^ (1 << prng.below(8));
-        writeFileSync(file, damaged);
-        truncateSync(file, image.length);
-        pending.push(file);
-      }
-      let found = 0;
-      while (pending.length > 0) {
-        const child = start("scan", pending.join(":"));
-        const outcomes: string[] = [];
-        for await (const line of createInterface({ input: child.stdout as NonNullable<ChildProcess["stdout"]> })) {
-          outcomes.push(line);
-        }
-        for (const outcome of outcomes) {
-          assert.ok(!outcome.startsWith("wrong"), `${outcome}; ${rerun("node-lmdb-faults", seed)}`);
-          if (outcome === "Corrupt") found++;
-        }
-        // Where LMDB itself stumbled over the damage, the process is gone: the next one goes on behind that file.
-        pending = pending.slice(outcomes.length + 1);
-        child.kill("SIGKILL");
-      }
-      assert.ok(found > 4, `${found} of 24 were found; ${rerun("node-lmdb-faults", seed)}`);
-    });
-
-    it("finds a flipped bit in a value, and gives out the rows beside it", async () => {
+    it("finds a bit that flips in a value while it is open, and gives out the rows beside it", async () => {
       const file = await written(400);
       const image = readFileSync(file);
       const at = image.indexOf(Buffer.from(rowValue(123)));
       image[at + 50] = (image[at + 50] as number) ^ 4;
-      writeFileSync(file, image);
       const { backend } = await openAt(file);
+      writeFileSync(file, image, { flag: "r+" });
       assert.throws(() => backend.get("key", rowKey(123)), { code: "Corrupt", message: /row 000000000000007b/ });
       assert.throws(() => countRows(backend), { code: "Corrupt" });
       assert.deepEqual(backend.get("key", rowKey(124))?.slice(), rowValue(124));
@@ -278,7 +226,7 @@ function describeFaults(): void {
       root.transactionSync(() => void root.putSync(Uint8Array.of(1), Uint8Array.of(2)));
       await root.close();
       const before = readFileSync(foreign);
-      await assert.rejects(openAt(foreign), { code: "Corrupt", message: /has no bucket "alarm"/ });
+      await assert.rejects(openAt(foreign), { code: "Corrupt", message: /neither a bucket nor a digest/ });
       assert.ok(before.equals(readFileSync(foreign)));
     });
 

@@ -4,11 +4,15 @@
  */
 import { chmodSync, closeSync, existsSync, openSync, readSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import { BUCKETS, type BucketName, equalBytes, fail, messageOf } from "@quorate/base";
+import { BUCKETS, type BucketName, hasCode, messageOf } from "@quorate/base";
+import { openFileSource } from "../bbolt/node-file-source.ts";
 import { StorageError } from "../errors.ts";
 import { syncPathNow } from "../node-files.ts";
+import { Digest, digestKey, encodeDigest } from "./bucket-digest.ts";
 import { HEADER_AREA_BYTES, type LmdbHeader, parseLmdbHeader } from "./lmdb-header.ts";
+import { LmdbPages } from "./lmdb-pages.ts";
 import { type LmdbRoot, type LmdbTable, openLmdb } from "./node-lmdb.ts";
+import { attempt, checkCanOpen } from "./node-lmdb-preflight.ts";
 
 /** LMDB's limit on keys for pages of 4 KiB. User keys never are LMDB keys. */
 export const MAX_KEY_BYTES = 1978;
@@ -17,6 +21,7 @@ const MAX_DBS = 16;
 const MAX_READERS = 1024;
 /** How liblmdb names it in its messages. */
 const MAP_FULL = "MDB_MAP_FULL";
+const DIGEST_KEYS = BUCKETS.map(digestKey);
 const DAMAGED = /MDB_(CORRUPTED|INVALID|PAGE_NOTFOUND|VERSION_MISMATCH|INCOMPATIBLE)/;
 
 export type LmdbFile = { readonly root: LmdbRoot; readonly tables: Readonly<Record<BucketName, LmdbTable>> };
@@ -25,11 +30,11 @@ export type RowReader = {
   readonly key: (memory: Uint8Array, start: number, end: number) => Uint8Array;
   readonly value: (bucket: BucketName, stored: Uint8Array) => Uint8Array;
 };
-/** For who reads keys only. */
-export const keysOnly: RowReader = {
+/** For the writer. A value comes with its checksum, and is valid until the next read. */
+export const storedRows: RowReader = {
   // A Buffer's own `slice` would share the memory.
   key: (memory, start, end) => new Uint8Array(memory.subarray(start, end)),
-  value: () => fail("this side of the backend reads no values"),
+  value: (_bucket, stored) => stored,
 };
 
 export type OpenOptions = {
@@ -48,8 +53,17 @@ export function openLmdbFile(options: OpenOptions): LmdbFile {
 export function createLmdbFile(file: string, mapSizeBytes: number): Promise<void> {
   const fresh = `${file}.tmp`;
   removeLmdbFile(fresh);
-  const { root } = openTables({ file: fresh, mapSizeBytes, readOnly: false, rows: keysOnly }, true);
+  const { root } = openTables({ file: fresh, mapSizeBytes, readOnly: false, rows: storedRows }, true);
+  const digests = BUCKETS.map(() => new Digest());
+  root.transactionSync(() => putDigests(root, digests));
   return root.close().then(() => putInPlace(fresh, file));
+}
+
+/** Stores the digests that are known, by bucket number, with the transaction that is running. */
+export function putDigests(root: LmdbRoot, digests: readonly (Digest | undefined)[]): void {
+  const transaction = BigInt(root.getWriteTxnId());
+  for (const [bucket, digest] of digests.entries())
+    if (digest !== undefined) root.putSync(DIGEST_KEYS[bucket]!, encodeDigest(digest, transaction));
 }
 
 /** Renames a file that is whole and closed to `file`, durably. What was there is gone; after a crash it is one or the other. */
@@ -72,7 +86,12 @@ export function inspectLmdbFile(file: string): boolean {
   const { size } = statSync(file);
   const header = readHeader(file);
   if (size < header.usedBytes) throw unusable(file, `it is truncated: ${size} of ${header.usedBytes} bytes are left`);
-  chmodSync(file, FILE_MODE);
+  try {
+    chmodSync(file, FILE_MODE);
+  } catch (error) {
+    // Only the owner may. With Kubernetes' fsGroup the member has access through the file's group.
+    if (!hasCode(error, "EPERM")) throw error;
+  }
   return true;
 }
 
@@ -80,10 +99,20 @@ export function inspectLmdbFile(file: string): boolean {
 export function readHeader(file: string): LmdbHeader {
   let start = readStart(file);
   // One that is being written may be seen in part.
-  for (let again = readStart(file); !equalBytes(start, again); again = readStart(file)) start = again;
+  for (let again = readStart(file); Buffer.compare(start, again) !== 0; again = readStart(file)) start = again;
   const header = parseLmdbHeader(start);
   if (typeof header === "string") throw unusable(file, header);
   return header;
+}
+
+/** The tree records and digests of the newest commit. No rows can be read from the result. */
+export function readRecords(file: string): LmdbPages {
+  const source = openFileSource(file);
+  try {
+    return new LmdbPages(file, source, readHeader(file));
+  } finally {
+    source.close();
+  }
 }
 
 /** Any failure while opening or committing, as a sentence for an operator. */
@@ -115,6 +144,8 @@ export function unusable(file: string, problem: string): StorageError {
 }
 
 function openTables({ file, mapSizeBytes, readOnly, rows }: OpenOptions, create: boolean): LmdbFile {
+  // Readers join the environment that the writer has opened.
+  if (!readOnly) checkCanOpen(file, mapSizeBytes, FILE_MODE);
   const root = openLmdb({
     path: file,
     noSubdir: true,
@@ -173,7 +204,7 @@ function writeKey(key: Uint8Array, target: Uint8Array, at: number): number {
 /** Both header pages, or what there is of them. */
 function readStart(file: string): Uint8Array {
   const bytes = new Uint8Array(HEADER_AREA_BYTES);
-  const fd = openSync(file, "r");
+  const fd = attempt(file, () => openSync(file, "r"));
   try {
     let at = 0;
     while (at < bytes.length) {

@@ -4,11 +4,12 @@
  */
 import { type BackendReader, type BucketName, compareBytes, messageOf, Slab } from "@quorate/base";
 import { StorageError } from "../errors.ts";
+import { damagedFile } from "./damage-errors.ts";
 import type { Transaction } from "./node-lmdb.ts";
 import { type LmdbFile, openLmdbFile } from "./node-lmdb-file.ts";
-import { intactValue } from "./node-row-checksum.ts";
+import { PageReader, type PageView } from "./node-page-reader.ts";
+import { checkedValue } from "./node-row-scan.ts";
 import type { ChangeCursor } from "./overlay.ts";
-import { BUCKET_NUMBER } from "./row-layout.ts";
 
 /** Rows that are read together go together; one that is kept holds on to this much. */
 const SLAB_BYTES = 32 * 1024;
@@ -25,6 +26,9 @@ export class LmdbReader {
   /** The key whose value is read next: the library hands keys and values out one after the other. */
   #key: Uint8Array = FIRST_KEY;
   #pins = 0;
+  #pageReader: PageReader | undefined;
+  /** Set while reads bypass LMDB. */
+  #view: PageView | undefined;
 
   /** The writer has opened the file before. */
   constructor(file: string, mapSizeBytes: number) {
@@ -36,8 +40,19 @@ export class LmdbReader {
     this.#lmdb = openLmdbFile({ file, mapSizeBytes, readOnly: true, rows });
   }
 
+  /** Reads from checked pages until `useLibrary`, so that damage cannot crash the process. No commit may be under way. */
+  bypassLibrary(): void {
+    this.#pageReader ??= new PageReader(this.#file);
+    this.#view = this.#pageReader.view();
+  }
+
+  useLibrary(): void {
+    this.#view = undefined;
+  }
+
   /** The committed value of a key. @throws StorageError `Corrupt` where the row is damaged. */
   get(bucket: BucketName, key: Uint8Array, transaction?: Transaction): Uint8Array | undefined {
+    if (this.#view !== undefined) return this.#view.get(bucket, key);
     this.#key = key;
     const table = this.#lmdb.tables[bucket];
     try {
@@ -49,6 +64,7 @@ export class LmdbReader {
 
   /** The committed rows of a range. */
   rows(bucket: BucketName, from: Uint8Array, to: Uint8Array | undefined, transaction?: Transaction): RowCursor {
+    if (this.#view !== undefined) return this.#view.rows(bucket, from, to);
     const start = from.length === 0 ? FIRST_KEY : from;
     const options = {
       start,
@@ -79,6 +95,7 @@ export class LmdbReader {
   /** From now on reads see the newest commit. */
   renew(): void {
     this.#lmdb.root.resetReadTxn();
+    if (this.#view !== undefined) this.bypassLibrary();
   }
 
   /** The newest commit, kept readable until `unpin`. While it is kept, the pages it needs are not used again. */
@@ -104,11 +121,13 @@ export class LmdbReader {
 
   /** Reads through a pinned commit. */
   at(transaction: Transaction): BackendReader {
+    // It may be one commit older than the transaction, which keeps the pages of that one too.
+    const view = this.#view;
     return {
-      get: (bucket, key) => this.get(bucket, key, transaction),
+      get: (bucket, key) => (view === undefined ? this.get(bucket, key, transaction) : view.get(bucket, key)),
       range: (bucket, from, to, visit) => {
         if (to !== undefined && to.length === 0) return;
-        const rows = this.rows(bucket, from, to, transaction);
+        const rows = view?.rows(bucket, from, to) ?? this.rows(bucket, from, to, transaction);
         visitRows(rows, visit);
       },
     };
@@ -120,6 +139,7 @@ export class LmdbReader {
   }
 
   close(): Promise<void> {
+    this.#pageReader?.close();
     return this.#lmdb.root.close();
   }
 
@@ -131,8 +151,7 @@ export class LmdbReader {
   }
 
   #takeValue(bucket: BucketName, stored: Uint8Array): Uint8Array {
-    const read = intactValue(BUCKET_NUMBER[bucket], this.#key, stored);
-    if (read === undefined) throw damagedRow(this.#file, bucket, this.#key);
+    const read = checkedValue(this.#file, bucket, this.#key, stored);
     const value = this.#slab.allocate(read.length);
     value.set(read);
     return value;
@@ -171,20 +190,5 @@ export function visitRows(rows: RowCursor, visit: (key: Uint8Array, value: Uint8
 /** LMDB checks little of what it reads; where it stumbles, pages are not what was written. */
 function readFailure(file: string, error: unknown): StorageError {
   if (error instanceof StorageError) return error;
-  return new StorageError(
-    "Corrupt",
-    `${file} is damaged: reading it failed: ${messageOf(error)}; replace this member from a healthy one`,
-    { path: file },
-    error,
-  );
-}
-
-/** The row must not be used. */
-export function damagedRow(file: string, bucket: BucketName, key: Uint8Array): StorageError {
-  const name = Buffer.from(key).toString("hex");
-  return new StorageError(
-    "Corrupt",
-    `${file} is damaged: the row ${name} of bucket "${bucket}" does not match its checksum; replace this member from a healthy one`,
-    { path: file },
-  );
+  return damagedFile(file, `reading it failed: ${messageOf(error)}`, error);
 }

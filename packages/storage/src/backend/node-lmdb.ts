@@ -16,6 +16,8 @@ export type LmdbTable = {
   readonly getKeys: (options: RangeOptions) => Iterable<Uint8Array>;
   /** Inside of `transactionSync`. False where a condition did not hold. */
   readonly putSync: (key: Uint8Array, value: Uint8Array, options?: { readonly append: boolean }) => boolean;
+  readonly doesExist: (key: Uint8Array) => boolean;
+  /** False if there was no such row. */
   readonly removeSync: (key: Uint8Array) => boolean;
   readonly getStats: () => LmdbStats;
 };
@@ -34,6 +36,8 @@ export type LmdbRoot = LmdbTable & {
   readonly openDB: (options: TableOptions) => LmdbTable | undefined;
   /** One transaction around `action`, on the disk when it returns; throws where any part fails. */
   readonly transactionSync: (action: () => void) => void;
+  /** The number of the transaction that `transactionSync` is running. */
+  readonly getWriteTxnId: () => number;
   readonly useReadTransaction: () => Transaction;
   readonly resetReadTxn: () => void;
   readonly readerCheck: () => number;

@@ -9,7 +9,8 @@ import { bytesSource } from "../bbolt/source.ts";
 import { type DataDir, dataDir } from "../data-dir.ts";
 import { openNativeSink } from "../snap/node-snap-db.ts";
 import { NODE_HEADER_BYTES, PLACES_END_AT } from "./lmdb-layout.ts";
-import { childOf, LmdbPages, rootOf } from "./lmdb-pages.ts";
+import { childOf, nodeAt } from "./lmdb-page.ts";
+import { LmdbPages } from "./lmdb-pages.ts";
 import { importSnapshot } from "./node-backend-files.ts";
 import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 import { readHeader } from "./node-lmdb-file.ts";
@@ -124,8 +125,8 @@ describe("storage/node-native-image", () => {
     const file = await sampleFile();
     const bytes = readFileSync(file).subarray(0, readHeader(file).usedBytes);
     const pages = new LmdbPages(file, bytesSource(bytes), readHeader(file));
-    const root = pages.page(rootOf(pages.tree("key").record)!);
-    const node = pages.nodeAt(root, 1);
+    const root = pages.page(pages.tree("key").shape.root!);
+    const node = nodeAt(root, 1);
     const leaf = pages.page(childOf(root, node));
     const separatorAt = root.offset + node + NODE_HEADER_BYTES;
     const oneRowLess = (2 * leaf.count) ^ (2 * leaf.count - 2);
@@ -134,7 +135,7 @@ describe("storage/node-native-image", () => {
       [flipped(bytes, bytes.indexOf(Buffer.alloc(500, 100)) + 90_000), /does not match its checksum/],
       [flipped(bytes, separatorAt, 128), /out of order/],
       [flipped(bytes, separatorAt, bytes[separatorAt]), /out of order/],
-      [flipped(bytes, leaf.offset + PLACES_END_AT, oneRowLess), /99 of its 100 rows/],
+      [flipped(bytes, leaf.offset + PLACES_END_AT, oneRowLess), /do not add up/],
     ] as const) {
       writeFileSync(file, damaged);
       await assert.rejects(imageOf(file), { code: "Corrupt", message });

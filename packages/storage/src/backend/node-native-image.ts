@@ -4,11 +4,13 @@
  *
  *     a compact LMDB file | CRC-32 of that file (4 bytes, little-endian)
  */
+import { BUCKETS } from "@quorate/base";
 import { crc32 } from "../node-crc32.ts";
+import { Digest } from "./bucket-digest.ts";
 import { PagePacker } from "./lmdb-pack.ts";
 import type { LmdbPages } from "./lmdb-pages.ts";
-import { damagedRow } from "./node-lmdb-reader.ts";
-import { intactValue, writeChecksum } from "./node-row-checksum.ts";
+import { rowHash, writeChecksum } from "./node-row-checksum.ts";
+import { checkedValue } from "./node-row-scan.ts";
 import { BUCKET_NUMBER, CHECKSUM_BYTES } from "./row-layout.ts";
 
 /** The CRC-32 of any bytes followed by their own CRC-32, and so of every intact image. */
@@ -17,11 +19,17 @@ export const INTACT_IMAGE_CRC = 0x2144df1c;
 export type EncodedImage = { readonly byteLength: number; readonly chunks: Iterable<Uint8Array> };
 
 /** Iterating the chunks throws StorageError `Corrupt` at the first damaged row or page. */
-export function encodeNativeImage(file: string, pages: LmdbPages): EncodedImage {
+export function encodeNativeImage(pages: LmdbPages): EncodedImage {
+  const digests = BUCKETS.map(() => new Digest());
   const packer = new PagePacker(pages, (bucket, key, stored) => {
-    if (intactValue(BUCKET_NUMBER[bucket], key, stored) === undefined) throw damagedRow(file, bucket, key);
+    const number = BUCKET_NUMBER[bucket];
+    digests[number]!.update(rowHash(number, key, checkedValue(pages.file, bucket, key, stored)), 1);
   });
-  return { byteLength: packer.byteLength + CHECKSUM_BYTES, chunks: withChecksum(packer.chunks()) };
+  function* chunks(): Generator<Uint8Array, void, void> {
+    yield* packer.chunks();
+    for (const [number, bucket] of BUCKETS.entries()) pages.checkDigest(bucket, digests[number]!);
+  }
+  return { byteLength: packer.byteLength + CHECKSUM_BYTES, chunks: withChecksum(chunks()) };
 }
 
 function* withChecksum(chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, void> {

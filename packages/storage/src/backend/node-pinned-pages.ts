@@ -1,19 +1,19 @@
 /**
  * One commit of a backend's file, read from its pages by who reads all of it, while the backend may go on. Every row is checked
- * against its sum before it is given out.
+ * against its sum before it is given out, and a bucket that is read whole against its digest.
  */
 import { type AppliedPosition, type BucketName, equalBytes, type RowScan } from "@quorate/base";
 import { type FileSource, openFileSource } from "../bbolt/node-file-source.ts";
 import type { Pair } from "../bbolt/writer.ts";
 import { type AllRows, FETCH_BYTES, FETCH_ROWS, type TellSizes } from "./image-content.ts";
-import { LmdbPages, type LmdbWalk } from "./lmdb-pages.ts";
+import { LmdbPages } from "./lmdb-pages.ts";
 import { appliedOf, CONF_STATE_KEY } from "./meta-rows.ts";
 import type { Transaction } from "./node-lmdb.ts";
 import { readHeader, unusable } from "./node-lmdb-file.ts";
-import { damagedRow, LmdbReader } from "./node-lmdb-reader.ts";
+import { LmdbReader } from "./node-lmdb-reader.ts";
 import { type EncodedImage, encodeNativeImage } from "./node-native-image.ts";
-import { intactValue } from "./node-row-checksum.ts";
-import { BUCKET_NUMBER, CHECKSUM_BYTES } from "./row-layout.ts";
+import { scanRows } from "./node-row-scan.ts";
+import { CHECKSUM_BYTES } from "./row-layout.ts";
 
 export class PinnedPages {
   readonly rows: AllRows;
@@ -36,12 +36,12 @@ export class PinnedPages {
       const header = readHeader(file);
       this.#source = openFileSource(file);
       const pages = new LmdbPages(file, this.#source, header);
-      this.nativeImage = () => encodeNativeImage(file, pages);
+      this.nativeImage = () => encodeNativeImage(pages);
       this.rows = {
-        fetches: (bucket) => fetches(file, pages, bucket),
+        fetches: (bucket) => fetches(pages, bucket),
         sizes: (bucket, tell) => sizes(pages, bucket, tell),
       };
-      this.scan = (bucket, from) => scanOf(file, pages.walk(bucket, from), bucket);
+      this.scan = (bucket, from) => scanRows(pages, bucket, from);
       const meta = [...this.rows.fetches("meta")].flat();
       const get = (_: "meta", key: Uint8Array): Uint8Array | undefined =>
         meta.find((row) => equalBytes(row.key, key))?.value;
@@ -70,30 +70,15 @@ function pinNewest(file: string, mapSizeBytes: number): Pin {
   return { lmdb, transaction: lmdb.pin() };
 }
 
-function checkedValue(file: string, walk: LmdbWalk, bucket: BucketName): Uint8Array {
-  const value = intactValue(BUCKET_NUMBER[bucket], walk.key, walk.value());
-  if (value === undefined) throw damagedRow(file, bucket, walk.key);
-  return value;
-}
-
-function scanOf(file: string, walk: LmdbWalk, bucket: BucketName): RowScan {
-  return (limit, visit) => {
-    for (let left = limit; left > 0; left--) {
-      if (!walk.next()) return true;
-      visit(walk.key, checkedValue(file, walk, bucket));
-    }
-    return false;
-  };
-}
-
-function* fetches(file: string, pages: LmdbPages, bucket: BucketName): Generator<readonly Pair[], void, void> {
-  const walk = pages.walk(bucket);
+function* fetches(pages: LmdbPages, bucket: BucketName): Generator<readonly Pair[], void, void> {
+  const scan = scanRows(pages, bucket);
   let rows: Pair[] = [];
   let bytes = 0;
-  while (walk.next()) {
-    const value = checkedValue(file, walk, bucket);
-    rows.push({ key: walk.key, value });
+  const take = (key: Uint8Array, value: Uint8Array): void => {
+    rows.push({ key, value });
     bytes += value.length;
+  };
+  while (!scan(1, take)) {
     if (rows.length < FETCH_ROWS && bytes < FETCH_BYTES) continue;
     yield rows;
     rows = [];

@@ -1,6 +1,6 @@
 /**
  * The checksum behind every stored value. LMDB has none: a flipped bit comes back as a wrong value. The sum covers bucket, key and
- * value, so that a sound value under the wrong key is found too. What it cannot find is a row that has vanished.
+ * value, so that a sound value under the wrong key is found too. A row that has vanished is found by its bucket's digest.
  *
  *     stored = value | CRC-32 (as in gzip) of the value, seeded with the CRC-32C of the key, little-endian (4 bytes)
  *
@@ -8,7 +8,7 @@
  */
 import { crc32c } from "@quorate/base";
 import { crc32 } from "../node-crc32.ts";
-import { CHECKSUM_BYTES } from "./row-layout.ts";
+import { CHECKSUM_BYTES, KEY_BUCKET } from "./row-layout.ts";
 
 /** Bucket and key length seed the key's sum in turn, so that no byte can move between key and value. */
 function seedOf(bucket: number, key: Uint8Array): number {
@@ -17,6 +17,23 @@ function seedOf(bucket: number, key: Uint8Array): number {
 
 export function rowChecksum(bucket: number, key: Uint8Array, value: Uint8Array): number {
   return crc32(value, seedOf(bucket, key));
+}
+
+/**
+ * What a row adds to its bucket's digest. A revision's value never changes, so in bucket `key` the key identifies the row, and a compaction
+ * need not read what it removes. Elsewhere an older value of the same key must be told from the newest.
+ */
+export function rowHash(bucket: number, key: Uint8Array, value: Uint8Array): number {
+  return bucket === KEY_BUCKET ? seedOf(bucket, key) : rowChecksum(bucket, key, value);
+}
+
+/** Writes the checksum into the last four bytes of a stored value. Returns the row's `rowHash`. */
+export function sealRow(bucket: number, key: Uint8Array, stored: Uint8Array): number {
+  const end = stored.length - CHECKSUM_BYTES;
+  const seed = seedOf(bucket, key);
+  const sum = crc32(new Uint8Array(stored.buffer, stored.byteOffset, end), seed);
+  writeChecksum(stored, end, sum);
+  return bucket === KEY_BUCKET ? seed : sum;
 }
 
 export function writeChecksum(target: Uint8Array, at: number, sum: number): void {

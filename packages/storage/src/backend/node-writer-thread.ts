@@ -25,9 +25,13 @@ export class WriterThread {
   readonly whenOpen: Promise<BackendStats>;
   /** Settles when the thread has let go of the file. Never rejects. */
   readonly whenClosed: Promise<void>;
+  /** Whether all of the file has been verified. */
+  isVerified = false;
   readonly #file: string;
   readonly #worker: Worker;
   #settleOpen: { resolve: (stats: BackendStats) => void; reject: (error: StorageError) => void } | undefined;
+  #verified: Promise<void> | undefined;
+  #settleVerified: (() => void) | undefined;
   #hasFailed = false;
   #isClosing = false;
 
@@ -61,6 +65,16 @@ export class WriterThread {
     );
   }
 
+  /** Verifies the rest of an open file. Settles when that is done or the thread has ended; damage goes to `onFailure`. */
+  verify(restFactor: number): Promise<void> {
+    this.#verified ??= new Promise((resolve) => {
+      this.#settleVerified = resolve;
+      void this.whenClosed.then(resolve);
+      if (!this.#isClosing) this.#ask({ kind: "verify", restFactor });
+    });
+    return this.#verified;
+  }
+
   renamed(file: string): void {
     this.#ask({ kind: "renamed", file });
   }
@@ -74,7 +88,12 @@ export class WriterThread {
 
   #take(reply: BackendReply): void {
     switch (reply.kind) {
+      case "verified":
+        this.isVerified = true;
+        this.#settleVerified?.();
+        return;
       case "opened":
+        this.isVerified = reply.isVerified;
         this.#settleOpen?.resolve(reply.stats);
         this.#settleOpen = undefined;
         return;

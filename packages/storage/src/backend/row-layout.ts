@@ -8,3 +8,5 @@ export const CHECKSUM_BYTES = 4;
 export const BUCKET_NUMBER: Readonly<Record<BucketName, number>> = Object.fromEntries(
   BUCKETS.map((name, number) => [name, number]),
 ) as Record<BucketName, number>;
+
+export const KEY_BUCKET: number = BUCKET_NUMBER.key;

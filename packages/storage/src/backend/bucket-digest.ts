@@ -1,0 +1,66 @@
+/**
+ * The row count and digest that every commit stores for each bucket (format 3). A digest is a sum over the rows, so a change updates it
+ * without reading any other row. The records are rows of LMDB's main tree and as long as its tree records: earlier releases ignore them,
+ * and they are part of no bucket, hash or bbolt image.
+ *
+ *     "digest:BUCKET\0" -> format (4) | digest (4) | rows (8) | transaction (8) | zeros | CRC-32C (4)        little-endian
+ */
+import { type BucketName, bytesFromLatin1, crc32c } from "@quorate/base";
+import { TREE_BYTES } from "./lmdb-layout.ts";
+
+const FORMAT = 3;
+const SUM_AT = 4;
+const ROWS_AT = 8;
+const TRANSACTION_AT = 16;
+const CHECKSUM_AT = TREE_BYTES - 4;
+
+export class Digest {
+  rows: number;
+  /** A signed 32-bit integer. */
+  sum: number;
+
+  constructor(rows = 0, sum = 0) {
+    this.rows = rows;
+    this.sum = sum;
+  }
+
+  /** Adds (1) or removes (-1) the row with this `rowHash`. */
+  update(hash: number, sign: 1 | -1): void {
+    this.rows += sign;
+    this.sum = (this.sum + sign * mix(hash)) | 0;
+  }
+}
+
+/** CRCs are linear, so those of similar keys could cancel each other in a sum. */
+function mix(hash: number): number {
+  const first = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
+  const second = Math.imul(first ^ (first >>> 13), 0xc2b2ae35);
+  return second ^ (second >>> 16);
+}
+
+export function digestName(bucket: BucketName): string {
+  return `digest:${bucket}`;
+}
+
+export function digestKey(bucket: BucketName): Uint8Array {
+  return bytesFromLatin1(`${digestName(bucket)}\0`);
+}
+
+export function encodeDigest({ rows, sum }: Digest, transaction: bigint): Uint8Array {
+  const record = new Uint8Array(TREE_BYTES);
+  const view = new DataView(record.buffer);
+  view.setUint32(0, FORMAT, true);
+  view.setInt32(SUM_AT, sum, true);
+  view.setBigUint64(ROWS_AT, BigInt(rows), true);
+  view.setBigUint64(TRANSACTION_AT, transaction, true);
+  view.setUint32(CHECKSUM_AT, crc32c(record.subarray(0, CHECKSUM_AT)), true);
+  return record;
+}
+
+/** A record is stale if it does not describe the commit `transaction`: a release that keeps no digests has written since. */
+export function decodeDigest(record: Uint8Array, transaction: bigint): Digest | "stale" | "damaged" {
+  const view = new DataView(record.buffer, record.byteOffset, TREE_BYTES);
+  if (view.getUint32(CHECKSUM_AT, true) !== crc32c(record.subarray(0, CHECKSUM_AT))) return "damaged";
+  if (view.getUint32(0, true) !== FORMAT || view.getBigUint64(TRANSACTION_AT, true) !== transaction) return "stale";
+  return new Digest(Number(view.getBigUint64(ROWS_AT, true)), view.getInt32(SUM_AT, true));
+}

@@ -1,0 +1,77 @@
+/**
+ * Reads rows from checked pages instead of through LMDB, for a file that is not verified yet. It is slower, but damage is an error that
+ * names the file, never a crash. It holds no read transaction: LMDB reuses no page of a commit before the second one after it begins.
+ */
+import { closeSync, openSync, readSync } from "node:fs";
+import { type BucketName, compareBytes, equalBytes } from "@quorate/base";
+import type { ImageSource } from "../bbolt/source.ts";
+import { damagedFile } from "./damage-errors.ts";
+import { HEADER_AREA_BYTES, parseLmdbHeader } from "./lmdb-header.ts";
+import { LmdbPages } from "./lmdb-pages.ts";
+import type { RowCursor } from "./node-lmdb-reader.ts";
+import { checkedValue } from "./node-row-scan.ts";
+
+const CACHED_BRANCHES = 2_048;
+
+export class PageReader {
+  readonly #file: string;
+  readonly #fd: number;
+  readonly #source: ImageSource = { size: Number.POSITIVE_INFINITY, read: (at, length) => this.#read(at, length) };
+
+  constructor(file: string) {
+    this.#file = file;
+    this.#fd = openSync(file, "r");
+  }
+
+  /** The newest commit. No commit may be under way. */
+  view(): PageView {
+    return new PageView(this.#file, this.#source, this.#read(0, HEADER_AREA_BYTES));
+  }
+
+  close(): void {
+    closeSync(this.#fd);
+  }
+
+  #read(offset: number, length: number): Uint8Array {
+    const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+    return bytes.subarray(0, readSync(this.#fd, bytes, 0, length, offset));
+  }
+}
+
+/** One commit. Its methods throw StorageError `Corrupt`. */
+export class PageView {
+  readonly #open: () => LmdbPages;
+  #pages: LmdbPages | undefined;
+
+  constructor(file: string, source: ImageSource, start: Uint8Array) {
+    this.#open = () => {
+      const header = parseLmdbHeader(start);
+      if (typeof header === "string") throw damagedFile(file, header);
+      return new LmdbPages(file, source, header, { cachedBranches: CACHED_BRANCHES });
+    };
+  }
+
+  get(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
+    const row = this.rows(bucket, key, undefined).next();
+    if (row !== undefined && equalBytes(row.key, key)) return row.value;
+    // A damaged separator leads to the wrong leaf.
+    this.#pages?.walk(bucket, key).checkNeighbours();
+    return undefined;
+  }
+
+  rows(bucket: BucketName, from: Uint8Array, to: Uint8Array | undefined): RowCursor {
+    this.#pages ??= this.#open();
+    const { file } = this.#pages;
+    const walk = this.#pages.walk(bucket, from);
+    return {
+      next: () => {
+        if (!walk.next()) return undefined;
+        const { key } = walk;
+        // Before the comparison, because a damaged key could end the range early.
+        const value = checkedValue(file, bucket, key, walk.value());
+        return to !== undefined && compareBytes(key, to) >= 0 ? undefined : { key, value };
+      },
+      end: () => {},
+    };
+  }
+}

@@ -1,0 +1,160 @@
+/**
+ * Verifies a backend's file on the writer's thread. Before LMDB opens it: the free list, the small buckets, and the end of bucket `key`.
+ * The rest of that bucket is scanned in steps between commits. The writer reports its changes, so the scan needs no snapshot, which would
+ * keep free pages from being reused for as long as it takes.
+ */
+import { existsSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES } from "@quorate/base";
+import { type FileSource, openFileSource } from "../bbolt/node-file-source.ts";
+import { Digest } from "./bucket-digest.ts";
+import { successor } from "./image-content.ts";
+import { claimFreePages, PageClaims } from "./lmdb-free-list.ts";
+import { HEADER_PAGES } from "./lmdb-layout.ts";
+import { LmdbPages, type PagesOptions } from "./lmdb-pages.ts";
+import { MAX_KEY_BYTES, readHeader } from "./node-lmdb-file.ts";
+import { scanRows } from "./node-row-scan.ts";
+
+/** Bucket `key` is verified at once up to this size, which takes some milliseconds. */
+const VERIFY_AT_OPEN_BYTES = 4 * 1024 * 1024;
+const CACHED_BRANCHES = 64;
+/** Rows between two looks at the clock. */
+const STEP_ROWS = 8;
+const ABOVE_ALL_KEYS = new Uint8Array(MAX_KEY_BYTES + 1).fill(0xff);
+
+export type Verified = {
+  /** By bucket number. That of `key` is undefined if the file has none for its last commit, until `rest` has computed it. */
+  readonly digests: (Digest | undefined)[];
+  /** Undefined if everything is verified. */
+  readonly rest: KeyScan | undefined;
+};
+
+/** Makes the next open verify the whole file before it returns. */
+export function markSuspect(file: string): void {
+  try {
+    writeFileSync(suspectMarker(file), "");
+  } catch {
+    // The background scan of the next start finds the damage again.
+  }
+}
+
+function suspectMarker(file: string): string {
+  return `${file}.suspect`;
+}
+
+/** Verifies a file that nobody writes to. @throws StorageError `Corrupt` */
+export function verifyAtOpen(file: string): Verified {
+  const header = readHeader(file);
+  const source = openFileSource(file);
+  try {
+    const filePages = header.usedBytes / header.pageBytes;
+    const claims = new PageClaims(filePages);
+    const pages = new LmdbPages(file, source, header, { mayUse: (first, count) => claims.claim(first, count) });
+    claimFreePages(pages, claims);
+    const digests = BUCKETS.map((bucket) => (bucket === "key" ? pages.digest(bucket) : verifyBucket(pages, bucket)));
+    const keys = pages.tree("key").shape;
+    if (HEADER_PAGES + claims.claimed + keys.pages > filePages) throw pages.damaged("it counts more pages than it has");
+    if (keys.pages * header.pageBytes <= VERIFY_AT_OPEN_BYTES || existsSync(suspectMarker(file))) {
+      digests[BUCKETS.indexOf("key")] = verifyBucket(pages, "key");
+      rmSync(suspectMarker(file), { force: true });
+      return { digests, rest: undefined };
+    }
+    // The main tree is claimed already. A page that was written after this commit has come from the free list, as it should.
+    const rest = new KeyScan(
+      file,
+      (first, count, transaction, tree) =>
+        tree === "main" || transaction > header.transaction || claims.isUnclaimed(first, count),
+    );
+    return { digests, rest };
+  } finally {
+    source.close();
+  }
+}
+
+function verifyBucket(pages: LmdbPages, bucket: BucketName): Digest {
+  const digest = new Digest();
+  scanRows(pages, bucket, undefined, digest)(Number.POSITIVE_INFINITY, () => {});
+  return digest;
+}
+
+/** The scan of bucket `key`. Its methods throw StorageError `Corrupt`. */
+export class KeyScan {
+  readonly #file: string;
+  readonly #inode: bigint;
+  readonly #options: PagesOptions;
+  /** Of the rows up to `#last`, as they are now. */
+  readonly #scanned = new Digest();
+  #last: Uint8Array = EMPTY_BYTES;
+  /** The keys of the leaf that `beforeChange` checked last. */
+  #checked = { from: EMPTY_BYTES, to: EMPTY_BYTES };
+  #view: { readonly source: FileSource; readonly pages: LmdbPages } | undefined;
+
+  constructor(file: string, mayUse: NonNullable<PagesOptions["mayUse"]>) {
+    this.#file = file;
+    this.#inode = inodeOf(file);
+    this.#options = { mayUse, cachedBranches: CACHED_BRANCHES };
+    try {
+      // New revisions are appended here.
+      this.beforeChange(ABOVE_ALL_KEYS);
+    } finally {
+      this.release();
+    }
+  }
+
+  /** Checks the pages that LMDB will touch to change this key, unless the scan has passed them. */
+  beforeChange(key: Uint8Array): void {
+    if (this.#hasPassed(key)) return;
+    if (compareBytes(this.#checked.from, key) <= 0 && compareBytes(key, this.#checked.to) <= 0) return;
+    const to = this.#pages()?.walk("key", key).checkNeighbours() ?? EMPTY_BYTES;
+    this.#checked = { from: key.slice(), to };
+  }
+
+  /** A row was added (1) or removed (-1). */
+  changed(key: Uint8Array, hash: number, sign: 1 | -1): void {
+    if (this.#hasPassed(key)) this.#scanned.update(hash, sign);
+  }
+
+  /** Scans at least one row, and then until `isOver`. Returns the digest of the bucket after its last row. */
+  step(isOver: () => boolean): Digest | undefined {
+    try {
+      const pages = this.#pages();
+      if (pages === undefined) return undefined;
+      const scan = scanRows(pages, "key", successor(this.#last), this.#scanned);
+      const visit = (key: Uint8Array): void => {
+        this.#last = key;
+      };
+      while (!scan(STEP_ROWS, visit)) if (isOver()) return undefined;
+      pages.checkDigest("key", this.#scanned);
+      return this.#scanned;
+    } finally {
+      this.release();
+    }
+  }
+
+  /** Closes its view of the last commit. Call it after every commit. */
+  release(): void {
+    this.#view?.source.close();
+    this.#view = undefined;
+  }
+
+  #hasPassed(key: Uint8Array): boolean {
+    return compareBytes(key, this.#last) <= 0;
+  }
+
+  /** Undefined once defragmentation has put another file in its place. */
+  #pages(): LmdbPages | undefined {
+    if (this.#view !== undefined) return this.#view.pages;
+    const source = openFileSource(this.#file);
+    try {
+      const header = readHeader(this.#file);
+      if (inodeOf(this.#file) !== this.#inode) return undefined;
+      this.#view = { source, pages: new LmdbPages(this.#file, source, header, this.#options) };
+      return this.#view.pages;
+    } finally {
+      if (this.#view === undefined) source.close();
+    }
+  }
+}
+
+function inodeOf(file: string): bigint {
+  return statSync(file, { bigint: true }).ino;
+}
