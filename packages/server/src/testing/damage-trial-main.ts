@@ -1,4 +1,5 @@
 /** A process that runs a member on one damaged directory after another, and reports what became of each. Damage may crash it. */
+import { writeSync } from "node:fs";
 import { messageOf } from "@quorate/base";
 import { KVService } from "@quorate/proto";
 import { freePort } from "@quorate/testkit";
@@ -41,4 +42,9 @@ async function use(member: LabMember, { served }: Trial): Promise<Outcome | unde
 }
 
 process.on("message", (trial: Trial) => void run(trial).then((outcome) => process.send?.(outcome)));
+// As in the server, where a damaged row that a request reads ends the process with this message.
+process.on("uncaughtException", (error) => {
+  writeSync(process.stderr.fd, messageOf(error));
+  process.exit(1);
+});
 process.on("disconnect", () => process.exit(0));

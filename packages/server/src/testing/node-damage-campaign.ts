@@ -96,7 +96,7 @@ class TrialRunner {
       child.once("message", resolve);
       child.once("close", (code, signal) => {
         this.#child = undefined;
-        resolve({ kind: "crashed", message: `${signal ?? code} ${output}` });
+        resolve({ kind: code === 1 ? "stopped" : "crashed", message: `${signal ?? code} ${output}` });
       });
       child.send(trial);
     }).finally(() => {
