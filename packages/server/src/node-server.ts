@@ -219,6 +219,7 @@ class QuorateServer implements RunningServer {
       dir,
       first,
       forceNewCluster: options.forceNewCluster,
+      peerUrls: options.hasGivenPeerUrls ? textsOf(options.initialAdvertisePeerUrls) : undefined,
       keepSegments: options.maxWals,
       keepSnapshots: options.maxSnapshots,
       defragThresholdBytes: options.bootstrapDefragThresholdMegabytes * MEGABYTE,

@@ -79,6 +79,7 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
       enableGrpcGateway: values.isOn("enable-grpc-gateway"),
       enablePprof: values.isOn("enable-pprof") || log.value.level === "debug",
       forceNewCluster: values.isOn("force-new-cluster"),
+      hasGivenPeerUrls: values.isGiven("initial-advertise-peer-urls"),
       advertiseVersion: values.isGiven("advertise-version") ? values.text("advertise-version") : undefined,
     },
   };

@@ -105,6 +105,8 @@ export type Config = {
   readonly memoryLimitBytes?: number;
   readonly maxLearners: number;
   readonly forceNewCluster: boolean;
+  /** `initialAdvertisePeerUrls` were given, and are not the default. */
+  readonly hasGivenPeerUrls?: boolean;
   /** N.N.N, the version of etcd that this member claims to be; undefined: the one that its cluster speaks. */
   readonly advertiseVersion: string | undefined;
 };

@@ -115,6 +115,7 @@ describe("server/config/read-config, what is taken", () => {
         peerSkipClientSanVerification: false,
         maxLearners: 1,
         forceNewCluster: false,
+        hasGivenPeerUrls: false,
         advertiseVersion: undefined,
       },
     );
