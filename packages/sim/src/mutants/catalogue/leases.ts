@@ -10,6 +10,18 @@ const CLOCK_COUNTS_GAPS = {
   replace: "this.#nowMs += step;",
 } as const;
 
+/** A replaced leader stays in office for long, and impatient clients reach both it and its successor. */
+const TWO_LEADERS = {
+  only: ["refuse"],
+  favour: ["refuse"],
+  voters: 3,
+  durationMs: 30_000,
+  member: { tickMs: 50, electionTicks: 100, preVote: true },
+  workload: { profile: "leaseStorm", rate: 150, clients: 10, timeoutMs: 50 },
+  network: { minDelayMs: 0.25, meanDelayMs: 0.5, loss: 0 },
+  disk: { meanSyncMs: 1, maxSyncMs: 4 },
+} as const;
+
 const IS_CONFIRMED = "if (this.#confirmed.round > arrivedAfter && this.#confirmed.term === term) return go();";
 
 export const LEASE_MUTANTS: readonly Mutant[] = [
@@ -37,27 +49,18 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     module: "api/dist/lease/keeper.js",
     find: IS_CONFIRMED,
     replace: "if (arrivedAfter >= 0) return go();",
-    hint: { ...LEASES, favour: ["isolate", "partition", "pause"] },
+    hint: TWO_LEADERS,
   },
   {
     name: "renewed-on-a-recent-confirmation",
     bug: "Ours: a confirmation of leadership counted for a quarter of an election timeout, in which a leader whose port refused connections was replaced and answered for leases that its successor had revoked or granted.",
-    expects: "C7 dead lease, lease not found",
+    expects: "C7 dead lease, lease not found, time to live",
     module: "api/dist/lease/keeper.js",
     find: IS_CONFIRMED,
     replace: `const startedMs = server.now();
       if (startedMs - this.#confirmed.startedMs < server.limits.electionTimeoutMs / 4 && this.#confirmed.term === term) return go();`,
     also: [{ module: "api/dist/lease/keeper.js", find: "{ round, term }", replace: "{ round, term, startedMs }" }],
-    hint: {
-      only: ["refuse"],
-      favour: ["refuse"],
-      voters: 3,
-      durationMs: 30_000,
-      member: { tickMs: 50, electionTicks: 100, preVote: true },
-      workload: { profile: "leaseStorm", rate: 150, clients: 10, timeoutMs: 50 },
-      network: { minDelayMs: 0.25, meanDelayMs: 0.5, loss: 0 },
-      disk: { meanSyncMs: 1, maxSyncMs: 4 },
-    },
+    hint: TWO_LEADERS,
   },
   {
     name: "lease-renewed-on-an-old-clock",
