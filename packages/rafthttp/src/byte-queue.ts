@@ -10,6 +10,8 @@ const UINT64_BYTES = 8;
 
 export class ByteQueue {
   #chunks: Uint8Array[] = [];
+  /** The position of the first chunk. `shift` would take quadratic time for a frame in very many pieces. */
+  #head = 0;
   /** Bytes of the first chunk that were taken. */
   #start = 0;
   #length = 0;
@@ -36,7 +38,7 @@ export class ByteQueue {
   /** The next `count` bytes, which must have arrived. They may share memory with what was pushed. */
   take(count: number): Uint8Array {
     assert(count <= this.#length, "a frame is taken once it is complete");
-    const first = this.#chunks[0];
+    const first = this.#chunks[this.#head];
     if (first === undefined) return EMPTY_BYTES;
     const end = this.#start + count;
     if (end > first.length) return this.#gather(count);
@@ -47,7 +49,7 @@ export class ByteQueue {
 
   /** `take` for who decodes the bytes at once: the frames of one piece share a reader, and need no view. */
   takeReader(count: number): Reader {
-    const first = this.#chunks[0];
+    const first = this.#chunks[this.#head];
     if (first === undefined || this.#start + count > first.length) return new Reader(this.take(count));
     if (this.#reader.bytes !== first) this.#reader = new Reader(first);
     this.#reader.pos = this.#start;
@@ -59,14 +61,14 @@ export class ByteQueue {
   /** The next byte, which must have arrived. */
   takeByte(): number {
     assert(this.#length > 0, "a byte is taken once it is there");
-    const byte = this.#chunks[0]![this.#start]!;
+    const byte = this.#chunks[this.#head]![this.#start]!;
     this.#skip(1);
     return byte;
   }
 
   /** The next big-endian u64 as a number; Infinity where a number cannot hold it (no length may be that large). */
   takeUint64(): number {
-    const first = this.#chunks[0];
+    const first = this.#chunks[this.#head];
     const start = this.#start;
     let value = 0;
     if (first !== undefined && start + UINT64_BYTES <= first.length) {
@@ -85,7 +87,7 @@ export class ByteQueue {
   endRecording(): Uint8Array[] {
     const pieces = this.#recorded ?? [];
     this.#recorded = undefined;
-    if (this.#start > this.#recordedFrom) pieces.push(this.#chunks[0]!.subarray(this.#recordedFrom, this.#start));
+    if (this.#start > this.#recordedFrom) pieces.push(this.#chunks[this.#head]!.subarray(this.#recordedFrom, this.#start));
     return pieces;
   }
 
@@ -93,7 +95,7 @@ export class ByteQueue {
   #gather(count: number): Uint8Array {
     const out = new Uint8Array(count);
     for (let done = 0; done < count; ) {
-      const first = this.#chunks[0]!;
+      const first = this.#chunks[this.#head]!;
       const size = Math.min(first.length - this.#start, count - done);
       out.set(first.subarray(this.#start, this.#start + size), done);
       done += size;
@@ -106,8 +108,12 @@ export class ByteQueue {
   #skip(count: number): void {
     this.#start += count;
     this.#length -= count;
-    if (this.#start < this.#chunks[0]!.length) return;
-    const chunk = this.#chunks.shift()!;
+    if (this.#start < this.#chunks[this.#head]!.length) return;
+    const chunk = this.#chunks[this.#head++]!;
+    if (2 * this.#head >= this.#chunks.length) {
+      this.#chunks = this.#chunks.slice(this.#head);
+      this.#head = 0;
+    }
     this.#recorded?.push(chunk.subarray(this.#recordedFrom));
     this.#recordedFrom = 0;
     this.#start = 0;

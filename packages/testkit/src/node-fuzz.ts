@@ -19,12 +19,12 @@ export type FuzzTarget = {
 
 const QUICK_CASES = 1_000;
 const CASES_PER_STRETCH = 500;
-const SMALL_BYTES = 128 * 1024;
-const GROWTH = 8;
-/** Between linear (8) and quadratic (64), with a margin for caches and garbage collection. */
-const MAX_TIME_GROWTH = 32;
+const SMALL_BYTES = 256 * 1024;
+const GROWTH = 4;
+/** Between linear (4) and quadratic (16), with a margin for caches and garbage collection. */
+const MAX_TIME_GROWTH = 9;
 /** Shorter times are noise. */
-const MIN_MEASURED_MS = 50;
+const MIN_MEASURED_MS = 25;
 const TIMINGS = 3;
 /** Two bytes of input may stand for a message with all its fields. The constant covers compiled code and pooled buffers. */
 const MAX_MEMORY_PER_BYTE = 400;
@@ -53,13 +53,17 @@ function shapesOf(prng: Prng, { samples, shapes = [] }: FuzzTarget, cases: numbe
   return [...shapes, ...stretched];
 }
 
+/** Fails only if each of two steps in size is too slow: a single step also is where garbage starts to reach the old heap. */
 function checkTime(target: FuzzTarget, shape: (size: number) => Uint8Array): void {
-  const [small, large] = [shape(SMALL_BYTES), shape(GROWTH * SMALL_BYTES)];
+  const large = shape(SMALL_BYTES * GROWTH);
   if (run(target, large) < MIN_MEASURED_MS) return;
   const best = (input: Uint8Array): number => Math.min(...Array.from({ length: TIMINGS }, () => run(target, input)));
-  const [smallMs, largeMs] = [best(small), best(large)];
-  if (largeMs < MIN_MEASURED_MS || largeMs <= MAX_TIME_GROWTH * smallMs) return;
-  throw new Error(`${smallMs} ms for ${small.length} bytes, but ${largeMs} ms for ${describe(large)}`);
+  const times = [best(shape(SMALL_BYTES)), best(large)];
+  if (times[1]! <= MAX_TIME_GROWTH * times[0]!) return;
+  const largest = shape(SMALL_BYTES * GROWTH * GROWTH);
+  times.push(best(largest));
+  if (times[2]! <= MAX_TIME_GROWTH * times[1]!) return;
+  throw new Error(`inputs that grow ${GROWTH} times each took ${times.join(", ")} ms; the last had ${describe(largest)}`);
 }
 
 /** Returns the milliseconds of CPU time that the input took. */
