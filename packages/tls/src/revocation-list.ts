@@ -21,9 +21,9 @@ const DIRECTORY_NAME = 0xa4;
 export function revokedSerials(text: string): RevokedSerials {
   const blocks = blocksIn(text).filter(({ kind }) => kind === PEM_KIND);
   if (isCutShort(text)) throw new Error("is cut short: a block in it has no end");
-  const lists = blocks.length > 0 ? blocks.map(({ base64 }) => bytesOf(atob(base64))) : [bytesOf(text)];
   const issuers = new Map<string, Issuer[]>();
   try {
+    const lists = blocks.length > 0 ? blocks.map(({ base64 }) => bytesOf(atob(base64))) : [bytesOf(text)];
     for (const { serial, issuer } of lists.flatMap(entriesOf)) {
       const known = issuers.get(serial);
       if (known === undefined) issuers.set(serial, [issuer]);
