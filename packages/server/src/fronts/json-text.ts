@@ -4,6 +4,7 @@ import { encodeBase64, encodedSize } from "../http/node-base64.ts";
 import { bytesOf } from "./long-text.ts";
 
 const FIRST_BYTES = 512;
+const MIN_USED_SHARE = 0.875;
 const QUOTE = 0x22;
 
 export class JsonText {
@@ -49,7 +50,9 @@ export class JsonText {
 
   /** All that was written since the last time. */
   take(): Uint8Array {
-    const taken = this.#bytes.subarray(0, this.#length);
+    // A view keeps the whole array alive, but only its length counts against the limits of unsent responses.
+    const isWasteful = this.#bytes.length > FIRST_BYTES && this.#length < MIN_USED_SHARE * this.#bytes.length;
+    const taken = isWasteful ? this.#bytes.slice(0, this.#length) : this.#bytes.subarray(0, this.#length);
     this.#bytes = EMPTY_BYTES;
     this.#length = 0;
     return taken;

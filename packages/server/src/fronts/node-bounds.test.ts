@@ -85,8 +85,7 @@ for (const { name, requests, open } of FRONTS) {
     it("bounds many unread responses of medium size", async (t) => {
       const { lab, holdsAtMost } = await start(t);
       open(t, lab.port).send(requests.list("medium"), 3_000);
-      // 64 MiB of responses, and a buffer of JSON may be twice as long as its text.
-      await holdsAtMost(2 * 64 + 10);
+      await holdsAtMost(BOUND_MIB);
     });
 
     it("answers every read that had to wait", async (t) => {
