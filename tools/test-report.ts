@@ -1,4 +1,5 @@
 /** Turns the events of node's test runner into what a person reads: a line a suite, skips, failures in full, totals. */
+import { inspect } from "node:util";
 
 /** What a test event tells; the part of node's event type that is used here. */
 export type TestEvent = {
@@ -93,8 +94,8 @@ function isFile(event: TestEvent): boolean {
 
 /** The error and what caused it, down to the first one: a seed is told around the failure that it leads to. */
 function describeCause(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  const text = error.stack ?? error.message;
+  if (!(error instanceof Error)) return inspect(error);
+  const text = typeof error.stack === "string" ? error.stack : inspect(error);
   return error.cause === undefined ? text : `${text}\ncaused by: ${describeCause(error.cause)}`;
 }
 
