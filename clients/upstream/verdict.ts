@@ -8,9 +8,10 @@ const COMMANDS = /^Test(?:CtlV3|V3Curl)/;
 export const PASSED_BY_UPSTREAM: readonly string[] = [
   "TestV3CurlAuth",
   "TestV3CurlAuthClientTLSCertAuth",
+  "TestV3CurlMaintenanceHash",
+  "TestV3CurlMaintenanceHashKV",
   "TestV3CurlProclaimMissiongLeaderKeyNoTLS",
   "TestV3CurlResignMissiongLeaderKeyNoTLS",
-  "TestV3CurlTxn",
 ];
 const WANTED_OF_THE_REST = 0.95;
 

@@ -87,7 +87,8 @@ export class ByteQueue {
   endRecording(): Uint8Array[] {
     const pieces = this.#recorded ?? [];
     this.#recorded = undefined;
-    if (this.#start > this.#recordedFrom) pieces.push(this.#chunks[this.#head]!.subarray(this.#recordedFrom, this.#start));
+    if (this.#start > this.#recordedFrom)
+      pieces.push(this.#chunks[this.#head]!.subarray(this.#recordedFrom, this.#start));
     return pieces;
   }
 

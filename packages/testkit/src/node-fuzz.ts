@@ -63,7 +63,9 @@ function checkTime(target: FuzzTarget, shape: (size: number) => Uint8Array): voi
   const largest = shape(SMALL_BYTES * GROWTH * GROWTH);
   times.push(best(largest));
   if (times[2]! <= MAX_TIME_GROWTH * times[1]!) return;
-  throw new Error(`inputs that grow ${GROWTH} times each took ${times.join(", ")} ms; the last had ${describe(largest)}`);
+  throw new Error(
+    `inputs that grow ${GROWTH} times each took ${times.join(", ")} ms; the last had ${describe(largest)}`,
+  );
 }
 
 /** Returns the milliseconds of CPU time that the input took. */

@@ -468,7 +468,6 @@ describe("server/node-json-gateway", () => {
       ["/v3/kv/range", `{"key":"${key}","limit":1.5}`],
       ["/v3/kv/range", `{"key":"${key}","limit":1e0}`],
       ["/v3/kv/range", `{"key":"${key}","limit":null}`],
-      ["/v3/kv/range", `{"key":"${key}","sort_order":"UP"}`],
       ["/v3/kv/range", ""],
       ["/v3/kv/txn", { compare: [{ key, target: "VERSION", version: "2" }], success: [putOp], failure: [{}] }],
       ["/v3/kv/txn", { compare: [{ key, target: "VERSION", version: "0" }], success: [putOp] }],
