@@ -428,17 +428,18 @@ class QuorateServer implements RunningServer {
   }
 
   /**
-   * Transfers leadership first, so that clients whose streams end find a leader at the next member. Then takes no more calls, and lets the
-   * open ones finish.
+   * Takes no more calls at once. Streams end only after leadership is transferred, so that their clients find a leader at the next member.
+   * Other open calls finish.
    */
   async #leave({ handsOver, graceMs }: Farewell): Promise<void> {
     clearInterval(this.#readyTimer);
     this.#corruptionWatch?.stop();
+    const closed = this.#ports.closeForClients(graceMs);
     // A member that fails during the transfer never reports its end.
     if (handsOver) await Promise.race([this.#member?.handOver(), after(graceMs, undefined, { ref: false })]);
     clearInterval(this.#pollTimer);
     this.#services?.stop();
-    await this.#ports.closeForClients(graceMs);
+    await closed;
   }
 
   /** From the outside in. Data that cannot be closed, because its directory is gone, keeps no port open. */
