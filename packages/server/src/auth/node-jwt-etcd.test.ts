@@ -134,7 +134,10 @@ describe("server/auth/jwt, beside an etcd", { skip: skipWithoutEtcd() }, () => {
       }),
     );
     assert.equal(theirs[0], "");
-    assert.deepEqual(ours, theirs);
+    // Status needs only a login, as in later releases of etcd; 3.5.30 serves it to root alone.
+    const status = `alice ${MaintenanceService.status.path}: `;
+    const expected = theirs.map((answer) => (answer.startsWith(status) ? status : answer));
+    assert.deepEqual(ours, expected);
   });
 
   for (const [signMethod, privateKey] of Object.entries(KEYS)) {
