@@ -120,6 +120,7 @@ export function raftConfig(options: MemberOptions, storage: MemoryStorage, appli
     maxInflightBytes: MAX_INFLIGHT_BYTES,
     maxUncommittedEntriesSize: MAX_UNCOMMITTED_BYTES,
     checkQuorum: true,
+    commitInVoteRequests: true,
     preVote: options.preVote,
     random: options.random,
     ...(options.logger === undefined ? {} : { logger: options.logger }),

@@ -80,6 +80,7 @@ describe("raft/config", () => {
       checkQuorum: false,
       preVote: false,
       readOnlyOption: "safe",
+      commitInVoteRequests: false,
       disableProposalForwarding: false,
       disableConfChangeValidation: false,
       stepDownOnRemoval: false,

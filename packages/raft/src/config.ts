@@ -50,6 +50,11 @@ export type Config = {
   readonly logger?: Logger;
   /** Randomizes election timeouts. Default: a generator seeded with the id. */
   readonly random?: Random;
+  /**
+   * Vote requests carry the commit index, which etcd ignores. Without it, a learner that has missed its promotion and has a longer log than
+   * the candidates neither votes for them nor campaigns, and a group that needs its vote never elects a leader.
+   */
+  readonly commitInVoteRequests?: boolean;
   /** Followers drop proposals instead of forwarding them. */
   readonly disableProposalForwarding?: boolean;
   /** The leader takes configuration changes unchecked; for applications that check them themselves. */
@@ -93,6 +98,7 @@ export function resolveConfig(config: Config): ResolvedConfig {
     readOnlyOption: config.readOnlyOption ?? "safe",
     logger: config.logger ?? silentLogger,
     random: config.random ?? new Prng(`raft:${config.id}`),
+    commitInVoteRequests: config.commitInVoteRequests ?? false,
     disableProposalForwarding: config.disableProposalForwarding ?? false,
     disableConfChangeValidation: config.disableConfChangeValidation ?? false,
     stepDownOnRemoval: config.stepDownOnRemoval ?? false,

@@ -4,7 +4,7 @@ import { send } from "./outbox.ts";
 import { isLeader, promotable, type Raft, x } from "./raft.ts";
 import { becomeCandidate, becomePreCandidate } from "./roles.ts";
 import type { Tally } from "./tracker/tracker.ts";
-import type { CampaignType, EntryId, NodeId } from "./types.ts";
+import { type CampaignType, type EntryId, type NodeId, StateType } from "./types.ts";
 
 /** Marks the vote requests of a leadership transfer, which ignore the leader lease. ASCII `CampaignTransfer`. */
 const CAMPAIGN_TRANSFER_CONTEXT: Uint8Array = Uint8Array.from("CampaignTransfer", (c) => c.charCodeAt(0));
@@ -39,6 +39,7 @@ export function campaign(r: Raft, type: CampaignType): void {
   const term = isPreVote ? r.term + 1 : r.term;
   const request = isPreVote ? MessageType.MsgPreVote : MessageType.MsgVote;
   const last = r.log.lastEntryId();
+  const commit = r.config.commitInVoteRequests ? r.log.committed : 0;
   for (const id of r.tracker.config.voters.ids()) {
     if (id === r.id) {
       // The vote for itself counts once it is durable, like everybody's.
@@ -49,7 +50,7 @@ export function campaign(r: Raft, type: CampaignType): void {
       `${x(r.id)} [logterm: ${last.term}, index: ${last.index}] sent ${messageTypeName(request)} request to ${x(id)} at term ${r.term}`,
     );
     const context = type === "transfer" ? CAMPAIGN_TRANSFER_CONTEXT : undefined;
-    send(r, newMessage({ type: request, to: id, term, index: last.index, logTerm: last.term, context }));
+    send(r, newMessage({ type: request, to: id, term, index: last.index, logTerm: last.term, commit, context }));
   }
 }
 
@@ -80,7 +81,14 @@ export function handleVoteRequest(r: Raft, m: Message): void {
     }
     return;
   }
+  learnCommit(r, m);
   rejectVote(r, m);
+}
+
+/** A member that may not campaign learns from a candidate what is committed, which may be its promotion. The logs agree up to a matching entry. */
+function learnCommit(r: Raft, { index, logTerm, commit }: Message): void {
+  if (r.state !== StateType.Follower || promotable(r)) return;
+  if (r.log.matchTerm({ index, term: logTerm })) r.log.commitTo(Math.min(commit, index));
 }
 
 /** Rejects at this member's own term, so that the candidate learns of it. */
