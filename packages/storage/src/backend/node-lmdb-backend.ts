@@ -233,13 +233,21 @@ class LmdbBackend implements HostBackend {
   /** Settles once the commits that its host makes hold every change of now. @throws StorageError where there is no backend any more */
   async flushed(): Promise<void> {
     this.#check();
-    const wanted = this.#commits + (this.#bufferedChanges > 0 ? 1 : 0);
+    await this.#untilFinished(this.#commits + (this.#bufferedChanges > 0 ? 1 : 0));
+    if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  /** Resolves when the commit under way, if any, has finished or failed. */
+  commitFinished(): Promise<void> {
+    return this.#untilFinished(this.#commits);
+  }
+
+  async #untilFinished(wanted: number): Promise<void> {
     while (this.#failure === undefined && this.finishedCommits < wanted) {
       await new Promise<void>((resolve) => {
         this.#wakeIdle.push(resolve);
       });
     }
-    if (this.#failure !== undefined) throw this.#failure;
   }
 
   /** @throws StorageError `SnapshotExpired` where too many are open. */
