@@ -60,8 +60,9 @@ describe("server/process-damage", () => {
   it("names a limit on address space, and starts with a quota that fits", { skip: !isLinux }, async (t) => {
     const { member } = await stoppedMember(t, limitedTo(6_000_000));
     await assertRefused(member, [], /db\.lmdb cannot be opened.*ulimit -v.*--quota-backend-bytes/);
-    const tight = new LabMember(member.place, "spawned", [...limitedTo(1_500_000), process.execPath, SERVER_MAIN]);
-    await assertRefused(tight, [], /limited to 1464 MiB/);
+    // Too little for the threads. With much less, Node 24 aborts before it has loaded the program.
+    const tight = new LabMember(member.place, "spawned", [...limitedTo(2_500_000), process.execPath, SERVER_MAIN]);
+    await assertRefused(tight, [], /limited to 2441 MiB/);
     await assertServes(member, ["--quota-backend-bytes=100000000"]);
   });
 
