@@ -32,6 +32,8 @@ const OTHER_METRICS: ReadonlySet<string> = new Set([
   "etcd_debugging_store_writes_total",
   "etcd_server_apply_duration_seconds",
   "etcd_server_feature_enabled",
+  "etcd_server_range_duration_seconds",
+  "etcd_server_request_duration_seconds",
 ]);
 
 /** What "-w protobuf" prints, by command. */
