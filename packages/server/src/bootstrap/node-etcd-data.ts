@@ -20,7 +20,6 @@ import {
   makeBackendOf,
   openFileSource,
   openImageSink,
-  PinnedPages,
   type Restored,
   readStoredLog,
 } from "@quorate/storage";
@@ -66,7 +65,8 @@ export function findEtcdBackend(
     if (!hasWal(createNodeDisk(), dir)) return etcd;
     const log = readStoredLog(dir);
     checkFits(etcd, log);
-    return supersedes(etcd.applied, positionIn(ours), log) ? etcd : undefined;
+    // It may be behind our backend, as after a crash, if the log has the rest.
+    return etcd.applied.index >= (log.snapshot?.metadata.index ?? 0) ? etcd : undefined;
   } catch (error) {
     passedOver(error);
     return undefined;
@@ -85,18 +85,6 @@ function isNewWork(path: string, ours: string): boolean {
 
 function importNoteOf(backend: string): string {
   return join(dirname(backend), IMPORTED_TXID_NAME);
-}
-
-function positionIn(backend: string): AppliedPosition {
-  const pages = new PinnedPages(backend, undefined);
-  void pages.close();
-  return pages.applied;
-}
-
-/** At the same index a tool has changed the file. An older one counts only if etcd has rewritten the log, as with --force-new-cluster. */
-function supersedes(etcd: AppliedPosition, ours: AppliedPosition, log: Log): boolean {
-  if (etcd.index < (log.snapshot?.metadata.index ?? 0)) return false;
-  return etcd.index >= ours.index || positionMismatch(ours, log) !== undefined;
 }
 
 /** Reads the log too, before a start repairs that: what does not fit is refused while the directory is as it was. */
