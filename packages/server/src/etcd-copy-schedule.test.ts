@@ -28,6 +28,14 @@ describe("server/etcd-copy-schedule", () => {
     assert.deepEqual(copiesOf(MIB, 100).slice(0, 3), [0, 500, 1_000]);
   });
 
+  it("pauses longer only after two slow copies of a small database", () => {
+    const schedule = new CopySchedule(0);
+    schedule.copied(MIB, 0, 100);
+    assert.equal(schedule.dueMs(MIB), 600);
+    schedule.copied(MIB, 600, 700);
+    assert.equal(schedule.dueMs(MIB), 2_700);
+  });
+
   it("copies a larger one two seconds after its last commit", () => {
     assert.deepEqual(
       copiesOf(2 * MIB, 10_000),

@@ -19,6 +19,7 @@ export class CopySchedule {
   #committedMs: number;
   #endedMs: number;
   #tookMs = 0;
+  #tookBeforeMs = 0;
   /** When the token bucket is full again. */
   #refilledMs: number;
 
@@ -35,6 +36,7 @@ export class CopySchedule {
   /** Records an attempt, successful or not. */
   copied(bytes: number, startedMs: number, endedMs: number): void {
     this.#endedMs = endedMs;
+    this.#tookBeforeMs = this.#tookMs;
     this.#tookMs = endedMs - startedMs;
     const emptyMs = endedMs + IDLE_BURST_BYTES / IDLE_BYTES_PER_MS;
     this.#refilledMs = Math.min(Math.max(this.#refilledMs, endedMs) + bytes / IDLE_BYTES_PER_MS, emptyMs);
@@ -43,7 +45,9 @@ export class CopySchedule {
   /** When an outdated copy is to be replaced by one of `bytes`. */
   dueMs(bytes: number): number {
     if (bytes <= SMALL_COPY_BYTES) {
-      const pauseMs = Math.max(MIN_SMALL_PAUSE_MS, this.#tookMs * SMALL_PAUSE_FACTOR);
+      // One slow copy, such as the first of a process, does not mean a slow disk.
+      const tookMs = Math.min(this.#tookMs, this.#tookBeforeMs);
+      const pauseMs = Math.max(MIN_SMALL_PAUSE_MS, tookMs * SMALL_PAUSE_FACTOR);
       return this.#endedMs + Math.min(pauseMs, MAX_SMALL_PAUSE_MS);
     }
     const busyMs = this.#endedMs + Math.max(MIN_BUSY_PAUSE_MS, this.#tookMs * BUSY_PAUSE_FACTOR);
