@@ -55,7 +55,7 @@ export class EtcdCopy {
     await this.#underWay;
     const { backend, hasRoom } = this.#deps;
     if (hasRoom())
-      await Promise.race([backend().commitFinished(), delay(MAX_COMMIT_WAIT_MS, undefined, { ref: false })]);
+      await Promise.race([backend().commitsFinished(), delay(MAX_COMMIT_WAIT_MS, undefined, { ref: false })]);
     if (this.#wanted !== this.#written) await this.#renew();
   }
 

@@ -233,21 +233,17 @@ class LmdbBackend implements HostBackend {
   /** Settles once the commits that its host makes hold every change of now. @throws StorageError where there is no backend any more */
   async flushed(): Promise<void> {
     this.#check();
-    await this.#untilFinished(this.#commits + (this.#bufferedChanges > 0 ? 1 : 0));
+    await this.commitsFinished(this.#commits + (this.#bufferedChanges > 0 ? 1 : 0));
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** Resolves when the commit under way, if any, has finished or failed. */
-  commitFinished(): Promise<void> {
-    return this.#untilFinished(this.#commits);
+  /** Resolves when so many commits have finished, by default all that were started, or when one has failed. */
+  async commitsFinished(count: number = this.#commits): Promise<void> {
+    while (this.#failure === undefined && this.finishedCommits < count) await this.#nextIdle();
   }
 
-  async #untilFinished(wanted: number): Promise<void> {
-    while (this.#failure === undefined && this.finishedCommits < wanted) {
-      await new Promise<void>((resolve) => {
-        this.#wakeIdle.push(resolve);
-      });
-    }
+  #nextIdle(): Promise<void> {
+    return new Promise((resolve) => void this.#wakeIdle.push(resolve));
   }
 
   /** @throws StorageError `SnapshotExpired` where too many are open. */
@@ -403,11 +399,8 @@ class LmdbBackend implements HostBackend {
   /** Holds commits back until `#release`; settles when none is at the writer. @throws StorageError where there is no backend any more */
   async #hold(): Promise<void> {
     this.#holds++;
-    while (this.#failure === undefined && this.#underWay !== undefined && this.#heldBack === undefined) {
-      await new Promise<void>((resolve) => {
-        this.#wakeIdle.push(resolve);
-      });
-    }
+    while (this.#failure === undefined && this.#underWay !== undefined && this.#heldBack === undefined)
+      await this.#nextIdle();
     if (this.#failure === undefined) return;
     this.#release();
     throw this.#failure;
@@ -487,10 +480,8 @@ class LmdbBackend implements HostBackend {
 
   #checkKey(bucket: BucketName, key: Uint8Array): void {
     if (key.length > 0 && key.length <= MAX_KEY_BYTES) return;
-    throw this.#error(
-      "IoFailed",
-      `a key of bucket "${bucket}" has ${key.length} bytes; 1 to ${MAX_KEY_BYTES} are possible`,
-    );
+    const problem = `a key of bucket "${bucket}" has ${key.length} bytes; 1 to ${MAX_KEY_BYTES} are possible`;
+    throw this.#error("IoFailed", problem);
   }
 
   #fail(error: StorageError): void {
