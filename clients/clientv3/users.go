@@ -88,7 +88,9 @@ func usersAndRoles(l *lab) any {
 
 // expiredToken lets the servers' own clock say when the token of an idle client is gone: with a lease that is longer than its life.
 func expiredToken(l *lab) any {
-	root, writer := l.open(as("root")), l.open(as("writer"))
+	// Another member of etcd may not have applied the login yet, and a watch does not retry.
+	oneMember := func(config *clientv3.Config) { config.Endpoints = l.endpoints[:1] }
+	root, writer := l.open(as("root"), oneMember), l.open(as("writer"))
 	watch := root.Watch(l.ctx, "users/clock", clientv3.WithFilterPut(), clientv3.WithCreatedNotify())
 	<-watch
 	_, err := writer.Put(l.ctx, "users/b", "1")
