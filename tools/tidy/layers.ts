@@ -27,7 +27,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   rafthttp: ["base", "proto", "tls"],
   grpc: ["base", "tls"],
   api: ["base", "proto", "mvcc", "machine", "member", "host"],
-  control: ["base", "host"],
+  control: ["base", "proto", "raft", "host"],
   testkit: ["base", "proto", "raft", "tls", "rafthttp"],
   server: [
     "base",

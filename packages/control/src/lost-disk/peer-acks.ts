@@ -1,0 +1,166 @@
+/**
+ * Detects a log that has gone backwards. A member's disk must keep its votes, the entries that it acknowledged and
+ * what it committed as the leader. A member whose disk was wiped or replaced by an old copy has lost some of that, and
+ * could help to elect a leader that lacks acknowledged writes. So every running member tracks what it has received
+ * from each peer, and a starting member compares those reports with its own log.
+ */
+import { idFromHex, idToHex } from "@quorate/base";
+import { type Message, MessageType } from "@quorate/proto";
+import type { Storage as RaftStorage } from "@quorate/raft";
+
+/** Peer endpoint that returns the report on the member whose hex id follows. etcd has no endpoint of this name. */
+export const PROGRESS_REPORT_PATH = "/quorate/promises/";
+
+/** Senders beyond this number are not tracked. */
+const MAX_PEERS = 1_000;
+
+/** What a member has received from one peer. A term of zero means nothing yet. */
+type PeerAcks = {
+  /** The peer's latest vote. */
+  voteTerm: number;
+  vote: bigint;
+  /** The peer's latest acknowledgement of entries, which are therefore on its disk. */
+  acknowledgedTerm: number;
+  acknowledgedIndex: number;
+  /** The highest commit index that the peer sent as the leader. The quorum need not have included its own disk. */
+  ledCommit: number;
+};
+
+/** The response to a starting member: what was received from it, and two facts about the responder's own log. */
+export type PeerProgressReport = Readonly<PeerAcks> & {
+  readonly lastIndex: number;
+  /** The responder's log starts after a snapshot that was restored from a file. */
+  readonly isRestored: boolean;
+};
+
+export type LogBounds = Pick<RaftStorage, "firstIndex" | "lastIndex" | "term">;
+
+/** A member's state according to its own disk. */
+export type LogPosition = {
+  readonly id: bigint;
+  readonly term: number;
+  readonly vote: bigint;
+  readonly lastIndex: number;
+  readonly voters: readonly bigint[];
+};
+
+const NO_ACKS: Readonly<PeerAcks> = { voteTerm: 0, vote: 0n, acknowledgedTerm: 0, acknowledgedIndex: 0, ledCommit: 0 };
+
+/** Tracks, in memory, the votes, acknowledgements and commit indexes that peers have sent to this member. */
+export class PeerAckTracker {
+  readonly #peers = new Map<bigint, PeerAcks>();
+  readonly #log: LogBounds;
+
+  /** @param log This member's own durable log. */
+  constructor(log: LogBounds) {
+    this.#log = log;
+  }
+
+  reportOn(id: bigint): PeerProgressReport {
+    const acks = this.#peers.get(id) ?? NO_ACKS;
+    return { ...acks, lastIndex: this.#log.lastIndex(), isRestored: isRestored(this.#log) };
+  }
+
+  /** Records a received message. Except for a leader's commit index, all of this is durable before it is sent. */
+  note({ type, from, to, term, index, commit, reject }: Message): void {
+    switch (type) {
+      case MessageType.MsgVote:
+        return this.#noteVote(from, term, from);
+      case MessageType.MsgVoteResp:
+        return reject ? undefined : this.#noteVote(from, term, to);
+      case MessageType.MsgAppResp: {
+        const acks = reject ? undefined : this.#acksOf(from);
+        if (acks === undefined || term < acks.acknowledgedTerm) return;
+        acks.acknowledgedIndex = term > acks.acknowledgedTerm ? index : Math.max(index, acks.acknowledgedIndex);
+        acks.acknowledgedTerm = term;
+        return;
+      }
+      case MessageType.MsgApp:
+      case MessageType.MsgHeartbeat: {
+        const acks = this.#acksOf(from);
+        if (acks !== undefined && commit > acks.ledCommit) acks.ledCommit = commit;
+        return;
+      }
+      default:
+    }
+  }
+
+  #noteVote(from: bigint, term: number, vote: bigint): void {
+    const acks = this.#acksOf(from);
+    if (acks === undefined || term <= acks.voteTerm) return;
+    acks.voteTerm = term;
+    acks.vote = vote;
+  }
+
+  #acksOf(id: bigint): PeerAcks | undefined {
+    const known = this.#peers.get(id);
+    if (known !== undefined || this.#peers.size >= MAX_PEERS) return known;
+    const created = { ...NO_ACKS };
+    this.#peers.set(id, created);
+    return created;
+  }
+}
+
+/** Term 1 has no leader, so a snapshot in that term can only come from a restore. */
+export function isRestored(log: LogBounds): boolean {
+  const snapshotIndex = log.firstIndex() - 1;
+  return snapshotIndex > 0 && log.term(snapshotIndex) === 1;
+}
+
+/**
+ * Describes what the member's disk has lost, or returns undefined if it has everything that the peers know of. An
+ * intact disk always passes, because everything compared here was durable before it was sent.
+ *
+ * @param reports By the id of the peer that responded.
+ */
+export function checkLogRegression(
+  own: LogPosition,
+  reports: ReadonlyMap<bigint, PeerProgressReport>,
+): string | undefined {
+  const logEnd = `its log ends at ${own.lastIndex}`;
+  let committed = 0;
+  for (const [id, { voteTerm, vote, acknowledgedTerm, acknowledgedIndex, ledCommit }] of reports) {
+    const peer = `member ${idToHex(id)}`;
+    if (voteTerm > own.term || (voteTerm === own.term && voteTerm > 0 && vote !== own.vote)) {
+      return `${peer} knows its vote in term ${voteTerm}, its log does not`;
+    }
+    if (acknowledgedTerm > own.term || (acknowledgedTerm === own.term && acknowledgedIndex > own.lastIndex)) {
+      return `${peer} was told that it had stored entry ${acknowledgedIndex} in term ${acknowledgedTerm}, and ${logEnd}`;
+    }
+    committed = Math.max(committed, ledCommit);
+  }
+  if (committed <= own.lastIndex) return undefined;
+  // A leader can commit entries before its own disk has them, but only if a quorum of the other voters has them.
+  const holders = own.voters.filter((id) => id !== own.id && (reports.get(id)?.lastIndex ?? committed) >= committed);
+  if (holders.length > own.voters.length / 2) return undefined;
+  return `as the leader it had committed entry ${committed}, and ${logEnd}`;
+}
+
+export function formatProgressReport(report: PeerProgressReport): string {
+  return `${JSON.stringify({ ...report, vote: idToHex(report.vote) })}\n`;
+}
+
+/** Returns undefined if the text is not a report. */
+export function parseProgressReport(json: string): PeerProgressReport | undefined {
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(json);
+  } catch {
+    return undefined;
+  }
+  if (typeof parsed !== "object" || parsed === null) return undefined;
+  const fields = parsed as Readonly<Record<string, unknown>>;
+  const numberAt = (name: keyof PeerProgressReport): number =>
+    Number.isSafeInteger(fields[name]) ? Number(fields[name]) : 0;
+  const vote = idFromHex(String(fields["vote"]));
+  if (vote === undefined) return undefined;
+  return {
+    vote,
+    voteTerm: numberAt("voteTerm"),
+    acknowledgedTerm: numberAt("acknowledgedTerm"),
+    acknowledgedIndex: numberAt("acknowledgedIndex"),
+    ledCommit: numberAt("ledCommit"),
+    lastIndex: numberAt("lastIndex"),
+    isRestored: fields["isRestored"] === true,
+  };
+}

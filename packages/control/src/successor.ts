@@ -1,0 +1,20 @@
+/** Chooses the member to which a stopping leader transfers leadership. */
+
+/** The part of raft's `Status` that the choice needs. `progress` is empty unless the member is the leader. */
+export type LeaderProgress = {
+  readonly id: bigint;
+  readonly progress: ReadonlyMap<bigint, { readonly match: number; readonly isLearner: boolean }>;
+};
+
+/** Returns the connected voters, longest log first: a voter that has the whole log can campaign at once. */
+export function rankSuccessors(status: LeaderProgress, isConnected: (id: bigint) => boolean): bigint[] {
+  return [...status.progress]
+    .filter(([id, { isLearner }]) => id !== status.id && !isLearner && isConnected(id))
+    .sort(([, a], [, b]) => b.match - a.match)
+    .map(([id]) => id);
+}
+
+/** Returns the connected voter with the longest log, or undefined if there is none or this member is not the leader. */
+export function chooseSuccessor(status: LeaderProgress, isConnected: (id: bigint) => boolean): bigint | undefined {
+  return rankSuccessors(status, isConnected)[0];
+}
