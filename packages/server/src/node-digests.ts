@@ -1,11 +1,9 @@
 /** Sums of node:crypto in the form in which services take them. */
 import { createHash } from "node:crypto";
-import type { Digest } from "@quorate/api";
-import type { Sha1 } from "@quorate/machine";
 
-export const sha1: Sha1 = (bytes) => new Uint8Array(createHash("sha1").update(bytes).digest());
+export const sha1 = (bytes: Uint8Array): Uint8Array => new Uint8Array(createHash("sha1").update(bytes).digest());
 
-export function newSha256(): Digest {
+export function newSha256(): { update(bytes: Uint8Array): void; digest(): Uint8Array } {
   const hash = createHash("sha256");
   return {
     update: (bytes) => void hash.update(bytes),

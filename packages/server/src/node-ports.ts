@@ -36,9 +36,9 @@ import { type Traces, traceHandlers } from "./http/trace-handlers.ts";
 import type { StructuredLogger } from "./log/logger.ts";
 import { type RefusalLines, refusalLines } from "./log/refusal-lines.ts";
 import { newSha256 } from "./node-digests.ts";
+import { clientHandshakeOf } from "./node-handshake.ts";
 import { headerPrinter } from "./node-header-printer.ts";
 import { type AddressUrls, byAddress, eachOnce, listenFailed, listenOn, listenPlace } from "./node-listen.ts";
-import { clientHandshakeOf } from "./node-server-options.ts";
 import { nodeTimers } from "./node-timers.ts";
 
 /** What a port for clients speaks, in etcd's words. */

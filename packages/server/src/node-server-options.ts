@@ -4,10 +4,10 @@ import { Prng } from "@quorate/base";
 import type { MemberOptions } from "@quorate/member";
 import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import { createNodeDisk, type DataDir, dataDir, hasWal } from "@quorate/storage";
-import { type HandshakeOptions, handshakeOf } from "@quorate/tls";
 import type { Config } from "./config/config.ts";
 import { type MemberUrl, textsOf } from "./config/urls.ts";
 import type { StructuredLogger } from "./log/logger.ts";
+import { withTls13 } from "./node-handshake.ts";
 import { processLimitBytes } from "./node-memory.ts";
 import { renewedTls } from "./node-renewed-tls.ts";
 
@@ -50,26 +50,6 @@ function discoveryDomainOf(config: Config): string | undefined {
   if (discovery?.kind !== "dns" || peerTls?.ca !== undefined) return undefined;
   return hasWal(createNodeDisk(), dataDirOf(config)) ? undefined : discovery.domain.replace(/\.$/, "");
 }
-
-/** How every https port for clients shakes hands: one context for all. */
-export function clientHandshakeOf(
-  { clientTls }: Pick<Config, "clientTls">,
-  logger: StructuredLogger,
-): HandshakeOptions | undefined {
-  if (clientTls === undefined) return undefined;
-  const { clientCertAuth: requestCert, minVersion, maxVersion } = clientTls;
-  const ciphers = withTls13(clientTls.ciphers);
-  const { serving, rules } = renewedTls(clientTls, logger);
-  return { ...handshakeOf({ requestCert, minVersion, maxVersion, ciphers }, [], serving), rules };
-}
-
-/** `--cipher-suites` speaks of TLS 1.2, as in Go: the suites of 1.3 are always there. node:tls would take a list without them at its word. */
-function withTls13(ciphers: string | undefined): string | undefined {
-  if (ciphers === undefined) return undefined;
-  return [...TLS13_SUITES, ...ciphers.split(":").filter((suite) => !TLS13_SUITES.includes(suite))].join(":");
-}
-
-const TLS13_SUITES = ["TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256"];
 
 export function memberOptions(options: Config, id: bigint, logger: StructuredLogger): MemberOptions {
   return {

@@ -1,5 +1,5 @@
 /** What `quorate export ...` asks for. Nothing is opened here. */
-import { type SnapshotFlag, tableOf } from "../snapshot/help.ts";
+import { type SnapshotFlag, tableOf } from "../snapshot/flag-table.ts";
 import { readWords } from "../snapshot/words.ts";
 
 export type ExportRequest = {

@@ -4,6 +4,7 @@ import { bytesFromLatin1 } from "@quorate/base";
 import { type Metadata, NO_METADATA } from "@quorate/grpc";
 import { NOBODY } from "@quorate/host";
 import { decodeUtf8 } from "@quorate/proto";
+import type { GrpcPeer } from "../auth/node-grpc-peer.ts";
 
 const UNKNOWN_VERSION = "unknown";
 
@@ -13,13 +14,6 @@ export function clientApiVersion(metadata: Metadata): string | undefined {
   if (version === undefined) return UNKNOWN_VERSION;
   return isAscii(version) ? version : decodeUtf8(bytesFromLatin1(version));
 }
-
-/** The other end of a connection, as the port describes it. */
-export type GrpcPeer = {
-  /** The name in its certificate, where certificates stand for users. */
-  readonly commonName?: string | undefined;
-  readonly address?: string | undefined;
-};
 
 /** Calls of one client come in a row, and those that repeat their headers share one object of metadata: it is read once. */
 export class GrpcClients {

@@ -1,5 +1,5 @@
 /** The flags of `quorate gateway start`, etcd's with its defaults, and what --help prints. */
-import { type SnapshotFlag, tableOf } from "../snapshot/help.ts";
+import { type SnapshotFlag, tableOf } from "../snapshot/flag-table.ts";
 
 export const START_FLAGS: readonly SnapshotFlag[] = [
   {

@@ -2,11 +2,10 @@
  * What the handlers need of the server that they speak for. Ids are bigints; a failure is a code, whose sentence the handlers know. Callbacks come
  * once, at once or in a later turn, and always: the server puts a deadline on each.
  */
-import type { MemberStatus } from "@quorate/control";
+import type { MemberStatus, PeerProgressReport } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 import { MACHINE_ERROR_TEXTS } from "@quorate/machine";
 import { type FailureCode, MEMBER_ERROR_TEXTS } from "@quorate/member";
-import type { Testimony } from "../bootstrap/promises.ts";
 
 export type Alarm = { readonly memberId: bigint; readonly alarm: string };
 
@@ -96,7 +95,7 @@ export interface HandledServer {
   renewLease(id: bigint, done: (result: RenewResult) => void): void;
   leaseTimeToLive(id: bigint, wantsKeys: boolean, done: (result: TimeToLiveResult) => void): void;
   /** What this member heard of another one since it started. */
-  testimonyOf(id: bigint): Testimony;
+  testimonyOf(id: bigint): PeerProgressReport;
   downgradeEnabled(done: (result: DowngradeResult) => void): void;
 }
 

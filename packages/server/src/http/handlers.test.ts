@@ -3,6 +3,7 @@ import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, it } from "node:test";
 import { type Logger, silentLogger } from "@quorate/base";
+import { PromiseBook } from "@quorate/control";
 import { newMember } from "@quorate/machine";
 import {
   decodeLeaseInternalResponse,
@@ -11,7 +12,6 @@ import {
   encodeLeaseKeepAliveRequest,
 } from "@quorate/proto";
 import { LiveEtcd, type Reply, request, skipWithoutEtcd } from "@quorate/testkit";
-import { PromiseBook } from "../bootstrap/promises.ts";
 import { Metrics } from "../metrics/metrics.ts";
 import { type AccessRules, clientHandlers, metricsHandlers, route } from "./client-handlers.ts";
 import type { HandledServer } from "./handled-server.ts";

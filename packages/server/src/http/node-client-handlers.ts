@@ -4,7 +4,7 @@ import type { TlsOptions } from "node:tls";
 import { fail } from "@quorate/base";
 import type { HttpHandler, HttpStreams, Metadata } from "@quorate/grpc";
 import { type DoorOptions, guardHttp, type HandshakeOptions, handshakeOf } from "@quorate/tls";
-import type { GrpcPeer } from "../fronts/grpc-clients.ts";
+import type { GrpcPeer } from "../auth/node-grpc-peer.ts";
 import {
   badRequest,
   type Handler,

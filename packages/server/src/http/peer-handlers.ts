@@ -4,7 +4,7 @@
  */
 
 import { idFromHex, idToHex, UINT64_MAX } from "@quorate/base";
-import { STATUS_PATH } from "@quorate/control";
+import { formatProgressReport, PROGRESS_REPORT_PATH, STATUS_PATH } from "@quorate/control";
 import { formatMember } from "@quorate/machine";
 import {
   decodeLeaseInternalRequest,
@@ -13,7 +13,6 @@ import {
   encodeLeaseKeepAliveResponse,
   newResponseHeader,
 } from "@quorate/proto";
-import { formatTestimony, PROMISES_PATH } from "../bootstrap/promises.ts";
 import { mayWrite } from "./access.ts";
 import { route } from "./client-handlers.ts";
 import { failureText, type HandledServer, type HashedRevision, type LeaseFailure } from "./handled-server.ts";
@@ -70,7 +69,11 @@ export function peerHandlers(server: PeerHandledServer): Handler {
       return respond(textLine(403, "the peer port takes no requests from web pages"));
     }
     const { path } = request;
-    const handler = path.startsWith(PROMOTE_PREFIX) ? promote : path.startsWith(PROMISES_PATH) ? promises : handlers;
+    const handler = path.startsWith(PROMOTE_PREFIX)
+      ? promote
+      : path.startsWith(PROGRESS_REPORT_PATH)
+        ? promises
+        : handlers;
     handler(request, respond);
   };
 }
@@ -118,9 +121,9 @@ function promoteHandler(server: PeerHandledServer): Handler {
 function promisesHandler(server: PeerHandledServer): Handler {
   return getOnly((request, respond) => {
     const headers = [clusterHeader(server)];
-    const id = idFromHex(request.path.slice(PROMISES_PATH.length));
+    const id = idFromHex(request.path.slice(PROGRESS_REPORT_PATH.length));
     if (id === undefined) return respond(textLine(400, "the path ends with a member's id in hex", headers));
-    respond(json(200, formatTestimony(server.testimonyOf(id)), headers));
+    respond(json(200, formatProgressReport(server.testimonyOf(id)), headers));
   });
 }
 

@@ -1,5 +1,5 @@
 /** The flags of `quorate migrate check`, etcdctl's with its defaults, and what --help prints. */
-import { type SnapshotFlag, tableOf } from "../snapshot/help.ts";
+import { type SnapshotFlag, tableOf } from "../snapshot/flag-table.ts";
 
 /** Those of etcdctl for its connection. Each may come as a variable too: ETCDCTL_CACERT for --cacert. */
 export const CONNECTION_FLAGS: readonly SnapshotFlag[] = [

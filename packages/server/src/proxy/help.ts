@@ -1,5 +1,5 @@
 /** The flags of `quorate grpc-proxy start`, etcd's with its defaults, and what --help prints. */
-import { type SnapshotFlag, tableOf } from "../snapshot/help.ts";
+import { type SnapshotFlag, tableOf } from "../snapshot/flag-table.ts";
 
 function flag(kind: SnapshotFlag["kind"], name: string, initial: string, help: string): SnapshotFlag {
   return { name, kind, initial, help };

@@ -6,8 +6,8 @@ import type { Handler } from "../http/handler.ts";
 import { createHandlerPort, createHandlerServer, createHttpHandler } from "../http/node-client-handlers.ts";
 import type { StructuredLogger } from "../log/logger.ts";
 import { refusalLines } from "../log/refusal-lines.ts";
+import { clientHandshakeOf } from "../node-handshake.ts";
 import { listenFailed, listenOn, listenPlace } from "../node-listen.ts";
-import { clientHandshakeOf } from "../node-server-options.ts";
 import type { ClientSide } from "./request.ts";
 
 export type ProxyPortsDeps = {

@@ -1,7 +1,7 @@
 /** Words of a command line as etcdutl takes them: --x v, --x=v, -x v, -xv, switches without a value, files anywhere between. */
 import { unreachable } from "@quorate/base";
 import { type Parsed, parseGoBool, parseGoDuration, parseGoInt, quote } from "../config/go-values.ts";
-import type { SnapshotFlag } from "./help.ts";
+import type { SnapshotFlag } from "./flag-table.ts";
 
 export type Words =
   | { readonly kind: "help" }
