@@ -10,7 +10,7 @@ const ROOT = join(import.meta.dirname, "..");
 const COMPILER = join(ROOT, "node_modules/typescript/bin/tsc");
 const BUNDLER = join(ROOT, "tools/dist/bundle-main.js");
 /** What a package is made of, and with: a third of all code. */
-const FOR_PACKAGE = ["packages/server", "packages/raftexample", "tools"];
+const FOR_PACKAGE = ["packages/cli", "packages/raftexample", "tools"];
 /** What packing the raft library leaves where it was killed; from there Node would take old code. */
 const LEFT_BY_PACK = join(ROOT, "packages/raft/dist/node_modules");
 

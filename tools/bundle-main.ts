@@ -20,13 +20,13 @@ const NATIVE = ["lmdb"];
 const SELDOM = ["yaml", "@node-rs/bcrypt"];
 
 const programs = {
-  quorate: "server/quorate-main",
-  "server-main": "server/server-main",
-  "snapshot-main": "server/snapshot-main",
-  "export-main": "server/export-main",
-  "gateway-main": "server/gateway-main",
-  "grpc-proxy-main": "server/grpc-proxy-main",
-  "migrate-main": "server/migrate-main",
+  quorate: "cli/quorate-main",
+  "server-main": "cli/server-main",
+  "snapshot-main": "cli/snapshot-main",
+  "export-main": "cli/export-main",
+  "gateway-main": "cli/gateway-main",
+  "grpc-proxy-main": "cli/grpc-proxy-main",
+  "migrate-main": "cli/migrate-main",
   raftexample: "raftexample/main",
 };
 /** What `exports` in package.json names. */

@@ -94,7 +94,7 @@ function shareProcesses(tests: readonly string[]): string[] {
 /** Every x.test.js below a dist folder, with "/" in its path, in a stable order. */
 function compiledTests(): string[] {
   const folders = readdirSync(join(ROOT, "packages")).map((name) => join(ROOT, "packages", name, "dist"));
-  folders.push(join(ROOT, "tools/dist"), join(ROOT, "bench/dist"), join(ROOT, "clients/dist"));
+  folders.push(join(ROOT, "tools/dist"), join(ROOT, "bench/dist"), join(ROOT, "conformance/dist"));
   const found = folders.flatMap((folder) =>
     readdirSync(folder, { recursive: true, encoding: "utf8" })
       .map((name) => join(folder, name).replaceAll(sep, "/"))

@@ -13,7 +13,7 @@ export const PURE_PACKAGES: ReadonlySet<string> = new Set([
   "control",
 ]);
 
-/** Allowed imports of source files. Tests may import testkit besides. */
+/** Allowed imports of source files. */
 export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   proto: ["base"],
@@ -28,6 +28,23 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   grpc: ["base", "tls"],
   api: ["base", "proto", "mvcc", "machine", "member", "host"],
   control: ["base", "proto", "raft", "host"],
+  flags: ["base", "proto", "tls"],
+  telemetry: ["base", "proto", "control", "grpc", "flags"],
+  http: ["base", "proto", "tls", "grpc", "flags", "telemetry"],
+  fronts: [
+    "base",
+    "proto",
+    "mvcc",
+    "machine",
+    "member",
+    "host",
+    "api",
+    "control",
+    "grpc",
+    "flags",
+    "telemetry",
+    "http",
+  ],
   testkit: ["base", "proto", "raft", "tls", "rafthttp"],
   server: [
     "base",
@@ -43,6 +60,25 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "tls",
     "rafthttp",
     "grpc",
+    "flags",
+    "telemetry",
+    "http",
+    "fronts",
+  ],
+  proxy: ["base", "proto", "mvcc", "tls", "grpc", "flags", "telemetry", "http", "fronts"],
+  cli: [
+    "base",
+    "proto",
+    "mvcc",
+    "machine",
+    "member",
+    "storage",
+    "tls",
+    "grpc",
+    "flags",
+    "telemetry",
+    "server",
+    "proxy",
   ],
   sim: [
     "base",
@@ -57,9 +93,15 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "storage",
     "rafthttp",
     "grpc",
-    "server",
+    "fronts",
     "testkit",
   ],
   replicate: ["base", "proto", "raft", "storage", "rafthttp"],
   raftexample: ["base", "proto", "raft", "storage", "replicate"],
+};
+
+/** What the tests of a package may import in addition. All tests may import testkit. */
+export const TESTS_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
+  fronts: ["storage"],
+  cli: ["fronts"],
 };

@@ -2,7 +2,7 @@
  * The house rules that no general linter knows: layers, file length, banned words with what to use instead, file headers, dead
  * files. Each rule takes the files and returns findings; nothing here reads the disk.
  */
-import { MAY_IMPORT, PURE_PACKAGES } from "./layers.ts";
+import { MAY_IMPORT, PURE_PACKAGES, TESTS_MAY_IMPORT } from "./layers.ts";
 import { importsOf, lineAt, type SourceFile } from "./source-file.ts";
 
 /** One broken rule: `path:line: what to do`. */
@@ -25,7 +25,8 @@ export function checkFiles(files: readonly SourceFile[]): Finding[] {
 function checkLayers(file: SourceFile): Finding[] {
   const { packageName, path } = file;
   if (packageName === undefined) return [];
-  const allowed = [...(MAY_IMPORT[packageName] ?? []), ...(isForTests(file) ? ["testkit"] : [])];
+  const forTests = isForTests(file) ? ["testkit", ...(TESTS_MAY_IMPORT[packageName] ?? [])] : [];
+  const allowed = [...(MAY_IMPORT[packageName] ?? []), ...forTests];
   const findings: Finding[] = [];
   for (const { specifier, line } of importsOf(file)) {
     const [, name, inner] = /^@quorate\/([^/]+)(\/.*)?$/.exec(specifier) ?? [];

@@ -35,6 +35,7 @@ export { Prng } from "./prng.ts";
 export { RingQueue } from "./ring-queue.ts";
 export { SerialMap } from "./serial-map.ts";
 export { Slab } from "./slab.ts";
+export { StartError } from "./start-error.ts";
 export {
   bigFromHalves,
   compareIds,

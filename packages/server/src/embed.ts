@@ -5,6 +5,6 @@ export {
   type EmbedErrorCode,
   type MemberEnd,
   type StartOptions,
-} from "./embedded.ts";
-export { type ClusterOptions, type EmbeddedCluster, startCluster } from "./node-embedded-cluster.ts";
-export { startMember } from "./node-start-member.ts";
+} from "./embed/embedded.ts";
+export { type ClusterOptions, type EmbeddedCluster, startCluster } from "./embed/node-embedded-cluster.ts";
+export { startMember } from "./embed/node-start-member.ts";

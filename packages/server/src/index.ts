@@ -11,7 +11,31 @@ export type {
   Settled,
 } from "@quorate/api";
 export { KvEncoder, promoteMember, WatchPump, WatchService } from "@quorate/api";
+export {
+  type CallObserver,
+  leaseHandlersOf as leasePagesOf,
+  type PeerHandledServer as PeerPagesServer,
+  peerHandlers as peerPages,
+  ServiceRouter,
+  Services,
+  type ServicesDeps,
+  silentObserver,
+} from "@quorate/fronts";
 export { encodePutProposal } from "@quorate/host";
+export type { HandlerResponse as PageResponse } from "@quorate/http";
+export { nodeTimers } from "@quorate/http";
+export { newSha256, sha1 } from "@quorate/storage";
+export { claimVersion } from "./bootstrap/claim.ts";
+export { checkStamp, STAMP_BYTES } from "./bootstrap/copy-stamp.ts";
+export { planFirstStart } from "./bootstrap/node-cluster-plan.ts";
+export { UNFINISHED_EXPORT, UNFINISHED_RESTORE } from "./bootstrap/node-data-checks.ts";
+export { findEtcdBackend, readEtcdBackend, writeEtcdBackend } from "./bootstrap/node-etcd-data.ts";
+export type { ClusterFlags, ClusterPlan } from "./bootstrap/plan.ts";
+export { parseCommandLine } from "./config/command-line.ts";
+export type { Environment } from "./config/environment.ts";
+export { FLAGS, FlagValues, flagNamed } from "./config/flags.ts";
+export { createConfigHost } from "./config/node-config-host.ts";
+export type { Notice } from "./config/notice.ts";
 export { type ConfigHost, type Reading, readConfig } from "./config/read-config.ts";
 export {
   type ClusterOptions,
@@ -24,11 +48,5 @@ export {
   startCluster,
   startMember,
 } from "./embed.ts";
-export { ServiceRouter, Services, type ServicesDeps } from "./fronts/grpc.ts";
-export { type CallObserver, silentObserver } from "./fronts/grpc-observer.ts";
-export type { HandlerResponse as PageResponse } from "./http/handler.ts";
-export { leaseHandlersOf as leasePagesOf } from "./http/lease-handlers.ts";
-export { type PeerHandledServer as PeerPagesServer, peerHandlers as peerPages } from "./http/peer-handlers.ts";
-export { newSha256, sha1 } from "./node-digests.ts";
+export { positionOf } from "./member/image-position.ts";
 export { type RunningServer, type ServerDeps, type ServerEnd, startServer } from "./node-server.ts";
-export { nodeTimers } from "./node-timers.ts";

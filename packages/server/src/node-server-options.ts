@@ -1,15 +1,14 @@
 /** What the parts of a server are given, from its configuration. */
 import { randomBytes } from "node:crypto";
 import { Prng } from "@quorate/base";
+import { type MemberUrl, textsOf } from "@quorate/flags";
+import { renewedTls, withTls13 } from "@quorate/http";
 import type { MemberOptions } from "@quorate/member";
 import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import { createNodeDisk, type DataDir, dataDir, hasWal } from "@quorate/storage";
+import type { StructuredLogger } from "@quorate/telemetry";
 import type { Config } from "./config/config.ts";
-import { type MemberUrl, textsOf } from "./config/urls.ts";
-import type { StructuredLogger } from "./log/logger.ts";
-import { withTls13 } from "./node-handshake.ts";
-import { processLimitBytes } from "./node-memory.ts";
-import { renewedTls } from "./node-renewed-tls.ts";
+import { processLimitBytes } from "./member/node-memory.ts";
 
 const SEED_BYTES = 16;
 /** The most of its memory that a leader spends on entries for a lagging follower. */

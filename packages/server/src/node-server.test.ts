@@ -1,6 +1,7 @@
 /** What a client may count on, of clusters of one and of three, in this process and in processes of their own: one body for all. */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
+import { deleteOp, get, getPrefix, pairs, put, putOp, swap, watchPrefix } from "@quorate/fronts/testing";
 import {
   AlarmAction,
   ClusterService,
@@ -24,7 +25,6 @@ import {
 import { request } from "@quorate/testkit";
 import { LabCluster } from "./testing/node-lab-cluster.ts";
 import type { LabMember, LabMode } from "./testing/node-lab-member.ts";
-import { deleteOp, get, getPrefix, pairs, put, putOp, swap, watchPrefix } from "./testing/requests.ts";
 
 const KINDS: readonly (readonly [LabMode, number])[] = [
   ["inside", 1],

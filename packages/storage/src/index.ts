@@ -47,6 +47,7 @@ export { StorageError, type StorageErrorCode } from "./errors.ts";
 export { LogRequests } from "./log-requests.ts";
 export { type DiskStep, LogWork } from "./log-work.ts";
 export { MemberStorage, type MemberStorageOptions, type Restored } from "./member-storage.ts";
+export { newSha256, sha1 } from "./node-digests.ts";
 export { createNodeDisk } from "./node-disk.ts";
 export { checkRoomFor, freeBytes } from "./node-disk-room.ts";
 export { type DataDirLock, lockDataDir } from "./node-lock.ts";

@@ -25,6 +25,7 @@ export { type PowerLossOptions, SECTOR_BYTES } from "./memory-file.ts";
 export { repeated } from "./mutations.ts";
 export { type Certificate, type CertificateAuthority, createCertificateAuthority } from "./node-certificates.ts";
 export { type CorpusResult, corpusFolder, replayCorpus } from "./node-corpus.ts";
+export { DnsServer } from "./node-dns-server.ts";
 export { endWithTest } from "./node-end-with-test.ts";
 export { findOrBuildEtcd } from "./node-etcd-lines.ts";
 export { fixturesFolder, readFixture, skipWithoutFixtures } from "./node-fixtures.ts";

@@ -7,12 +7,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { bytesFromLatin1 as ascii, EMPTY_BYTES } from "@quorate/base";
+import { get, LabClient, put, swap, watchPrefix } from "@quorate/fronts/testing";
 import { Metadata } from "@quorate/grpc";
 import * as proto from "@quorate/proto";
 import { LiveEtcd, skipWithoutEtcd } from "@quorate/testkit";
-import { LabClient } from "../testing/lab-client.ts";
 import { LabCluster } from "../testing/node-lab-cluster.ts";
-import { get, put, swap, watchPrefix } from "../testing/requests.ts";
 import { NodeSignedTokens } from "./node-signed-tokens.ts";
 
 const { AuthService, ClusterService, ElectionService, KVService, LeaseService, LockService } = proto;

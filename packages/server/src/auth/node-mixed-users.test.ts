@@ -6,12 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii } from "@quorate/base";
+import { LabClient, put } from "@quorate/fronts/testing";
 import { Metadata } from "@quorate/grpc";
 import * as proto from "@quorate/proto";
 import { freePort, LiveEtcd, skipWithoutEtcd } from "@quorate/testkit";
-import { LabClient } from "../testing/lab-client.ts";
 import { LabMember } from "../testing/node-lab-member.ts";
-import { put } from "../testing/requests.ts";
 
 const { AuthService, KVService, MaintenanceService } = proto;
 const DENIED = "etcdserver: permission denied";

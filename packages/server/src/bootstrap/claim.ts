@@ -3,8 +3,9 @@
  * lower it, and one that claims more raises it when the last other one leaves, which locks out whoever was there before. So a member claims
  * what its cluster speaks, and an operator who wants another version says so, member by member, as if the programs were replaced.
  */
+
+import { StartError } from "@quorate/base";
 import { compareMinor, formatVersion, mayServe, parseVersion, type Version } from "@quorate/machine";
-import { StartError } from "../errors.ts";
 
 const MAJOR = 3;
 /** The minor versions that this release writes and applies, each with the patch that it claims: one that has everything members ask each other for. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { StartError } from "@quorate/base";
 import { newMessage } from "@quorate/proto";
-import { StartError } from "../errors.ts";
 import { Newcomer, type NewcomerDeps } from "./newcomer.ts";
 
 const [A, B] = [2n, 3n];

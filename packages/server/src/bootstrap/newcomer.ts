@@ -3,8 +3,9 @@
  * started: after a failure of power for all they come up together, and by their messages it would vote with a disk that lost everything. The
  * question takes a round trip, during which messages wait.
  */
+
+import type { StartError } from "@quorate/base";
 import type { Message } from "@quorate/proto";
-import type { StartError } from "../errors.ts";
 
 /** Messages of all senders that may wait. More are dropped, as a network might. */
 const MAX_WAITING = 1_000;

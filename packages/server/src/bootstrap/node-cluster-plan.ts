@@ -1,7 +1,8 @@
 /** Plans of clusters whose URLs name hosts: names are looked up where the same URL is written in two ways, and only there. */
+
+import { textsOf } from "@quorate/flags";
+import { type OnUnknownHost, withAddresses } from "@quorate/http";
 import type { Sha1 } from "@quorate/machine";
-import { textsOf } from "../config/urls.ts";
-import { type OnUnknownHost, withAddresses } from "../node-addresses.ts";
 import type { RunningCluster } from "./node-join.ts";
 import {
   areWrittenAlike,

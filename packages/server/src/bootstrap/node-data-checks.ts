@@ -4,6 +4,8 @@
  */
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { StartError } from "@quorate/base";
+import { OWN_CERTIFICATES } from "@quorate/flags";
 import {
   createNodeDisk,
   type DataDir,
@@ -13,8 +15,6 @@ import {
   LOCK_NAME,
   SEGMENT_SIZE_BYTES,
 } from "@quorate/storage";
-import { OWN_CERTIFICATES } from "../config/tls.ts";
-import { StartError } from "../errors.ts";
 import { type EtcdBackend, findEtcdBackend } from "./node-etcd-data.ts";
 
 /** A new member begins with a segment of the log. */

@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type AppliedPosition, bytesFromLatin1, crc32c, MemoryBackend, messageOf } from "@quorate/base";
+import { type AppliedPosition, bytesFromLatin1, crc32c, MemoryBackend, messageOf, StartError } from "@quorate/base";
 import { Cluster, type ClusterMember, memberRow } from "@quorate/machine";
 import { type ConfState, newConfState, newSnapshotMetadata } from "@quorate/proto";
 import {
@@ -23,10 +23,8 @@ import {
   type Restored,
   readStoredLog,
 } from "@quorate/storage";
-import { StartError } from "../errors.ts";
-import { positionOf } from "../image-position.ts";
-import type { StructuredLogger } from "../log/logger.ts";
-import { Progress } from "../progress.ts";
+import { Progress, type StructuredLogger } from "@quorate/telemetry";
+import { positionOf } from "../member/image-position.ts";
 import { checkStamp, encodeStamp } from "./copy-stamp.ts";
 import { votersInLog } from "./log-voters.ts";
 

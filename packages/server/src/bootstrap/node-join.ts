@@ -1,8 +1,7 @@
 /** Asks running members who is in their cluster and what they speak, before a new member joins them. */
-import { idFromHex } from "@quorate/base";
+import { idFromHex, StartError } from "@quorate/base";
 import { type ClusterMember, parseMembers } from "@quorate/machine";
-import { StartError } from "../errors.ts";
-import type { PeerClient } from "../node-peer-client.ts";
+import type { PeerClient } from "../peers/node-peer-client.ts";
 import { type Claims, spokenVersion } from "./claim.ts";
 
 /** How long one member may take to answer. */

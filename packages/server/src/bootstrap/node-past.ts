@@ -4,13 +4,11 @@
  */
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { idToHex } from "@quorate/base";
-import type { ClusterMember } from "@quorate/machine";
-import { parseMembers } from "@quorate/machine";
+import { idToHex, StartError } from "@quorate/base";
+import { type ClusterMember, parseMembers } from "@quorate/machine";
 import type { DataDir } from "@quorate/storage";
-import { StartError } from "../errors.ts";
-import type { OpenedMember } from "../node-open-member.ts";
-import type { PeerClient, PeerReply } from "../node-peer-client.ts";
+import type { OpenedMember } from "../member/node-open-member.ts";
+import type { PeerClient, PeerReply } from "../peers/node-peer-client.ts";
 import { Newcomer, type NewcomerDeps } from "./newcomer.ts";
 import { hasSnapshots } from "./node-data-checks.ts";
 

@@ -4,13 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { dataDir } from "@quorate/storage";
-import { freePort } from "@quorate/testkit";
+import { createLogger } from "@quorate/telemetry";
+import { DnsServer, freePort } from "@quorate/testkit";
+import { newSrvLookup } from "@quorate/tls";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
-import { newSrvLookup } from "../discovery/node-srv-lookup.ts";
-import { createLogger } from "../log/logger.ts";
-import { PeerClient } from "../node-peer-client.ts";
-import { DnsServer } from "../testing/node-dns-server.ts";
+import { PeerClient } from "../peers/node-peer-client.ts";
 import { planStart, type StartPlan } from "./node-start-plan.ts";
 
 const logger = createLogger({ level: "info", format: "json" }, { sink: { write: () => {} }, wallMs: Date.now });

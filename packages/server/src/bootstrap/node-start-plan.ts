@@ -3,6 +3,9 @@
  * in it is read; one that is not there yet is made only when there is a plan for it.
  */
 import { existsSync, mkdirSync } from "node:fs";
+import { StartError } from "@quorate/base";
+import { textsOf } from "@quorate/flags";
+import type { OnUnknownHost } from "@quorate/http";
 import { type ClusterMember, encodeMember } from "@quorate/machine";
 import {
   checkAddressSpace,
@@ -14,18 +17,14 @@ import {
   hasWal,
   lockDataDir,
   mapBytes,
+  sha1,
 } from "@quorate/storage";
+import type { StructuredLogger } from "@quorate/telemetry";
+import { newSrvLookup, type SrvLookup } from "@quorate/tls";
 import type { Config } from "../config/config.ts";
-import { textsOf } from "../config/urls.ts";
 import { withFoundMembers } from "../discovery/node-found-members.ts";
-import { newSrvLookup } from "../discovery/node-srv-lookup.ts";
-import type { SrvLookup } from "../discovery/srv.ts";
-import { StartError } from "../errors.ts";
-import type { StructuredLogger } from "../log/logger.ts";
-import type { OnUnknownHost } from "../node-addresses.ts";
-import { sha1 } from "../node-digests.ts";
-import type { FirstStart } from "../node-open-member.ts";
-import type { PeerClient } from "../node-peer-client.ts";
+import type { FirstStart } from "../member/node-open-member.ts";
+import type { PeerClient } from "../peers/node-peer-client.ts";
 import { claimVersion, type Spoken } from "./claim.ts";
 import { planFirstStart, planJoining } from "./node-cluster-plan.ts";
 import { checkDataDir, permissionProblem, strangersIn } from "./node-data-checks.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { describe, it } from "node:test";
+import { parseInitialCluster, parseUrls } from "@quorate/flags";
 import { newMember, parseMembers } from "@quorate/machine";
-import { parseInitialCluster, parseUrls } from "../config/urls.ts";
 import { type ClusterFlags, checkOwnUrls, planJoin, planNewCluster } from "./plan.ts";
 
 const THREE = "a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://10.0.0.3:2380";

@@ -2,10 +2,11 @@
  * Who is in the cluster that a member starts with or joins, worked out from flags and from what running members say. Pure: files and
  * sockets are asked elsewhere, and nothing is written before this has said yes.
  */
+
+import { StartError } from "@quorate/base";
+import { textsOf } from "@quorate/flags";
 import { bootstrapMemberId, type ClusterMember, clusterId, newMember, type Sha1 } from "@quorate/machine";
 import type { Config } from "../config/config.ts";
-import { textsOf } from "../config/urls.ts";
-import { StartError } from "../errors.ts";
 
 /** The flags that describe a cluster. */
 export type ClusterFlags = Pick<Config, "name" | "initialCluster" | "initialClusterToken" | "initialAdvertisePeerUrls">;

@@ -1,9 +1,8 @@
 /** What a configuration says of users: how their tokens are made, and what it costs to hash a password. Options are written as etcd has them. */
 import { messageOf } from "@quorate/base";
+import { type Parsed, parseGoDuration, quote, type ReadFile } from "@quorate/flags";
 import type { FlagValues } from "./flags.ts";
-import { type Parsed, parseGoDuration, quote } from "./go-values.ts";
 import type { Notice } from "./notice.ts";
-import type { ReadFile } from "./tls.ts";
 
 /** Ways to sign a JSON web token, by their names in the standard (RFC 7518, 3.1; RFC 8037, 3.1). */
 const SIGN_METHODS = [

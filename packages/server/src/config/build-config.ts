@@ -1,6 +1,19 @@
 /**
  * From values to a configuration: the checks, and what etcd derives. What cannot be is a sentence; nothing is repaired silently.
  */
+
+import {
+  bareText,
+  formatGoDuration,
+  type MemberUrl,
+  type Parsed,
+  parseGoDuration,
+  parseGoInt,
+  parseInitialCluster,
+  parseUrls,
+  quote,
+  textsOf,
+} from "@quorate/flags";
 import { authOf } from "./auth.ts";
 import type { BuildInput } from "./build-input.ts";
 import type { AutoCompaction, Config, TracingConfig } from "./config.ts";
@@ -8,11 +21,9 @@ import { discoveryOf } from "./discovery-parts.ts";
 import { applyFallbacks } from "./fallbacks.ts";
 import { OLD_GATE_FLAGS, parseFeatureGates, resolveFeatureGates } from "./feature-gates.ts";
 import { FLAGS, type FlagValues } from "./flags.ts";
-import { bareText, formatGoDuration, type Parsed, parseGoDuration, parseGoInt, quote } from "./go-values.ts";
 import { logOptions, type Refusal } from "./log-parts.ts";
 import type { Notice } from "./notice.ts";
 import { tlsOf } from "./tls-parts.ts";
-import { type MemberUrl, parseInitialCluster, parseUrls, textsOf } from "./urls.ts";
 import { problemOf } from "./validate.ts";
 
 const DEFAULT_NAME = "default";

@@ -1,8 +1,9 @@
 /** What a configuration is built from: the values of flags or of a file, and what only the host knows. */
+
+import type { TlsHost } from "@quorate/flags";
 import type { AuthHost } from "./auth.ts";
 import type { FlagValues } from "./flags.ts";
 import type { Notice } from "./notice.ts";
-import type { TlsHost } from "./tls.ts";
 
 export type BuildInput = TlsHost &
   AuthHost & {

@@ -1,7 +1,8 @@
 /** The command line as Go's flag package reads it: -x v, --x=v, switches without a value, "--" and the first other word end the flags. */
+
+import { parseGoBool, quote } from "@quorate/flags";
 import type { FlagSpec } from "./flag-spec.ts";
 import { type FlagValue, flagNamed, IGNORED_FLAGS, parseFlagValue } from "./flags.ts";
-import { parseGoBool, quote } from "./go-values.ts";
 
 export type CommandLine =
   | { readonly kind: "help" }

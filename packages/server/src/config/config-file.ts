@@ -3,11 +3,10 @@
  * key were not there, no value of another kind. Its keys are the flags' names but for the sections that the table of flags tells;
  * durations are whole nanoseconds. Keys that nothing knows have no effect, as with etcd, but are told.
  */
-import { isCredentialFlag } from "../secrets.ts";
+import { isCredentialFlag, type Parsed, quote } from "@quorate/flags";
 import type { FileFault, FileNode, FilePlace, ParseYaml } from "./file-tree.ts";
 import type { FlagSpec } from "./flag-spec.ts";
 import { FLAGS, FlagValues, parseFlagValue } from "./flags.ts";
-import { type Parsed, quote } from "./go-values.ts";
 
 /** Something that is written and has no effect. */
 export type FileRemark = { readonly what: string; readonly line: number };

@@ -3,12 +3,11 @@
  * milliseconds, sizes are bytes, and Infinity is "no limit".
  */
 
+import type { MemberUrl, TlsConfig } from "@quorate/flags";
+import type { LogOptions } from "@quorate/telemetry";
 import type { Discovery } from "../discovery/discovery.ts";
-import type { LogOptions } from "../log/logger.ts";
 import type { AuthConfig } from "./auth.ts";
 import type { FeatureGates } from "./feature-gates.ts";
-import type { TlsConfig } from "./tls.ts";
-import type { MemberUrl } from "./urls.ts";
 
 export type AutoCompaction =
   | { readonly mode: "off" }

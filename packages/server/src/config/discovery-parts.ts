@@ -1,9 +1,9 @@
 /** What a configuration says of discovery: by DNS, by a service, or not at all. Its rules are etcd's, and those of etcd's client. */
+
+import { type MemberUrl, type Parsed, parseUrls, quote } from "@quorate/flags";
 import type { Discovery, DiscoveryService } from "../discovery/discovery.ts";
 import type { Config } from "./config.ts";
 import type { FlagValues } from "./flags.ts";
-import { type Parsed, quote } from "./go-values.ts";
-import { type MemberUrl, parseUrls } from "./urls.ts";
 
 type DiscoveryParts = { readonly discovery: Discovery } & Partial<Pick<Config, "initialClusterToken">>;
 

@@ -1,8 +1,7 @@
 /** Flags from the environment: ETCD_ and the flag's name in upper case. A flag that was given on the command line must not be there too. */
-import { redactFlagValue } from "../secrets.ts";
+import { quote, redactFlagValue } from "@quorate/flags";
 import type { FlagSpec } from "./flag-spec.ts";
 import { environmentName, type FlagValues, flagNamed, flagSpellings, IGNORED_FLAGS, parseFlagValue } from "./flags.ts";
-import { quote } from "./go-values.ts";
 import type { Notice } from "./notice.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;

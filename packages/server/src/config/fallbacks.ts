@@ -1,6 +1,7 @@
 /** Values that start etcd, but mean nothing or cannot be honoured here. Each is replaced by the nearest one that is no weaker, with a warning. */
+
+import { quote } from "@quorate/flags";
 import { FLAGS, type FlagValue, type FlagValues } from "./flags.ts";
-import { quote } from "./go-values.ts";
 import type { Notice } from "./notice.ts";
 
 type Fallback = { readonly value: FlagValue; readonly why: string };

@@ -1,5 +1,5 @@
 /** etcd's feature gates: A=true,B=false. A gate whose feature is not built is accepted and stays off. */
-import { type Parsed, parseGoBool } from "./go-values.ts";
+import { type Parsed, parseGoBool } from "@quorate/flags";
 
 export const GATE_NAMES = [
   "StopGRPCServiceOnDefrag",

@@ -1,11 +1,19 @@
 /** The table of flags as a whole: look-up by any of a flag's names, and its values from text. */
 import { assert, unreachable } from "@quorate/base";
+import {
+  bareText,
+  type MemberUrl,
+  type Parsed,
+  parseGoBool,
+  parseGoDuration,
+  parseGoInt,
+  parseOrigins,
+  parseUrls,
+} from "@quorate/flags";
 import { parseFeatureGates } from "./feature-gates.ts";
 import type { FlagSpec } from "./flag-spec.ts";
 import { memberFlags } from "./flags-member.ts";
 import { operationFlags } from "./flags-operation.ts";
-import { bareText, type Parsed, parseGoBool, parseGoDuration, parseGoInt } from "./go-values.ts";
-import { type MemberUrl, parseOrigins, parseUrls } from "./urls.ts";
 
 export type FlagValue = string | boolean | number | readonly string[] | readonly MemberUrl[];
 

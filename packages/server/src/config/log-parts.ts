@@ -1,8 +1,8 @@
 /** What a configuration says of logs: where they go, from which level on, in which form. */
-import { LOG_LEVELS, type LogLevel, type LogOptions } from "../log/logger.ts";
-import type { LogRotation } from "../log/rotation.ts";
+
+import { type Parsed, quote } from "@quorate/flags";
+import { LOG_LEVELS, type LogLevel, type LogOptions, type LogRotation } from "@quorate/telemetry";
 import type { FlagValues } from "./flags.ts";
-import { type Parsed, quote } from "./go-values.ts";
 
 /** What is wrong, and the exit code that etcd has for it. */
 export type Refusal = { readonly problem: string; readonly exitCode: 1 | 2 };

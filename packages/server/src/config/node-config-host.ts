@@ -1,7 +1,7 @@
 /** The machine that a configuration is read on: its files, its address, what it runs. */
 import { readFileSync } from "node:fs";
 import { arch, networkInterfaces, platform } from "node:os";
-import { findTlsFault } from "./node-certificate-check.ts";
+import { findTlsFault } from "@quorate/flags";
 import { findKeyFault } from "./node-token-keys.ts";
 import { parseYaml } from "./node-yaml.ts";
 import type { ConfigHost } from "./read-config.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { textsOf } from "@quorate/flags";
 import type { Config } from "./config.ts";
 import { parseYaml } from "./node-yaml.ts";
 import { type ConfigHost, type Reading, readConfig } from "./read-config.ts";
-import { textsOf } from "./urls.ts";
 
 /** A machine with these files. */
 function hostWith(files: Readonly<Record<string, string>> = {}): ConfigHost {

@@ -3,6 +3,7 @@
  * so that every rule can be tested without a process; the host gives it files and the machine's address.
  */
 import { messageOf } from "@quorate/base";
+import type { Parsed, TlsHost } from "@quorate/flags";
 import type { AuthHost } from "./auth.ts";
 import { buildConfig } from "./build-config.ts";
 import { type CommandLine, parseCommandLine } from "./command-line.ts";
@@ -11,12 +12,10 @@ import { parseConfigFile } from "./config-file.ts";
 import { applyEnvironment, type Environment } from "./environment.ts";
 import type { ParseYaml } from "./file-tree.ts";
 import { FlagValues } from "./flags.ts";
-import type { Parsed } from "./go-values.ts";
 import { type Build, helpText, versionText } from "./help.ts";
 import type { Notice } from "./notice.ts";
 import { startLine } from "./start-line.ts";
 import { decodeText } from "./text-encoding.ts";
-import type { TlsHost } from "./tls.ts";
 
 /** What the machine tells. */
 export type ConfigHost = TlsHost &

@@ -1,10 +1,10 @@
 /** The line that says at a start which configuration is in force, in etcd's words and with its names of fields. It holds no secrets. */
-import type { LogFields } from "../log/logger.ts";
+
+import { formatGoDuration, textsOf } from "@quorate/flags";
+import type { LogFields } from "@quorate/telemetry";
 import type { AutoCompaction, Config } from "./config.ts";
-import { formatGoDuration } from "./go-values.ts";
 import type { Build } from "./help.ts";
 import type { Notice } from "./notice.ts";
-import { textsOf } from "./urls.ts";
 
 /** @param version of etcd that the member claims. */
 export function startLine(config: Config, build: Build, version: string): Notice {

@@ -1,5 +1,5 @@
 /** A text file as people save it: UTF-8 or UTF-16, with a byte order mark or, for UTF-8, without. */
-import type { Parsed } from "./go-values.ts";
+import type { Parsed } from "@quorate/flags";
 
 const NEW_LINE = 0x0a;
 

@@ -1,19 +1,20 @@
 /** What a configuration says of TLS: which side needs certificates, where they come from, what is missing, and what is ignored. */
-import type { BuildInput } from "./build-input.ts";
-import type { Config } from "./config.ts";
-import { type FlagValues, flagNamed } from "./flags.ts";
-import type { Parsed } from "./go-values.ts";
-import type { Notice } from "./notice.ts";
+
 import {
   loadTls,
+  type MemberUrl,
   OWN_CERTIFICATES,
   ownTls,
+  type Parsed,
   suitesWithoutHttp2,
   type TlsConfig,
   type TlsRules,
   tlsRules,
-} from "./tls.ts";
-import type { MemberUrl } from "./urls.ts";
+} from "@quorate/flags";
+import type { BuildInput } from "./build-input.ts";
+import type { Config } from "./config.ts";
+import { type FlagValues, flagNamed } from "./flags.ts";
+import type { Notice } from "./notice.ts";
 
 type TlsParts = Pick<Config, "clientTls" | "peerTls">;
 

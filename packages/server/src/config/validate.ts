@@ -1,7 +1,7 @@
 /** What is wrong with a set of values: etcd's checks in etcd's order and words, then what this release cannot honour. */
+
+import { addressOfUrl, formatGoDuration, isIp, quote, textsOf } from "@quorate/flags";
 import { FLAGS, type FlagValues } from "./flags.ts";
-import { formatGoDuration, quote } from "./go-values.ts";
-import { addressOfUrl, isIp, textsOf } from "./urls.ts";
 
 const MAX_ELECTION_MS = 50_000;
 /** A tracing rate is per million. */

@@ -1,5 +1,5 @@
 /** What a word without quotes stands for in YAML 1.1, as etcd's reader (go-yaml) has it: yes and on are true, 010 is 8, 1_000 is 1000. */
-import { parseGoInt } from "./go-values.ts";
+import { parseGoInt } from "@quorate/flags";
 
 export type YamlValue = string | number | boolean | null;
 

@@ -1,6 +1,6 @@
 /** Where a new member learns who else is in its cluster, where the flags do not list them. */
-import type { MemberUrl } from "../config/urls.ts";
-import type { SrvDomain } from "./srv.ts";
+import type { MemberUrl } from "@quorate/flags";
+import type { SrvDomain } from "@quorate/tls";
 
 /** Another cluster, in which the members of a new one register. Texts that were not given are "". */
 export type DiscoveryService = {

@@ -1,7 +1,7 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { createLogger } from "../log/logger.ts";
+import { createLogger } from "@quorate/telemetry";
 import { joinCluster, Unanswered } from "./join.ts";
 import { refusal, registrationOf } from "./registry.ts";
 

@@ -1,6 +1,6 @@
 /** Registers a member in a discovery service and waits for the others. A service that does not answer is asked again for as long as it takes, as with etcd. */
 import { messageOf } from "@quorate/base";
-import type { StructuredLogger } from "../log/logger.ts";
+import type { StructuredLogger } from "@quorate/telemetry";
 import { type Registration, type Registry, standingOf } from "./registry.ts";
 
 /** A call that did not come about, or that may go well at the next attempt. */

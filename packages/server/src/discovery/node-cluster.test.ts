@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { parseUrls, textsOf } from "../config/urls.ts";
-import { createLogger } from "../log/logger.ts";
-import { DnsServer } from "../testing/node-dns-server.ts";
+import { parseUrls, textsOf } from "@quorate/flags";
+import { createLogger } from "@quorate/telemetry";
+import { DnsServer } from "@quorate/testkit";
+import { newSrvLookup, type SrvDomain, type SrvRecord } from "@quorate/tls";
 import { discoverCluster } from "./node-cluster.ts";
-import { newSrvLookup } from "./node-srv-lookup.ts";
-import type { SrvDomain, SrvRecord } from "./srv.ts";
 
 const DOMAIN = "example.com";
 

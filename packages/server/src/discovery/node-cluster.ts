@@ -2,13 +2,12 @@
  * The members of a new cluster as DNS lists them, in place of --initial-cluster. A record names a host and no member, so a member knows itself by its
  * own addresses, and gives the others numbers: nothing else hangs on a name.
  */
-import { messageOf } from "@quorate/base";
+import { messageOf, StartError } from "@quorate/base";
+import { type MemberUrl, parseUrls } from "@quorate/flags";
+import { withAddresses } from "@quorate/http";
+import type { StructuredLogger } from "@quorate/telemetry";
+import { type SrvDomain, type SrvLookup, type SrvRecord, srvName } from "@quorate/tls";
 import type { Config } from "../config/config.ts";
-import { type MemberUrl, parseUrls } from "../config/urls.ts";
-import { StartError } from "../errors.ts";
-import type { StructuredLogger } from "../log/logger.ts";
-import { withAddresses } from "../node-addresses.ts";
-import { type SrvDomain, type SrvLookup, type SrvRecord, srvName } from "./srv.ts";
 
 /** What finding members needs. */
 export type DiscoveryHost = { readonly lookup: SrvLookup; readonly logger: StructuredLogger };

@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
+import { textsOf } from "@quorate/flags";
+import { LabClient, put } from "@quorate/fronts/testing";
 import {
   AuthService,
   KVService,
@@ -10,15 +12,12 @@ import {
   newAuthUserAddRequest,
   newAuthUserGrantRoleRequest,
 } from "@quorate/proto";
+import { createLogger } from "@quorate/telemetry";
 import { createCertificateAuthority, freePort, LiveEtcd, skipWithoutEtcd } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
-import { textsOf } from "../config/urls.ts";
-import { createLogger } from "../log/logger.ts";
-import { LabClient } from "../testing/lab-client.ts";
 import { LabCluster } from "../testing/node-lab-cluster.ts";
 
-import { put } from "../testing/requests.ts";
 import { withFoundMembers } from "./node-found-members.ts";
 
 const logger = createLogger({ level: "info", format: "json" }, { sink: { write: () => {} }, wallMs: Date.now });

@@ -1,11 +1,10 @@
 /** The members of a new cluster where the flags leave it to others to list them: to DNS, or to a discovery service. */
 import { setTimeout as after } from "node:timers/promises";
-import { unreachable } from "@quorate/base";
+import { StartError, unreachable } from "@quorate/base";
+import { parseInitialCluster, textsOf } from "@quorate/flags";
 import { bootstrapMemberId } from "@quorate/machine";
+import { sha1 } from "@quorate/storage";
 import type { Config } from "../config/config.ts";
-import { parseInitialCluster, textsOf } from "../config/urls.ts";
-import { StartError } from "../errors.ts";
-import { sha1 } from "../node-digests.ts";
 import type { DiscoveryService } from "./discovery.ts";
 import { joinCluster } from "./join.ts";
 import { type DiscoveryHost, discoverCluster } from "./node-cluster.ts";

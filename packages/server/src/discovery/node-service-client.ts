@@ -3,7 +3,8 @@
  * is refused is not refused for a login that has aged.
  */
 import { readFileSync } from "node:fs";
-import { messageOf } from "@quorate/base";
+import { messageOf, StartError } from "@quorate/base";
+import type { MemberUrl } from "@quorate/flags";
 import {
   CLIENT_KEEPALIVE,
   GrpcClient,
@@ -35,8 +36,6 @@ import {
   WatchService,
 } from "@quorate/proto";
 import { readKeyPair } from "@quorate/tls";
-import type { MemberUrl } from "../config/urls.ts";
-import { StartError } from "../errors.ts";
 import type { DiscoveryService } from "./discovery.ts";
 import { type RegistryClient, Unanswered } from "./join.ts";
 import { type KeyRange, memberRange, type Registration, type Registry, refusal, sizeKey } from "./registry.ts";

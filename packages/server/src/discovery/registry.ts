@@ -2,9 +2,10 @@
  * What stands in a discovery service about a new cluster, in etcd's keys: how many members it has, and who registered. The first ones make the
  * cluster, in the order in which they came. Pure: who reads and writes the keys is a port.
  */
+
+import { StartError } from "@quorate/base";
 import { prefixEnd } from "@quorate/mvcc";
 import { encodeUtf8 } from "@quorate/proto";
-import { StartError } from "../errors.ts";
 
 /** A member as it registers: by its id, as name=url, with a comma between several URLs. */
 export type Registration = { readonly key: string; readonly text: string };

@@ -1,6 +1,5 @@
 /** Times to apply entries, by operation. Entries are applied in runs and only a run is timed, so its entries share its time equally. */
-import type { OperationTimes } from "./labelled.ts";
-import { Operation } from "./metrics.ts";
+import { Operation, type OperationTimes } from "@quorate/telemetry";
 
 const SERIES = 2 * Object.keys(Operation).length;
 

@@ -1,12 +1,10 @@
 /** Counts the calls of clients by method, as metrics name them, and has slow ones logged. Nothing is made for it on a call. */
 
 import type { MethodName } from "@quorate/api";
+import type { CallObserver } from "@quorate/fronts";
 import { StatusCode } from "@quorate/grpc";
 import { KVService, LeaseService, WatchService } from "@quorate/proto";
-import type { CallObserver } from "../fronts/grpc-observer.ts";
-import type { SlowLines } from "../log/slow-lines.ts";
-import { type Metrics, Operation } from "./metrics.ts";
-import type { TurnClock } from "./turn-clock.ts";
+import { type Metrics, Operation, type SlowLines, type TurnClock } from "@quorate/telemetry";
 
 export type CallObserverDeps = {
   readonly clock: TurnClock;

@@ -1,8 +1,8 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { silentObserver } from "@quorate/fronts";
 import { StatusCode } from "@quorate/grpc";
-import { silentObserver } from "../fronts/grpc-observer.ts";
 import { CallTrace } from "./call-trace.ts";
 
 describe("server/metrics/call-trace", () => {

@@ -1,7 +1,7 @@
 /** Remembers the last calls of clients, and the last that were slow or failed, for /debug/requests. Of what is asked and answered it keeps nothing. */
 import type { MethodName } from "@quorate/api";
+import type { CallObserver } from "@quorate/fronts";
 import { StatusCode } from "@quorate/grpc";
-import type { CallObserver } from "../fronts/grpc-observer.ts";
 
 /** Of each kind. */
 const MAX_CALLS = 100;

@@ -1,10 +1,9 @@
 /** How long entries take to be applied, and compactions, as a member tells it while it works. */
+
+import { formatGoDuration } from "@quorate/flags";
 import type { MemberFigures } from "@quorate/member";
-import { formatGoDuration } from "../config/go-values.ts";
-import type { StructuredLogger } from "../log/logger.ts";
-import type { SlowLines } from "../log/slow-lines.ts";
+import { type Metrics, operationOf, type SlowLines, type StructuredLogger } from "@quorate/telemetry";
 import { ApplyTimes } from "./apply-times.ts";
-import { type Metrics, operationOf } from "./metrics.ts";
 
 const MS = 1_000;
 

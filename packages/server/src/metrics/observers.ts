@@ -2,9 +2,7 @@
 import type { ImageExport } from "@quorate/api";
 import type { PeerObserver, SnapshotStore } from "@quorate/rafthttp";
 import type { BackendObserver, LogObserver } from "@quorate/storage";
-import type { SlowLines } from "../log/slow-lines.ts";
-import type { Histogram } from "./histogram.ts";
-import type { Metrics } from "./metrics.ts";
+import type { Histogram, Metrics, SlowLines } from "@quorate/telemetry";
 
 const MS = 1_000;
 

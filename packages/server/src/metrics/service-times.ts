@@ -1,8 +1,7 @@
 /** Times of requests, reads and watch responses. What comes in batches is timed once for each batch, so that no request pays for a clock. */
 import type { ServiceObserver, Settled } from "@quorate/api";
 import { MEMBER_ERROR_TEXTS } from "@quorate/member";
-import { type Metrics, Operation, operationOf, type RequestKind } from "./metrics.ts";
-import { TurnClock } from "./turn-clock.ts";
+import { type Metrics, Operation, operationOf, type RequestKind, TurnClock } from "@quorate/telemetry";
 
 const MS = 1_000;
 /** The only operation of `rangeSeconds`. */

@@ -2,9 +2,9 @@
  * Clients that write while a cluster is being hurt, and remember what was acknowledged. A write without an answer may take effect at any
  * later time, or never; one with an answer must not be lost. Values are numbers that only grow.
  */
+
+import { get, getPrefix, type LabClient, put } from "@quorate/fronts/testing";
 import { decodeUtf8, KVService } from "@quorate/proto";
-import type { LabClient } from "./lab-client.ts";
-import { get, getPrefix, put } from "./requests.ts";
 
 export type LoadOptions = {
   /** Those that may be asked; asked again for every choice. */

@@ -6,13 +6,13 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { messageOf } from "@quorate/base";
+import { LabClient } from "@quorate/fronts/testing";
 import { MaintenanceService, newStatusRequest, type StatusResponse } from "@quorate/proto";
+import { createLogger, type StructuredLogger } from "@quorate/telemetry";
 import { endWithTest, waitUntil } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
-import { createLogger, type StructuredLogger } from "../log/logger.ts";
 import { type RunningServer, type ServerEnd, startServer } from "../node-server.ts";
-import { LabClient } from "./lab-client.ts";
 
 /** What `bin/quorate` runs. */
 export const SERVER_MAIN: string = join(import.meta.dirname, "../../../../dist/quorate.js");

@@ -2,9 +2,9 @@
 import type { Confirmed, Settled } from "@quorate/api";
 import type { Caller } from "@quorate/host";
 import type { InternalRaftRequestBody } from "@quorate/proto";
-import { MemberServer, type MemberServerDeps, type MemberServerOptions } from "../node-member-server.ts";
-import type { OpenedMember } from "../node-open-member.ts";
-import type { Tracer } from "./tracer.ts";
+import type { Tracer } from "@quorate/telemetry";
+import { MemberServer, type MemberServerDeps, type MemberServerOptions } from "../member/node-member-server.ts";
+import type { OpenedMember } from "../member/node-open-member.ts";
 
 type Settle = (settled: Settled) => void;
 

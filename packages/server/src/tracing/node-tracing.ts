@@ -2,11 +2,8 @@
 import { randomBytes } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { Prng } from "@quorate/base";
+import { type Metrics, SpanExporter, type StructuredLogger, Tracer } from "@quorate/telemetry";
 import type { TracingConfig } from "../config/config.ts";
-import type { StructuredLogger } from "../log/logger.ts";
-import type { Metrics } from "../metrics/metrics.ts";
-import { SpanExporter } from "./node-span-exporter.ts";
-import { Tracer } from "./tracer.ts";
 
 const SEED_BYTES = 16;
 

@@ -1,9 +1,9 @@
 /** Gives calls their spans: begins them where a handler gets the call, ends them where the call's observer hears that it has ended. */
+
+import type { CallObserver, CallTracing } from "@quorate/fronts";
 import { type ServerCall, StatusCode } from "@quorate/grpc";
-import type { GrpcPeer } from "../fronts/grpc-clients.ts";
-import type { CallObserver, CallTracing } from "../fronts/grpc-observer.ts";
-import { parseTraceparent, type Span } from "./spans.ts";
-import type { Tracer } from "./tracer.ts";
+import type { GrpcPeer } from "@quorate/http";
+import { parseTraceparent, type Span, type Tracer } from "@quorate/telemetry";
 
 type Open = { readonly started: number; span: Span | undefined };
 

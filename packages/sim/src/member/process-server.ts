@@ -2,21 +2,22 @@
  * A process as its services see it: the host's own view of a member, with the server's own services on top. It serves calls that the simulated
  * network carries, and remembers under which request ids each of them was proposed, so that a history can be judged.
  */
-import { type CallSink, MethodRegistry, Services, StatusCode } from "@quorate/api";
-import { fail, type Prng, type Timers } from "@quorate/base";
-import { type Controller, clusterPortOf, STATUS_PATH } from "@quorate/control";
-import { type Caller, ServedMember } from "@quorate/host";
-import { requestTimeoutMs } from "@quorate/member";
 import {
+  type CallSink,
   type EtcdServer,
-  leasePagesOf,
-  newSha256,
+  MethodRegistry,
   type PeerAnswer,
-  peerPages,
   promoteMember,
   type ServiceLimits,
-  sha1,
-} from "@quorate/server";
+  Services,
+  StatusCode,
+} from "@quorate/api";
+import { fail, type Prng, type Timers } from "@quorate/base";
+import { type Controller, clusterPortOf, STATUS_PATH } from "@quorate/control";
+import { leaseHandlersOf, peerHandlers } from "@quorate/fronts";
+import { type Caller, ServedMember } from "@quorate/host";
+import { requestTimeoutMs } from "@quorate/member";
+import { newSha256, sha1 } from "@quorate/storage";
 import type { Process } from "./process.ts";
 import { type ControlWorld, controllerOf } from "./process-control.ts";
 import type { SimBackend } from "./sim-backend.ts";
@@ -55,7 +56,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly #registry = new MethodRegistry(this);
   readonly #services: Services;
   readonly #controller: Controller;
-  readonly #pages: ReturnType<typeof peerPages>;
+  readonly #pages: ReturnType<typeof peerHandlers>;
 
   constructor(process: Process, deps: ProcessServerDeps) {
     super(process.host);
@@ -89,7 +90,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     });
     const cluster = clusterPortOf(this, (id, done) => deps.askPeer(id, STATUS_REQUEST, done));
     this.#controller = controllerOf(process, cluster, deps.control, deps.random.fork("control"));
-    this.#pages = peerPages(this.#pagesOf());
+    this.#pages = peerHandlers(this.#pagesOf());
     process.clock.every(this.limits.electionTimeoutMs, () => this.#services.pollLeader());
   }
 
@@ -183,7 +184,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     };
   }
 
-  #pagesOf(): Parameters<typeof peerPages>[0] {
+  #pagesOf(): Parameters<typeof peerHandlers>[0] {
     return {
       clusterId: this.clusterId,
       serverVersion: this.version,
@@ -195,7 +196,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
         promoteMember(this, id, (code) => done(code === undefined ? { kind: "promoted" } : { kind: "failed", code })),
       hashKv: () => fail("nobody asks for hashes over the peer port"),
       testimonyOf: () => fail("nobody asks for a member's past: disks do not go back in time here"),
-      ...leasePagesOf(this.#services.keeper),
+      ...leaseHandlersOf(this.#services.keeper),
       downgradeEnabled: () => fail("nobody asks for downgrades over the peer port"),
     };
   }

@@ -2,8 +2,9 @@
  * Requests of members to each other's peer ports, over HTTP beside raft's messages: a lease to be renewed by the leader, a learner to be
  * promoted. It owns how long they take and whether they get there; what they ask is the services' business.
  */
+
+import type { PeerAnswer } from "@quorate/api";
 import type { Prng } from "@quorate/base";
-import type { PeerAnswer } from "@quorate/server";
 import type { PeerRequest } from "../member/process-server.ts";
 import type { Timeline } from "../world/event-queue.ts";
 import type { Roster } from "./roster.ts";

@@ -5,7 +5,7 @@
 import { assert } from "@quorate/base";
 import { bootstrapMemberId, clusterId, encodeContext, newMember } from "@quorate/machine";
 import type { Peer } from "@quorate/raft";
-import { sha1 } from "@quorate/server";
+import { sha1 } from "@quorate/storage";
 import type { SimMember } from "../member/sim-member.ts";
 import type { Slot } from "./plan.ts";
 

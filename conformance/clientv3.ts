@@ -1,0 +1,124 @@
+/**
+ * The part "clientv3": etcd's own client for Go does the work of ordinary and of busy days on both servers. What it does is written in
+ * conformance/clientv3; this builds that program, starts the servers, and compares what it says.
+ */
+import { execFile } from "node:child_process";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { messageOf } from "@quorate/base";
+import { makeFolder, removeFolder } from "./children.ts";
+import { freeze } from "./clientv3-frozen.ts";
+import { type Asked, type Report, runProgram } from "./clientv3-program.ts";
+import { type Difference, differenceOf, type Judgement, type Part } from "./part.ts";
+import { type Recipe, type System, startPair } from "./system.ts";
+
+const SOURCE = join(import.meta.dirname, "../clientv3");
+const BUILD_MS = 600_000;
+/** Requests that wait their turn behind 200 MB end in time on a slow machine too: servers allow them 5 s and two election timeouts. */
+const PATIENT = ["--heartbeat-interval=1000", "--election-timeout=10000"];
+
+/** Groups of scenarios that run one after the other on the same servers. */
+type Stage = {
+  readonly groups: readonly string[];
+  readonly members: number;
+  readonly args: readonly string[];
+  /** One server after the other, since both want the whole machine. */
+  readonly isInTurns: boolean;
+};
+
+/** It takes a minute and hardly any work, since a watcher stands still most of the time. So it runs beside the others. */
+const QUIET: Stage = { groups: ["ordinary", "frozen"], members: 1, args: [], isInTurns: false };
+const LOADS: Stage = { groups: ["loads"], members: 1, args: PATIENT, isInTurns: true };
+/** Tokens of logins expire soon, in seconds. */
+const CLUSTER: Stage = {
+  groups: ["cluster"],
+  members: 3,
+  args: ["--auth-token-ttl=5", "--bcrypt-cost=4"],
+  isInTurns: false,
+};
+
+export async function judgeClientv3(part: Part): Promise<Judgement> {
+  const folder = makeFolder(tmpdir());
+  try {
+    const program = join(folder, "clientv3");
+    const missing = await build(program);
+    if (missing !== undefined) return { count: 0, unit: "scenarios", failures: [], skipped: missing };
+    const perform = (stage: Stage): Promise<Pair[]> => runStage(part, program, stage);
+    const busy = async (): Promise<Pair[]> => [...(await perform(LOADS)), ...(await perform(CLUSTER))];
+    const ends = await Promise.allSettled([busy(), perform(QUIET)]);
+    return judgementOf(ends.flatMap(unwrap));
+  } finally {
+    removeFolder(folder);
+  }
+}
+
+function unwrap<T>(end: PromiseSettledResult<T>): T {
+  if (end.status === "rejected") throw end.reason;
+  return end.value;
+}
+
+/** @returns why the program cannot be had, where that is so. @throws when it does not compile. */
+async function build(program: string): Promise<string | undefined> {
+  const go = (...args: string[]): Promise<unknown> =>
+    promisify(execFile)("go", args, { cwd: SOURCE, timeout: BUILD_MS });
+  try {
+    await go("mod", "download");
+  } catch (error) {
+    return `no Go here, or no modules for it (${messageOf(error).split("\n")[0]})`;
+  }
+  await go("build", "-o", program, ".");
+  return undefined;
+}
+
+/** Both reports of a scenario. */
+type Pair = { readonly expected: Report; readonly actual: Report };
+
+/** Starts the stage's servers and runs its groups on both. */
+async function runStage(part: Part, program: string, { groups, members, args, isInTurns }: Stage): Promise<Pair[]> {
+  const recipes = part.recipes.map((recipe) => ({ ...recipe, args })) as [Recipe, Recipe];
+  const systems = await startPair(recipes, members);
+  const runOn = async (system: System): Promise<Report[]> => {
+    const { endpoints } = system;
+    const onAsk = (asked: Asked): Promise<void> => change(part, system, asked);
+    const reports: Report[] = [];
+    for (const group of groups) reports.push(...(await runProgram({ program, endpoints, group, onAsk })));
+    return reports;
+  };
+  try {
+    const first = runOn(systems[0]);
+    if (isInTurns) await first;
+    const [expected, actual] = (await Promise.allSettled([first, runOn(systems[1])])).map(unwrap);
+    const deaths = systems.map((system) => system.deaths()).join("");
+    if (deaths !== "") throw new Error(deaths);
+    return expected!.map((report, i) => ({ expected: report, actual: actual![i]! }));
+  } finally {
+    await Promise.all(systems.map((system) => system.stop()));
+  }
+}
+
+function judgementOf(pairs: readonly Pair[]): Judgement {
+  const failures: Difference[] = [];
+  for (const { expected, actual } of pairs) {
+    const [a, b] = [textOf(expected), textOf(actual)];
+    if (expected.failed !== undefined) failures.push(differenceOf(`${expected.name}, on the reference`, "to hold", a));
+    if (a !== b) failures.push(differenceOf(expected.name, a, b));
+  }
+  const slowest = (side: keyof Pair): number => Math.max(...pairs.map((pair) => pair[side].slowestMs ?? 0));
+  const note = `, the slowest put beside a load ${slowest("actual")} ms (reference ${slowest("expected")} ms)`;
+  return { count: pairs.length, unit: "scenarios", failures, note };
+}
+
+function textOf({ saw, failed }: Report): string {
+  return failed === undefined ? `saw ${JSON.stringify(saw)}` : `failed: ${failed}`;
+}
+
+/** Does what a scenario asks for. */
+async function change(part: Part, system: System, asked: Asked): Promise<void> {
+  const [verb, member = ""] = asked.what.split(" ");
+  if (verb === "freeze") await freeze(part, system, asked);
+  else if (verb === "restart") await system.restart(member);
+  else if (verb === "pause") system.signal(member, "SIGSTOP");
+  else if (verb === "resume") system.signal(member, "SIGCONT");
+  else throw new Error(`nobody can ${asked.what}`);
+}

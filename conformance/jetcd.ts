@@ -1,0 +1,39 @@
+/**
+ * The part "jetcd": etcd's client for Java uses every feature that it has. What it does is written in conformance/jetcd; this compiles it, runs it on
+ * both servers, and compares what it says.
+ */
+import { cpSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { messageOf } from "@quorate/base";
+import { makeFolder, type Outcome, removeFolder, run } from "./children.ts";
+import type { Judgement, Part } from "./part.ts";
+import { judgePrograms, reportsOf } from "./program-reports.ts";
+
+const SOURCE = join(import.meta.dirname, "../jetcd");
+/** It ends what hangs. */
+const MAVEN_MS = 600_000;
+
+export async function judgeJetcd(part: Part): Promise<Judgement> {
+  const skip = (skipped: string): Judgement => ({ count: 0, unit: "checks", failures: [], skipped });
+  if (!part.isPatient) return skip("Maven downloads and compiles for minutes; --slow runs it");
+  const cwd = makeFolder(tmpdir());
+  const maven = (...args: string[]): Promise<Outcome> =>
+    run("mvn", ["--quiet", "--batch-mode", ...args], { cwd, timeoutMs: MAVEN_MS });
+  try {
+    cpSync(SOURCE, cwd, { recursive: true });
+    const missing = await maven("dependency:resolve").then(faultOf, messageOf);
+    if (missing !== undefined) return skip(`no Maven here, or no jetcd for it (${missing.split("\n")[0]})`);
+    const fault = faultOf(await maven("compile"));
+    if (fault !== undefined) throw new Error(`conformance/jetcd does not compile: ${fault}`);
+    return await judgePrograms(part, async ({ endpoints }) =>
+      reportsOf("jetcd", await maven("exec:java", "-Dexec.mainClass=Jetcd", `-Dexec.args=${endpoints}`)),
+    );
+  } finally {
+    removeFolder(cwd);
+  }
+}
+
+function faultOf({ exitCode, stdout, stderr }: Outcome): string | undefined {
+  return exitCode === 0 ? undefined : `${Buffer.from(stdout).toString("utf8")}${stderr}`.trim();
+}

@@ -1,0 +1,19 @@
+/** The way from etcd to Quorate and back, as its page has it, while clients write. */
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { judgeMigration } from "./node-migrate.ts";
+import { findReference } from "./reference.ts";
+
+describe("conformance/migrate", () => {
+  const reference = findReference(undefined);
+  const skip = typeof reference === "string" ? reference : false;
+  it("docs/migrate.md works as it is written, and no write is lost", { skip }, async (t) => {
+    if (typeof reference === "string") return;
+    const { failures, note } = await judgeMigration({ reference });
+    assert.deepEqual(
+      failures.map(({ whole }) => whole),
+      [],
+    );
+    t.diagnostic(note ?? "");
+  });
+});

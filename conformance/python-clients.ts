@@ -1,0 +1,60 @@
+/**
+ * The part "python": three clients of etcd for Python use every feature that they have. What they do is written in conformance/python; this makes
+ * an environment for each, runs them on both servers, and compares what they say.
+ */
+import { join } from "node:path";
+import { run } from "./children.ts";
+import type { Judgement, Part } from "./part.ts";
+import { judgePrograms, type ProgramReport, reportsOf } from "./program-reports.ts";
+import { pythonWith } from "./python.ts";
+import type { System } from "./system.ts";
+
+type Client = {
+  readonly packages: readonly string[];
+  readonly program: string;
+  readonly args?: readonly string[];
+};
+
+const CLIENTS: Readonly<Record<string, Client>> = {
+  // Its generated messages and its lock want older companions.
+  etcd3: {
+    packages: ["etcd3==0.12.0", "protobuf==3.20.3", "tenacity==6.3.1"],
+    program: "by_grpc.py",
+    args: ["etcd3"],
+  },
+  "etcd-sdk-python": {
+    packages: ["etcd-sdk-python==0.0.7", "protobuf"],
+    program: "by_grpc.py",
+    args: ["pyetcd"],
+  },
+  etcd3gw: { packages: ["etcd3gw==2.8.0"], program: "by_gateway.py" },
+};
+
+const PROGRAMS = join(import.meta.dirname, "../python");
+/** It ends what hangs. */
+const PROGRAM_MS = 600_000;
+
+/** A client with its environment. */
+type Ready = Client & { readonly name: string; readonly python: string };
+
+export async function judgePython(part: Part): Promise<Judgement> {
+  const ready: Ready[] = [];
+  const missing: string[] = [];
+  for (const [name, client] of Object.entries(CLIENTS)) {
+    const found = await pythonWith(...client.packages);
+    if (typeof found === "string") missing.push(found);
+    else ready.push({ ...client, name, python: join(found.folder, "bin/python") });
+  }
+  if (ready.length === 0) return { count: 0, unit: "checks", failures: [], skipped: missing.join("; ") };
+  const judgement = await judgePrograms(part, (system) => useAll(system, ready));
+  return { ...judgement, note: missing.length === 0 ? "" : `; left out: ${missing.join("; ")}` };
+}
+
+async function useAll(system: System, clients: readonly Ready[]): Promise<ProgramReport[]> {
+  const reports: ProgramReport[] = [];
+  for (const { name, python, program, args = [] } of clients) {
+    const words = ["-B", join(PROGRAMS, program), ...args, system.endpoints];
+    reports.push(...reportsOf(name, await run(python, words, { cwd: system.root, timeoutMs: PROGRAM_MS })));
+  }
+  return reports;
+}

@@ -1,0 +1,30 @@
+// @ts-nocheck: a test needs no annotations.
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { judge, readBaseline, readExplained } from "./verdict.ts";
+
+describe("conformance/upstream/verdict", () => {
+  const explained = readExplained("| `TestWatchA`, `TestWatchB` | no reason |");
+
+  it("counts what etcd passes, but for the retired store", () => {
+    const text =
+      "# FAIL TestA\nFAIL TestB\nPASS TestCtlV3Put\nPASS TestV2CurlTLS\nPASS TestUtlCtlV2Backup\nPASS TestConnectionMultiplexing\nPASS TestV2DeprecationWriteOnlyNoV2Api\nPASS TestWatch\n";
+    assert.deepEqual(readBaseline(text), ["TestCtlV3Put", "TestV2DeprecationWriteOnlyNoV2Api", "TestWatch"]);
+  });
+
+  it("wants every test of the commands, and nearly all others", () => {
+    const others = Array.from({ length: 40 }, (_, i) => [`TestOther${i}`, true]);
+    const all = (...more) => new Map([["TestCtlV3Put", true], ...others, ...more]);
+    assert.equal(judge(all(), explained).isRight, true);
+    assert.equal(judge(all(["TestWatchA", false], ["TestWatchB", false]), explained).isRight, true);
+    assert.equal(judge(all(["TestV3CurlPut", false]), new Set(["TestV3CurlPut"])).isRight, false);
+    const three = ["TestWatchA", "TestWatchB", "TestWatchC"].map((name) => [name, false]);
+    assert.equal(judge(all(...three), new Set(["TestWatchA", "TestWatchB", "TestWatchC"])).isRight, false);
+  });
+
+  it("wants a reason for each that fails", () => {
+    const { isRight, lines } = judge(new Map([["TestCtlV3Put", true]]).set("TestWatchC", false), explained);
+    assert.equal(isRight, false);
+    assert.match(lines.at(-1), /^TestWatchC fails, and docs\/divergence.md does not say why$/);
+  });
+});

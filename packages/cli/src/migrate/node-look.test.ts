@@ -1,0 +1,122 @@
+// @ts-nocheck: a test needs no annotations.
+/** The command as an operator runs it, against real members, and against what only looks like one. */
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer as createHttp } from "node:http";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { LabCluster, LabMember, SERVER_MAIN } from "@quorate/server/testing";
+import { createCertificateAuthority, freePort, LiveEtcd, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
+
+const WITHIN_MS = 60_000;
+
+/** @returns the exit code and both outputs */
+function check(endpoints, ...flags) {
+  // A busy machine needs time.
+  const patience = ["--dial-timeout=30s", "--command-timeout=30s"];
+  const argv = [SERVER_MAIN, "migrate", "check", `--endpoints=${endpoints}`, ...patience, ...flags];
+  return new Promise((done) => {
+    execFile(process.execPath, argv, { env: {} }, (error, stdout, stderr) => {
+      done({ code: error?.code ?? 0, stdout, stderr });
+    });
+  });
+}
+
+/** Its report once nothing stops a change: new members need a while to agree on a version. */
+function soundReport(endpoints, ...flags) {
+  return waitUntil("the cluster can change", WITHIN_MS, async () => {
+    const { code, stdout } = await check(endpoints, "--write-out=json", ...flags);
+    return code === 0 ? JSON.parse(stdout) : undefined;
+  });
+}
+
+async function listen(t, server) {
+  server.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  t.after(() => {
+    server.closeAllConnections?.();
+    server.close();
+  });
+  return `127.0.0.1:${server.address().port}`;
+}
+
+const textOf = ({ findings }, about) => findings.find((finding) => finding.about === about)?.text;
+
+describe("server/migrate", () => {
+  it("looks at an etcd", { skip: skipWithoutEtcd() }, async (t) => {
+    const etcd = await LiveEtcd.start();
+    t.after(() => etcd.stop());
+    const report = await soundReport(`127.0.0.1:${etcd.clientPort}`);
+    assert.equal(report.members, "1 member. etcd: default");
+    assert.equal(textOf(report, "leader"), "default");
+    assert.match(textOf(report, "versions"), /^etcd 3\.\d+\.\d+$/);
+    assert.match(textOf(report, "quorum"), /^the only voter/);
+    assert.match(textOf(report, "data"), /^equal on default at revision 1$/);
+    assert.equal(textOf(report, "flags"), "Quorate takes all that the members show");
+    const commands = report.steps.flatMap((step) => step.commands);
+    assert.ok(commands.some((line) => line.startsWith("quorate --data-dir=")));
+  });
+
+  it("finds the other members, and leads back from Quorate to etcd", async (t) => {
+    const cluster = await LabCluster.start({ mode: "spawned", size: 3 });
+    t.after(() => cluster.stop());
+    const report = await soundReport(`127.0.0.1:${cluster.members[0].place.clientPort}`);
+    assert.equal(report.members, "3 members. Quorate: m1, m2 and m3");
+    assert.equal(report.direction, "to-etcd");
+    const starts = report.steps.flatMap((step) => step.commands).filter((line) => line.startsWith("etcd "));
+    assert.deepEqual(starts.map((line) => /--name=(\S+)/.exec(line)[1]).sort(), ["m1", "m2", "m3"]);
+    await cluster.members[2].kill();
+    const { code, stdout } = await check(`127.0.0.1:${cluster.members[0].place.clientPort}`);
+    assert.equal(code, 1);
+    assert.match(stdout, /^ {2}health: m3 does not answer: .*ECONNREFUSED/m);
+  });
+
+  it("says why nobody can be looked at, within the time that it has", async (t) => {
+    const silent = await listen(t, createServer());
+    const web = await listen(
+      t,
+      createHttp((_, response) => response.end("hello")),
+    );
+    const gone = `127.0.0.1:${await freePort()}`;
+    const { code, stdout, stderr } = await check([silent, web, gone].join(), "--command-timeout=500ms");
+    assert.equal(code, 2);
+    assert.equal(stdout, "");
+    const [first, ...lines] = stderr.trimEnd().split("\n");
+    assert.equal(first, "Error: nobody answers");
+    assert.equal(lines.length, 3);
+    assert.equal(lines[0], `http://${silent}: no answer within 500ms`);
+    assert.match(lines[2], /ECONNREFUSED/);
+  });
+
+  it("shows a certificate, and says whose is not trusted", async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), "quorate-migrate-"));
+    t.after(() => rmSync(folder, { recursive: true, force: true }));
+    const [ours, theirs] = [createCertificateAuthority("ours"), createCertificateAuthority("theirs")];
+    const { cert, key } = ours.issue("client");
+    for (const [name, text] of Object.entries({ ours: ours.ca, theirs: theirs.ca, cert, key })) {
+      writeFileSync(join(folder, name), text);
+    }
+    const fileOf = (name) => join(folder, name);
+    const ports = { clientPort: await freePort(), peerPort: await freePort() };
+    const member = new LabMember({ name: "m1", ...ports, dataDir: fileOf("m1") }, "spawned");
+    const url = `https://127.0.0.1:${ports.clientPort}`;
+    await member.start([
+      `--initial-cluster=m1=${member.peerUrl}`,
+      `--listen-client-urls=${url}`,
+      `--advertise-client-urls=${url}`,
+      `--cert-file=${fileOf("cert")}`,
+      `--key-file=${fileOf("key")}`,
+      `--trusted-ca-file=${fileOf("ours")}`,
+    ]);
+    t.after(() => member.stop());
+    const pair = [`--cert=${fileOf("cert")}`, `--key=${fileOf("key")}`];
+    await soundReport(url, `--cacert=${fileOf("ours")}`, ...pair);
+    const faultOf = async (...flags) => (await check(url, ...flags)).stderr.split("\n")[1];
+    assert.match(await faultOf(`--cacert=${fileOf("theirs")}`, ...pair), /certificate/);
+    assert.match(await faultOf(`--cacert=${fileOf("ours")}`), /certificate/);
+  });
+});

@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, describe, it } from "node:test";
+import { concatBytes, MemoryBackend } from "@quorate/base";
+import { encodeUtf8 } from "@quorate/proto";
+import { UNFINISHED_RESTORE } from "@quorate/server";
+import { exportImage, newSha256, withDigest } from "@quorate/storage";
+import { Progress } from "@quorate/telemetry";
+import { readSnapshotCommand } from "./command.ts";
+import { restoreSnapshot } from "./node-restore.ts";
+
+const DIGEST_BYTES = 32;
+
+describe("cli/snapshot/node-restore", () => {
+  let root: string;
+  let saved: Uint8Array;
+  before(async () => {
+    root = mkdtempSync(join(tmpdir(), "quorate-restore-"));
+    const backend = new MemoryBackend();
+    for (let i = 0; i < 500; i++) backend.put("lease", Uint8Array.of(i >> 8, i), new Uint8Array(100).fill(i));
+    backend.startCommit({ index: 5, term: 2 });
+    backend.finishCommit();
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of (await exportImage(backend.snapshot())).chunks) chunks.push(chunk);
+    saved = concatBytes([...withDigest(chunks, newSha256())]);
+  });
+  after(() => rmSync(root, { recursive: true, force: true }));
+
+  async function restore(bytes: Uint8Array, ...flags: string[]): Promise<void> {
+    const file = join(root, "file.db");
+    writeFileSync(file, bytes);
+    const command = readSnapshotCommand(["restore", file, ...flags]);
+    assert.ok(command.kind === "restore", JSON.stringify(command));
+    await restoreSnapshot(command.request, new Progress({ isTerminal: false, write: () => {} }));
+  }
+
+  function changed(at: number): Uint8Array {
+    const bytes = saved.slice();
+    bytes[at]! ^= 1;
+    return bytes;
+  }
+
+  it("refuses a file that is damaged or cut, says why, and leaves nothing behind", async () => {
+    const target = `--data-dir=${join(root, "new/one")}`;
+    const cases: readonly (readonly [Uint8Array, RegExp, ...string[]])[] = [
+      [changed(saved.length >> 1), /file\.db is damaged: the SHA-256 at its end does not match/],
+      [saved.subarray(0, 9_000), /snapshot missing hash but --skip-hash-check=false: .*file\.db was cut short/],
+      [saved.subarray(0, 9_000), /file\.db is damaged: /, "--skip-hash-check"],
+      [new Uint8Array(0), /missing hash/],
+      [encodeUtf8("no image".repeat(100)), /file\.db is damaged: /, "--skip-hash-check"],
+      // The id of a page: found only when the rows are read.
+      [changed(3 * 4_096), /file\.db cannot be imported: page 3/, "--skip-hash-check"],
+    ];
+    for (const [bytes, why, ...flags] of cases) {
+      await assert.rejects(restore(bytes, target, ...flags), why);
+      assert.deepEqual(readdirSync(root), ["file.db"]);
+    }
+  });
+
+  it("takes a file without a SHA-256 when it is told to", async () => {
+    const dir = join(root, "copied");
+    await restore(saved.subarray(0, -DIGEST_BYTES), `--data-dir=${dir}`, "--skip-hash-check");
+    assert.deepEqual(readdirSync(dir), ["member"]);
+    rmSync(dir, { recursive: true });
+  });
+
+  it("writes over nothing that is there", async () => {
+    const dir = join(root, "taken");
+    mkdirSync(dir);
+    writeFileSync(join(dir, "mine"), "1");
+    await assert.rejects(restore(saved, `--data-dir=${dir}`), /data-dir ".*taken" not empty or could not be read/);
+    await assert.rejects(restore(saved, `--data-dir=${join(dir, "mine")}`), /not empty or could not be read/);
+    await assert.rejects(
+      restore(saved, `--data-dir=${join(root, "other")}`, `--wal-dir=${dir}`),
+      /wal-dir ".*taken" exists/,
+    );
+    assert.equal(readFileSync(join(dir, "mine"), "utf8"), "1");
+    assert.equal(existsSync(join(root, "other")), false);
+    rmSync(dir, { recursive: true });
+  });
+
+  it("refuses a name that is not in the cluster", async () => {
+    await assert.rejects(restore(saved, "--name=x"), /couldn't find local name "x" in the initial cluster/);
+  });
+
+  it("takes over what a restore that was killed has left", async () => {
+    const dir = join(root, "again");
+    mkdirSync(join(dir, UNFINISHED_RESTORE, "member/wal"), { recursive: true });
+    writeFileSync(join(dir, UNFINISHED_RESTORE, "member/wal/0000000000000000-0000000000000000.wal"), "half");
+    await restore(saved, `--data-dir=${dir}`);
+    assert.deepEqual(readdirSync(dir), ["member"]);
+  });
+});

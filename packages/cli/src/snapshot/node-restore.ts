@@ -1,0 +1,233 @@
+/**
+ * Makes the data directory of a new cluster's member out of a saved snapshot: what a member has that installed a snapshot as the first thing
+ * ever. All members restore the same file, each with its own name, and begin with the same log.
+ *
+ *     DIR/restore.tmp/member/backend   the rows, with the new cluster's members
+ *     DIR/restore.tmp/member/wal,snap  a snapshot behind them
+ *     DIR/member                       renamed when all of it is on the disk
+ */
+import { existsSync, mkdirSync, rmSync, statSync } from "node:fs";
+import { assert, EMPTY_BYTES, type HostBackend, idToHex, messageOf, StartError, silentLogger } from "@quorate/base";
+import { quote } from "@quorate/flags";
+import { Alarms, Cluster, encodeMember, openMachine } from "@quorate/machine";
+import { v2Document } from "@quorate/member";
+import { decodeRevision, encodeRevision, META_SCHEDULED_COMPACT } from "@quorate/mvcc";
+import {
+  AlarmAction,
+  alarmTypeName,
+  ConfChangeType,
+  type Entry,
+  EntryType,
+  encodeWalMetadata,
+  newConfChange,
+  newConfState,
+  newHardState,
+  newSnapshot,
+  newSnapshotMetadata,
+  newWalMetadata,
+  type SnapshotMetadata,
+} from "@quorate/proto";
+import {
+  type ClusterPlan,
+  claimVersion,
+  planFirstStart,
+  positionOf,
+  UNFINISHED_RESTORE,
+  writeEtcdBackend,
+} from "@quorate/server";
+import {
+  createNodeDisk,
+  type DataDir,
+  encodeBatch,
+  exportClosedBackend,
+  type LmdbBackend,
+  MemberStorage,
+  makeBackendOf,
+  mapBytes,
+  openLmdbBackend,
+  sha1,
+} from "@quorate/storage";
+import type { Progress } from "@quorate/telemetry";
+import type { RestoreRequest } from "./command.ts";
+import { findMemberSource, isRunning, type MemberSource, readEntriesAfter } from "./node-member-source.ts";
+import { BadFileError, checkSavedFile, missingHash } from "./node-saved-file.ts";
+import { isFreePlace, makeMember } from "./node-staged-member.ts";
+
+/** Of the log that all members begin with, as when etcd starts a cluster. */
+const TERM = 1;
+/** Replayed entries are committed when their changes take this much memory. */
+const REPLAY_COMMIT_BYTES = 64 * 1024 * 1024;
+
+export type Restored = { readonly plan: ClusterPlan; readonly revision: number };
+
+/** @throws StartError, BadFileError, StorageError: then nothing is left behind */
+export async function restoreSnapshot(request: RestoreRequest, progress: Progress): Promise<Restored> {
+  const { dataDir, walDir } = request;
+  const plan = await planFirstStart(request.cluster, sha1, (host, { message }) =>
+    progress.say(`cannot resolve the host ${host} of a peer URL yet: ${message}`),
+  );
+  checkPlaces(request);
+  const work = { request, progress };
+  const member = await chooseSource(work);
+  return makeMember({ root: dataDir, unfinished: UNFINISHED_RESTORE, walDir }, async (dir) => {
+    if (member === undefined) return fill(dir, plan, { image: request.file, entries: [] }, work);
+    const source = await readMember(member, dir, work);
+    const restored = await fill(dir, plan, source, work);
+    rmSync(source.image);
+    return restored;
+  });
+}
+
+/** The stopped member whose copy the file is; undefined where the file itself is restored, which is checked then. */
+async function chooseSource({ request: { file, skipHashCheck }, progress }: Work): Promise<MemberSource | undefined> {
+  const member = findMemberSource(file);
+  if (member !== undefined) {
+    if (!skipHashCheck) throw missingHash(file);
+    if (!(await isRunning(member))) return member;
+    const advice = `the member of ${member.dir.root} is running: stop it, or use \`etcdctl snapshot save\`, to get all of its data`;
+    if (!existsSync(file)) throw new BadFileError(`${file} does not exist, and ${advice}`);
+    progress.say(`Warning: ${advice}`);
+  }
+  checkSavedFile(file, skipHashCheck, progress);
+  return undefined;
+}
+
+/** A bbolt file, and the entries to apply on top of it. */
+type Source = { readonly image: string; readonly entries: readonly Entry[] };
+
+/** Converts a member's backend to a bbolt file in `staging`, and finds what only its WAL has. */
+async function readMember(member: MemberSource, staging: DataDir, { request, progress }: Work): Promise<Source> {
+  const { file } = request;
+  progress.say(
+    `${file} is only a copy: restoring from ${member.backend} and its WAL; restore every member from this same directory`,
+  );
+  mkdirSync(staging.snap, { recursive: true, mode: 0o700 });
+  try {
+    const backend = await exportClosedBackend(member.backend);
+    const onWritten = (bytes: number): void => progress.report("reading", bytes, backend.byteLength);
+    let image: string;
+    try {
+      image = await writeEtcdBackend(backend, staging, onWritten);
+    } finally {
+      await backend.close();
+    }
+    const entries = readEntriesAfter(member, backend.applied.index);
+    if (typeof entries !== "string") return { image, entries };
+    progress.say(`Warning: the newest writes may be missing, because the WAL cannot be used: ${entries}`);
+    return { image, entries: [] };
+  } catch (error) {
+    const advice = existsSync(file) ? `; to restore from ${file} alone, copy it to another directory` : "";
+    throw new BadFileError(`${messageOf(error)}${advice}`, { cause: error });
+  }
+}
+
+/** etcd's rule, and its words: nothing that is there is written over. */
+function checkPlaces({ dataDir: root, walDir }: RestoreRequest): void {
+  if (!isFreePlace(root, UNFINISHED_RESTORE)) {
+    throw new StartError("BadData", `data-dir ${quote(root)} not empty or could not be read`);
+  }
+  if (walDir !== undefined && existsSync(walDir)) throw new StartError("BadData", `wal-dir ${quote(walDir)} exists`);
+}
+
+type Work = { readonly request: RestoreRequest; readonly progress: Progress };
+
+/** Makes everything below `member`. The log comes last: it may be elsewhere, and tells that the rest is there. */
+async function fill(
+  dir: DataDir,
+  plan: ClusterPlan,
+  { image, entries }: Source,
+  { request, progress }: Work,
+): Promise<Restored> {
+  const voters = plan.members.map(({ id }) => id);
+  const metadata = newSnapshotMetadata({ index: voters.length, term: TERM, confState: newConfState({ voters }) });
+  const quotaBytes = entries.reduce((sum, { data }) => sum + (data?.length ?? 0), statSync(image).size);
+  const { file, lastKey } = await makeBackendOf(image, {
+    dir,
+    position: positionOf(metadata),
+    quotaBytes,
+    without: ["members", "members_removed"],
+    onProgress: ({ readBytes, totalBytes }) => progress.report("importing", readBytes, totalBytes),
+  });
+  const backend = await openLmdbBackend({ file, mapSizeBytes: mapBytes(quotaBytes), onFailure: () => {} });
+  try {
+    const imported = lastKey === undefined ? 0 : decodeRevision(lastKey).main;
+    const revision = (entries.length > 0 ? await replay(backend, entries) : imported) + request.bumpRevision;
+    const data = foundCluster(backend, plan, request.file);
+    disarmAlarms(backend, progress);
+    if (request.bumpRevision > 0) compactTo(backend, revision);
+    await commit(backend);
+    writeLog(dir, plan, { data, metadata });
+    return { plan, revision };
+  } finally {
+    await backend.close();
+  }
+}
+
+/** The position stays that of the import. */
+async function commit(backend: LmdbBackend): Promise<void> {
+  const isStarted = backend.startCommit(backend.committed);
+  assert(isStarted, "nobody else commits");
+  await backend.flushed();
+}
+
+/** Applies entries of the old cluster, except its membership changes. Returns the revision after them. */
+async function replay(backend: LmdbBackend, entries: readonly Entry[]): Promise<number> {
+  const machine = openMachine(backend);
+  const options = { isWanted: () => false, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };
+  for (const { type, data } of entries) {
+    if (type === EntryType.EntryNormal) machine.apply({ index: machine.appliedIndex + 1, data }, options);
+    if (backend.bufferedBytes >= REPLAY_COMMIT_BYTES) await commit(backend);
+  }
+  return machine.parts.store.currentRev;
+}
+
+/** Alarms are about members of the old cluster, even where a new member gets the same id. A new one that is over its quota raises its own. */
+function disarmAlarms(backend: HostBackend, progress: Progress): void {
+  const alarms = new Alarms(backend);
+  for (const { memberID, alarm } of alarms.list()) {
+    alarms.apply({ action: AlarmAction.DEACTIVATE, memberID, alarm });
+    progress.say(`Warning: dropping the alarm ${alarmTypeName(alarm)} of the old member ${idToHex(memberID)}`);
+  }
+}
+
+/** Lists the new members, and returns the list as a snapshot holds it. */
+function foundCluster(backend: HostBackend, plan: ClusterPlan, file: string): Uint8Array {
+  const cluster = new Cluster(backend, 0);
+  // The cluster keeps its version, so one that no member of this release could start with is refused now.
+  claimVersion(undefined, { version: cluster.version ?? "", by: `the cluster of ${file}` });
+  for (const member of plan.members) {
+    const context = encodeMember(member);
+    const { kind } = cluster.applyConfChange(
+      newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: member.id, context }),
+    );
+    assert(kind === "applied", "the members of a new cluster differ");
+  }
+  return v2Document(cluster);
+}
+
+/**
+ * Moves the store on to a revision with everything up to there compacted, so that nobody who knows the lost revisions meets them again. etcd's
+ * rows: the empty one is a put of the empty key, which no request can name.
+ */
+function compactTo(backend: HostBackend, main: number): void {
+  const revision = encodeRevision({ main, sub: 0 });
+  backend.put("key", revision, EMPTY_BYTES);
+  backend.put("meta", META_SCHEDULED_COMPACT, revision);
+}
+
+function writeLog(
+  dir: DataDir,
+  { id: nodeId, clusterId, members }: ClusterPlan,
+  snapshot: { readonly data: Uint8Array; readonly metadata: SnapshotMetadata },
+): void {
+  const metadata = encodeWalMetadata(newWalMetadata({ nodeId, clusterId }));
+  const storage = new MemberStorage(createNodeDisk(), { dir, metadata, logger: silentLogger });
+  try {
+    storage.saveSnapshot(newSnapshot(snapshot));
+    const { index: commit, term } = snapshot.metadata;
+    // As etcd has it: nobody may lead in the term in which the members were listed.
+    storage.append(encodeBatch(newHardState({ term, vote: members[0]?.id ?? 0n, commit }), [], true));
+  } finally {
+    storage.close();
+  }
+}

@@ -1,0 +1,88 @@
+/** What systemd hears of a member, with the command that it comes with, and a socket as it has one. */
+import assert from "node:assert/strict";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, describe, it, type TestContext } from "node:test";
+import { LabMember } from "@quorate/server/testing";
+import { createLogger, tellSystemd } from "@quorate/telemetry";
+import { freePort, until } from "@quorate/testkit";
+
+/** Node has no such sockets. What comes is told line by line; descriptors that come along are closed, which is what senders wait for. */
+const LISTENER = `
+import socket, sys
+s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+s.bind(sys.argv[1].replace("@", "\\0", 1) if sys.argv[1][0] == "@" else sys.argv[1])
+print("bound", flush=True)
+while True: print(s.recv(4096).decode(), flush=True)
+`;
+
+const missing = ["python3", "systemd-notify"].filter((command) => spawnSync(command, ["--version"]).status !== 0);
+const skip = missing.length === 0 ? false : `there is no ${missing.join(", and no ")}`;
+
+describe("cli/node-systemd", () => {
+  let root: string;
+  before(() => {
+    root = mkdtempSync(join(tmpdir(), "quorate-systemd-"));
+  });
+  after(() => rmSync(root, { recursive: true, force: true }));
+
+  const listen = async (t: TestContext, address: string): Promise<() => string[]> => {
+    const listener: ChildProcess = spawn("python3", ["-c", LISTENER, address], {
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    t.after(() => listener.kill());
+    let heard = "";
+    listener.stdout?.on("data", (chunk) => {
+      heard += chunk;
+    });
+    await until(() => heard.startsWith("bound\n"), "the socket", WITHIN_MS);
+    // The command asks for a sign that it was read.
+    return () => heard.split("\n").filter((line) => line !== "bound" && line !== "BARRIER=1" && line !== "");
+  };
+
+  for (const [kind, address] of [
+    ["a path", () => join(root, "notify")],
+    ["a name", () => `@quorate-${process.pid}`],
+  ] as const)
+    it(`hears at ${kind} that a member serves, and that it stops`, { skip }, async (t) => {
+      const heard = await listen(t, address());
+      const place = { name: "m", clientPort: await freePort(), peerPort: await freePort() };
+      const member = new LabMember({ ...place, dataDir: join(root, kind) }, "spawned");
+      process.env["NOTIFY_SOCKET"] = address();
+      t.after(() => delete process.env["NOTIFY_SOCKET"]);
+      await member.start([`--initial-cluster=m=${member.peerUrl}`]);
+      await until(() => heard().length === 1, "the first word", WITHIN_MS);
+      assert.match(member.log, /ready to serve client requests/);
+      await member.stop();
+      await until(() => heard().length === 2, "the second word", WITHIN_MS);
+      assert.deepEqual(heard(), ["READY=1", "STOPPING=1"]);
+    });
+
+  it("hears again and again of a long start, until it is over", { skip }, async (t) => {
+    const address = join(root, "long");
+    const heard = await listen(t, address);
+    const env = { ...process.env, NOTIFY_SOCKET: address };
+    const server = { ready: new Promise<void>(() => {}) };
+    const starting = until(() => heard().length > 2, "three words", WITHIN_MS).then(() => server);
+    assert.equal(await tellSystemd(starting, { logger: logger([]), env, extendEveryMs: 10 }), server);
+    assert.deepEqual([...new Set(heard())], ["EXTEND_TIMEOUT_USEC=60000000"]);
+  });
+
+  it("is told of once where the command is missing", async () => {
+    const lines: string[] = [];
+    const env = { PATH: root, NOTIFY_SOCKET: join(root, "nobody") };
+    const starting = until(() => lines.length > 0, "the line", WITHIN_MS).then(() => ({ ready: Promise.resolve() }));
+    await tellSystemd(starting, { logger: logger(lines), env, extendEveryMs: 10 });
+    assert.equal(lines.length, 1);
+    assert.match(lines[0] ?? "", /"level":"warn".*cannot tell systemd.*ENOENT/);
+  });
+});
+
+const WITHIN_MS = 60_000;
+
+function logger(lines: string[]) {
+  const sink = { write: (line: string): void => void lines.push(line) };
+  return createLogger({ level: "info", format: "json" }, { sink, wallMs: () => 0 });
+}

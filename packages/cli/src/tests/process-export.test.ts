@@ -1,0 +1,150 @@
+// @ts-nocheck: a test needs no annotations.
+/** `quorate export` as an operator types it: etcd goes on from what it made, and nothing else has changed. */
+import assert from "node:assert/strict";
+import { spawn, spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, describe, it } from "node:test";
+import { put } from "@quorate/fronts/testing";
+import { KVService } from "@quorate/proto";
+import { ETCD_RELEASES, filesIn, LabMember, SERVER_MAIN, stateOf, writeSome } from "@quorate/server/testing";
+import { freePort, request } from "@quorate/testkit";
+
+const FAILED = 1;
+const BAD_ARGUMENTS = 128;
+
+describe("cli/process-export", () => {
+  // Removed after the tests' own hooks have ended the members, which write into it.
+  const folder = mkdtempSync(join(tmpdir(), "quorate-export-"));
+  after(() => rmSync(folder, { recursive: true, force: true }));
+
+  async function lone(t, claim = "3.5.30") {
+    const root = mkdtempSync(join(folder, "test-"));
+    const place = { name: "one", clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, "one") };
+    const member = new LabMember(place, "spawned");
+    t.after(() => (member.isRunning ? member.kill() : undefined));
+    const flags = [`--initial-cluster=one=${member.peerUrl}`];
+    await member.start([...flags, `--advertise-version=${claim}`]);
+    await member.ready();
+    return { root, place, member, flags, to: join(root, "new/etcd") };
+  }
+
+  function run(...argv) {
+    const { status, stdout, stderr } = spawnSync(process.execPath, [SERVER_MAIN, "export", ...argv], {
+      encoding: "utf8",
+    });
+    return { status, stdout, stderr };
+  }
+
+  function refuses(argv, status, why) {
+    const { stderr, ...rest } = run(...argv);
+    assert.deepEqual(rest, { status, stdout: "" }, stderr);
+    assert.match(stderr, why);
+    assert.equal(stderr.trimEnd().split("\n").length <= 2, true, stderr);
+  }
+
+  for (const { minor, claim, program, skip } of ETCD_RELEASES) {
+    for (const end of ["stopped", "killed"]) {
+      it(`gives all of a ${end} member to etcd ${minor}, and takes it back`, { skip }, async (t) => {
+        const { member, place, flags, to } = await lone(t, claim);
+        await writeSome(member.client, 0);
+        await writeSome(member.client, 1);
+        await member.wait("the version is agreed", async () =>
+          (await request(place.clientPort, "GET", "/version")).body.includes(`"etcdcluster":"${minor}.0"`)
+            ? true
+            : undefined,
+        );
+        const before = await stateOf(member.client);
+        await (end === "stopped" ? member.stop() : member.kill());
+        const source = filesIn(place.dataDir);
+
+        const { status, stdout, stderr } = run("--to", to, "--data-dir", place.dataDir);
+        assert.equal(status, 0, stderr);
+        assert.match(stdout, new RegExp(`version ${minor.replace(".", "\\.")}\\.0`));
+        assert.deepEqual(filesIn(place.dataDir), source);
+        assert.deepEqual(readdirSync(to), ["member"]);
+
+        // As the summary has it, typed into a shell.
+        const command = stdout.slice(stdout.indexOf("\netcd ")).replace("\netcd ", `exec '${program[0]}' `);
+        const etcd = new LabMember({ ...place, dataDir: to }, "spawned", ["sh", "-c", command]);
+        t.after(() => (etcd.isRunning ? etcd.kill() : undefined));
+        await etcd.start([]);
+        await etcd.ready();
+        assert.deepEqual(await stateOf(etcd.client), before);
+        await writeSome(etcd.client, 2);
+        const theirs = await stateOf(etcd.client);
+        await etcd.kill();
+
+        const back = new LabMember({ ...place, dataDir: to }, "spawned");
+        t.after(() => (back.isRunning ? back.kill() : undefined));
+        await back.start([...flags, `--advertise-version=${claim}`]);
+        await back.ready();
+        assert.deepEqual(await stateOf(back.client), theirs);
+      });
+    }
+  }
+
+  it("makes a directory that we open too, and tells what is in it", async (t) => {
+    const { member, place, flags, to } = await lone(t);
+    await writeSome(member.client, 0);
+    const before = await stateOf(member.client);
+    await member.stop();
+    const { status, stdout } = run(`--to=${to}`, `--data-dir=${place.dataDir}`);
+    assert.equal(status, 0);
+    assert.match(
+      stdout,
+      new RegExp(`^exported .*one to .*etcd\n  member    ${before.members[0].ID.toString(16)}, one, one of 1\n`),
+    );
+    assert.match(stdout, new RegExp(`\n  revision  ${before.revision}\n  keys      ${before.kvs.length}\n`));
+    const copy = new LabMember({ ...place, dataDir: to }, "spawned");
+    await copy.start(flags);
+    t.after(() => (copy.isRunning ? copy.kill() : undefined));
+    await copy.ready();
+    assert.deepEqual(await stateOf(copy.client), before);
+  });
+
+  it("refuses a member that runs, and what is no member, and writes nothing", async (t) => {
+    const { root, member, place, to } = await lone(t);
+    const own = ["--data-dir", place.dataDir];
+    await member.client.ok(KVService.put, put("a", "1"));
+    refuses(
+      [...own, "--to", to],
+      FAILED,
+      /one is in use by another process: stop the member first.*etcdctl snapshot save/,
+    );
+    await member.stop();
+    const empty = join(root, "empty");
+    mkdirSync(empty);
+    refuses(["--to", to, "--data-dir", empty], FAILED, /empty" holds no member: there is no log in .*--wal-dir/);
+    refuses(["--to", to, "--data-dir", join(root, "none")], FAILED, /none" does not exist/);
+    refuses([...own, "--to", join(place.dataDir, "x")], FAILED, /lies in .*one, which stays as it is/);
+    writeFileSync(join(empty, "mine"), "1");
+    refuses([...own, "--to", empty], FAILED, /empty" is not an empty directory/);
+    refuses([...own, "--to", join(empty, "mine")], FAILED, /mine" is not an empty directory/);
+    refuses(own, BAD_ARGUMENTS, /export needs --to/);
+    refuses([...own, "--to", to, "more"], BAD_ARGUMENTS, /"more" is none/);
+    refuses([...own, "--two", to], FAILED, /unknown flag: --two\n.*--help/);
+    assert.equal(existsSync(join(root, "new")), false);
+    assert.equal(existsSync(join(root, "none")), false);
+    assert.match(run("--help").stdout, /quorate export --to DIR/);
+  });
+
+  it("begins again where a run was cut short", async (t) => {
+    const { root, member, place } = await lone(t);
+    await writeSome(member.client, 0);
+    await member.stop();
+    const to = join(root, "cut");
+    const argv = [SERVER_MAIN, "export", "--to", to, "--data-dir", place.dataDir];
+    const child = spawn(process.execPath, argv, { stdio: "ignore" });
+    const ended = new Promise((done) => child.once("exit", done));
+    await member.wait("the copy is under way", () => (existsSync(join(to, "export.tmp/member")) ? true : undefined));
+    child.kill("SIGKILL");
+    await ended;
+    // It may have been done in that moment.
+    if (existsSync(join(to, "member"))) rmSync(join(to, "member"), { recursive: true });
+    const { status, stderr } = run("--to", to, "--data-dir", place.dataDir);
+    assert.equal(status, 0, stderr);
+    assert.deepEqual(readdirSync(to), ["member"]);
+  });
+});

@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, before, describe, it } from "node:test";
+import { get, LabClient, pairs, put } from "@quorate/fronts/testing";
+import { KVService } from "@quorate/proto";
+import { LabCluster, SERVER_MAIN, spawnMember } from "@quorate/server/testing";
+import { freePort, waitUntil } from "@quorate/testkit";
+
+const WITHIN_MS = 60_000;
+
+describe("cli/process-gateway", () => {
+  let cluster: LabCluster;
+
+  before(async () => {
+    cluster = await LabCluster.start({ mode: "inside", size: 3 });
+  });
+
+  after(() => cluster.stop());
+
+  it("serves clients for as long as a member does, and ends by the signal that asks for it", async () => {
+    const port = await freePort();
+    const log = join(cluster.root, "gateway.log");
+    const endpoints = cluster.members.map(({ place }) => `127.0.0.1:${place.clientPort}`).join(",");
+    const program = [process.execPath, SERVER_MAIN, "gateway", "start"];
+    const flags = [`--endpoints=${endpoints}`, `--listen-addr=127.0.0.1:${port}`, "--retry-delay=1h"];
+    const gateway = spawnMember(flags, log, program);
+    await waitUntil("the gateway serves", WITHIN_MS, () => {
+      const text = existsSync(log) ? readFileSync(log, "utf8") : "";
+      if (gateway.child.exitCode !== null) throw new Error(text);
+      return text.includes("ready to proxy client requests") || undefined;
+    });
+    const client = new LabClient(port);
+    await client.ok(KVService.put, put("a", "1"));
+    await cluster.members[0]?.stop();
+    for (let i = 1; i < cluster.members.length; i++) {
+      const other = new LabClient(port);
+      const { kvs } = await other.ok(KVService.range, get("a", { serializable: true }));
+      assert.deepEqual(pairs(kvs), ["a=1"]);
+      other.close();
+    }
+    client.close();
+    gateway.child.kill("SIGTERM");
+    assert.deepEqual(await gateway.exited, { code: null, signal: "SIGTERM" });
+  });
+
+  it("refuses to pass connections on to itself", async () => {
+    const port = await freePort();
+    const log = join(cluster.root, "loop.log");
+    const flags = [`--endpoints=localhost:${port}`, `--listen-addr=127.0.0.1:${port}`];
+    const gateway = spawnMember(flags, log, [process.execPath, SERVER_MAIN, "gateway", "start"]);
+    assert.deepEqual(await gateway.exited, { code: 1, signal: null });
+    assert.match(
+      readFileSync(log, "utf8"),
+      /Error: the endpoint localhost:\d+ is the address that the gateway listens on/,
+    );
+  });
+});

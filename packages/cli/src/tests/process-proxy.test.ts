@@ -1,0 +1,302 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, before, describe, it } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { get, getPrefix, type LabClient, pairs, put, swap, watchPrefix } from "@quorate/fronts/testing";
+import { GrpcClient, Metadata, StatusCode } from "@quorate/grpc";
+import {
+  AuthService,
+  ClusterService,
+  decodeUtf8,
+  ElectionService,
+  encodeUtf8,
+  KVService,
+  LeaseService,
+  LockService,
+  MaintenanceService,
+  newAuthEnableRequest,
+  newAuthenticateRequest,
+  newAuthUserAddRequest,
+  newAuthUserGrantRoleRequest,
+  newCampaignRequest,
+  newLeaderRequest,
+  newLeaseGrantRequest,
+  newLeaseKeepAliveRequest,
+  newLeaseTimeToLiveRequest,
+  newLockRequest,
+  newMemberListRequest,
+  newSnapshotRequest,
+  newUnlockRequest,
+  WatchService,
+} from "@quorate/proto";
+import { AcknowledgedLoad, LabCluster, LabProxy } from "@quorate/server/testing";
+import { createCertificateAuthority, freePort, GivenTime, request, waitUntil } from "@quorate/testkit";
+
+const WITHIN_MS = 60_000;
+const TTL = 600;
+
+function endpointsOf({ members }: LabCluster): string {
+  return `--endpoints=${members.map(({ place }) => `127.0.0.1:${place.clientPort}`).join(",")}`;
+}
+
+describe("cli/process-proxy", () => {
+  let cluster: LabCluster;
+  let proxy: LabProxy;
+  let client: LabClient;
+  let count = 0;
+
+  const startWith = (...flags: readonly string[]): Promise<LabProxy> =>
+    LabProxy.start(flags, join(cluster.root, `proxy${count++}.log`));
+  const start = (...flags: readonly string[]): Promise<LabProxy> => startWith(endpointsOf(cluster), ...flags);
+
+  before(async () => {
+    cluster = await LabCluster.start({ mode: "inside", size: 3 });
+    proxy = await start("--enable-pprof");
+    client = proxy.client();
+  });
+
+  after(async () => {
+    client?.close();
+    const end = await proxy?.stop();
+    await cluster.stop();
+    assert.deepEqual(end, { code: null, signal: "SIGTERM" });
+  });
+
+  it("passes on calls of every service, and errors as members word them", async () => {
+    await client.ok(KVService.put, put("a", "1"));
+    assert.deepEqual(pairs((await client.ok(KVService.range, get("a"))).kvs), ["a=1"]);
+    assert.equal((await client.ok(KVService.txn, swap("a", "1", "2"))).succeeded, true);
+    assert.equal(await client.failure(KVService.put, put("", "")), "3 etcdserver: key is not provided");
+    const { ID } = await client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL }));
+    const renewals = client.stream(LeaseService.leaseKeepAlive);
+    renewals.call.write(newLeaseKeepAliveRequest({ ID }));
+    assert.equal((await renewals.until(1))[0]?.TTL, TTL);
+    renewals.call.end();
+    assert.equal((await renewals.ended).code, StatusCode.OK);
+    const lock = await client.ok(LockService.lock, newLockRequest({ name: encodeUtf8("l"), lease: ID }));
+    await client.ok(LockService.unlock, newUnlockRequest({ key: lock.key }));
+    const campaign = newCampaignRequest({ name: encodeUtf8("e"), lease: ID, value: encodeUtf8("me") });
+    await client.ok(ElectionService.campaign, campaign);
+    const { kv } = await client.ok(ElectionService.leader, newLeaderRequest({ name: encodeUtf8("e") }));
+    assert.equal(kv && decodeUtf8(kv.value), "me");
+    const snapshot = client.stream(MaintenanceService.snapshot);
+    snapshot.call.send(newSnapshotRequest());
+    assert.equal((await snapshot.ended).code, StatusCode.OK);
+    assert.equal(snapshot.messages.at(-1)?.remainingBytes, 0);
+  });
+
+  it("holds up a watcher that does not read, and nobody else; it misses nothing", async () => {
+    const slow = client.stream(WatchService.watch);
+    slow.call.write(watchPrefix("slow/"));
+    await slow.until(1);
+    slow.call.pause();
+    const value = "x".repeat(100_000);
+    const written = 100;
+    for (let i = 0; i < written; i++) await client.ok(KVService.put, put(`slow/${i}`, value));
+    slow.call.resume();
+    const events = (): number => slow.messages.reduce((sum, message) => sum + message.events.length, 0);
+    await waitUntil("all events are there", WITHIN_MS, () => (events() === written ? true : undefined));
+    slow.call.cancel();
+  });
+
+  it("keeps the keys of a namespace apart", async (t) => {
+    const other = await start("--namespace=ns/");
+    const inside = other.client();
+    t.after(async () => {
+      inside.close();
+      await other.stop();
+    });
+    const watcher = inside.stream(WatchService.watch);
+    watcher.call.write(watchPrefix("k"));
+    await watcher.until(1);
+    const { ID: lease } = await inside.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL }));
+    await inside.ok(KVService.put, put("k", "1", { lease }));
+    assert.equal((await inside.ok(KVService.txn, swap("k", "1", "2"))).succeeded, true);
+    await client.ok(KVService.put, put("nt", "outside"));
+    assert.deepEqual(pairs((await client.ok(KVService.range, getPrefix("ns/"))).kvs), ["ns/k=2"]);
+    const all = get("\0", { rangeEnd: new Uint8Array(1) });
+    assert.deepEqual(pairs((await inside.ok(KVService.range, all)).kvs), ["k=2"]);
+    const [, first] = await watcher.until(2);
+    assert.equal(decodeUtf8(first?.events[0]?.kv?.key ?? new Uint8Array()), "k");
+    watcher.call.cancel();
+    const terms = await inside.ok(LeaseService.leaseTimeToLive, newLeaseTimeToLiveRequest({ ID: lease, keys: true }));
+    assert.deepEqual(
+      terms.keys.map((key) => decodeUtf8(key)),
+      [],
+    );
+    const { key } = await inside.ok(LockService.lock, newLockRequest({ name: encodeUtf8("l"), lease }));
+    assert.equal((await inside.ok(KVService.range, get(decodeUtf8(key) ?? ""))).kvs.length, 1);
+  });
+
+  it("is listed as the member, or with others that are listed", async (t) => {
+    const urls = async (from: LabClient): Promise<string[]> => {
+      const { members } = await from.ok(ClusterService.memberList, newMemberListRequest());
+      return members.flatMap(({ clientURLs }) => clientURLs).sort();
+    };
+    assert.deepEqual(await urls(client), ["127.0.0.1:23790"]);
+    const listing = ["--resolver-prefix=proxies", "--resolver-ttl=60"];
+    const [a, b, through] = await Promise.all([
+      start(...listing, "--advertise-client-url=a:1"),
+      start(...listing, "--advertise-client-url=b:1"),
+      start("--advertise-client-url="),
+    ]);
+    t.after(() => Promise.all([a.stop(), through.stop()]));
+    const [fromA, fromCluster] = [a.client(), through.client()];
+    await waitUntil("both are listed", WITHIN_MS, async () => ((await urls(fromA)).length === 2 ? true : undefined));
+    assert.deepEqual(await urls(fromA), ["a:1", "b:1"]);
+    const { kvs } = await client.ok(KVService.range, get("proxies/a:1"));
+    assert.match(pairs(kvs)[0] ?? "", /^proxies\/a:1=\{"Op":0,"Addr":"a:1","Metadata":"\{\\"name\\":\\".*\\"\}"\}$/);
+    await b.stop();
+    // Any member answers: one may be a moment behind.
+    const left = await waitUntil("b is gone", WITHIN_MS, async () => {
+      const listed = await urls(fromA);
+      return listed.length === 1 ? listed : undefined;
+    });
+    assert.deepEqual(left, ["a:1"]);
+    assert.equal((await urls(fromCluster)).length, 3);
+    fromA.close();
+    fromCluster.close();
+  });
+
+  it("speaks TLS to clients and to members", async (t) => {
+    const authority = createCertificateAuthority("authority");
+    const file = (name: string, text: string): string => {
+      const path = join(cluster.root, name);
+      writeFileSync(path, text);
+      return path;
+    };
+    const pair = (name: string, { cert, key }: { cert: string; key: string }, flags: readonly [string, string]) => [
+      `--${flags[0]}=${file(`${name}.crt`, cert)}`,
+      `--${flags[1]}=${file(`${name}.key`, key)}`,
+    ];
+    const ca = file("ca.crt", authority.ca);
+    const server = pair("server", authority.issue("server"), ["cert-file", "key-file"]);
+    const secure = await start(...server, `--trusted-ca-file=${ca}`);
+    const towards = pair("towards", authority.issue(""), ["cert", "key"]);
+    // A proxy of a proxy.
+    const outer = await startWith(...towards, `--cacert=${ca}`, `--endpoints=127.0.0.1:${secure.port}`);
+    const refused = await startWith(`--cacert=${ca}`, `--endpoints=127.0.0.1:${secure.port}`);
+    t.after(() => Promise.all([secure.stop(), outer.stop(), refused.stop()]));
+    const [good, bad] = [outer.client(), refused.client()];
+    await good.ok(KVService.put, put("tls", "1"));
+    assert.equal(await bad.failure(KVService.range, get("tls")), "14 there is no connection available");
+    good.close();
+    bad.close();
+    const tls = { ca: authority.ca, ...authority.issue("client") };
+    const direct = new GrpcClient({ host: "127.0.0.1", port: secure.port, tls });
+    const code = await new Promise((done) =>
+      direct.unary(KVService.range, get("tls"), {}, (status) => done(status.code)),
+    );
+    direct.close();
+    assert.equal(code, StatusCode.OK);
+  });
+
+  it("has pages for metrics, health and profiles, and no others", async (t) => {
+    const page = async (path: string, port = proxy.port): Promise<string> => {
+      const { status, body } = await request(port, "GET", path);
+      return `${status} ${body}`;
+    };
+    const healthy = '200 {"health":"true","reason":""}';
+    assert.equal(await page("/health"), healthy);
+    assert.equal(await page("/proxy/health"), healthy);
+    assert.match(await page("/metrics"), /^200 [\s\S]*\netcd_server_has_leader 1\n/);
+    const own = await page("/proxy/metrics");
+    assert.match(own, /^200 [\s\S]*\netcd_grpc_proxy_cache_keys_total 0\n/);
+    assert.match(own, /grpc_server_started_total\{grpc_method="Put"[^}]*\} [1-9]/);
+    assert.match(await page("/debug/pprof/cmdline"), /^200 /);
+    assert.equal(await page("/version"), "404 404 page not found\n");
+    // It has no --cors, so no foreign page may read it.
+    const head = await request(proxy.port, "HEAD", "http://proxy.example/health", {
+      headers: { origin: "http://page.example" },
+    });
+    assert.deepEqual([head.status, head.headers["access-control-allow-origin"]], [200, undefined]);
+    const port = await freePort();
+    const other = await start(`--metrics-addr=http://127.0.0.1:${port}`);
+    t.after(() => other.stop());
+    assert.equal(await page("/health", port), healthy);
+    assert.match(await page("/debug/pprof/cmdline", other.port), /^404 /);
+  });
+
+  it("refuses to pass calls on to itself", async () => {
+    const port = await freePort();
+    const flags = [`--endpoints=localhost:${port}`, `--listen-addr=127.0.0.1:${port}`];
+    await assert.rejects(startWith(...flags), /Error: the endpoint .* is the address that the proxy listens on/);
+  });
+});
+
+describe("cli/process-proxy with failures", () => {
+  it("goes on with the members that are left, and with those that come", async (t) => {
+    const cluster = await LabCluster.start({ mode: "spawned", size: 3 });
+    t.after(() => cluster.stop());
+    const [first, ...others] = cluster.members;
+    const flags = [`--endpoints=127.0.0.1:${first?.place.clientPort}`, "--endpoints-auto-sync-interval=100ms"];
+    const proxy = await LabProxy.start(flags, join(cluster.root, "proxy.log"));
+    t.after(() => proxy.stop());
+    await waitUntil("the proxy knows all members", WITHIN_MS, () =>
+      others.every(({ place }) => proxy.log.includes(`127.0.0.1:${place.clientPort}`)) ? true : undefined,
+    );
+    const client = proxy.client();
+    const time = new GivenTime();
+    const load = new AcknowledgedLoad({
+      clients: () => [client],
+      writers: 8,
+      now: () => time.now(),
+      rest: (ms) => sleep(ms),
+    });
+    t.after(async () => {
+      await load.stop();
+      client.close();
+      time.stop();
+    });
+    for (const member of cluster.members) {
+      const before = load.acknowledged;
+      await member.kill();
+      await cluster.wait("writes go on", () => (load.acknowledged > before + 100 ? true : undefined));
+      await cluster.boot(member);
+      await member.ready();
+    }
+    await load.stop();
+    assert.deepEqual(load.problems, []);
+    assert.deepEqual(await load.lostWrites(client), []);
+  });
+
+  it("tells clients to make their calls again while no member answers", async (t) => {
+    const cluster = await LabCluster.start({ mode: "inside", size: 1 });
+    t.after(() => cluster.stop());
+    const [member] = cluster.members;
+    const proxy = await LabProxy.start([endpointsOf(cluster)], join(cluster.root, "proxy.log"));
+    const client = proxy.client();
+    t.after(async () => {
+      client.close();
+      await proxy.stop();
+    });
+    await client.ok(KVService.put, put("a", "1"));
+    const watcher = client.stream(WatchService.watch);
+    watcher.call.write(watchPrefix("a"));
+    await watcher.until(1);
+    await member?.stop();
+    // Clients watch on elsewhere, or here, when they read this.
+    assert.equal((await watcher.ended).code, StatusCode.Unavailable);
+    assert.equal(await client.failure(KVService.put, put("a", "2")), "14 there is no connection available");
+  });
+
+  it("passes on who calls", async (t) => {
+    const cluster = await LabCluster.start({ mode: "inside", size: 1, flags: ["--bcrypt-cost=4"] });
+    t.after(() => cluster.stop());
+    const proxy = await LabProxy.start([endpointsOf(cluster)], join(cluster.root, "proxy.log"));
+    const client = proxy.client();
+    t.after(async () => {
+      client.close();
+      await proxy.stop();
+    });
+    await client.ok(AuthService.userAdd, newAuthUserAddRequest({ name: "root", password: "r" }));
+    await client.ok(AuthService.userGrantRole, newAuthUserGrantRoleRequest({ user: "root", role: "root" }));
+    await client.ok(AuthService.authEnable, newAuthEnableRequest());
+    const login = newAuthenticateRequest({ name: "root", password: "r" });
+    const { token } = await client.ok(AuthService.authenticate, login);
+    assert.equal(await client.failure(KVService.put, put("a", "1")), "3 etcdserver: user name is empty");
+    const { status } = await client.call(KVService.put, put("a", "1"), { metadata: Metadata.of([["token", token]]) });
+    assert.equal(status.code, StatusCode.OK);
+  });
+});

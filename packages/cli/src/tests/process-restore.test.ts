@@ -1,0 +1,250 @@
+/** Backups come back: what a running cluster saved becomes a new one, and so does what etcdutl made of it. */
+import assert from "node:assert/strict";
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, before, describe, it, type TestContext } from "node:test";
+import { type BucketName, concatBytes, messageOf } from "@quorate/base";
+import { get, getPrefix, put } from "@quorate/fronts/testing";
+import {
+  AlarmAction,
+  AlarmType,
+  decodeUtf8,
+  encodeUtf8,
+  KVService,
+  MaintenanceService,
+  newAlarmRequest,
+  newHashKVRequest,
+  newSnapshotRequest,
+  newStatusRequest,
+} from "@quorate/proto";
+import { LabCluster, LabMember } from "@quorate/server/testing";
+import { dataDir, findBackend, mapBytes, openLmdbBackend } from "@quorate/storage";
+import { Progress } from "@quorate/telemetry";
+import { fixturesFolder, freePort, skipWithoutFixtures } from "@quorate/testkit";
+import { readSnapshotCommand } from "../snapshot/command.ts";
+import { type Restored, restoreSnapshot } from "../snapshot/node-restore.ts";
+
+const KEYS = 50;
+
+describe("server/restore", () => {
+  let cluster: LabCluster;
+  /** What the cluster saved before it was lost. */
+  let backup: string;
+  before(async () => {
+    cluster = await LabCluster.start({ mode: "inside", size: 3 });
+    const { client } = await cluster.leader();
+    for (let i = 0; i < KEYS; i++) await client.ok(KVService.put, put(`/k/${i}`, `${i}`));
+    const memberID = (await client.ok(MaintenanceService.status, newStatusRequest())).header?.memberId ?? 0n;
+    const alarm = (action: AlarmAction): Promise<unknown> =>
+      client.ok(MaintenanceService.alarm, newAlarmRequest({ action, memberID, alarm: AlarmType.NOSPACE }));
+    // Every restored cluster that takes a write below has dropped it.
+    await alarm(AlarmAction.ACTIVATE);
+    const saving = client.stream(MaintenanceService.snapshot);
+    saving.call.send(newSnapshotRequest());
+    await saving.ended;
+    backup = join(cluster.root, "backup.db");
+    writeFileSync(backup, concatBytes(saving.messages.map(({ blob }) => blob)));
+    await alarm(AlarmAction.DEACTIVATE);
+    await client.ok(KVService.put, put("/late", "lost"));
+    await loseAll(cluster);
+  });
+  after(() => cluster.stop());
+
+  async function loseAll({ members }: LabCluster): Promise<void> {
+    for (const member of members) {
+      await member.stop();
+      rmSync(member.place.dataDir, { recursive: true });
+    }
+  }
+
+  function restore(...argv: string[]): Promise<Restored> {
+    const command = readSnapshotCommand(["restore", ...argv]);
+    assert.ok(command.kind === "restore", JSON.stringify(command));
+    return restoreSnapshot(command.request, new Progress({ isTerminal: false, write: () => {} }));
+  }
+
+  /** A member that is a cluster of its own, not started, and the flags that restore it. */
+  async function loneMember(name: string): Promise<{ readonly member: LabMember; readonly flags: string[] }> {
+    const place = {
+      name,
+      clientPort: await freePort(),
+      peerPort: await freePort(),
+      dataDir: join(cluster.root, name),
+    };
+    const member = new LabMember(place, "inside");
+    const flags = [`--initial-cluster=${name}=${member.peerUrl}`, `--initial-advertise-peer-urls=${member.peerUrl}`];
+    return { member, flags: [`--name=${name}`, `--data-dir=${place.dataDir}`, ...flags] };
+  }
+
+  /** Starts it until the test ends. */
+  async function serve(t: TestContext, member: LabMember, flags: readonly string[] = []): Promise<void> {
+    await member.start([`--initial-cluster=${member.place.name}=${member.peerUrl}`, ...flags]);
+    t.after(() => (member.isRunning ? member.stop() : undefined));
+    await member.ready();
+  }
+
+  async function holdsBackup({ client }: LabMember): Promise<void> {
+    const { kvs } = await client.ok(KVService.range, getPrefix("/"));
+    const found = kvs.map(({ key, value }) => `${decodeUtf8(key)}=${decodeUtf8(value)}`);
+    assert.deepEqual(found.sort(), Array.from({ length: KEYS }, (_, i) => `/k/${i}=${i}`).sort());
+  }
+
+  it("makes a new cluster of members that restore the same file", async () => {
+    const all = cluster.members.map(({ place, peerUrl }) => `${place.name}=${peerUrl}`).join(",");
+    for (const { place, peerUrl } of cluster.members) {
+      const own = [`--name=${place.name}`, `--data-dir=${place.dataDir}`, `--initial-advertise-peer-urls=${peerUrl}`];
+      const { plan } = await restore(backup, ...own, `--initial-cluster=${all}`, "--initial-cluster-token=again");
+      assert.equal(plan.members.length, 3);
+      assert.deepEqual(readdirSync(place.dataDir), ["member"]);
+    }
+    await Promise.all(cluster.members.map((member) => cluster.boot(member)));
+    const leader = await cluster.leader();
+    for (const member of cluster.members) await holdsBackup(member);
+    await leader.client.ok(KVService.put, put("/after", "1"));
+    await cluster.settled();
+    const hashes = await Promise.all(
+      cluster.members.map(({ client }) => client.ok(MaintenanceService.hashKV, newHashKVRequest())),
+    );
+    assert.equal(new Set(hashes.map(({ hash }) => hash)).size, 1);
+    await Promise.all(cluster.members.map((member) => member.stop()));
+  });
+
+  for (const isAlone of [true, false]) {
+    it(`refuses a member that was forgotten when the others were restored, ${isAlone ? "and comes later" : "and comes with them"}`, async (t) => {
+      const others = await LabCluster.start({ mode: "inside", size: 3 });
+      t.after(() => others.stop());
+      await loseAll(others);
+      const all = others.members.map(({ place, peerUrl }) => `${place.name}=${peerUrl}`).join(",");
+      const [forgotten, ...restored] = others.members;
+      assert.ok(forgotten !== undefined);
+      for (const { place, peerUrl } of restored) {
+        const own = [`--name=${place.name}`, `--data-dir=${place.dataDir}`, `--initial-advertise-peer-urls=${peerUrl}`];
+        await restore(backup, ...own, `--initial-cluster=${all}`);
+      }
+      const why = /the other members were restored from a snapshot/;
+      if (isAlone) {
+        await Promise.all(restored.map((member) => others.boot(member)));
+        await others.leader();
+        await assert.rejects(others.boot(forgotten), why);
+      } else {
+        await others.boot(forgotten);
+        await Promise.all(restored.map((member) => others.boot(member)));
+        const end = await forgotten.ended();
+        assert.match("kind" in end && end.kind === "failed" ? messageOf(end.error) : "", why);
+      }
+      assert.equal(existsSync(join(forgotten.place.dataDir, "member/backend")), false);
+      for (const member of restored) await holdsBackup(member);
+    });
+  }
+
+  const FIXTURE = join(fixturesFolder() ?? "", "snapshot-save-3.5.30.db");
+  // HashKV of etcd 3.5.30 over what etcdutl 3.5.30 restored of this file.
+  const AS_IN_ETCD = [
+    { flags: [], revision: 39, compacted: 20, hash: 912_707_084 },
+    { flags: ["--bump-revision=1000", "--mark-compacted"], revision: 1_039, compacted: 1_039, hash: 3_792_547_247 },
+  ] as const;
+  for (const { flags: more, revision, compacted, hash } of AS_IN_ETCD) {
+    it(`holds what etcd would hold at revision ${revision}`, { skip: skipWithoutFixtures() }, async (t) => {
+      const { member, flags } = await loneMember(`at${revision}`);
+      assert.equal((await restore(FIXTURE, ...flags, ...more)).revision, revision);
+      await serve(t, member);
+      const own = await member.client.ok(MaintenanceService.hashKV, newHashKVRequest());
+      assert.deepEqual([own.header?.revision, own.compactRevision, own.hash], [revision, compacted, hash]);
+      const old = await member.client.failure(KVService.range, get("k1", { revision: 19 }));
+      assert.match(old, /required revision has been compacted/);
+    });
+  }
+
+  it("puts the log where --wal-dir says", async (t) => {
+    const { member, flags } = await loneMember("apart");
+    const wal = `--wal-dir=${join(cluster.root, "logs/apart")}`;
+    await restore(backup, ...flags, wal);
+    await serve(t, member, [wal]);
+    await holdsBackup(member);
+  });
+
+  it("keeps the version of the backup, so that the old flags start it", async (t) => {
+    const { member, flags } = await loneMember("newer");
+    const image = join(cluster.root, "newer.db");
+    await restore(backup, ...flags);
+    await exportBackend(member, image, { cluster: ["clusterVersion", "3.8.0"] });
+    await exportBackend(member, `${image}.3.7`, { cluster: ["clusterVersion", "3.7.0"] });
+    rmSync(member.place.dataDir, { recursive: true });
+    await assert.rejects(restore(image, ...flags, "--skip-hash-check"), /newer\.db, which speaks 3\.8\.0/);
+    assert.equal(existsSync(member.place.dataDir), false);
+    await restore(`${image}.3.7`, ...flags, "--skip-hash-check");
+    await serve(t, member, ["--advertise-version=3.7.1"]);
+    await holdsBackup(member);
+    await member.stop();
+    await serve(t, member);
+    assert.equal((await member.ready()).version, "3.7.1");
+  });
+
+  it("asks for users where the restored data does", async (t) => {
+    const { member, flags } = await loneMember("users");
+    const image = join(cluster.root, "users.db");
+    await restore(backup, ...flags);
+    await exportBackend(member, image, { auth: ["authEnabled", "\u0001"] });
+    rmSync(member.place.dataDir, { recursive: true });
+    await restore(image, ...flags, "--skip-hash-check");
+    await member.start([`--initial-cluster=${member.place.name}=${member.peerUrl}`]);
+    t.after(() => member.stop());
+    // Who asks for its status needs a user too.
+    await member.logged("ready to serve client requests");
+    assert.equal(await member.client.failure(KVService.put, put("other", "1")), "3 etcdserver: user name is empty");
+  });
+
+  it("goes on from a directory as etcdutl leaves it, also where a start before was cut short", async (t) => {
+    const { member, flags } = await loneMember("etcd");
+    await restore(backup, ...flags);
+    const { snap } = dataDir(member.place.dataDir);
+    const ours = await exportBackend(member, `${snap}/db`);
+    renameSync(ours, `${ours}.tmp`);
+    await serve(t, member);
+    await holdsBackup(member);
+    assert.ok(existsSync(ours));
+    await member.client.ok(KVService.put, put("other", "1"));
+    await member.stop();
+    await serve(t, member);
+    await holdsBackup(member);
+  });
+
+  const CANNOT = [
+    { row: { cluster: ["clusterVersion", "3.8.0"] }, why: /which speaks 3\.8\.0: this release knows 3\.4 to 3\.7/ },
+  ] as const;
+  for (const [i, { row, why }] of CANNOT.entries()) {
+    it(`leaves to etcd what it cannot go on from: ${Object.keys(row)}`, async () => {
+      const { member, flags } = await loneMember(`foreign${i}`);
+      await restore(backup, ...flags);
+      const { root, snap } = dataDir(member.place.dataDir);
+      await exportBackend(member, `${snap}/db`, row);
+      rmSync(join(root, "member/backend"), { recursive: true });
+      const before = readFileSync(`${snap}/db`);
+      await assert.rejects(member.start([`--initial-cluster=foreign${i}=${member.peerUrl}`]), why);
+      assert.deepEqual(readFileSync(`${snap}/db`), before);
+      assert.equal(existsSync(join(root, "member/backend")), false);
+    });
+  }
+});
+
+type Row = readonly [key: string, value: string];
+
+/** Writes what a member that is stopped holds as a bbolt file, with other rows here and there. Returns the path of its backend. */
+async function exportBackend(
+  { place }: LabMember,
+  image: string,
+  rows: Readonly<Partial<Record<BucketName, Row>>> = {},
+): Promise<string> {
+  const file = findBackend(dataDir(place.dataDir)) ?? "";
+  const onFailure = (error: Error): void => assert.fail(error);
+  const backend = await openLmdbBackend({ file, mapSizeBytes: mapBytes(0), onFailure });
+  for (const [bucket, [key, value]] of Object.entries(rows))
+    backend.put(bucket as BucketName, encodeUtf8(key), encodeUtf8(value));
+  assert.ok(backend.startCommit(backend.committed));
+  await backend.flushed();
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of (await backend.exportImage()).chunks) chunks.push(chunk.slice());
+  writeFileSync(image, concatBytes(chunks));
+  await backend.close();
+  return file;
+}

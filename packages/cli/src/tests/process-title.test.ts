@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { LabMember } from "@quorate/server/testing";
+import { freePort } from "@quorate/testkit";
+
+const BIN = join(import.meta.dirname, "../../../../bin");
+
+describe("cli/process-title", { skip: process.platform === "linux" ? false : "needs Linux" }, () => {
+  for (const program of ["quorate", "installed.js"]) {
+    it(`shows as etcd, with its arguments, if bin/${program} is linked so`, async (t) => {
+      const root = mkdtempSync(join(tmpdir(), "quorate-name-"));
+      const link = join(root, "etcd");
+      symlinkSync(join(BIN, program), link);
+      const ports = { clientPort: await freePort(), peerPort: await freePort() };
+      const place = { name: "m1", ...ports, dataDir: join(root, "data") };
+      const member = new LabMember(place, "spawned", [process.execPath, link]);
+      await member.start([`--initial-cluster=m1=${member.peerUrl}`]);
+      t.after(async () => {
+        await member.kill();
+        rmSync(root, { recursive: true });
+      });
+      await member.ready();
+      assert.ok(member.running.kind === "spawned");
+      const { pid, spawnargs } = member.running.child;
+      assert.equal(readFileSync(`/proc/${pid}/comm`, "utf8"), "etcd\n");
+      const shown = readFileSync(`/proc/${pid}/cmdline`, "utf8").replaceAll("\0", " ").trim();
+      assert.equal(shown, spawnargs.slice(1).join(" "));
+    });
+  }
+});

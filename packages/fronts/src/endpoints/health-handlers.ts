@@ -1,0 +1,126 @@
+/**
+ * /health for people and balancers, /livez and /readyz for Kubernetes. A check calls back with undefined when all is well, or with the reason
+ * why not. The checks of a handler run beside each other; their lines stand in the order in which they are listed.
+ */
+import type { Logger } from "@quorate/base";
+import { getOnly, type Handler, type HandlerResponse, jsonString, plainText, textLine } from "@quorate/http";
+import type { Metrics } from "@quorate/telemetry";
+import { failureText, type HandledServer } from "./handled-server.ts";
+
+export type HealthDeps = { readonly server: HandledServer; readonly metrics: Metrics; readonly logger: Logger };
+
+type Check = {
+  readonly name: string;
+  readonly run: (server: HandledServer, done: (reason: string | undefined) => void) => void;
+};
+
+const SERIALIZABLE_READ: Check = {
+  name: "serializable_read",
+  run: (server, done) => server.serializableRead((failure) => done(failure && failureText(failure))),
+};
+const LINEARIZABLE_READ: Check = {
+  name: "linearizable_read",
+  run: (server, done) => server.linearizableRead((failure) => done(failure && failureText(failure))),
+};
+const DATA_CORRUPTION: Check = {
+  name: "data_corruption",
+  run: (server, done) => {
+    const isCorrupt = server.alarms().some(({ alarm }) => alarm === "CORRUPT");
+    done(isCorrupt ? "alarm activated: CORRUPT" : undefined);
+  },
+};
+const NON_LEARNER: Check = {
+  name: "non_learner",
+  run: (server, done) => done(server.isLearner() ? "not supported for learner" : undefined),
+};
+
+const LIVEZ: readonly Check[] = [SERIALIZABLE_READ];
+const READYZ: readonly Check[] = [DATA_CORRUPTION, SERIALIZABLE_READ, LINEARIZABLE_READ, NON_LEARNER];
+
+/** The handlers by path. */
+export function healthHandlers(deps: HealthDeps): ReadonlyMap<string, Handler> {
+  const handlers = new Map<string, Handler>([["/health", healthHandler(deps)]]);
+  for (const [kind, checks] of [
+    ["livez", LIVEZ],
+    ["readyz", READYZ],
+  ] as const) {
+    handlers.set(`/${kind}`, checksHandler(deps, kind, checks));
+    for (const check of checks) handlers.set(`/${kind}/${check.name}`, checksHandler(deps, kind, [check]));
+  }
+  return handlers;
+}
+
+function healthHandler({ server, metrics, logger }: HealthDeps): Handler {
+  return getOnly((request, respond) => {
+    const isSerializable = request.query.get("serializable") === "true";
+    const finish = (reason: string): void => {
+      const isHealthy = reason === "";
+      if (isHealthy) metrics.health.successes++;
+      else metrics.health.failures++;
+      if (!isHealthy) logger.warn(`serving /health false; reason: ${reason}`);
+      respond(healthAnswer(reason));
+    };
+    const alarm = activeAlarm(server, request.query.getAll("exclude"));
+    if (alarm !== undefined) return finish(alarm);
+    if (server.isRoomShort?.() === true && !request.query.getAll("exclude").includes("NOSPACE"))
+      return finish(`NO SPACE LEFT: ${server.shortDisk?.() ?? "on most members"}`);
+    const read = ({ run }: Check): void =>
+      run(server, (reason) => finish(reason === undefined ? "" : `RANGE ERROR:${reason}`));
+    if (isSerializable) return read(SERIALIZABLE_READ);
+    const readWithLeader = (): void => (server.hasLeader() ? read(LINEARIZABLE_READ) : finish("RAFT NO LEADER"));
+    if (server.afterElection === undefined) readWithLeader();
+    else server.afterElection(readWithLeader);
+  });
+}
+
+/** @param reason "" where all is well. */
+export function healthAnswer(reason: string): HandlerResponse {
+  const isHealthy = reason === "";
+  const body = `{"health":"${isHealthy}","reason":${jsonString(reason)}}`;
+  return isHealthy ? plainText(body) : textLine(503, body);
+}
+
+/** The first alarm that the caller did not ask to overlook. */
+function activeAlarm(server: HandledServer, excluded: readonly string[]): string | undefined {
+  const found = server.alarms().find(({ alarm }) => !excluded.includes(alarm));
+  if (found === undefined) return undefined;
+  return found.alarm === "NOSPACE" || found.alarm === "CORRUPT" ? `ALARM ${found.alarm}` : "ALARM UNKNOWN";
+}
+
+function checksHandler({ server, metrics, logger }: HealthDeps, kind: string, checks: readonly Check[]): Handler {
+  return getOnly((request, respond) => {
+    const excluded = request.query.getAll("exclude");
+    const wanted = checks.filter(({ name }) => !excluded.includes(name));
+    const reasons = new Map<string, string | undefined>();
+    const finish = (): void => {
+      const { response, failures } = describe(wanted, reasons, request.query.has("verbose"));
+      if (failures !== "") logger.error(`Health check error; path: ${request.path}; reason: ${failures}`);
+      respond(response);
+    };
+    if (wanted.length === 0) return finish();
+    for (const { name, run } of wanted) {
+      run(server, (reason) => {
+        metrics.health.checks.count(kind, name, reason === undefined);
+        reasons.set(name, reason);
+        if (reasons.size === wanted.length) finish();
+      });
+    }
+  });
+}
+
+function describe(
+  checks: readonly Check[],
+  reasons: ReadonlyMap<string, string | undefined>,
+  isVerbose: boolean,
+): { readonly response: HandlerResponse; readonly failures: string } {
+  let lines = "";
+  const failures: string[] = [];
+  for (const { name } of checks) {
+    const reason = reasons.get(name);
+    if (reason !== undefined) failures.push(`${name}: ${reason}`);
+    lines += reason === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${reason}\n`;
+  }
+  const isGood = failures.length === 0;
+  const response = isGood ? textLine(200, `${isVerbose ? lines : ""}ok`) : textLine(503, lines);
+  return { response, failures: failures.join(", ") };
+}

@@ -1,0 +1,44 @@
+/** Who calls, read from the headers of the JSON gateway: what gRPC's metadata would say, which any client may set as `Grpc-Metadata-...`. */
+import type { Client, Credentials } from "@quorate/api";
+import { bytesFromLatin1 } from "@quorate/base";
+import { NOBODY } from "@quorate/host";
+import type { RequestHead } from "@quorate/http";
+import { decodeUtf8 } from "@quorate/proto";
+
+type Headers = RequestHead["header"];
+
+const UNKNOWN_VERSION = "unknown";
+const BEARER = /^Bearer /i;
+
+/** @param commonName of a certificate that stands for a user. */
+export function jsonClientOf(header: Headers, commonName?: string): Client {
+  return {
+    caller: NOBODY,
+    apiVersion: decodeUtf8(bytesFromLatin1(header("grpc-metadata-client-api-version") ?? UNKNOWN_VERSION)),
+    wantsLeader: header("grpc-metadata-hasleader") === "true",
+    credentials: credentialsOf(header, commonName),
+  };
+}
+
+/** The token, as it is or behind `Bearer`. */
+function credentialsOf(header: Headers, commonName: string | undefined): Credentials {
+  const token = header("grpc-metadata-token") ?? header("authorization") ?? header("grpc-metadata-authorization");
+  return { token: token?.replace(BEARER, ""), commonName };
+}
+
+const UNIT_MS: ReadonlyMap<string, number> = new Map([
+  ["H", 3_600_000],
+  ["M", 60_000],
+  ["S", 1_000],
+  ["m", 1],
+  ["u", 1e-3],
+  ["n", 1e-6],
+]);
+
+/** How long the client waits, in milliseconds: Infinity where it does not say, undefined where what it says is no time. */
+export function jsonTimeoutOf(header: Headers): number | undefined {
+  const text = header("grpc-timeout");
+  if (text === undefined) return Number.POSITIVE_INFINITY;
+  const unit = UNIT_MS.get(text.slice(-1));
+  return unit === undefined || !/^\d{1,8}.$/.test(text) ? undefined : Number(text.slice(0, -1)) * unit;
+}

@@ -1,0 +1,77 @@
+/** If-Match and If-None-Match, whose ETags are the revisions at which keys changed last: judged against a key, or as comparisons of a transaction. */
+
+import type { RequestHead } from "@quorate/http";
+import { type Compare, CompareResult, CompareTarget, newCompare } from "@quorate/proto";
+import { RestError } from "./rest-error.ts";
+
+/** "any": whatever is there. */
+type Revisions = "any" | readonly number[];
+
+export type Conditions = { readonly match: Revisions | undefined; readonly noneMatch: Revisions | undefined };
+
+/** A list may have empty elements (RFC 9110, section 5.6.1.2). */
+const ETAGS = /^[\s,]*(?:W\/)?"[^"]*"(?:\s*,[\s,]*(?:W\/)?"[^"]*")*[\s,]*$/;
+const ETAG = /(W\/)?"([^"]*)"/g;
+/** Of an ETag that is none of ours: no key has come so far. */
+const NEVER = Number.MAX_SAFE_INTEGER;
+
+export function etagOf(modRevision: number): string {
+  return `"${modRevision}"`;
+}
+
+/** @throws RestError */
+export function conditionsOf(header: RequestHead["header"]): Conditions {
+  const match = revisionsOf("If-Match", header("if-match"), false);
+  // Whether something is the same is a weaker question than whether it may be written over.
+  return { match, noneMatch: revisionsOf("If-None-Match", header("if-none-match"), true) };
+}
+
+/** Which condition a key does not meet. @param modRevision 0 where there is no such key. */
+export function unmet({ match, noneMatch }: Conditions, modRevision: number): "match" | "noneMatch" | undefined {
+  if (match !== undefined && !names(match, modRevision)) return "match";
+  return noneMatch !== undefined && names(noneMatch, modRevision) ? "noneMatch" : undefined;
+}
+
+/** A list or a watch always exists and has no ETag. Conditions that could never hold there are a mistake. @throws RestError */
+export function checkWithoutEtag({ match, noneMatch }: Conditions): void {
+  if ((match !== undefined && match !== "any") || noneMatch === "any") {
+    throw new RestError("If-Match and If-None-Match are about one key, not a list or a watch");
+  }
+}
+
+/** `unmet` for the key as it will be when a transaction comes to it. @throws RestError */
+export function comparesOf({ match, noneMatch }: Conditions, key: Uint8Array): Compare[] {
+  const { EQUAL, NOT_EQUAL, GREATER } = CompareResult;
+  const compares: Compare[] = [];
+  if (match === "any") compares.push(versionIs(key, GREATER));
+  else if (match !== undefined) {
+    if (match.length > 1) throw new RestError("If-Match takes one ETag where something is written");
+    for (const revision of match) compares.push(revisionIs(key, EQUAL, revision));
+  }
+  if (noneMatch === "any") compares.push(versionIs(key, EQUAL));
+  else for (const revision of noneMatch ?? []) compares.push(revisionIs(key, NOT_EQUAL, revision));
+  return compares;
+}
+
+function names(revisions: Revisions, modRevision: number): boolean {
+  return revisions === "any" ? modRevision > 0 : revisions.includes(modRevision);
+}
+
+/** A key that is not there has version 0. */
+function versionIs(key: Uint8Array, result: Compare["result"]): Compare {
+  return newCompare({ key, result, target: CompareTarget.VERSION, targetUnion: { kind: "version", value: 0 } });
+}
+
+function revisionIs(key: Uint8Array, result: Compare["result"], value: number): Compare {
+  return newCompare({ key, result, target: CompareTarget.MOD, targetUnion: { kind: "modRevision", value } });
+}
+
+function revisionsOf(name: string, value: string | undefined, takesWeak: boolean): Revisions | undefined {
+  if (value === undefined) return undefined;
+  const text = value.trim();
+  if (text === "*") return "any";
+  if (!ETAGS.test(text)) throw new RestError(`${name} is * or an ETag in its quotes, such as "5"`);
+  return Array.from(text.matchAll(ETAG), ([, weak, tag = ""]) =>
+    /^[1-9]\d{0,14}$/.test(tag) && (takesWeak || weak === undefined) ? Number(tag) : NEVER,
+  );
+}

@@ -1,0 +1,44 @@
+/**
+ * What a watch tells as server-sent events. The id of an event is where a client goes on that lost its connection, so it stands at the last event
+ * of a revision only: whoever heard half of a revision hears all of it again.
+ */
+import { concatBytes } from "@quorate/base";
+import { type Event, EventType, encodeKeyValue, encodeUtf8, type WatchResponse } from "@quorate/proto";
+import { JsonResponse } from "../json/json-response.ts";
+import { jsonMessage } from "../json/json-schema.ts";
+
+const EVENT_END: Uint8Array = encodeUtf8("\n\n");
+
+/** The events of a response, one piece each. Only a fragment's last revision may continue in the next response. */
+export function* piecesOf({
+  events,
+  fragment,
+}: Pick<WatchResponse, "events" | "fragment">): Generator<Uint8Array, void> {
+  for (const [i, event] of events.entries()) {
+    const revision = event.kv?.modRevision;
+    const next = events[i + 1];
+    const continues = next === undefined ? fragment : next.kv?.modRevision === revision;
+    const id = continues ? "" : `id: ${revision}\n`;
+    const head = encodeUtf8(`event: ${event.type === EventType.DELETE ? "delete" : "put"}\n${id}data: `);
+    yield concatBytes([head, jsonOf(event), EVENT_END]);
+  }
+}
+
+/** No event, but where to go on: behind `revision`. */
+export function placeOf(revision: number): Uint8Array {
+  return encodeUtf8(`id: ${revision}\n\n`);
+}
+
+/** What the client wants to hear is gone. Its next connection begins with what is left. */
+export function compactedEvent(compactRevision: number): Uint8Array {
+  const data = `{"compact_revision":"${compactRevision}"}`;
+  return encodeUtf8(`event: compacted\nid: ${compactRevision - 1}\ndata: ${data}\n\n`);
+}
+
+function jsonOf({ kv }: Event): Uint8Array {
+  if (kv === undefined) return encodeUtf8("{}");
+  const wire = encodeKeyValue(kv);
+  const response = new JsonResponse(jsonMessage("KeyValue"), wire.length, { hasText: true });
+  response.push(wire);
+  return response.next(Number.POSITIVE_INFINITY);
+}

@@ -1,0 +1,109 @@
+/** All services of one member in memory behind gRPC and the plain HTTP fronts, on a port as the server has it. */
+import assert from "node:assert/strict";
+import type { TestContext } from "node:test";
+import { Services } from "@quorate/api";
+import { labPasswords, SingleMember, type SingleMemberOptions } from "@quorate/api/testing";
+import type { Timers } from "@quorate/base";
+import { GrpcServer, Router } from "@quorate/grpc";
+import {
+  createHandlerServer,
+  createHttpHandler,
+  createHttpStreams,
+  type Handler,
+  nodeTimers,
+  textLine,
+} from "@quorate/http";
+import { newSha256, sha1 } from "@quorate/storage";
+import { type Reply, request } from "@quorate/testkit";
+import { BasicLogins } from "../calls/basic-logins.ts";
+import { type AccessRules, clientStreams } from "../endpoints/client-handlers.ts";
+import { ServiceRouter } from "../grpc/grpc.ts";
+import { JsonGateway } from "../json/json-gateway.ts";
+import { AnswerRoom } from "../json/json-room.ts";
+import { RestFront } from "../rest/rest-front.ts";
+
+export const HOST = "127.0.0.1";
+/** Of the gateway. */
+export const MAX_REQUEST_BYTES: number = 2 * 1024 * 1024;
+const ANYBODY: AccessRules = { hostWhitelist: [], corsOrigins: ["*"] };
+
+/** What is served by none of them. */
+const other: Handler = ({ method, body }, respond) => respond(textLine(200, `${method} ${body.length}`));
+
+export type HttpLabOptions = SingleMemberOptions & {
+  readonly rules?: AccessRules;
+  readonly tls?: { readonly cert: string; readonly key: string };
+  readonly timers?: Timers;
+};
+
+type Parts = { readonly member: SingleMember; readonly services: Services; readonly port: number };
+
+export class HttpLab {
+  readonly member: SingleMember;
+  readonly services: Services;
+  readonly port: number;
+  /** Passwords that were looked at. */
+  readonly verified: string[];
+
+  constructor({ member, services, port, verified }: Parts & { readonly verified: string[] }) {
+    this.member = member;
+    this.services = services;
+    this.port = port;
+    this.verified = verified;
+  }
+
+  post(path: string, body: string | Uint8Array, headers: Record<string, string> = {}): Promise<Reply> {
+    return request(this.port, "POST", path, { body, headers });
+  }
+
+  /** An answer that goes well, as an object. */
+  async ok(path: string, message: unknown, headers: Record<string, string> = {}): Promise<Record<string, unknown>> {
+    const { status, body } = await this.post(path, JSON.stringify(message), headers);
+    assert.equal(status, 200, body);
+    return JSON.parse(body) as Record<string, unknown>;
+  }
+}
+
+export async function openHttpLab(
+  t: TestContext,
+  { rules = ANYBODY, tls, timers = nodeTimers, ...options }: HttpLabOptions = {},
+): Promise<HttpLab> {
+  const member = new SingleMember(options);
+  const router = new Router();
+  const registry = new ServiceRouter(router, member);
+  const verified: string[] = [];
+  const services = new Services(registry, member, {
+    sha1,
+    newSha256,
+    isServingWhileDefragmenting: true,
+    passwords: {
+      ...labPasswords,
+      verify: (password, hash, done) => {
+        verified.push(password);
+        return labPasswords.verify(password, hash, done);
+      },
+    },
+    newSecret: () => "secret",
+    unixSeconds: () => 0,
+    random: () => 0,
+  });
+  const deps = { methods: registry, timers, room: new AnswerRoom(timers) };
+  const gateway = new JsonGateway({ ...deps, maxRequestBytes: MAX_REQUEST_BYTES, maxCalls: 1_000 });
+  const { maxRequestBytes } = member.limits;
+  const keys = new RestFront({ ...deps, maxRequestBytes, logins: new BasicLogins(registry, newSha256) });
+  const streams = clientStreams([gateway, keys], rules);
+  const isSecure = tls !== undefined;
+  const server = new GrpcServer({
+    router,
+    http: createHttpHandler(other, isSecure),
+    httpStreams: createHttpStreams(streams, isSecure),
+    http1: createHandlerServer(other, isSecure, { streams }),
+    ...(tls === undefined ? {} : { tls }),
+  });
+  t.after(async () => {
+    services.stop();
+    await server.close(0);
+  });
+  const { port } = await server.listen(0, HOST);
+  return new HttpLab({ member, services, port, verified });
+}

@@ -1,0 +1,76 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { networkInterfaces, tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, it, type TestContext } from "node:test";
+import { parseUrls } from "@quorate/flags";
+import { bindAddress, checkPortsFree, eachOnce, listenOn } from "./node-listen.ts";
+
+const hasIpv6 = Object.values(networkInterfaces()).some((found) => found?.some(({ address }) => address === "::1"));
+
+/** Whether somebody answers there who listens at the host of a URL. */
+async function answers(t: TestContext, listened: string, asked: string): Promise<boolean> {
+  const parsed = parseUrls(`http://${listened}:0`);
+  assert.ok("value" in parsed);
+  const server = createServer((socket) => socket.end());
+  t.after(() => server.close());
+  const port = await listenOn(server, parsed.value[0]!);
+  assert.equal((server.address() as AddressInfo).port, port);
+  const socket = connect(port, asked);
+  t.after(() => socket.destroy());
+  return once(socket, "connect").then(
+    () => true,
+    () => false,
+  );
+}
+
+describe("http/listen/node-listen", () => {
+  it("listens for localhost where 127.0.0.1 is, whatever else has the name", async (t) => {
+    assert.equal(await bindAddress("localhost"), "127.0.0.1");
+    assert.equal(await answers(t, "localhost", "127.0.0.1"), true);
+  });
+
+  it("listens on addresses of both kinds where it is told all, by either name", {
+    skip: hasIpv6 ? false : "there is no IPv6 here",
+  }, async (t) => {
+    for (const all of ["0.0.0.0", "[::]"]) {
+      for (const asked of ["127.0.0.1", "::1"]) assert.equal(await answers(t, all, asked), true);
+    }
+    assert.equal(await answers(t, "127.0.0.1", "::1"), false);
+  });
+
+  it("takes the socket of a process that has ended, and nothing else that is there", async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), "quorate-listen-"));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const path = join(folder, "a.sock");
+    const parsed = parseUrls(`unix://${path}`);
+    assert.ok("value" in parsed);
+    const [url] = parsed.value;
+    const script = `require("net").createServer().listen(${JSON.stringify(path)}, () => process.kill(process.pid, "SIGKILL"))`;
+    spawnSync(process.execPath, ["-e", script]);
+    assert.ok(existsSync(path));
+    const server = createServer((socket) => socket.end());
+    await listenOn(server, url!);
+    await assert.rejects(checkPortsFree([url!]), { code: "ListenFailed", message: /^listen unix .*EADDRINUSE/ });
+    const socket = connect(path);
+    await once(socket, "connect");
+    socket.destroy();
+    await new Promise((done) => server.close(done));
+    assert.equal(existsSync(path), false);
+    writeFileSync(path, "a file");
+    await assert.rejects(checkPortsFree([url!]), { code: "ListenFailed", message: /a file that is no socket/ });
+    assert.equal(readFileSync(path, "utf8"), "a file");
+  });
+
+  it("takes a URL that is given twice once", () => {
+    const parsed = parseUrls("http://127.0.0.1:1,http://127.0.0.1:1,http://127.0.0.1:2");
+    assert.ok("value" in parsed);
+    assert.deepEqual(
+      eachOnce(parsed.value).map(({ port }) => port),
+      [1, 2],
+    );
+  });
+});

@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, describe, it } from "node:test";
+import { createServer, type Server } from "node:tls";
+import { createLogger } from "@quorate/telemetry";
+import { createCertificateAuthority, DnsServer, freePort } from "@quorate/testkit";
+import { newSrvLookup } from "@quorate/tls";
+import type { Discovery } from "./command.ts";
+import { formatEndpoint } from "./endpoint-list.ts";
+import { discoverEndpoints } from "./node-discover.ts";
+
+const DOMAIN = "example.com";
+const [ours, others] = [createCertificateAuthority("ours"), createCertificateAuthority("others")];
+const folder = mkdtempSync(join(tmpdir(), "quorate-discover-"));
+const trustedCaFile = join(folder, "ca.crt");
+const servers: Server[] = [];
+let dns: DnsServer;
+let ports: { readonly ours: number; readonly domain: number; readonly others: number; readonly down: number };
+
+async function serveTls(certificate: { readonly cert: string; readonly key: string }): Promise<number> {
+  const server = createServer(certificate);
+  server.on("tlsClientError", () => {});
+  server.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  servers.push(server);
+  return (server.address() as AddressInfo).port;
+}
+
+function record(port: number, priority = 0): { name: string; port: number; priority: number; weight: number } {
+  return { name: "localhost", port, priority, weight: 1 };
+}
+
+async function discover(options: Partial<Discovery>): Promise<string[]> {
+  const discovery = { domain: DOMAIN, serviceName: "", isInsecure: false, trustedCaFile: undefined, ...options };
+  const logger = createLogger({ level: "info", format: "json" }, { sink: { write: () => {} }, wallMs: Date.now });
+  const found = await discoverEndpoints(discovery, { lookup: newSrvLookup([dns.address]), logger });
+  return found.map(formatEndpoint).sort();
+}
+
+function at(...found: readonly number[]): string[] {
+  return found.map((port) => `localhost:${port}`).sort();
+}
+
+describe("proxy/gateway/node-discover", () => {
+  before(async () => {
+    writeFileSync(trustedCaFile, ours.ca);
+    ports = {
+      ours: await serveTls(ours.issue("member")),
+      domain: await serveTls(ours.issue("member", { hosts: [DOMAIN], ipv4: [] })),
+      others: await serveTls(others.issue("member")),
+      down: await freePort(),
+    };
+    dns = await DnsServer.start({
+      [`_etcd-client-ssl._tcp.${DOMAIN}`]: Object.values(ports).map((port) => record(port)),
+      [`_etcd-client._tcp.${DOMAIN}`]: [record(7)],
+      [`_etcd-client-blue._tcp.${DOMAIN}`]: [record(8)],
+    });
+  });
+
+  after(() => {
+    dns.close();
+    for (const server of servers) server.close();
+    rmSync(folder, { recursive: true });
+  });
+
+  it("takes all members where insecure ones are allowed", async () => {
+    assert.deepEqual(await discover({ isInsecure: true }), at(...Object.values(ports), 7));
+  });
+
+  it("takes members that use TLS and answer", async () => {
+    assert.deepEqual(await discover({}), at(ports.ours, ports.domain, ports.others));
+  });
+
+  it("takes members with a certificate of the given CAs for the domain, not one for their host alone", async () => {
+    for (const domain of [DOMAIN, `${DOMAIN}.`]) {
+      assert.deepEqual(await discover({ domain, trustedCaFile }), at(ports.domain));
+    }
+  });
+
+  it("asks for the service with its suffix", async () => {
+    assert.deepEqual(await discover({ serviceName: "blue", isInsecure: true }), at(8));
+    assert.deepEqual(await discover({ serviceName: "blue" }), []);
+  });
+
+  it("says that DNS knows nobody", async () => {
+    await assert.rejects(
+      discover({ domain: "example.org" }),
+      /^Error: dns lookup errors: .*_etcd-client-ssl\._tcp\.example\.org/,
+    );
+  });
+});

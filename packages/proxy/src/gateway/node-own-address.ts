@@ -1,0 +1,38 @@
+/** Finds an endpoint that is the gateway itself: each connection to it would make another one, without end. */
+import { networkInterfaces } from "node:os";
+import { hasCode } from "@quorate/base";
+import type { MemberUrl } from "@quorate/flags";
+import { systemResolver } from "@quorate/tls";
+import type { Endpoint } from "./endpoint-list.ts";
+
+/** Listens on every address. */
+const ANY = /^[0:.]*$/;
+
+/** An endpoint whose name gets no answer must not keep clients from the others. */
+const LOOKUP_MS = 2_000;
+
+/** @throws if DNS says that a host does not exist. */
+export async function findOwnAddress<E extends Pick<Endpoint, "host" | "port">>(
+  endpoints: readonly E[],
+  listen: MemberUrl,
+): Promise<E | undefined> {
+  const own = new Set(ANY.test(listen.host) ? addressesOfMachine() : await systemResolver.addressesOf(listen.host));
+  const addresses = await Promise.all(endpoints.map(({ host }) => promptAddressesOf(host)));
+  return endpoints.find(({ port }, i) => port === listen.port && addresses[i]?.some((address) => own.has(address)));
+}
+
+/** None if the name servers do not answer in time. */
+function promptAddressesOf(host: string): Promise<string[]> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(resolve, LOOKUP_MS, []);
+    void systemResolver
+      .addressesOf(host)
+      .then(resolve, (error: unknown) => (hasCode(error, "ENOTFOUND") ? reject(error) : resolve([])))
+      .finally(() => clearTimeout(timer));
+  });
+}
+
+function addressesOfMachine(): string[] {
+  const found = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses);
+  return ["0.0.0.0", "::", ...found.map(({ address }) => address)];
+}

@@ -1,0 +1,57 @@
+/** /metrics of the proxy: those of one of the members. */
+import { get as getPlain, type IncomingMessage } from "node:http";
+import { get as getSecure } from "node:https";
+import type { MemberUrl } from "@quorate/flags";
+import { type Handler, textLine } from "@quorate/http";
+import { clientOptions, lookup } from "@quorate/tls";
+import type { MemberCredentials } from "./node-member-dial.ts";
+
+const TIMEOUT_MS = 5_000;
+const MAX_BYTES = 64 * 1024 * 1024;
+const CONTENT_TYPE = "text/plain; version=0.0.4";
+
+/** The same one is asked as long as it answers: figures of different members make no series. */
+export function memberMetrics(endpoints: () => readonly MemberUrl[], credentials: MemberCredentials): Handler {
+  // Concurrent requests share one connection to a member: each would take a descriptor.
+  let fetching: Promise<Uint8Array | undefined> | undefined;
+  return (_request, respond) => {
+    fetching ??= firstMetrics(endpoints(), credentials).finally(() => {
+      fetching = undefined;
+    });
+    void fetching.then((body) => {
+      if (body === undefined) respond(textLine(500, "Internal server error"));
+      else respond({ status: 200, headers: [["Content-Type", CONTENT_TYPE]], body, isCompressible: true });
+    });
+  };
+}
+
+async function firstMetrics(
+  endpoints: readonly MemberUrl[],
+  credentials: MemberCredentials,
+): Promise<Uint8Array | undefined> {
+  for (const endpoint of endpoints) {
+    try {
+      return await fetchMetrics(endpoint, credentials);
+    } catch {
+      // The next one, then.
+    }
+  }
+  return undefined;
+}
+
+async function fetchMetrics({ secure, host, port }: MemberUrl, credentials: MemberCredentials): Promise<Uint8Array> {
+  const place = { host, port, lookup, path: "/metrics", agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
+  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+    const tls = secure ? credentials() : {};
+    const request = secure ? getSecure({ ...place, ...tls, ...clientOptions(tls) }, resolve) : getPlain(place, resolve);
+    request.on("error", reject);
+  });
+  const chunks: Buffer[] = [];
+  let length = 0;
+  for await (const chunk of answer as AsyncIterable<Buffer>) {
+    length += chunk.length;
+    if (length > MAX_BYTES) throw new Error("that is too much");
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}

@@ -1,0 +1,9 @@
+/** Public surface of proxy: the TCP gateway and the gRPC proxy. */
+export { type GatewayRequest, readGatewayCommand } from "./gateway/command.ts";
+export { type Endpoint, formatEndpoint } from "./gateway/endpoint-list.ts";
+export { discoverEndpoints } from "./gateway/node-discover.ts";
+export { findOwnAddress } from "./gateway/node-own-address.ts";
+export { TcpProxy } from "./gateway/node-tcp-proxy.ts";
+export { readProxyCommand } from "./grpc-proxy/command.ts";
+export { startProxy } from "./grpc-proxy/node-proxy.ts";
+export { type RunningFront, runFront } from "./node-front-program.ts";

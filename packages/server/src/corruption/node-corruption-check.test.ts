@@ -1,0 +1,73 @@
+/** The check at the start, on members that run: whose data differs stays out, and everybody else comes back. */
+import assert from "node:assert/strict";
+import { after, before, describe, it } from "node:test";
+import { put } from "@quorate/fronts/testing";
+import { KVService, newCompactionRequest } from "@quorate/proto";
+import type { RunningServer } from "../node-server.ts";
+import { alterNewestRow } from "../testing/node-altered-row.ts";
+import { LabCluster } from "../testing/node-lab-cluster.ts";
+import type { LabMember } from "../testing/node-lab-member.ts";
+
+const PASSED = "initial corruption checking passed; no corruption";
+
+describe("server/corruption/node-corruption-check", () => {
+  let cluster: LabCluster;
+  before(async () => {
+    cluster = await LabCluster.start({ mode: "inside", size: 3 });
+    const leader = await cluster.leader();
+    for (let i = 0; i < 20; i++) await leader.client.ok(KVService.put, put(`k${i % 5}`, `${i}`));
+    await leader.client.ok(KVService.compact, newCompactionRequest({ revision: 9, physical: true }));
+    // A member compares what it finds on its disk, and some of that comes a moment later.
+    const applied = await cluster.settled();
+    await cluster.wait("all members have stored everything", () =>
+      cluster.running.every(({ running }) => running.kind === "inside" && storedIndex(running.server) >= applied)
+        ? true
+        : undefined,
+    );
+  });
+  after(() => cluster.stop());
+
+  const storedIndex = ({ member }: RunningServer): number => member.host.backend.committed.index;
+
+  const passes = ({ log }: LabMember): number => log.split(PASSED).length - 1;
+
+  it("lets a member back whose data is that of the others", async () => {
+    const [member] = await cluster.followers();
+    assert.ok(member !== undefined);
+    const before = passes(member);
+    await member.stop();
+    await cluster.boot(member);
+    assert.equal(passes(member), before + 1);
+    assert.doesNotMatch(member.log, /found different|failed hash kv request/);
+    await cluster.leader();
+  });
+
+  it("lets all back that start together, or with nobody to ask", async () => {
+    await Promise.all(cluster.members.map((member) => member.stop()));
+    const [first, ...others] = cluster.members;
+    assert.ok(first !== undefined);
+    await cluster.boot(first);
+    assert.match(first.log, /failed hash kv request.*"error":"no answer"/);
+    await Promise.all(others.map((member) => cluster.boot(member)));
+    await cluster.leader();
+    await cluster.settled();
+  });
+
+  it("refuses a member whose data was changed on its disk, whether or not anybody asked for the check", async () => {
+    const [member] = await cluster.followers();
+    assert.ok(member !== undefined);
+    await member.stop();
+    await alterNewestRow(member);
+    const id = /"local-member-id":"([0-9a-f]+)"/.exec(member.log)?.[1];
+    for (const flags of [[], ["--experimental-initial-corrupt-check=true"]]) {
+      await assert.rejects(cluster.boot(member, flags), {
+        code: "BadData",
+        message: new RegExp(`^${id} found data inconsistency with peers: at revision 21 `),
+      });
+    }
+    assert.match(member.log, /found different hash values from remote peer.*"remote-peer-revision":21/);
+    // The others go on without it.
+    const leader = await cluster.leader();
+    await leader.client.ok(KVService.put, put("after", "1"));
+  });
+});

@@ -1,0 +1,107 @@
+// @ts-nocheck: a test needs no annotations.
+/** The leader of a cluster that runs finds the member whose data is another, and the operator's way back. */
+import assert from "node:assert/strict";
+import { rm } from "node:fs/promises";
+import { describe, it } from "node:test";
+import { put } from "@quorate/fronts/testing";
+import {
+  AlarmAction,
+  AlarmType,
+  ClusterService,
+  KVService,
+  MaintenanceService,
+  newAlarmRequest,
+  newCompactionRequest,
+  newMemberListRequest,
+  newMemberRemoveRequest,
+} from "@quorate/proto";
+import { alterNewestRow } from "../testing/node-altered-row.ts";
+import { LabCluster } from "../testing/node-lab-cluster.ts";
+
+const CORRUPT = "15 etcdserver: corrupt cluster";
+/** A member that looks before it serves would not come so far. */
+const NO_START_CHECK = "--feature-gates=InitialCorruptCheck=false";
+const CHECKED = "successfully checked hash on whole cluster";
+
+/** Three members that hold ten keys, and a follower of them whose newest row is not the others'. */
+async function clusterWithDamage(t, flags) {
+  const cluster = await LabCluster.start({ mode: "inside", size: 3, flags: [NO_START_CHECK, ...flags] });
+  t.after(() => cluster.stop());
+  const leader = await cluster.leader();
+  for (let i = 0; i < 10; i++) await leader.client.ok(KVService.put, put(`k${i}`, `${i}`));
+  const applied = await cluster.settled();
+  const [member] = await cluster.followers();
+  await cluster.wait("the member has stored everything", () =>
+    member.running.server.member.host.backend.committed.index >= applied ? true : undefined,
+  );
+  const id = member.running.server.member.memberId;
+  await member.stop();
+  await alterNewestRow(member);
+  await cluster.boot(member);
+  return { cluster, member, id };
+}
+
+async function alarmsOf(cluster) {
+  const leader = await cluster.leader();
+  return (await leader.client.ok(MaintenanceService.alarm, newAlarmRequest())).alarms;
+}
+
+function untilAlarm(cluster) {
+  return cluster.wait("the alarm", async () => {
+    const all = await alarmsOf(cluster);
+    return all.length > 0 ? all : undefined;
+  });
+}
+
+describe("server/corruption/node-corruption-watch", () => {
+  it("raises the alarm for the member whose data is another, and for nobody else", async (t) => {
+    const { cluster, member, id } = await clusterWithDamage(t, ["--corrupt-check-time=200ms"]);
+    assert.deepEqual(await untilAlarm(cluster), [{ memberID: id, alarm: AlarmType.CORRUPT }]);
+    const leader = await cluster.leader();
+    assert.equal(await leader.client.failure(KVService.put, put("a", "1")), CORRUPT);
+    // Whoever led when it was found out.
+    assert.ok(cluster.members.some(({ log }) => log.includes("found hash mismatch")));
+    // The way back: without that member there is nothing wrong.
+    await member.stop();
+    const disarm = newAlarmRequest({ action: AlarmAction.DEACTIVATE, memberID: id, alarm: AlarmType.CORRUPT });
+    const next = await cluster.leader();
+    await next.client.ok(MaintenanceService.alarm, disarm);
+    await next.client.ok(KVService.put, put("a", "1"));
+  });
+
+  it("finds it after a compaction too, and the member can be removed while the alarm stands", async (t) => {
+    // Two checks are made: all members must have compacted by the second.
+    const { cluster, member, id } = await clusterWithDamage(t, ["--compact-hash-check-time=3s"]);
+    const leader = await cluster.leader();
+    assert.deepEqual(await alarmsOf(cluster), []);
+    await leader.client.ok(KVService.compact, newCompactionRequest({ revision: 11 }));
+    assert.deepEqual(await untilAlarm(cluster), [{ memberID: id, alarm: AlarmType.CORRUPT }]);
+    assert.equal(await leader.client.failure(KVService.put, put("a", "1")), CORRUPT);
+
+    await member.stop();
+    await rm(member.place.dataDir, { recursive: true });
+    const next = await cluster.leader();
+    await next.client.ok(ClusterService.memberRemove, newMemberRemoveRequest({ ID: id }));
+    await next.client.ok(
+      MaintenanceService.alarm,
+      newAlarmRequest({ action: AlarmAction.DEACTIVATE, memberID: id, alarm: AlarmType.CORRUPT }),
+    );
+    await next.client.ok(KVService.put, put("a", "1"));
+    const { members } = await next.client.ok(ClusterService.memberList, newMemberListRequest());
+    assert.equal(members.length, 2);
+  });
+
+  it("finds nothing wrong in a cluster where all is well", async (t) => {
+    const cluster = await LabCluster.start({ mode: "inside", size: 3, flags: ["--compact-hash-check-time=50ms"] });
+    t.after(() => cluster.stop());
+    const leader = await cluster.leader();
+    for (let i = 0; i < 40; i++) await leader.client.ok(KVService.put, put(`k${i % 7}`, `${i}`));
+    for (const revision of [5, 20, 41]) {
+      await leader.client.ok(KVService.compact, newCompactionRequest({ revision, physical: true }));
+    }
+    await cluster.wait("a comparison of the newest compaction", () =>
+      cluster.members.some(({ log }) => log.includes(`"${CHECKED}","revision":41`)) ? true : undefined,
+    );
+    assert.deepEqual(await alarmsOf(cluster), []);
+  });
+});

@@ -1,0 +1,182 @@
+/**
+ * A member inside another program: for tests, and for services that want their store in the same process. It takes the flags of
+ * `bin/quorate`, with their checks. It never prints, and never ends the process: how it ended, it tells who asks.
+ */
+import { hasCode, messageOf } from "@quorate/base";
+import { createLogger, type StructuredLogger } from "@quorate/telemetry";
+import type { Config } from "../config/config.ts";
+import { flagNamed } from "../config/flags.ts";
+import { createConfigHost } from "../config/node-config-host.ts";
+import { readConfig } from "../config/read-config.ts";
+import { type RunningServer, type ServerEnd, startServer } from "../node-server.ts";
+import { clearStore } from "./clear-store.ts";
+import { type EmbeddedMember, EmbedError, type MemberEnd, type StartOptions } from "./embedded.ts";
+import { freePort } from "./node-free-port.ts";
+import { passingFolder } from "./node-passing-folder.ts";
+
+const LOCALHOST = "127.0.0.1";
+/** How often free ports are drawn: somebody may take one between the look and its use. */
+const MAX_TRIES = 10;
+
+/** What stands in the options by itself, and so not among the flags. */
+const OWN_FLAGS: Readonly<Record<string, string>> = {
+  name: "name",
+  "data-dir": "dataDir",
+  "listen-client-urls": "host and clientPort",
+  "advertise-client-urls": "host and clientPort",
+  "listen-peer-urls": "host and peerPort",
+  "initial-advertise-peer-urls": "host and peerPort",
+};
+
+/** Tries `start` again where a port was taken that had just been free. */
+export async function onFreePorts<T>(isDrawn: boolean, start: () => Promise<T>): Promise<T> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await start();
+    } catch (error) {
+      if (!isDrawn || tries === MAX_TRIES || !hasCode(error, "ListenFailed")) throw error;
+    }
+  }
+}
+
+/** Runs `start`, and leaves nothing behind where it fails. */
+export async function closedOnFailure(members: readonly HostedMember[], start: () => Promise<void>): Promise<void> {
+  try {
+    await start();
+  } catch (error) {
+    await Promise.all(members.map((member) => member.close()));
+    throw error;
+  }
+}
+
+/** Where a member is reached. */
+export type Place = { readonly clientUrl: string; readonly peerUrl: string };
+
+export async function placeOf({ host = LOCALHOST, clientPort, peerPort, flags = {} }: StartOptions): Promise<Place> {
+  const url = async (port: number | undefined, certificate: string, generated: string): Promise<string> => {
+    const isSecure = flags[certificate] !== undefined || String(flags[generated]) === "true";
+    const scheme = isSecure ? "https" : "http";
+    return `${scheme}://${host.includes(":") ? `[${host}]` : host}:${port || (await freePort(host))}`;
+  };
+  const clientUrl = await url(clientPort, "cert-file", "auto-tls");
+  return { clientUrl, peerUrl: await url(peerPort, "peer-cert-file", "peer-auto-tls") };
+}
+
+export class HostedMember implements EmbeddedMember {
+  readonly name: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  readonly dataDir: string;
+  readonly #config: Config;
+  readonly #logger: StructuredLogger;
+  readonly #isPassing: boolean;
+  readonly #removeData: () => void;
+  #server: RunningServer | undefined;
+  #ended: Promise<MemberEnd> = Promise.resolve({ reason: "stopped" });
+
+  /** @param cluster the flag `initial-cluster`, where it is not among the options. */
+  constructor(options: StartOptions, { clientUrl, peerUrl }: Place, cluster?: string) {
+    const { name = "default", dataDir, flags = {}, log } = options;
+    this.name = name;
+    this.clientUrl = clientUrl;
+    this.peerUrl = peerUrl;
+    const folder = dataDir === undefined ? passingFolder() : { path: dataDir, remove: () => {} };
+    this.dataDir = folder.path;
+    this.#isPassing = dataDir === undefined;
+    this.#removeData = folder.remove;
+    try {
+      this.#config = configOf({
+        "initial-cluster": cluster ?? `${name}=${peerUrl}`,
+        ...checkedFlags(flags),
+        name,
+        "data-dir": folder.path,
+        "listen-client-urls": clientUrl,
+        "advertise-client-urls": clientUrl,
+        "listen-peer-urls": peerUrl,
+        "initial-advertise-peer-urls": peerUrl,
+      });
+    } catch (error) {
+      folder.remove();
+      throw error;
+    }
+    const level = log === undefined ? "fatal" : this.#config.log.level;
+    this.#logger = createLogger(
+      { level, format: "json" },
+      { sink: { write: (line) => log?.(line.trimEnd()) }, wallMs: Date.now },
+    );
+  }
+
+  get endpoint(): string {
+    return new URL(this.clientUrl).host;
+  }
+
+  get ended(): Promise<MemberEnd> {
+    return this.#ended;
+  }
+
+  /** What runs. @throws EmbedError `Ended` where nothing does. */
+  get server(): RunningServer {
+    if (this.#server === undefined) throw new EmbedError("Ended", `the member ${this.name} does not run`);
+    return this.#server;
+  }
+
+  async start(): Promise<void> {
+    await this.open();
+    const end = await Promise.race([this.server.ready, this.#ended]);
+    if (end === undefined) return;
+    const why = end.reason === "failed" ? `: ${messageOf(end.error)}` : "";
+    throw new EmbedError("Ended", `the member ${this.name} ended before it served${why}`, end);
+  }
+
+  /** Starts it without waiting for others. */
+  async open(): Promise<void> {
+    if (this.#server !== undefined) return;
+    const server = await startServer(this.#config, { logger: this.#logger });
+    this.#server = server;
+    this.#ended = server.ended.then((end) => {
+      this.#server = undefined;
+      return memberEnd(end);
+    });
+  }
+
+  clear(): Promise<void> {
+    return clearStore(this.server.member);
+  }
+
+  async stop(): Promise<void> {
+    this.#server?.stop();
+    await this.#ended;
+  }
+
+  async close(): Promise<void> {
+    // What goes with the member needs no successor and no last answers.
+    if (this.#isPassing) this.#server?.abandon();
+    await this.stop();
+    this.#removeData();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
+
+function memberEnd(end: ServerEnd): MemberEnd {
+  if (end.kind !== "failed") return { reason: end.kind };
+  return { reason: "failed", error: end.error instanceof Error ? end.error : new Error(messageOf(end.error)) };
+}
+
+function checkedFlags(flags: NonNullable<StartOptions["flags"]>): NonNullable<StartOptions["flags"]> {
+  for (const name of Object.keys(flags)) {
+    const option = Object.hasOwn(OWN_FLAGS, name) ? OWN_FLAGS[name] : undefined;
+    if (option !== undefined) throw new EmbedError("BadOption", `the flag ${name} is given by the option ${option}`);
+    if (flagNamed(name) === undefined) throw new EmbedError("BadOption", `there is no flag ${JSON.stringify(name)}`);
+  }
+  return flags;
+}
+
+function configOf(flags: NonNullable<StartOptions["flags"]>): Config {
+  const argv = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+  const reading = readConfig(argv, {}, createConfigHost(""));
+  if (reading.kind === "run") return reading.config;
+  throw new EmbedError("BadOption", reading.kind === "refuse" ? reading.message : reading.text);
+}

@@ -1,0 +1,15 @@
+/** A port that nobody listens on just now. */
+import { type AddressInfo, createServer } from "node:net";
+import { addressOf } from "@quorate/http";
+
+export async function freePort(host: string): Promise<number> {
+  const address = await addressOf(host);
+  return new Promise((resolve, reject) => {
+    const probe = createServer();
+    probe.once("error", reject);
+    probe.listen(0, address, () => {
+      const { port } = probe.address() as AddressInfo;
+      probe.close(() => resolve(port));
+    });
+  });
+}

@@ -1,0 +1,105 @@
+/**
+ * Keeps etcd's backend, `member/snap/db`, close to what the member has committed, and equal to it once the member is idle or has stopped.
+ * So etcd can continue in the directory, its tools can read it, and a backup of that file, as in etcd's manual, has the data.
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import { messageOf } from "@quorate/base";
+import { type DataDir, exportImage, type LmdbBackend } from "@quorate/storage";
+import type { StructuredLogger } from "@quorate/telemetry";
+import { removeEtcdBackend, writeEtcdBackend } from "../bootstrap/node-etcd-data.ts";
+import { CopySchedule, SMALL_COPY_BYTES } from "./etcd-copy-schedule.ts";
+
+/** A larger copy would occupy the disk for seconds, and double the space needed. */
+const MAX_BYTES = 256 * 1024 * 1024;
+/** A commit that finds the disk full waits until the backend is closed. */
+const MAX_COMMIT_WAIT_MS = 5_000;
+
+export type EtcdCopyDeps = {
+  readonly dir: DataDir;
+  /** The current one. */
+  readonly backend: () => LmdbBackend;
+  readonly hasRoom: () => boolean;
+  readonly logger: StructuredLogger;
+};
+
+/** The applied index of a copy, or that there is no copy. */
+type CopyState = number | "none";
+
+export class EtcdCopy {
+  readonly #deps: EtcdCopyDeps;
+  readonly #schedule = new CopySchedule(performance.now());
+  #written: CopyState = 0;
+  #seenIndex = 0;
+  #underWay: Promise<void> | undefined;
+  #hasFailed = false;
+  #isStopped = false;
+
+  constructor(deps: EtcdCopyDeps) {
+    this.#deps = deps;
+  }
+
+  /** Renews the copy if that is due. Polled, because a restart or a received snapshot outdates the copy without a commit. */
+  tick(): void {
+    if (this.#isStopped) return;
+    const nowMs = performance.now();
+    const { index } = this.#deps.backend().committed;
+    if (index !== this.#seenIndex) this.#schedule.committed(nowMs);
+    this.#seenIndex = index;
+    if (this.#underWay !== undefined || this.#wanted === this.#written) return;
+    if (nowMs >= this.#schedule.dueMs(this.#wantedBytes)) this.#underWay = this.#renew();
+  }
+
+  /** Resolves when the copy has what is committed. Call it before the backend is closed. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#underWay;
+    const { backend, hasRoom } = this.#deps;
+    if (hasRoom())
+      await Promise.race([backend().commitsFinished(), delay(MAX_COMMIT_WAIT_MS, undefined, { ref: false })]);
+    if (this.#wanted !== this.#written) await this.#renew();
+  }
+
+  /** A copy that cannot be kept up to date is removed: it would be mistaken for the data. */
+  get #wanted(): CopyState {
+    const { stats, committed } = this.#deps.backend();
+    return stats.sizeInUseBytes > MAX_BYTES || !this.#deps.hasRoom() ? "none" : committed.index;
+  }
+
+  get #wantedBytes(): number {
+    return this.#wanted === "none" ? 0 : this.#deps.backend().stats.sizeInUseBytes;
+  }
+
+  async #renew(): Promise<void> {
+    const [wanted, bytes, startedMs] = [this.#wanted, this.#wantedBytes, performance.now()];
+    try {
+      await (wanted === "none" ? this.#remove() : this.#write(bytes));
+      this.#written = wanted;
+      this.#hasFailed = false;
+    } catch (error) {
+      const { logger } = this.#deps;
+      if (!this.#hasFailed)
+        logger.warn("the copy of the backend for etcd is not up to date", { error: messageOf(error) });
+      this.#hasFailed = true;
+    }
+    this.#schedule.copied(bytes, startedMs, performance.now());
+    this.#underWay = undefined;
+  }
+
+  async #remove(): Promise<void> {
+    const { dir, logger, hasRoom } = this.#deps;
+    const reason = hasRoom() ? "the database is larger than 256 MiB" : "the disk is low";
+    await removeEtcdBackend(dir);
+    logger.info("keeping no member/snap/db; back up with etcdctl snapshot save", { reason });
+  }
+
+  async #write(bytes: number): Promise<void> {
+    const backend = this.#deps.backend();
+    // Starting a thread takes longer than a small copy, which the event loop makes in slices.
+    const image = await (bytes > SMALL_COPY_BYTES ? backend.exportImage() : exportImage(backend.snapshot()));
+    try {
+      await writeEtcdBackend(image, this.#deps.dir);
+    } finally {
+      await image.close();
+    }
+  }
+}

@@ -1,0 +1,200 @@
+/** What the handlers and the metrics ask of a running member, answered from it. */
+
+import {
+  type Confirmed,
+  type HashKvAnswer,
+  hashKv,
+  isLearner,
+  promoteMember,
+  type Services,
+  statusOf,
+} from "@quorate/api";
+import { type HandledServer, type HashedRevision, leaseHandlersOf, type RaftStatus } from "@quorate/fronts";
+import { formatVersion, memberBehavior, parseVersion, storageVersionOf } from "@quorate/machine";
+import { AlarmType, alarmTypeName } from "@quorate/proto";
+import { NONE, progressStateName, StateType } from "@quorate/raft";
+import {
+  type FeatureGate,
+  type Metrics,
+  type MetricsSources,
+  type PeerFigures,
+  ProcessReader,
+  renderMetrics,
+} from "@quorate/telemetry";
+import type { MemberServer } from "./node-member-server.ts";
+
+export type HandledOptions = {
+  readonly quotaBytes: number;
+  readonly features: readonly FeatureGate[];
+};
+
+/** The handlers' view of a member. */
+export function handledMember(
+  server: MemberServer,
+  services: Services,
+  metrics: Metrics,
+  options: HandledOptions,
+): HandledServer {
+  const sources = metricsSourcesOf(server, services, options);
+  const reader = new ProcessReader();
+  const countPromotion = promotionCounter(metrics);
+  const { reportsStorageVersion, reportsHashRevision } = memberBehavior(server.version);
+  const cluster = (): MemberServer["machine"]["parts"]["cluster"] => server.machine.parts.cluster;
+  return {
+    clusterId: server.clusterId,
+    serverVersion: server.version,
+    commandLine: process.argv,
+    clusterVersion: () => cluster().version,
+    storageVersion: () => (reportsStorageVersion ? (storageVersionOf(cluster().version) ?? "unknown") : undefined),
+    hasLeader: () => server.raft.lead !== NONE,
+    afterElection: (done) => services.afterElection(done),
+    isLearner: () => isLearner(server),
+    alarms: () => alarmsOf(server),
+    shortDisk: () => server.disk.shortDir,
+    isRoomShort: () => server.isDiskLow || server.isAway,
+    memberStatus: () => server.controller.status,
+    members: () => cluster().list(),
+    raftStatus: () => raftStatusOf(server),
+    serializableRead: (done) => done(undefined),
+    linearizableRead: (done) => server.confirmRead(done),
+    metricsText: () => {
+      copyCounts(server, metrics);
+      metrics.mvcc.eventsTotal = services.pump.eventsSent;
+      return renderMetrics(metrics, sources, reader.read());
+    },
+    promote: (id, _token, done) =>
+      promoteMember(server, id, (code) => {
+        if (code !== "NotLeader") countPromotion(code);
+        done(code === undefined ? { kind: "promoted" } : { kind: "failed", code });
+      }),
+    hashKv: (revision, done) => {
+      hashKv(
+        server,
+        revision,
+        (answer) =>
+          done(answer.kind === "failed" ? answer : { kind: "hashed", hashed: hashedOf(answer, reportsHashRevision) }),
+        () => done({ kind: "failed", code: "Stopped" }),
+      );
+    },
+    testimonyOf: (id) => server.promises.testimonyOf(id),
+    ...leaseHandlersOf(services.keeper),
+    downgradeEnabled: (done) =>
+      server.confirmRead((code) =>
+        done(
+          code === undefined
+            ? { kind: "read", isEnabled: cluster().downgradeTo !== undefined }
+            : { kind: "failed", code },
+        ),
+      ),
+  };
+}
+
+/** Counts promotions by how they ended, a failure by what the client is told. */
+export function promotionCounter({ server }: Metrics): Confirmed {
+  return (failure) => {
+    if (failure === undefined) server.learnerPromoteSuccesses++;
+    else server.learnerPromoteFailures.increment(statusOf(failure).message);
+  };
+}
+
+function metricsSourcesOf(
+  server: MemberServer,
+  services: Services,
+  { quotaBytes, features }: HandledOptions,
+): MetricsSources {
+  const { raft: member } = server;
+  return {
+    memberId: server.memberId,
+    serverVersion: server.version,
+    clusterVersion: () => minorOf(server.machine.parts.cluster.version),
+    features: () => features,
+    hasLeader: () => member.lead !== NONE,
+    isLeader: () => member.isLeader,
+    isLearner: () => isLearner(server),
+    appliedIndex: () => member.appliedIndex,
+    committedIndex: () => member.commitIndex,
+    pendingProposals: () => member.pendingProposals,
+    alarms: () => alarmsOf(server),
+    authRevision: () => server.machine.parts.auth.revision,
+    // -1 is no limit, as in the flag.
+    quotaBytes: () => (Number.isFinite(quotaBytes) ? quotaBytes : -1),
+    diskFreeBytes: () => server.disk.freeBytes,
+    control: () => ({
+      memory: server.memory.sample(),
+      indexBytes: server.machine.parts.store.index.allocatedBytes,
+      raftLogBytes: member.logBytes,
+      level: server.controller.status.memory,
+      isRefusing: server.isMemoryLow,
+      autoDefrags: server.controller.defragmenter.counts,
+    }),
+    backendSizeBytes: () => server.backendSize.sizeBytes,
+    backendSizeInUseBytes: () => server.backendSize.sizeInUseBytes,
+    openReadTransactions: () => 0,
+    currentRevision: () => server.machine.parts.store.currentRev,
+    compactRevision: () => server.machine.parts.store.compactRev,
+    keyCount: () => server.machine.parts.store.index.living,
+    watchStreams: () => services.pump.size,
+    watchers: () => server.watchable.counts.synced + server.watchable.counts.unsynced,
+    slowWatchers: () => server.watchable.counts.unsynced,
+    pendingEvents: () => server.watchable.counts.victims,
+    peers: () => peerFiguresOf(server),
+  };
+}
+
+/** What others count is copied at each scrape. */
+function copyCounts({ raft: member, storage, transport, machine, memberId }: MemberServer, metrics: Metrics): void {
+  metrics.server.leaderChangesSeenTotal = member.figures.leaderChanges;
+  metrics.server.proposalsFailedTotal = member.figures.proposalsFailed;
+  metrics.server.readIndexesFailedTotal = member.readFigures.failed;
+  metrics.server.slowReadIndexesTotal = member.readFigures.slow;
+  metrics.disk.walWriteBytesTotal = storage.stats().bytes;
+  for (const { id } of machine.parts.cluster.list()) {
+    const stats = transport.stats(id);
+    if (id === memberId || stats === undefined) continue;
+    const peer = metrics.network.peer(id);
+    peer.disconnectedTotal = stats.disconnects;
+    peer.receiveFailuresTotal = stats.receiveFailures;
+  }
+}
+
+function peerFiguresOf({ machine, memberId, transport }: MemberServer): PeerFigures[] {
+  const figures: PeerFigures[] = [];
+  for (const { id } of machine.parts.cluster.list()) {
+    const stats = id === memberId ? undefined : transport.stats(id);
+    if (stats !== undefined) figures.push({ id, isActive: transport.activeSince(id) !== undefined, stats });
+  }
+  return figures;
+}
+
+function alarmsOf({ machine }: MemberServer): { readonly memberId: bigint; readonly alarm: string }[] {
+  return machine.parts.alarms.list(AlarmType.NONE).map(({ memberID, alarm }) => ({
+    memberId: memberID,
+    alarm: alarmTypeName(alarm),
+  }));
+}
+
+const STATE_NAMES: Readonly<Record<StateType, string>> = {
+  [StateType.Follower]: "StateFollower",
+  [StateType.Candidate]: "StateCandidate",
+  [StateType.Leader]: "StateLeader",
+  [StateType.PreCandidate]: "StatePreCandidate",
+};
+
+function raftStatusOf({ raft: member }: MemberServer): RaftStatus {
+  const { id, hardState, lead, raftState, applied, progress, leadTransferee } = member.status();
+  const peers = new Map<bigint, { match: number; next: number; state: string }>();
+  for (const [peer, { match, next, state }] of progress)
+    peers.set(peer, { match, next, state: progressStateName(state) });
+  const { term, vote, commit } = hardState;
+  return { id, term, vote, commit, lead, raftState: STATE_NAMES[raftState], applied, progress: peers, leadTransferee };
+}
+
+function minorOf(version: string | undefined): string | undefined {
+  const parsed = version === undefined ? undefined : parseVersion(version);
+  return parsed === undefined ? undefined : formatVersion(parsed).replace(/\.\d+$/, "");
+}
+
+function hashedOf(answer: Extract<HashKvAnswer, { readonly kind: "hashed" }>, withRevision: boolean): HashedRevision {
+  const { hash, compactRevision, currentRevision: revision, hashRevision } = answer;
+  return { revision, hash, compactRevision, hashRevision: withRevision ? hashRevision : undefined };
+}

@@ -1,0 +1,206 @@
+/**
+ * The index checkpoint beside a backend's file: loads it at a start. In the background it then has the backend verified, checks all rows
+ * against the index, and writes new checkpoints. The format and the decisions are in mvcc. A checkpoint that cannot be read or written costs
+ * time at a start, and nothing else.
+ */
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { open, rename, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { messageOf } from "@quorate/base";
+import type { Machine } from "@quorate/machine";
+import { CheckpointPolicy, type Indexes, RowCheck, readCheckpoint, writeCheckpoint } from "@quorate/mvcc";
+import { type LmdbBackend, openFileSource } from "@quorate/storage";
+import type { StructuredLogger } from "@quorate/telemetry";
+
+const POLL_MS = 1_000;
+/** About 10,000 small rows, which a start reads in some tens of milliseconds. */
+const MIN_REPLAY_BYTES = 12 * 1024 * 1024;
+/** Background work rests this many times as long as it ran. */
+const REST_FACTOR = 9;
+const RETRY_MS = 60_000;
+/** Unsynced data delays the log's syncs on the same disk. */
+const SYNC_BYTES = 16 * 1024 * 1024;
+/** A shutdown waits no longer for its checkpoint. */
+const SHUTDOWN_MS = 10_000;
+const CHECK_ROWS = 64;
+const CHECK_SLICE_MS = 2;
+
+/** Returns undefined if the index must be rebuilt; an unusable checkpoint is removed. */
+export async function loadCheckpoint(backend: LmdbBackend, logger?: StructuredLogger): Promise<Indexes | undefined> {
+  const path = checkpointPath(backend.file);
+  await removeQuietly(`${path}.tmp`);
+  if (!existsSync(path)) return undefined;
+  try {
+    const indexes = await readFile(path, backend);
+    logger?.info("loaded index checkpoint", { path, revision: indexes.revision, keys: indexes.keys.size });
+    return indexes;
+  } catch (error) {
+    logger?.warn("ignored index checkpoint; rebuilding the index", { path, reason: messageOf(error) });
+    await removeQuietly(path);
+    return undefined;
+  }
+}
+
+export function checkpointPath(backendFile: string): string {
+  return join(dirname(backendFile), "index.checkpoint");
+}
+
+export type IndexCheckpointsDeps = {
+  /** Its state changes when a snapshot is installed. */
+  readonly host: {
+    readonly backend: LmdbBackend;
+    readonly machine: Machine;
+    readonly isStopped: boolean;
+    fail(error: unknown): void;
+  };
+  /** Whether the disk can take this many more bytes. */
+  readonly hasSpace: (bytes: number) => boolean;
+  readonly logger: StructuredLogger;
+};
+
+export class IndexCheckpoints {
+  readonly #deps: IndexCheckpointsDeps;
+  /** Ends the pauses. */
+  readonly #stopping = new AbortController();
+  readonly #policies = new WeakMap<Machine, CheckpointPolicy>();
+  #work: Promise<unknown> | undefined;
+  #isAbandoned = false;
+  #isVerified = false;
+
+  constructor(deps: IndexCheckpointsDeps) {
+    this.#deps = deps;
+  }
+
+  start(): void {
+    this.#work = Promise.all([this.#checkRows(), this.#saveWhenDue()]);
+  }
+
+  /** Writes a last checkpoint. Call it while the member still runs, because the checkpoint waits for a commit. */
+  async stop(): Promise<void> {
+    const { host } = this.#deps;
+    // Damage that is not found yet may be why it failed. Without a checkpoint the next start reads every row, and names the damage.
+    const isSuspect = host.isStopped && !this.#isVerified;
+    this.#stopping.abort();
+    // A member that has failed commits nothing more.
+    const deadline = sleep(host.isStopped ? 0 : SHUTDOWN_MS, undefined, { ref: false });
+    await Promise.race([this.#work, deadline]);
+    this.#isAbandoned = true;
+    if (isSuspect) await removeQuietly(checkpointPath(host.backend.file));
+  }
+
+  async #saveWhenDue(): Promise<void> {
+    const backendBytes = (): number => this.#deps.host.backend.stats.sizeInUseBytes;
+    for (let restMs = 0; await this.#rest(POLL_MS + restMs); )
+      restMs = this.#policy().isDue(backendBytes()) ? await this.#save() : 0;
+    if (this.#policy().isDueAtShutdown(backendBytes())) await this.#save();
+  }
+
+  #policy(): CheckpointPolicy {
+    const { machine } = this.#deps.host;
+    const policy = this.#policies.get(machine) ?? new CheckpointPolicy(machine.parts.store, MIN_REPLAY_BYTES);
+    this.#policies.set(machine, policy);
+    return policy;
+  }
+
+  /** Returns how long to rest before the next one. */
+  async #save(): Promise<number> {
+    const { host, hasSpace, logger } = this.#deps;
+    const { backend, machine } = host;
+    const { index, currentRev: revision } = machine.parts.store;
+    if (!this.#isCurrent(machine) || !hasSpace(index.allocatedBytes)) return 0;
+    const path = checkpointPath(backend.file);
+    const startedMs = performance.now();
+    const published = this.#policy().begin();
+    try {
+      const size = await this.#writeFile(`${path}.tmp`, machine);
+      await backend.flushed();
+      if (!this.#isCurrent(machine)) return 0;
+      await rename(`${path}.tmp`, path);
+      published();
+      logger.info("saved index checkpoint", { path, revision, "size-bytes": size });
+      return performance.now() - startedMs;
+    } catch (error) {
+      await removeQuietly(`${path}.tmp`);
+      if (!this.#isCurrent(machine)) return 0;
+      logger.warn("failed to save index checkpoint", { path, error: messageOf(error) });
+      return RETRY_MS;
+    }
+  }
+
+  /** Returns its size. */
+  async #writeFile(path: string, machine: Machine): Promise<number> {
+    const { store, lessor } = machine.parts;
+    const file = await open(path, "w", 0o600);
+    try {
+      let size = 0;
+      let synced = 0;
+      for (const frame of writeCheckpoint(store, lessor.attachments)) {
+        if (!this.#isCurrent(machine)) throw new Error("the store is no longer in use");
+        await file.writeFile(frame);
+        size += frame.length;
+        if (size - synced < SYNC_BYTES) continue;
+        await file.datasync();
+        synced = size;
+      }
+      await file.datasync();
+      return size;
+    } finally {
+      await file.close();
+    }
+  }
+
+  /** Reads the rows that the start skipped. After a mismatch the next start reads them all, and either succeeds or names the damage. */
+  async #checkRows(): Promise<void> {
+    const { host, logger } = this.#deps;
+    const { backend, machine } = host;
+    const { openedWith } = machine.parts.store;
+    // First, because LMDB may crash on a damaged page.
+    const stopped = once(this.#stopping.signal, "abort").then(() => false);
+    this.#isVerified = await Promise.race([backend.verify(), stopped]);
+    if (!this.#isVerified) return;
+    logger.info("verified the backend", { path: backend.file });
+    if (openedWith.revision < 0) return;
+    const check = new RowCheck(backend, openedWith);
+    try {
+      while ((await this.#rest(REST_FACTOR * CHECK_SLICE_MS)) && this.#isCurrent(machine)) {
+        for (const untilMs = performance.now() + CHECK_SLICE_MS; performance.now() < untilMs; )
+          if (check.step(CHECK_ROWS)) return logger.info("checked all rows of the backend", { path: backend.file });
+      }
+    } catch (cause) {
+      this.#isAbandoned = true;
+      const path = checkpointPath(backend.file);
+      await removeQuietly(path);
+      host.fail(new Error(`${messageOf(cause)} (removed ${path}; the next start rebuilds the index)`, { cause }));
+    }
+  }
+
+  #isCurrent(machine: Machine): boolean {
+    const { host } = this.#deps;
+    return machine === host.machine && !host.isStopped && !this.#isAbandoned;
+  }
+
+  /** Resolves to false when the member stops. */
+  #rest(ms: number): Promise<boolean> {
+    return sleep(ms, true, { signal: this.#stopping.signal, ref: false }).catch(() => false);
+  }
+}
+
+async function readFile(path: string, backend: LmdbBackend): Promise<Indexes> {
+  const file = openFileSource(path);
+  try {
+    const loading = readCheckpoint(file, backend);
+    for (let step = loading.next(); ; step = loading.next()) {
+      if (step.done === true) return step.value;
+      await nextTurn();
+    }
+  } finally {
+    file.close();
+  }
+}
+
+/** If it cannot be removed, the next attempt to save one reports why. */
+function removeQuietly(path: string): Promise<void> {
+  return rm(path, { force: true }).catch(() => undefined);
+}

@@ -1,0 +1,354 @@
+/**
+ * The running member of a server: the host with files, sockets and a clock under it, and what services ask of the process around it. It decides
+ * nothing that another member would have to agree with.
+ */
+import { randomInt } from "node:crypto";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type {
+  EtcdServer,
+  Failed,
+  LeaderRequest,
+  PeerAnswer,
+  ImageExport as ServedImage,
+  ServiceLimits,
+  SignedTokens,
+} from "@quorate/api";
+import { type AppliedPosition, idToHex, messageOf, type Timers } from "@quorate/base";
+import { Controller, clusterPortOf, DEFAULT_DEFRAG_OPTIONS, STATUS_PATH } from "@quorate/control";
+import { MemberHost, ServedMember, type Waiter } from "@quorate/host";
+import { nodeTimers } from "@quorate/http";
+import type { MemberOptions } from "@quorate/member";
+import type { InternalRaftRequestBody } from "@quorate/proto";
+import type { Transport } from "@quorate/rafthttp";
+import { type DurableStorage, type LmdbBackend, LOW_DISK_BYTES, withCallbacks } from "@quorate/storage";
+import type { SlowLines } from "@quorate/telemetry";
+import type { PromiseBook } from "../bootstrap/promises.ts";
+import type { DiskWatch } from "../disk/disk-watch.ts";
+import { DiskGuard } from "../disk/node-disk-guard.ts";
+import { memberFigures } from "../metrics/member-figures.ts";
+import { timed, timedExport } from "../metrics/observers.ts";
+import { ServiceTimes } from "../metrics/service-times.ts";
+import { TickLines } from "../metrics/tick-lines.ts";
+import type { PeerRequest } from "../peers/node-peer-client.ts";
+import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
+import { readerOf } from "./image-reader.ts";
+import { NodeBackends } from "./node-backends.ts";
+import { EtcdCopy } from "./node-etcd-copy.ts";
+import { handOver } from "./node-hand-over.ts";
+import { IndexCheckpoints } from "./node-index-checkpoints.ts";
+import { NodeMemory } from "./node-memory.ts";
+import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
+
+/** How long a peer may take to respond to a forwarded request or a request for its status. */
+const PEER_TIMEOUT_MS = 5_000;
+/** A removed member goes on this long, so that the others learn from it that its removal is committed (etcd: one second). */
+const LINGER_AFTER_REMOVAL_MS = 1_000;
+/** The longest that slices of background work hold the event loop. */
+const SLICE_MS = 2;
+
+export type MemberServerOptions = PeerLinksOptions & {
+  readonly member: MemberOptions;
+  readonly limits: ServiceLimits;
+  readonly signedTokens: SignedTokens | undefined;
+  readonly backend: BackendOptions;
+  /** Etcd's feature gate PriorityRequest: leases are revoked even where other requests find too many before them. */
+  readonly priorityRequests: boolean;
+  readonly initialElectionTickAdvance: boolean;
+  readonly autoDefrag: boolean;
+  /** As `--memory-limit-bytes`. */
+  readonly memoryLimitBytes: number;
+};
+
+export type MemberServerDeps = Omit<PeerLinksDeps, "host"> & {
+  readonly slow: SlowLines;
+  /** After each step. */
+  readonly afterStep: () => void;
+  readonly onLeadChanged: () => void;
+  /** Sends clients to other members, until they are welcome again; resolves when their calls have ended. */
+  readonly leaveClients: () => Promise<void>;
+  readonly welcomeClients: () => void;
+  readonly onFatal: (error: unknown) => void;
+};
+
+type Host = MemberHost<LmdbBackend, PeerImage>;
+type Parts = { readonly host: Host; readonly links: PeerLinks; readonly backends: NodeBackends };
+
+export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implements EtcdServer {
+  readonly clusterId: bigint;
+  readonly version: string;
+  readonly limits: ServiceLimits;
+  readonly signedTokens: SignedTokens | undefined;
+  readonly storage: DurableStorage;
+  readonly timers: Timers = nodeTimers;
+  readonly observer: ServiceTimes;
+  readonly memory: NodeMemory;
+  readonly controller: Controller;
+  readonly #options: MemberServerOptions;
+  readonly #deps: MemberServerDeps;
+  readonly #links: PeerLinks;
+  readonly #backends: NodeBackends;
+  readonly #guard: DiskGuard;
+  readonly #etcdCopy: EtcdCopy;
+  readonly #checkpoints: IndexCheckpoints;
+  #ticker: NodeJS.Timeout | undefined;
+  #isStopping = false;
+
+  constructor(options: MemberServerOptions, opened: OpenedMember, deps: MemberServerDeps) {
+    const { host, links, backends } = partsOf(options, opened, deps);
+    super(host);
+    this.#options = options;
+    this.#deps = deps;
+    this.#links = links;
+    this.#backends = backends;
+    this.clusterId = opened.clusterId;
+    this.version = options.version;
+    this.limits = options.limits;
+    this.signedTokens = options.signedTokens;
+    this.storage = opened.storage;
+    this.observer = new ServiceTimes(deps.metrics, () => performance.now());
+    this.#guard = new DiskGuard({
+      dir: options.dir,
+      logger: deps.logger,
+      memberId: this.memberId,
+      version: this.version,
+      peerClient: deps.peerClient,
+      cluster: () => this.machine.parts.cluster,
+      isLeader: () => this.raft.isLeader,
+      handOver: () => this.handOver(),
+      leaveClients: deps.leaveClients,
+      welcomeClients: deps.welcomeClients,
+      tell: (space) => this.host.push({ kind: "disk", space }),
+    });
+    this.#etcdCopy = new EtcdCopy({
+      dir: options.dir,
+      backend: () => backends.desk.backend,
+      hasRoom: () => this.disk.room === "enough",
+      logger: deps.logger,
+    });
+    this.#checkpoints = new IndexCheckpoints({
+      host: this.host,
+      hasSpace: (bytes) => (this.disk.freeBytes ?? Infinity) > bytes + 2 * LOW_DISK_BYTES,
+      logger: deps.logger,
+    });
+    this.memory = new NodeMemory(() => this.machine, options.memoryLimitBytes);
+    host.watchable.maxRevisionEvents = this.memory.maxRevisionEvents;
+    this.controller = this.#newController();
+  }
+
+  #newController(): Controller {
+    const { memoryLimitBytes, autoDefrag } = this.#options;
+    return new Controller(
+      { guardsMemory: memoryLimitBytes >= 0, autoDefrag: autoDefrag ? DEFAULT_DEFRAG_OPTIONS : undefined },
+      {
+        now: () => this.now(),
+        timers: this.timers,
+        random: { below: (bound) => randomInt(bound) },
+        logger: this.#deps.logger,
+        memory: this.memory,
+        cluster: clusterPortOf(this, (id, done) => {
+          if (this.activeSince(id) === undefined) done(undefined);
+          else void this.#askPeer(id, { method: "GET", path: STATUS_PATH }).then(done, () => done(undefined));
+        }),
+        backend: {
+          size: () => this.backendSize,
+          isCompacting: () => this.machine.parts.store.compacting,
+          spareDiskBytes: () => (this.disk.freeBytes ?? Number.POSITIVE_INFINITY) - LOW_DISK_BYTES,
+          defragment: (done, failed) => this.#defragmentBackend(done, failed),
+        },
+      },
+    );
+  }
+
+  /** Begins to live: ticks, and peers that are known. */
+  start(peers: readonly (readonly [bigint, readonly string[]])[]): void {
+    const { onLeadChanged, onRemoved, onFatal, afterStep } = this.#deps;
+    for (const [id, urls] of peers) this.#links.addPeer(id, urls);
+    this.host.start({
+      afterStep: () => {
+        this.afterStep();
+        afterStep();
+      },
+      leadChanged: onLeadChanged,
+      askVersions: () =>
+        void this.#guard.survey.ask().then((versions) => this.host.push({ kind: "versions", versions })),
+      removed: () => void setTimeout(onRemoved, LINGER_AFTER_REMOVAL_MS),
+      failed: onFatal,
+    });
+    if (this.#options.initialElectionTickAdvance) void this.#advanceTicks(peers.map(([id]) => id));
+    this.#guard.start();
+    this.controller.start();
+    this.#checkpoints.start();
+    const { member, metrics, logger } = { ...this.#options, ...this.#deps };
+    const lines = new TickLines(member.tickMs, logger);
+    this.#ticker = setInterval(() => {
+      const { isLeader, readFigures } = this.raft;
+      const alarms = this.machine.parts.alarms.list();
+      const isLate = lines.ticked({ nowMs: performance.now(), isLeader, slowReads: readFigures.slow, alarms });
+      if (isLate) metrics.server.heartbeatSendFailuresTotal++;
+      this.host.push({ kind: "tick" });
+      this.#etcdCopy.tick();
+    }, member.tickMs);
+  }
+
+  /** Once a peer answers, nobody is heard for longer than this process runs: an election need not wait a whole timeout (etcd: advanceTicks). */
+  async #advanceTicks(peers: readonly bigint[]): Promise<void> {
+    const others = peers.filter((id) => id !== this.memberId);
+    if (others.length === 0) return;
+    await Promise.race(others.map((id) => this.transport.whenActive(id)));
+    if (this.raft.lead === 0n) this.host.push({ kind: "advanceTicks", ticks: this.#options.member.electionTicks - 1 });
+  }
+
+  /** Stops for good: everyone who waits is told, peers are let go, the disk is closed. */
+  async stop(): Promise<void> {
+    if (this.#isStopping) return;
+    this.#isStopping = true;
+    this.controller.stop();
+    await this.#checkpoints.stop();
+    clearInterval(this.#ticker);
+    this.#guard.stop();
+    this.endWaits();
+    this.storage.endWaits?.();
+    await new Promise<void>((done) => this.host.stop(done));
+    this.transport.stop();
+    await this.#etcdCopy.stop();
+    try {
+      await this.#backends.desk.close();
+    } finally {
+      // A log that waited for room has failed, and holds everything that anybody was promised.
+      await this.storage.close().catch((error: unknown) => this.#endOnFullDisk(error));
+    }
+  }
+
+  #endOnFullDisk(error: unknown): void {
+    if (this.disk.room === "enough") throw error;
+    this.#deps.logger.warn("the log was closed on a full disk", { error: messageOf(error) });
+  }
+
+  get transport(): Transport {
+    return this.#links.transport;
+  }
+
+  get disk(): DiskWatch {
+    return this.#guard.disk;
+  }
+
+  /** What the others promised to this member. */
+  get promises(): PromiseBook {
+    return this.#links.promises;
+  }
+
+  get backendSize(): { readonly sizeBytes: number; readonly sizeInUseBytes: number } {
+    return this.#backends.desk.backend.stats;
+  }
+
+  get isDiskLow(): boolean {
+    return this.#guard.isLow;
+  }
+
+  get isMemoryLow(): boolean {
+    return this.controller.isMemoryLow;
+  }
+
+  get isAway(): boolean {
+    return this.#guard.isAway;
+  }
+
+  /** When another member last passed on what its clients want. */
+  get lastPassedOnMs(): number {
+    return this.#links.lastPassedOnMs;
+  }
+
+  /** Leaves office, if it leads, to a member whose disk has room. */
+  handOver(): Promise<void> {
+    const { member, logger } = { ...this.#options, ...this.#deps };
+    const { survey } = this.#guard;
+    return handOver(this, { heartbeatMs: member.tickMs, hasRoom: (id) => survey.hasRoom(id), logger });
+  }
+
+  protected override timed(kind: InternalRaftRequestBody["kind"], settle: Waiter): Waiter {
+    return this.observer.proposing(kind, settle);
+  }
+
+  protected override isUrgent({ kind }: InternalRaftRequestBody): boolean {
+    return this.#options.priorityRequests && kind === "leaseRevoke";
+  }
+
+  askLeader({ path, contentType, body, token }: LeaderRequest, answer: (answer: PeerAnswer | undefined) => void): void {
+    const known = { "content-type": contentType, "x-etcd-cluster-id": idToHex(this.clusterId) };
+    const headers = token === undefined ? known : { ...known, authorization: token };
+    void this.#askPeer(this.raft.lead, { method: "POST", path, headers, body }).then(answer);
+  }
+
+  defragment(done: () => void, failed: Failed): void {
+    this.controller.defragmenter.runManually(done, failed);
+  }
+
+  #defragmentBackend(done: () => void, failed: Failed): void {
+    const { disk } = this.#deps.metrics;
+    disk.defragInflight++;
+    timed(disk.backendDefragSeconds, () => this.#backends.desk.defragment())
+      .finally(() => disk.defragInflight--)
+      .then(done, failed);
+  }
+
+  exportImage(done: (image: ServedImage) => void, failed: Failed): void {
+    this.#backends.desk
+      .exportImage(this.raft.appliedIndex)
+      .then((image) => done(timedExport(this.#deps.metrics, readerOf(image))), failed);
+  }
+
+  hashBackend(done: (hashed: { readonly hash: number; readonly at: AppliedPosition }) => void, failed: Failed): void {
+    const { hashSeconds } = this.#deps.metrics.mvcc;
+    timed(hashSeconds, () => this.#backends.desk.hash(this.raft.appliedIndex)).then(
+      ({ hash, applied }) => done({ hash, at: applied }),
+      failed,
+    );
+  }
+
+  /** Runs work in slices between turns until `step` says that it is done. */
+  async slice(step: () => boolean): Promise<void> {
+    for (;;) {
+      const until = performance.now() + SLICE_MS;
+      do if (step()) return;
+      while (performance.now() < until);
+      await nextTurn();
+    }
+  }
+
+  /** The backend finished a commit. */
+  committed(): void {
+    this.#backends.desk.committed();
+  }
+
+  async #askPeer(id: bigint, request: Omit<PeerRequest, "url" | "timeoutMs">): Promise<PeerAnswer | undefined> {
+    for (const url of this.machine.parts.cluster.members.get(id)?.peerUrls ?? []) {
+      const reply = await this.#deps.peerClient.ask({ ...request, url, timeoutMs: PEER_TIMEOUT_MS });
+      if (reply !== undefined) return reply;
+    }
+    return undefined;
+  }
+}
+
+/** The host over what this process has: the opened log and backend, the transport, and the event loop. */
+function partsOf(options: MemberServerOptions, opened: OpenedMember, deps: MemberServerDeps): Parts {
+  const { metrics, slow, logger } = deps;
+  const { storage, start, state } = opened;
+  const fail = (error: unknown): void => host.fail(error);
+  const links = new PeerLinks(options, opened, { ...deps, host: () => host });
+  const backends = new NodeBackends(state.backend, { dir: options.dir, options: options.backend, metrics, fail });
+  const host: Host = new MemberHost(
+    options.member,
+    { ...start, backend: state.backend },
+    {
+      log: withCallbacks(storage, fail),
+      peers: links,
+      backends,
+      now: () => performance.now(),
+      timers: nodeTimers,
+      schedule: (turn) => void setImmediate(turn),
+      logger,
+      figures: memberFigures(metrics, slow, logger),
+    },
+  );
+  return { host, links, backends };
+}

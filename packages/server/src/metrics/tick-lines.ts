@@ -1,0 +1,75 @@
+/** What a member notices when its clock ticks and an operator looks for in its log, in etcd's words: late heartbeats, lost read indexes, alarms. */
+import { idToHex } from "@quorate/base";
+import { formatGoDuration } from "@quorate/flags";
+import { RETRY_READ_INDEX_MS } from "@quorate/member";
+import { type AlarmMember, AlarmType } from "@quorate/proto";
+import { RateBound, type StructuredLogger } from "@quorate/telemetry";
+
+/** A busy processor must not be kept busy with lines about it. */
+const MAX_LINES = 1;
+const WINDOW_MS = 1_000;
+
+export type Ticked = {
+  readonly nowMs: number;
+  readonly isLeader: boolean;
+  /** Read indexes that had to be asked for again, since the start. */
+  readonly slowReads: number;
+  readonly alarms: readonly AlarmMember[];
+};
+
+export class TickLines {
+  readonly #heartbeatMs: number;
+  readonly #logger: StructuredLogger;
+  readonly #heartbeats = new RateBound(MAX_LINES, WINDOW_MS);
+  readonly #reads = new RateBound(MAX_LINES, WINDOW_MS);
+  #last: Ticked | undefined;
+
+  constructor(heartbeatMs: number, logger: StructuredLogger) {
+    this.#heartbeatMs = heartbeatMs;
+    this.#logger = logger;
+  }
+
+  /** True where a leader sent its heartbeats late. */
+  ticked(now: Ticked): boolean {
+    const last = this.#last;
+    this.#last = now;
+    if (last === undefined) return false;
+    this.#tellAlarms(last.alarms, now.alarms);
+    if (now.slowReads > last.slowReads && this.#reads.admit(now.nowMs) !== undefined) {
+      this.#logger.warn("waiting for ReadIndex response took too long, retrying", {
+        "retry-timeout": formatGoDuration(RETRY_READ_INDEX_MS),
+      });
+    }
+    return now.isLeader && last.isLeader && this.#isLate(now.nowMs - last.nowMs, now.nowMs);
+  }
+
+  #isLate(sinceMs: number, nowMs: number): boolean {
+    const heartbeatMs = this.#heartbeatMs;
+    const expectedMs = 2 * heartbeatMs;
+    if (sinceMs <= expectedMs) return false;
+    if (this.#heartbeats.admit(nowMs) !== undefined) {
+      this.#logger.warn(
+        "leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk",
+        {
+          "heartbeat-interval": formatGoDuration(heartbeatMs),
+          "expected-duration": formatGoDuration(expectedMs),
+          "exceeded-duration": formatGoDuration(sinceMs - expectedMs),
+        },
+      );
+    }
+    return true;
+  }
+
+  #tellAlarms(before: readonly AlarmMember[], now: readonly AlarmMember[]): void {
+    for (const alarm of now) if (!isAmong(before, alarm)) this.#logger.warn("alarm raised", fieldsOf(alarm));
+    for (const alarm of before) if (!isAmong(now, alarm)) this.#logger.warn("alarm disarmed", fieldsOf(alarm));
+  }
+}
+
+function isAmong(alarms: readonly AlarmMember[], { memberID, alarm }: AlarmMember): boolean {
+  return alarms.some((other) => other.memberID === memberID && other.alarm === alarm);
+}
+
+function fieldsOf({ memberID, alarm }: AlarmMember) {
+  return { alarm: alarm === AlarmType.NOSPACE ? "NOSPACE" : "CORRUPT", from: idToHex(memberID) };
+}

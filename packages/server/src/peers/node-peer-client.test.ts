@@ -1,0 +1,93 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import * as https from "node:https";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import type { TLSSocket } from "node:tls";
+import { createLogger } from "@quorate/telemetry";
+import { createCertificateAuthority } from "@quorate/testkit";
+import { createConfigHost } from "../config/node-config-host.ts";
+import { readConfig } from "../config/read-config.ts";
+import { peerTlsOf } from "../node-server-options.ts";
+import { PeerClient } from "./node-peer-client.ts";
+
+const SILENT = createLogger({ level: "fatal", format: "json" }, { sink: { write: () => {} }, wallMs: () => 0 });
+
+describe("server/peers/node-peer-client", () => {
+  it("trusts the list it is given, also without a pair of its own, or else the system's authorities", async (t) => {
+    const authority = createCertificateAuthority("ca");
+    const pair = authority.issue("peer", { hosts: ["example.com"], ipv4: ["127.0.0.1"] });
+    const server = https.createServer(pair, (_request, response) => response.end("fine"));
+    server.listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const dir = mkdtempSync(join(tmpdir(), "peer-client-"));
+    const { SSL_CERT_FILE: before } = process.env;
+    t.after(() => {
+      server.close();
+      rmSync(dir, { recursive: true });
+      if (before === undefined) delete process.env["SSL_CERT_FILE"];
+      else process.env["SSL_CERT_FILE"] = before;
+    });
+    const file = join(dir, "ca.pem");
+    writeFileSync(file, authority.ca);
+    const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const ask = async (...flags: string[]): Promise<number | undefined> => {
+      const reading = readConfig(flags, {}, createConfigHost("0"));
+      assert.equal(reading.kind, "run");
+      const client = new PeerClient(reading.kind === "run" ? peerTlsOf(reading.config, SILENT) : undefined);
+      const reply = await client.ask({ method: "GET", url, path: "/members", timeoutMs: 60_000 });
+      client.close();
+      return reply?.status;
+    };
+    assert.equal(await ask(), undefined);
+    assert.equal(await ask(`--peer-trusted-ca-file=${file}`), 200);
+    process.env["SSL_CERT_FILE"] = file;
+    assert.equal(await ask(), 200);
+
+    // Peers from DNS need the domain, unless there is a CA file or the member has started before.
+    const foreign = ["--discovery-srv=example.org", `--data-dir=${dir}`];
+    assert.equal(await ask("--discovery-srv=example.com", `--data-dir=${dir}`), 200);
+    assert.equal(await ask(...foreign), undefined);
+    assert.equal(await ask(...foreign, `--peer-trusted-ca-file=${file}`), 200);
+    mkdirSync(join(dir, "member/wal"), { recursive: true });
+    writeFileSync(join(dir, "member/wal/0000000000000000-0000000000000000.wal"), "");
+    assert.equal(await ask(...foreign), 200);
+  });
+
+  it("shows a certificate of its own for dialling, where it has one", async (t) => {
+    const authority = createCertificateAuthority("ca");
+    const options = { ...authority.issue("peer"), ca: authority.ca, requestCert: true };
+    const server = https.createServer(options, ({ socket }, response) => {
+      response.end((socket as TLSSocket).getPeerX509Certificate()?.subject);
+    });
+    server.listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const dir = mkdtempSync(join(tmpdir(), "peer-client-"));
+    t.after(() => {
+      server.close();
+      rmSync(dir, { recursive: true });
+    });
+    writeFileSync(join(dir, "ca"), authority.ca);
+    const pair = (name: string, prefix: string): string[] => {
+      for (const [kind, text] of Object.entries(authority.issue(name)))
+        writeFileSync(join(dir, `${name}.${kind}`), text);
+      return ["cert", "key"].map((kind) => `--peer-${prefix}${kind}-file=${join(dir, `${name}.${kind}`)}`);
+    };
+    const own = [`--peer-trusted-ca-file=${join(dir, "ca")}`, ...pair("both", "")];
+    for (const [flags, shown] of [
+      [own, "CN=both"],
+      [[...own, ...pair("dialling", "client-")], "CN=dialling"],
+    ] as const) {
+      const reading = readConfig(flags, {}, createConfigHost("0"));
+      assert.ok(reading.kind === "run");
+      const client = new PeerClient(peerTlsOf(reading.config, SILENT));
+      const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+      const reply = await client.ask({ method: "GET", url, path: "/", timeoutMs: 60_000 });
+      client.close();
+      assert.equal(new TextDecoder().decode(reply?.body), shown);
+    }
+  });
+});

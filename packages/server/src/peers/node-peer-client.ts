@@ -1,0 +1,102 @@
+/** Short requests to other members' peer ports, bounded in size and time. It never retries: the caller knows what a failure means. */
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import { createDialer, DEFAULT_LIMITS, type Dialer, type TlsOptions } from "@quorate/rafthttp";
+import type { StructuredLogger } from "@quorate/telemetry";
+import { descriptorBudget } from "@quorate/tls";
+import { ConcurrencyLimit } from "./node-concurrency-limit.ts";
+
+/** The largest answer that is read: a list of members, a lease with its keys. */
+const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
+/**
+ * Each running request takes a descriptor here and one at the peer, and clients decide how many lease renewals a follower forwards. So requests
+ * for one path of one peer get an eighth of the peers' share, and the others wait.
+ */
+const SHARE_OF_PEERS = 1 / 8;
+const MAX_RUNNING = 256;
+const MAX_WAITING = 16_384;
+
+export type PeerRequest = {
+  readonly method: "GET" | "POST";
+  /** A peer URL of the member. */
+  readonly url: string;
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: Uint8Array;
+  readonly timeoutMs: number;
+  /** How long a new connection may take, where that is less. */
+  readonly connectMs?: number;
+};
+
+export type PeerReply = {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Uint8Array;
+};
+
+export class PeerClient {
+  /** All connections that this member begins with others may go through it: then each cause why one fails is logged once. */
+  readonly dialer: Dialer;
+  readonly #limit = new ConcurrencyLimit(
+    Math.min(Math.ceil(descriptorBudget().shares.peers * SHARE_OF_PEERS), MAX_RUNNING),
+    MAX_WAITING,
+  );
+  #isClosed = false;
+
+  constructor(tls: TlsOptions | undefined, logger?: StructuredLogger) {
+    this.dialer = createDialer(tls, DEFAULT_LIMITS.dialTimeoutMs, (url, why) =>
+      logger?.warn("cannot reach peer", { "peer-url": url, error: why }),
+    );
+  }
+
+  /** The answer, or undefined where none came in time. */
+  ask(request: PeerRequest): Promise<PeerReply | undefined> {
+    const { url, path, timeoutMs } = request;
+    const deadlineMs = performance.now() + timeoutMs;
+    return this.#limit.run(`${url}${path}`, timeoutMs, async () => {
+      if (this.#isClosed) return undefined;
+      return this.#send({ ...request, timeoutMs: Math.max(1, deadlineMs - performance.now()) });
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.dialer.close();
+  }
+
+  #send(request: PeerRequest): Promise<PeerReply | undefined> {
+    return new Promise((resolve) => {
+      const { method, url, path, headers = {}, body, timeoutMs, connectMs = timeoutMs } = request;
+      const outgoing = this.dialer.open(url, { method, path, headers }, false);
+      const timer = setTimeout(() => outgoing.destroy(), timeoutMs);
+      const connecting = setTimeout(() => outgoing.destroy(), connectMs);
+      outgoing.on("socket", (socket) => {
+        if (socket.connecting) socket.once("connect", () => clearTimeout(connecting));
+        else clearTimeout(connecting);
+      });
+      const end = (reply: PeerReply | undefined): void => {
+        clearTimeout(timer);
+        clearTimeout(connecting);
+        resolve(reply);
+      };
+      outgoing.on("error", () => end(undefined));
+      outgoing.on("close", () => end(undefined));
+      outgoing.on("response", (incoming) => collect(incoming, end));
+      outgoing.end(body);
+    });
+  }
+}
+
+function collect(incoming: IncomingMessage, end: (reply: PeerReply | undefined) => void): void {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  incoming.on("data", (chunk: Buffer) => {
+    bytes += chunk.length;
+    if (bytes > MAX_ANSWER_BYTES) incoming.destroy();
+    else chunks.push(chunk);
+  });
+  incoming.on("error", () => end(undefined));
+  incoming.on("end", () => {
+    const body = new Uint8Array(Buffer.concat(chunks));
+    end({ status: incoming.statusCode ?? 0, headers: incoming.headers, body });
+  });
+}

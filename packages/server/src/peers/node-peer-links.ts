@@ -1,0 +1,134 @@
+/** The links of a running member to the others, as its host asks for them: rafthttp's transport, and what of it goes on to the member. */
+import { hasCode } from "@quorate/base";
+import type { MemberHost, Peers } from "@quorate/host";
+import { type Message, MessageType } from "@quorate/proto";
+import { type Limits, type SnapshotStore, type TlsOptions, Transport } from "@quorate/rafthttp";
+import { type DataDir, type LmdbBackend, openNativeSink, type PinnedImage, snapDbSink } from "@quorate/storage";
+import type { Metrics, StructuredLogger } from "@quorate/telemetry";
+import type { Newcomer } from "../bootstrap/newcomer.ts";
+import { PromiseBook } from "../bootstrap/promises.ts";
+import type { OpenedMember } from "../member/node-open-member.ts";
+import { peerObserver, timedStore } from "../metrics/observers.ts";
+import type { PeerClient } from "./node-peer-client.ts";
+
+/** The backend image that is sent with a snapshot. */
+export type PeerImage = PinnedImage;
+
+export type PeerLinksOptions = {
+  readonly version: string;
+  readonly peerUrls: readonly string[];
+  readonly peerTls: TlsOptions | undefined;
+  readonly peerLimits: Partial<Limits>;
+  readonly dir: DataDir;
+};
+
+export type PeerLinksDeps = {
+  readonly host: () => Pick<MemberHost<LmdbBackend, PeerImage>, "push" | "machine">;
+  readonly peerClient: PeerClient;
+  readonly metrics: Metrics;
+  readonly logger: StructuredLogger;
+  /** Decides whom a member with a new log hears. */
+  readonly newcomer: Newcomer | undefined;
+  /** Another member says that this one was removed. */
+  readonly onRemoved: () => void;
+};
+
+export class PeerLinks implements Peers<PeerImage> {
+  readonly transport: Transport;
+  /** What the others promised to this member. */
+  readonly promises: PromiseBook;
+  readonly #deps: PeerLinksDeps;
+  /** False once the pages of the backend were found damaged. A bbolt image needs only its rows to be intact. */
+  #offersNative = true;
+  #lastPassedOnMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: PeerLinksOptions, { id, clusterId, start, state }: OpenedMember, deps: PeerLinksDeps) {
+    const { version, peerUrls, peerTls, peerLimits: limits } = options;
+    const { host, newcomer, logger, metrics, peerClient, onRemoved } = deps;
+    this.#deps = deps;
+    this.promises = new PromiseBook(start.log);
+    const identity = { id, clusterId, version, urls: peerUrls };
+    this.transport = new Transport(
+      { identity, limits, ...(peerTls === undefined ? {} : { tls: peerTls }) },
+      {
+        raft: {
+          process: (message) => {
+            if (newcomer === undefined) this.#receive(message);
+            else newcomer.hear(message, (heard) => this.#receive(heard));
+          },
+          isIdRemoved: (peer) => host().machine.parts.cluster.removed.has(peer),
+          reportUnreachable: (peer) => void host().push({ kind: "unreachable", id: peer }),
+          reportDown: (peer) => void host().push({ kind: "down", id: peer }),
+          reportSnapshot: (peer, outcome) => void host().push({ kind: "snapshotSent", id: peer, outcome }),
+        },
+        snapshots: timedStore(metrics, snapshotStore(options.dir, state.backend.nativeFormat)),
+        logger,
+        observer: peerObserver(metrics),
+        dialer: peerClient.dialer,
+        onRemoved,
+      },
+    );
+  }
+
+  /** When another member last passed on what its clients want. */
+  get lastPassedOnMs(): number {
+    return this.#lastPassedOnMs;
+  }
+
+  send(messages: readonly Message[]): void {
+    this.transport.send(messages);
+  }
+
+  sendSnapshot(message: Message, image: PeerImage): void {
+    this.transport.sendSnapshot(message, {
+      format: this.#offersNative ? image.nativeFormat : undefined,
+      open: async (isAccepted) => {
+        const format = isAccepted ? "native" : "bbolt";
+        const { byteLength, chunks } = await image.encode(format);
+        this.#deps.logger.info("sending the snapshot's backend", { format, bytes: byteLength });
+        return this.#watchForDamage(chunks);
+      },
+      close: () => void image.close(),
+    });
+  }
+
+  addPeer(id: bigint, urls: readonly string[]): void {
+    this.transport.addPeer(id, urls);
+  }
+
+  updatePeer(id: bigint, urls: readonly string[]): void {
+    this.transport.updatePeer(id, urls);
+  }
+
+  removePeer(id: bigint): void {
+    this.transport.removePeer(id);
+  }
+
+  removeAllPeers(): void {
+    this.transport.removeAllPeers();
+  }
+
+  activeSince(id: bigint): number | undefined {
+    return this.transport.activeSince(id);
+  }
+
+  async *#watchForDamage(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {
+    try {
+      yield* chunks;
+    } catch (error) {
+      if (hasCode(error, "Corrupt")) this.#offersNative = false;
+      throw error;
+    }
+  }
+
+  #receive(message: Message): void {
+    this.promises.note(message);
+    if (message.type === MessageType.MsgProp) this.#lastPassedOnMs = performance.now();
+    if (!this.#deps.host().push({ kind: "receive", message })) throw new Error("no room for another message");
+  }
+}
+
+function snapshotStore({ snap }: DataDir, nativeFormat: string): SnapshotStore {
+  const native: SnapshotStore = { openSink: (index) => openNativeSink(snap, index) };
+  return { ...snapDbSink(snap), forFormat: (format) => (format === nativeFormat ? native : undefined) };
+}

@@ -1,0 +1,21 @@
+/** `GODEBUG=http2debug=2`, as people set it for etcd to see what a client sends: the header fields of calls on stderr, in Go's words. */
+
+import { printable, quote } from "@quorate/flags";
+import type { OnFields } from "@quorate/grpc";
+
+/** Also in the forms that the JSON gateway takes. */
+const SECRET = /^(?:(?:grpc-metadata-)?(?:token|authorization)|cookie)$/;
+
+/** Undefined where nobody asks for it. */
+export function headerPrinter(
+  env: NodeJS.ProcessEnv,
+  write: (text: string) => void = (text) => void process.stderr.write(text),
+): OnFields | undefined {
+  if (!(env["GODEBUG"] ?? "").split(",").includes("http2debug=2")) return undefined;
+  return (fields) => {
+    for (const { name, value } of fields) {
+      const shown = SECRET.test(name) ? "hidden" : printable(quote(value));
+      write(`http2: decoded hpack field header field ${quote(name)} = ${shown}\n`);
+    }
+  };
+}

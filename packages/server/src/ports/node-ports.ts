@@ -1,0 +1,263 @@
+/**
+ * The ports of a server, by the flags that name them: peers, clients, handlers and metrics, plain or TLS. It owns what listens, and says where;
+ * what is served there is given to it.
+ */
+
+import type { Server as HttpServer } from "node:http";
+import type { Socket } from "node:net";
+import { addressOfUrl } from "@quorate/flags";
+import {
+  AnswerRoom,
+  BasicLogins,
+  clientHandlers,
+  clientStreams,
+  type HealthDeps,
+  type HttpMethods,
+  JsonGateway,
+  metricsHandlers,
+  peerHandlers,
+  RestFront,
+} from "@quorate/fronts";
+import { GrpcServer, type GrpcServerOptions, type Router, type Turn } from "@quorate/grpc";
+import {
+  type AddressUrls,
+  byAddress,
+  clientHandshakeOf,
+  createHandlerPort,
+  createHandlerServer,
+  createHttpHandler,
+  createHttpStreams,
+  createPeerListener,
+  eachOnce,
+  grpcPeerOf,
+  type Handler,
+  type HandlerBounds,
+  listenFailed,
+  listenOn,
+  listenPlace,
+  nodeProfiler,
+  nodeTimers,
+  profileHandlers,
+  type RefusalLines,
+  refusalLines,
+  type StreamedPaths,
+  type Traces,
+  traceHandlers,
+} from "@quorate/http";
+import { memberBehavior } from "@quorate/machine";
+import { checkPeerNames, createPeerServer, type TlsOptions as PeerTls, type Transport } from "@quorate/rafthttp";
+import { newSha256 } from "@quorate/storage";
+import type { StructuredLogger } from "@quorate/telemetry";
+import type { HandshakeOptions } from "@quorate/tls";
+import type { Config } from "../config/config.ts";
+import { headerPrinter } from "./node-header-printer.ts";
+
+/** What a port for clients speaks, in etcd's words. */
+type Traffic = "grpc+http" | "grpc" | "http";
+
+export type PortsDeps = {
+  readonly logger: StructuredLogger;
+  readonly peerTls: PeerTls | undefined;
+  readonly router: Router;
+  readonly turn: Turn;
+};
+
+/** What is served besides, where flags ask for it. */
+export type Extras = {
+  /** What the JSON gateway and /kv/ serve; without it there are none. */
+  readonly methods?: HttpMethods | undefined;
+  readonly hasProfiles?: boolean;
+  readonly traces?: Traces | undefined;
+};
+
+/** What the ports for clients serve beside gRPC. */
+type Site = { readonly handler: Handler; readonly streams: StreamedPaths | undefined };
+
+/** Bytes of a gRPC message beyond the largest request (etcd: grpcOverheadBytes). */
+const GRPC_OVERHEAD_BYTES = 512 * 1024;
+
+export class Ports {
+  readonly #options: Config;
+  readonly #deps: PortsDeps;
+  readonly #grpcServers: GrpcServer[] = [];
+  readonly #httpServers: HttpServer[] = [];
+  readonly #peerServers: HttpServer[] = [];
+  /** Of every https port for clients. */
+  readonly #handshake: HandshakeOptions | undefined;
+  readonly #onRefused: RefusalLines;
+  /** Where clients are served, by the ports that they really are. */
+  readonly #clientPorts: { readonly address: string; readonly secure: boolean; readonly traffic: Traffic }[] = [];
+
+  constructor(options: Config, deps: PortsDeps) {
+    this.#options = options;
+    this.#deps = deps;
+    this.#handshake = clientHandshakeOf(options, deps.logger);
+    this.#onRefused = refusalLines(deps.logger, "client", () => performance.now());
+  }
+
+  /** Opens every port, those for peers first. @throws StartError `ListenFailed`; `close` lets go of what is open by then. */
+  async listen(transport: Transport, health: HealthDeps, extras: Extras = {}): Promise<void> {
+    const options = this.#options;
+    const { logger } = this.#deps;
+    const site = this.#siteOf(health, extras);
+    await this.#listenPeers(transport, health);
+    const hasHandlers = options.listenClientHttpUrls.length === 0;
+    for (const urls of byAddress(options.listenClientUrls)) {
+      const port = await this.#listenClients(urls, this.#grpcOptions(hasHandlers ? site : undefined));
+      this.#served(urls, port, hasHandlers ? "grpc+http" : "grpc");
+    }
+    for (const urls of byAddress(options.listenClientHttpUrls)) {
+      this.#served(urls, await this.#listenHandlers(urls, site), "http");
+    }
+    // A certificate that belongs elsewhere is turned away here as on a peer's port, and not on those for clients: so does etcd.
+    const metrics = { handler: metricsHandlers(health), streams: undefined };
+    for (const url of eachOnce(options.listenMetricsUrls)) {
+      const port = await this.#listenHandlers([url], metrics, checkPeerNames);
+      logger.info("serving metrics", { address: addressOfUrl(url, port) });
+    }
+  }
+
+  /** Said once the member is ready: tooling takes the lines for that. */
+  announce(): void {
+    const { logger } = this.#deps;
+    for (const { address, secure, traffic } of this.#clientPorts) {
+      const fields = { traffic, address };
+      if (secure) logger.info("serving client traffic securely", fields);
+      else logger.info("serving client traffic insecurely; this is strongly discouraged!", fields);
+    }
+  }
+
+  /** Sends clients to other members: calls that are open may end within so long, and none begins. Handlers are served on. */
+  async suspend(graceMs: number): Promise<void> {
+    await Promise.all(this.#grpcServers.map((server) => server.suspend(graceMs)));
+  }
+
+  resume(): void {
+    for (const server of this.#grpcServers) server.resume();
+  }
+
+  /** Takes no more calls, and waits so long for the open ones. */
+  async closeForClients(graceMs: number): Promise<void> {
+    await Promise.all(this.#grpcServers.map((server) => server.close(graceMs)));
+    for (const server of this.#httpServers) server.closeAllConnections();
+  }
+
+  close(): void {
+    for (const server of [...this.#peerServers, ...this.#httpServers]) {
+      server.close();
+      server.closeAllConnections();
+    }
+  }
+
+  async #listenPeers(transport: Transport, health: HealthDeps): Promise<void> {
+    const { logger, peerTls } = this.#deps;
+    const onRefused = refusalLines(logger, "peer", () => performance.now());
+    for (const url of eachOnce(this.#options.listenPeerUrls)) {
+      const { secure: isSecure } = url;
+      const handler = createPeerListener(peerHandlers(health.server), isSecure);
+      const server = createPeerServer(
+        isSecure ? peerTls : undefined,
+        (request, response) => {
+          if (!transport.handle(request, response)) handler(request, response);
+        },
+        onRefused,
+      );
+      this.#peerServers.push(server);
+      const port = await listenOn(server, url);
+      logger.info("serving peer traffic", { address: addressOfUrl(url, port) });
+    }
+  }
+
+  #siteOf(health: HealthDeps, { methods, hasProfiles = false, traces }: Extras): Site {
+    const { hostWhitelist, cors: corsOrigins, maxRequestBytes, maxConcurrentStreams } = this.#options;
+    const { logger } = this.#deps;
+    const rules = { hostWhitelist, corsOrigins };
+    const profiler = hasProfiles ? nodeProfiler((message) => logger.warn(message)) : undefined;
+    const handler = clientHandlers(health, rules, [
+      ...(profiler === undefined ? [] : profileHandlers(profiler, health.server.commandLine)),
+      ...(traces === undefined ? [] : traceHandlers(traces)),
+    ]);
+    if (methods === undefined) return { handler, streams: undefined };
+    const deps = { methods, timers: nodeTimers, room: new AnswerRoom(nodeTimers) };
+    const limits = { maxRequestBytes: maxRequestBytes + GRPC_OVERHEAD_BYTES, maxCalls: maxConcurrentStreams };
+    const hasV1Errors = memberBehavior(health.server.serverVersion).hasGatewayV1Errors;
+    const gateway = new JsonGateway({ ...deps, ...limits, hasV1Errors });
+    const keys = new RestFront({ ...deps, maxRequestBytes, logins: new BasicLogins(methods, newSha256) });
+    return { handler, streams: clientStreams([gateway, keys], rules) };
+  }
+
+  /** The options of a port, without TLS and with it. @param site undefined where HTTP has ports of its own, and these speak gRPC alone. */
+  #grpcOptions(site: Site | undefined): (isSecure: boolean) => GrpcServerOptions {
+    const options = this.#options;
+    const { grpcKeepaliveIntervalMs: intervalMs } = options;
+    return (isSecure) => ({
+      router: this.#deps.router,
+      turn: this.#deps.turn,
+      limits: { maxConcurrentStreams: options.maxConcurrentStreams },
+      keepalive: {
+        minTimeMs: options.grpcKeepaliveMinTimeMs,
+        // etcd's flag says 0 for never.
+        intervalMs: intervalMs === 0 ? Number.POSITIVE_INFINITY : intervalMs,
+        timeoutMs: options.grpcKeepaliveTimeoutMs,
+      },
+      maxReceiveBytes: options.maxRequestBytes + GRPC_OVERHEAD_BYTES,
+      onRefused: this.#onRefused,
+      onFields: headerPrinter(process.env),
+      ...(options.auth.takesCommonNames ? { describePeer: grpcPeerOf } : {}),
+      ...(isSecure && this.#handshake !== undefined ? { tls: this.#handshake } : {}),
+      ...(site === undefined
+        ? {}
+        : {
+            http1: createHandlerServer(site.handler, isSecure, this.#boundsOf(site)),
+            http: createHttpHandler(site.handler, isSecure),
+            httpStreams: site.streams && createHttpStreams(site.streams, isSecure),
+          }),
+    });
+  }
+
+  #boundsOf({ streams }: Site): HandlerBounds {
+    const { takesCommonNames } = this.#options.auth;
+    const maxRequestBytes = this.#options.maxRequestBytes + GRPC_OVERHEAD_BYTES;
+    return {
+      streams,
+      maxRequestBytes,
+      commonNameOf: takesCommonNames ? (socket) => grpcPeerOf(socket).commonName : undefined,
+    };
+  }
+
+  /** One port for URLs that differ in their scheme alone. */
+  async #listenClients(urls: AddressUrls, optionsOf: (isSecure: boolean) => GrpcServerOptions): Promise<number> {
+    const plain = urls.every(({ secure }) => secure) ? undefined : new GrpcServer(optionsOf(false));
+    const secure = urls.some(({ secure: isSecure }) => isSecure)
+      ? new GrpcServer({ ...optionsOf(true), ...(plain === undefined ? {} : { plain }) })
+      : undefined;
+    for (const server of [secure, plain]) if (server !== undefined) this.#grpcServers.push(server);
+    const server = secure ?? plain;
+    try {
+      const place = await listenPlace(urls[0]);
+      return (await server?.listen(place[0], place[1]))?.port ?? urls[0].port;
+    } catch (error) {
+      throw listenFailed(urls[0], error);
+    }
+  }
+
+  #served(urls: AddressUrls, port: number, traffic: Traffic): void {
+    for (const url of urls) this.#clientPorts.push({ address: addressOfUrl(url, port), secure: url.secure, traffic });
+  }
+
+  async #listenHandlers(urls: AddressUrls, site: Site, check?: HandshakeOptions["check"]): Promise<number> {
+    const { handler } = site;
+    const bounds = this.#boundsOf(site);
+    const handshake = urls.some(({ secure }) => secure) ? this.#handshake : undefined;
+    const tls = handshake === undefined || check === undefined ? handshake : { ...handshake, check };
+    const plain = urls.every(({ secure }) => secure) ? undefined : createHandlerPort(handler, undefined, bounds);
+    const beside = plain === undefined ? {} : { plain: (socket: Socket) => void plain.emit("connection", socket) };
+    const server =
+      tls === undefined && plain !== undefined
+        ? plain
+        : createHandlerPort(handler, tls, { ...beside, ...bounds, onRefused: this.#onRefused });
+    this.#httpServers.push(server);
+    if (plain !== undefined && plain !== server) this.#httpServers.push(plain);
+    return listenOn(server, urls[0]);
+  }
+}

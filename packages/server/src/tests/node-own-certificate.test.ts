@@ -1,0 +1,148 @@
+/** Members that make their certificates themselves: the files, clients and each other, and members of etcd that do the same. */
+import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, describe, it } from "node:test";
+import { connect } from "node:tls";
+import type { OwnCertificate } from "@quorate/flags";
+import { get, LabClient, put } from "@quorate/fronts/testing";
+import { GrpcClient } from "@quorate/grpc";
+import { ownCertificate } from "@quorate/http";
+import { ClusterService, KVService, newMemberListRequest } from "@quorate/proto";
+import { createLogger } from "@quorate/telemetry";
+import { freePort, LiveEtcd, skipWithoutEtcd } from "@quorate/testkit";
+import { selfSignedPair } from "@quorate/tls";
+import { LabMember } from "../testing/node-lab-member.ts";
+
+const HOST = "127.0.0.1";
+const YEAR_MS = 365 * 86_400_000;
+
+describe("server/node-own-certificate", () => {
+  let root: string;
+  before(() => {
+    root = mkdtempSync(join(tmpdir(), "quorate-own-certificate-"));
+  });
+  after(() => rmSync(root, { recursive: true, force: true }));
+
+  const lines: string[] = [];
+  const sink = { write: (line: string): void => void lines.push(line) };
+  const logger = createLogger({ level: "info", format: "json" }, { sink, wallMs: Date.now });
+  const own = (name: string, validYears = 1): OwnCertificate => ({
+    folder: join(root, name),
+    names: [HOST],
+    validYears,
+  });
+
+  it("keeps what it made while that is good, and makes another otherwise", () => {
+    const terms = own("kept/fixtures/peer", 3);
+    const made = ownCertificate(terms, logger);
+    const paths = { cert: join(terms.folder, "cert.pem"), key: join(terms.folder, "key.pem") };
+    assert.equal(statSync(paths.key).mode & 0o777, 0o600);
+    const years = (Date.parse(new X509Certificate(made.cert).validTo) - Date.now()) / YEAR_MS;
+    assert.ok(years > 2.99 && years <= 3, `${years}`);
+    const said = lines.length;
+    assert.deepEqual(ownCertificate(terms, logger), made);
+    assert.equal(lines.length, said);
+    const expired = selfSignedPair("quorate", [], Date.now() - 1_000);
+    for (const spoil of [
+      () => writeFileSync(paths.cert, expired.cert),
+      () => writeFileSync(paths.key, ""),
+      () => rmSync(paths.cert),
+      () => {
+        writeFileSync(paths.cert, expired.cert);
+        writeFileSync(paths.key, expired.key);
+      },
+    ]) {
+      const before = ownCertificate(terms, logger).cert;
+      spoil();
+      const again = ownCertificate(terms, logger);
+      assert.notEqual(again.cert, before);
+      assert.equal(readFileSync(paths.cert, "utf8"), again.cert);
+    }
+  });
+
+  it("makes none that X.509 has no time for", () => {
+    const { cert } = ownCertificate(own("long", Number.MAX_SAFE_INTEGER), logger);
+    assert.equal(new X509Certificate(cert).validTo, "Dec 31 00:00:00 9999 GMT");
+  });
+
+  const place = async (name: string): Promise<LabMember> =>
+    new LabMember(
+      { name, clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, name) },
+      "inside",
+    );
+  const peerFlags = ({ place: { peerPort } }: LabMember): string[] => [
+    "--peer-auto-tls",
+    `--listen-peer-urls=https://${HOST}:${peerPort}`,
+    `--initial-advertise-peer-urls=https://${HOST}:${peerPort}`,
+  ];
+
+  it("serves clients that trust the certificate or look at none, and members among themselves", async (t) => {
+    const members = [await place("m1"), await place("m2")] as const;
+    const cluster = members.map(({ place: { name, peerPort } }) => `${name}=https://${HOST}:${peerPort}`).join(",");
+    for (const member of members) {
+      const { clientPort } = member.place;
+      t.after(() => member.stop());
+      await member.start([
+        `--initial-cluster=${cluster}`,
+        ...peerFlags(member),
+        "--auto-tls",
+        `--listen-client-urls=http://${HOST}:${clientPort},https://${HOST}:${clientPort}`,
+      ]);
+    }
+    for (const member of members) await member.ready();
+    const [{ place: first, client }, second] = members;
+    await client.ok(KVService.put, put("a", "1"));
+    assert.equal((await second.client.ok(KVService.range, get("a"))).kvs.length, 1);
+
+    const ca = readFileSync(join(first.dataDir, "fixtures/client/cert.pem"), "utf8");
+    const secure = new GrpcClient({ host: HOST, port: first.clientPort, tls: { ca } });
+    t.after(() => secure.close());
+    const code = await new Promise((resolve) =>
+      secure.unary(KVService.range, get("a"), {}, (status) => resolve(status.code)),
+    );
+    assert.equal(code, 0);
+    const careless = connect({ host: HOST, port: first.clientPort, rejectUnauthorized: false, ALPNProtocols: ["h2"] });
+    t.after(() => careless.destroy());
+    await new Promise((resolve) => careless.once("secureConnect", resolve));
+    assert.equal(careless.getPeerX509Certificate()?.subject, "O=quorate");
+    assert.ok(!members[0].log.includes("found invalid file"), members[0].log);
+  });
+
+  it("leaves certificates alone that are given, and makes none for http", async (t) => {
+    const member = await place("plain");
+    t.after(() => member.stop());
+    await member.start([`--initial-cluster=plain=${member.peerUrl}`, "--auto-tls", "--peer-auto-tls"]);
+    await member.ready();
+    assert.equal(existsSync(join(member.place.dataDir, "fixtures")), false);
+  });
+
+  it("is one of a cluster with an etcd that does the same", { skip: skipWithoutEtcd() }, async (t) => {
+    const ours = await place("ours");
+    const theirs = `https://${HOST}:${await freePort()}`;
+    const cluster = `--initial-cluster=ours=https://${HOST}:${ours.place.peerPort},theirs=${theirs}`;
+    // Neither serves without the other.
+    const starting = LiveEtcd.start([
+      "--name=theirs",
+      "--peer-auto-tls",
+      `--listen-peer-urls=${theirs}`,
+      `--initial-advertise-peer-urls=${theirs}`,
+      cluster,
+    ]);
+    t.after(() => ours.stop());
+    await ours.start([cluster, ...peerFlags(ours)]);
+    const etcd = await starting;
+    t.after(() => etcd.stop());
+    await ours.ready();
+    const client = new LabClient(etcd.clientPort);
+    t.after(() => client.close());
+    await client.ok(KVService.put, put("a", "1"));
+    await ours.client.ok(KVService.put, put("b", "2"));
+    assert.equal((await ours.client.ok(KVService.range, get("a"))).kvs.length, 1);
+    assert.equal((await client.ok(KVService.range, get("b"))).kvs.length, 1);
+    const { members } = await client.ok(ClusterService.memberList, newMemberListRequest());
+    assert.deepEqual(members.map(({ name }) => name).sort(), ["ours", "theirs"]);
+  });
+});

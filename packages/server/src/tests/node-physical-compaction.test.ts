@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { put } from "@quorate/fronts/testing";
+import { KVService } from "@quorate/proto";
+import { LabCluster } from "../testing/node-lab-cluster.ts";
+
+const VERSIONS = 20;
+const VALUE_BYTES = 200_000;
+
+describe("server/physical compaction", () => {
+  it("has freed the space when it responds, and kill -9 does not undo that", async (t) => {
+    const cluster = await LabCluster.start({ mode: "spawned", size: 1, flags: ["--backend-batch-interval=500ms"] });
+    t.after(() => cluster.stop());
+    const member = await cluster.leader();
+    const versionsInUse = async (): Promise<number> => (await member.ready()).dbSizeInUse / VALUE_BYTES;
+    for (let i = 0; i < VERSIONS; i++) await member.client.ok(KVService.put, put("a", "x".repeat(VALUE_BYTES)));
+    await member.wait("every version is committed", async () => (await versionsInUse()) >= VERSIONS || undefined);
+
+    await member.client.ok(KVService.compact, { revision: VERSIONS + 1, physical: true });
+    assert.ok((await versionsInUse()) < 2);
+    await member.kill();
+    await cluster.boot(member);
+    assert.ok((await versionsInUse()) < 2);
+  });
+});

@@ -1,0 +1,141 @@
+/** Certificates, keys and authorities that are renewed in place while members run, in the ways in which people do it. */
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, describe, it } from "node:test";
+import { connect } from "node:tls";
+import { get, put } from "@quorate/fronts/testing";
+import { GrpcClient } from "@quorate/grpc";
+import { KVService } from "@quorate/proto";
+import { type Certificate, createCertificateAuthority, freePort } from "@quorate/testkit";
+import { LabMember } from "../testing/node-lab-member.ts";
+
+const HOST = "127.0.0.1";
+const [ours, next] = [createCertificateAuthority("ours"), createCertificateAuthority("next")];
+type Files = Certificate & { readonly ca: string };
+
+describe("server/node-renewed-tls", () => {
+  let root: string;
+  before(() => {
+    root = mkdtempSync(join(tmpdir(), "quorate-renewed-"));
+  });
+  after(() => rmSync(root, { recursive: true, force: true }));
+
+  /** Files behind a link to their folder, as Kubernetes mounts secrets; the flags that name them. */
+  const mount = (name: string, files: Files, prefix = ""): string[] => {
+    const folder = join(root, name);
+    mkdirSync(folder, { recursive: true });
+    exchange(folder, files);
+    const flags = { cert: "cert-file", key: "key-file", ca: "trusted-ca-file" };
+    for (const file of Object.keys(flags)) symlinkSync(`..data/${file}`, join(folder, file));
+    return Object.entries(flags).map(([file, flag]) => `--${prefix}${flag}=${join(folder, file)}`);
+  };
+  let made = 0;
+  const exchange = (folder: string, files: Files): void => {
+    const version = `..${++made}`;
+    mkdirSync(join(folder, version));
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, version, name), text);
+    symlinkSync(version, join(folder, "..tmp"));
+    renameSync(join(folder, "..tmp"), join(folder, "..data"));
+  };
+  const place = async (name: string): Promise<LabMember> =>
+    new LabMember(
+      { name, clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, `${name}.data`) },
+      "inside",
+    );
+
+  it("shows clients the new certificate from the next handshake on, and leaves those alone that are there", async (t) => {
+    const member = await place("one");
+    const { clientPort: port } = member.place;
+    const first = { ...ours.issue("first"), ca: ours.ca };
+    await member.start([
+      `--initial-cluster=one=${member.peerUrl}`,
+      `--listen-client-urls=http://${HOST}:${port},https://${HOST}:${port}`,
+      ...mount("clients", first),
+    ]);
+    t.after(() => member.stop());
+    await member.ready();
+    const folder = join(root, "clients");
+    const client = ours.issue("client");
+    const old = new GrpcClient({ host: HOST, port, tls: { ca: ours.ca, ...client } });
+    t.after(() => old.close());
+    const read = (): Promise<number> =>
+      new Promise((resolve) => old.unary(KVService.range, get("a"), {}, ({ code }) => resolve(code)));
+    assert.equal(await read(), 0);
+    const shown = (pair: Certificate = client): Promise<string> =>
+      new Promise((resolve) => {
+        const socket = connect({ host: HOST, port, ca: [ours.ca, next.ca], ALPNProtocols: ["http/1.1"], ...pair });
+        socket.on("error", ({ message }) => resolve(message));
+        socket.on("secureConnect", () => socket.write("GET /version HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
+        socket.on("data", () => {
+          resolve(socket.getPeerX509Certificate()?.subject ?? "");
+          socket.destroy();
+        });
+      });
+    assert.equal(await shown(), "CN=first");
+
+    exchange(folder, { ...ours.issue("second"), ca: ours.ca });
+    assert.equal(await shown(), "CN=second");
+    const third = ours.issue("third");
+    writeFileSync(join(folder, "cert"), third.cert);
+    for (let n = 0; n < 5; n++) assert.equal(await shown(), "CN=second");
+    writeFileSync(join(folder, "key"), third.key);
+    assert.equal(await shown(), "CN=third");
+    assert.equal(member.log.split("cannot use renewed certificates yet").length - 1, 1);
+    assert.match(member.log, /clients\/key holds a private key that does not belong to the certificate/);
+
+    const stranger = next.issue("client");
+    assert.match(await shown(stranger), /unknown ca/);
+    writeFileSync(join(folder, "ca"), ours.ca + next.ca);
+    assert.equal(await shown(stranger), "CN=third");
+    for (const damaged of ["", "-----BEGIN CERTIFICATE-----\nMIIB"]) {
+      writeFileSync(join(folder, "ca"), damaged);
+      assert.equal(await shown(stranger), "CN=third");
+      assert.equal(await shown(), "CN=third");
+    }
+    assert.match(member.log, /clients\/ca holds no certificate/);
+    assert.equal(await read(), 0);
+  });
+
+  it("moves a cluster to another authority without an end of service", async (t) => {
+    const members = [await place("a"), await place("b")];
+    const urls = members.map(({ place: { peerPort } }) => `https://${HOST}:${peerPort}`);
+    const pairs = members.map(({ place: { name } }) => ours.issue(name));
+    const start = (i: number, files: readonly string[]): Promise<void> => {
+      const listen = [`--listen-peer-urls=${urls[i]}`, `--initial-advertise-peer-urls=${urls[i]}`];
+      return members[i]!.start([`--initial-cluster=a=${urls[0]},b=${urls[1]}`, ...listen, ...files]);
+    };
+    const flags = members.map(({ place: { name } }, i) =>
+      mount(`peer-${name}`, { ...pairs[i]!, ca: ours.ca }, "peer-"),
+    );
+    await Promise.all(flags.map((files, i) => start(i, files)));
+    t.after(() => Promise.all(members.filter(({ isRunning }) => isRunning).map((member) => member.stop())));
+    for (const member of members) await member.ready();
+    const renewAll = async (files: (i: number) => Files): Promise<void> => {
+      for (const [
+        i,
+        {
+          place: { name },
+          client,
+        },
+      ] of members.entries()) {
+        exchange(join(root, `peer-${name}`), files(i));
+        await client.ok(KVService.put, put("a", name));
+      }
+    };
+    const both = ours.ca + next.ca;
+    const renewed = members.map(({ place: { name } }) => next.issue(name));
+    await renewAll((i) => ({ ...pairs[i]!, ca: both }));
+    await renewAll((i) => ({ ...renewed[i]!, ca: both }));
+    await renewAll((i) => ({ ...renewed[i]!, ca: next.ca }));
+    // All its connections begin anew, and the other end has to take them with what it has learned meanwhile.
+    await members[1]!.stop();
+    await start(1, flags[1]!);
+    for (const member of members) {
+      await member.ready();
+      await member.client.ok(KVService.put, put("a", "after"));
+      assert.doesNotMatch(member.log, /cannot reach peer.*tls|rejected connection/);
+    }
+  });
+});

@@ -1,0 +1,115 @@
+/** Lists of revoked certificates and of allowed names, given to a running member as flags. */
+import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, describe, it, type TestContext } from "node:test";
+import { connect, type TLSSocket } from "node:tls";
+import { get, put } from "@quorate/fronts/testing";
+import { KVService } from "@quorate/proto";
+import { type Certificate, createCertificateAuthority, freePort } from "@quorate/testkit";
+import { LabMember } from "../testing/node-lab-member.ts";
+
+const HOST = "127.0.0.1";
+const authority = createCertificateAuthority("ours");
+const serialOf = ({ cert }: Certificate): string => new X509Certificate(cert).serialNumber;
+
+describe("server/node-revocation", () => {
+  let root: string;
+  before(() => {
+    root = mkdtempSync(join(tmpdir(), "quorate-revocation-"));
+  });
+  after(() => rmSync(root, { recursive: true, force: true }));
+
+  const write = (name: string, text: string): string => {
+    const path = join(root, name);
+    writeFileSync(`${path}.tmp`, text);
+    renameSync(`${path}.tmp`, path);
+    return path;
+  };
+  const files = (prefix: string, name: string, { cert, key }: Certificate): string[] => [
+    `--${prefix}cert-file=${write(`${name}.crt`, cert)}`,
+    `--${prefix}key-file=${write(`${name}.key`, key)}`,
+    `--${prefix}trusted-ca-file=${write("ca.crt", authority.ca)}`,
+  ];
+  const place = async (name: string): Promise<LabMember> =>
+    new LabMember(
+      { name, clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, name) },
+      "inside",
+    );
+  /** A connection that has asked something, and stays. */
+  const dial = (t: TestContext, port: number, pair: Certificate): TLSSocket => {
+    const socket = connect({ host: HOST, port, ca: authority.ca, ALPNProtocols: ["http/1.1"], ...pair });
+    t.after(() => socket.destroy());
+    socket.write("GET /version HTTP/1.1\r\nHost: x\r\n\r\n");
+    return socket;
+  };
+  /** What HTTP answers; the alert where the handshake ends with one. */
+  const ask = (t: TestContext, port: number, pair: Certificate): Promise<string> =>
+    new Promise((resolve) => {
+      const socket = dial(t, port, pair);
+      socket.on("error", ({ message }) => resolve(message));
+      socket.on("data", (data) => resolve(String(data).split("\r\n")[0] ?? ""));
+    });
+
+  it("refuses clients that are revoked while it runs, and closes their connections", async (t) => {
+    const member = await place("one");
+    const { clientPort: port } = member.place;
+    const metricsPort = await freePort();
+    const crl = write("clients.crl", authority.revoke());
+    await member.start([
+      `--initial-cluster=one=${member.peerUrl}`,
+      `--listen-client-urls=http://${HOST}:${port},https://${HOST}:${port}`,
+      `--listen-metrics-urls=https://${HOST}:${metricsPort}`,
+      ...files("", "server", authority.issue("server")),
+      `--client-crl-file=${crl}`,
+    ]);
+    t.after(() => member.stop());
+    await member.ready();
+    const [good, bad] = [authority.issue("good"), authority.issue("bad")];
+    for (const pair of [good, bad]) assert.equal(await ask(t, port, pair), "HTTP/1.1 200 OK");
+    const [staying, leaving] = [dial(t, port, good), dial(t, port, bad)];
+    await Promise.all([once(staying, "data"), once(leaving, "data")]);
+    const closed = once(leaving, "close");
+    write("clients.crl", authority.revoke(serialOf(bad)));
+    await closed;
+    assert.equal(staying.destroyed, false);
+    for (const at of [port, metricsPort]) assert.match(await ask(t, at, bad), /alert certificate revoked/);
+    assert.equal(await ask(t, port, good), "HTTP/1.1 200 OK");
+    write("clients.crl", "half of a");
+    assert.match(await ask(t, port, bad), /alert certificate revoked/);
+    await member.logged("cannot use a renewed revocation list yet; the old one goes on");
+    assert.match(member.log, /closed a connection whose certificate was revoked/);
+  });
+
+  it("leaves a revoked member alone, and takes it back", async (t) => {
+    const members = [await place("m1"), await place("m2")] as const;
+    const pairs = [authority.issue("m1"), authority.issue("m2")] as const;
+    const urls = members.map(({ place: { peerPort } }) => `https://${HOST}:${peerPort}`);
+    const crl = write("peers.crl", authority.revoke());
+    for (const [i, member] of members.entries()) {
+      t.after(() => member.stop());
+      await member.start([
+        `--initial-cluster=m1=${urls[0]},m2=${urls[1]}`,
+        `--listen-peer-urls=${urls[i]}`,
+        `--initial-advertise-peer-urls=${urls[i]}`,
+        ...files("peer-", `peer-${i}`, pairs[i]!),
+        // The second one looks at no list: it is the one that is on it.
+        ...(i === 0 ? [`--peer-crl-file=${crl}`, "--peer-cert-allowed-cn=m1,m2"] : []),
+      ]);
+    }
+    for (const member of members) await member.ready();
+    await members[0].client.ok(KVService.put, put("a", "1"));
+    write("peers.crl", authority.revoke(serialOf(pairs[1])));
+    // Half of a cluster has no leader.
+    await members[0].wait("the leader is lost", async () => {
+      const status = await members[0].status();
+      return status?.leader === 0n ? true : undefined;
+    });
+    write("peers.crl", authority.revoke());
+    for (const member of members) await member.ready();
+    assert.equal((await members[1].client.ok(KVService.range, get("a"))).kvs.length, 1);
+  });
+});

@@ -1,0 +1,253 @@
+/** Who gets into a running member, and who does not, with certificates made here: each port, in both directions. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import * as http2 from "node:http2";
+import * as https from "node:https";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, describe, it, type TestContext } from "node:test";
+import { connect } from "node:tls";
+import { get, put } from "@quorate/fronts/testing";
+import { GrpcClient, Metadata } from "@quorate/grpc";
+import {
+  AuthService,
+  encodeUtf8,
+  KVService,
+  newAuthEnableRequest,
+  newAuthenticateRequest,
+  newAuthRoleAddRequest,
+  newAuthRoleGrantPermissionRequest,
+  newAuthUserAddRequest,
+  newAuthUserGrantRoleRequest,
+  newPermission,
+  PermissionType,
+} from "@quorate/proto";
+import { type Certificate, createCertificateAuthority, freePort, request } from "@quorate/testkit";
+import { LabMember } from "../testing/node-lab-member.ts";
+
+const HOST = "127.0.0.1";
+const authority = createCertificateAuthority("ours");
+const stranger = createCertificateAuthority("theirs");
+
+type Owner = { readonly host: string; readonly port: number; readonly ca: string } & Certificate;
+type Page = { readonly status: number | undefined; readonly body: string };
+
+async function askHttp1(owner: Owner, method: string, path: string): Promise<Page> {
+  const outgoing = https.request({ ...owner, method, path, agent: false }).end();
+  const [response] = (await once(outgoing, "response")) as [IncomingMessage];
+  return { status: response.statusCode, body: (await response.toArray()).join("") };
+}
+
+async function askHttp2({ host, port, ...tls }: Owner, method: string, path: string): Promise<Page> {
+  const session = http2.connect(`https://${host}:${port}`, tls);
+  const stream = session.request({ ":method": method, ":path": path });
+  const [headers] = (await once(stream, "response")) as [http2.IncomingHttpHeaders & { readonly ":status": number }];
+  const body = (await stream.toArray()).join("");
+  session.close();
+  return { status: headers[":status"], body };
+}
+
+describe("server/node-tls", () => {
+  let root: string;
+  before(() => {
+    root = mkdtempSync(join(tmpdir(), "quorate-tls-"));
+    writeFileSync(join(root, "ca.pem"), authority.ca);
+  });
+  after(() => rmSync(root, { recursive: true, force: true }));
+
+  let made = 0;
+  /** The flags of a pair and of whom to trust. */
+  const files = (prefix: string, { cert, key }: Certificate): string[] => {
+    const name = join(root, `pair-${++made}`);
+    writeFileSync(`${name}.pem`, cert);
+    writeFileSync(`${name}.key`, key);
+    const flags = [`cert-file=${name}.pem`, `key-file=${name}.key`, `trusted-ca-file=${join(root, "ca.pem")}`];
+    return flags.map((flag) => `--${prefix}${flag}`);
+  };
+  const place = async (name: string): Promise<LabMember> =>
+    new LabMember(
+      { name, clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, name) },
+      "inside",
+    );
+
+  const start = async (t: TestContext, name: string, flags: readonly string[]): Promise<LabMember> => {
+    const member = await place(name);
+    await member.start([`--initial-cluster=${name}=${member.peerUrl}`, ...flags]);
+    t.after(() => member.stop());
+    await member.ready();
+    return member;
+  };
+
+  it("takes the name in a client's certificate for its user, unless the client has logged in", async (t) => {
+    const member = await place("users");
+    const { clientPort: port } = member.place;
+    const urls = `--listen-client-urls=http://${HOST}:${port},https://${HOST}:${port}`;
+    const flags = [`--initial-cluster=users=${member.peerUrl}`, urls, "--bcrypt-cost=4"];
+    flags.push(...files("", authority.issue("server")));
+    await member.start([...flags, "--client-cert-auth"]);
+    t.after(() => member.stop());
+    await member.ready();
+    const { client } = member;
+    const perm = newPermission({ permType: PermissionType.READ, key: encodeUtf8("a") });
+    await client.ok(AuthService.userAdd, newAuthUserAddRequest({ name: "root", password: "r" }));
+    await client.ok(AuthService.userGrantRole, newAuthUserGrantRoleRequest({ user: "root", role: "root" }));
+    await client.ok(AuthService.roleAdd, newAuthRoleAddRequest({ name: "readers" }));
+    await client.ok(AuthService.roleGrantPermission, newAuthRoleGrantPermissionRequest({ name: "readers", perm }));
+    await client.ok(AuthService.userAdd, newAuthUserAddRequest({ name: "alice", options: { noPassword: true } }));
+    await client.ok(AuthService.userGrantRole, newAuthUserGrantRoleRequest({ user: "alice", role: "readers" }));
+    await client.ok(AuthService.authEnable, newAuthEnableRequest());
+    const { token } = await client.ok(
+      AuthService.authenticate,
+      newAuthenticateRequest({ name: "root", password: "r" }),
+    );
+    const read = async (name: string, key: string, fields: readonly (readonly [string, string])[] = []) => {
+      const tls = { ca: authority.ca, ...authority.issue(name) };
+      const caller = new GrpcClient({ host: HOST, port, tls });
+      const metadata = Metadata.of(fields);
+      const text = await new Promise<string>((resolve) =>
+        caller.unary(KVService.range, get(key), { metadata }, (status) => resolve(status.message)),
+      );
+      caller.close();
+      return text;
+    };
+    const denied = "etcdserver: permission denied";
+    assert.deepEqual(
+      [await read("alice", "a"), await read("alice", "b"), await read("bob", "a")],
+      ["", denied, denied],
+    );
+    assert.equal(await read("alice", "b", [["token", token]]), "");
+    // Who passes on what others ask for speaks for nobody.
+    const proxied = await read("alice", "a", [["grpcgateway-accept", "application/json"]]);
+    const nobody = "etcdserver: user name is empty";
+    assert.equal(proxied, nobody);
+    // Keys by path know the name too. The JSON gateway does not, and says so.
+    const owner = { host: HOST, port, ca: authority.ca, ...authority.issue("alice") };
+    const ignored = "CommonName of client sending a request against gateway will be ignored and not used as expected\n";
+    for (const ask of [askHttp1, askHttp2]) {
+      assert.equal((await ask(owner, "GET", "/kv/a")).status, 404);
+      assert.equal((await ask(owner, "GET", "/kv/b")).status, 403);
+      assert.deepEqual(await ask(owner, "POST", "/v3/kv/range"), { status: 400, body: ignored });
+    }
+    // An authority alone asks for certificates, and takes none for a user.
+    await member.stop();
+    await member.start(flags);
+    await member.wait(
+      "nobody is known by a certificate",
+      async () => (await read("alice", "a")) === nobody || undefined,
+    );
+  });
+
+  it("serves http and https on one port, and asks certificates of the second", async (t) => {
+    const member = await place("both");
+    const { clientPort: port } = member.place;
+    await member.start([
+      `--initial-cluster=both=${member.peerUrl}`,
+      `--listen-client-urls=http://${HOST}:${port},https://${HOST}:${port}`,
+      ...files("", authority.issue("server")),
+    ]);
+    t.after(() => member.stop());
+    await member.ready();
+    await member.client.ok(KVService.put, put("a", "1"));
+    const read = async (pair: Partial<Certificate>): Promise<number> => {
+      const client = new GrpcClient({ host: HOST, port, tls: { ca: authority.ca, ...pair } });
+      const code = await new Promise<number>((resolve) =>
+        client.unary(KVService.range, get("a"), {}, (status) => resolve(status.code)),
+      );
+      client.close();
+      return code;
+    };
+    assert.equal(await read(authority.issue("client")), 0);
+    assert.equal(await read(stranger.issue("client")), 14);
+    assert.equal(await read({}), 14);
+    assert.equal((await request(port, "GET", "/version")).status, 200);
+    assert.equal(await page(port, authority.issue("client")), 200);
+    await member.logged("rejected connection on client endpoint");
+    for (const how of ["securely", "insecurely; this is strongly discouraged!"]) {
+      await member.logged(`"serving client traffic ${how}","traffic":"grpc+http","address":"${HOST}:${port}"`);
+    }
+  });
+
+  it("serves pages over http and https on a port of their own", async (t) => {
+    const port = await freePort();
+    const urls = `--listen-client-http-urls=http://${HOST}:${port},https://${HOST}:${port}`;
+    await start(t, "pages", [urls, ...files("", authority.issue("server"))]);
+    assert.equal((await request(port, "GET", "/version")).status, 200);
+    assert.equal(await page(port, authority.issue("client")), 200);
+    assert.equal(await page(port, stranger.issue("client")), "refused");
+  });
+
+  it("shows metrics over https only to those whose certificate belongs where they are", async (t) => {
+    const port = await freePort();
+    const pair = files("", authority.issue("server"));
+    await start(t, "metrics", [`--listen-metrics-urls=https://${HOST}:${port}`, ...pair]);
+    assert.equal(await page(port, authority.issue("client"), "/metrics"), 200);
+    const elsewhere = authority.issue("client", { hosts: [], ipv4: ["10.1.2.3"] });
+    assert.equal(await page(port, elsewhere, "/metrics"), "refused");
+  });
+
+  it("speaks TLS 1.3 whatever suites are listed", async (t) => {
+    const port = await freePort();
+    const suites = "--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
+    const pair = files("", authority.issue("server"));
+    await start(t, "suites", [suites, `--listen-metrics-urls=https://${HOST}:${port}`, ...pair]);
+    const talk = (options: object): Promise<string | null> =>
+      new Promise((resolve, reject) => {
+        const socket = connect({ host: HOST, port, ca: authority.ca, ...authority.issue("client"), ...options });
+        socket.on("error", reject);
+        socket.on("secureConnect", () => {
+          resolve(`${socket.getProtocol()} ${socket.getCipher().name}`);
+          socket.destroy();
+        });
+      });
+    assert.match((await talk({})) ?? "", /^TLSv1.3 /);
+    assert.equal(await talk({ maxVersion: "TLSv1.2" }), "TLSv1.2 ECDHE-ECDSA-AES128-GCM-SHA256");
+  });
+
+  it("says once on both sides why members cannot reach each other", async (t) => {
+    const members = [await place("a"), await place("b")];
+    const urls = members.map(({ place: { peerPort } }) => `https://${HOST}:${peerPort}`);
+    const pairs = [authority.issue("a"), stranger.issue("b")];
+    for (const [i, member] of members.entries()) {
+      await member.start([
+        `--initial-cluster=a=${urls[0]},b=${urls[1]}`,
+        `--listen-peer-urls=${urls[i]}`,
+        `--initial-advertise-peer-urls=${urls[i]}`,
+        ...files("peer-", pairs[i]!),
+      ]);
+      t.after(() => member.stop());
+    }
+    const [a, b] = members as [LabMember, LabMember];
+    const unknown = "tls: failed to verify certificate: x509: certificate signed by unknown authority";
+    const said = (member: LabMember, line: string): number => member.log.split(line).length - 1;
+    const lines: readonly (readonly [LabMember, string])[] = [
+      [a, `"cannot reach peer","peer-url":"${urls[1]}","error":"${unknown}"`],
+      [b, `"cannot reach peer","peer-url":"${urls[0]}","error":"remote error: tls: unknown ca"`],
+      [a, `"rejected connection on peer endpoint","remote-addr":"${HOST}","error":"${unknown}"`],
+      [b, `"rejected connection on peer endpoint","remote-addr":"${HOST}","error":"tls: the client hung up `],
+    ];
+    for (const [member, line] of lines) await member.logged(line);
+    await a.wait("many dials to fail", () => {
+      const failures = members.map(({ running }) => {
+        if (running.kind !== "inside") return 0;
+        const { transport, machine, memberId } = running.server.member;
+        const other = machine.parts.cluster.list().find(({ id }) => id !== memberId);
+        return other === undefined ? 0 : (transport.stats(other.id)?.failures ?? 0);
+      });
+      return failures.every((count) => count > 20) ? true : undefined;
+    });
+    for (const [member, line] of lines) assert.equal(said(member, line), 1, line);
+  });
+});
+
+/** The status of a page over https, or "refused". */
+function page(port: number, pair: Certificate, path = "/version"): Promise<number | "refused"> {
+  return new Promise((resolve) => {
+    const asked = https.get({ host: HOST, port, path, ca: authority.ca, ...pair, agent: false }, (response) => {
+      response.resume();
+      resolve(response.statusCode ?? 0);
+    });
+    asked.on("error", () => resolve("refused"));
+  });
+}

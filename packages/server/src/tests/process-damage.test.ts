@@ -1,0 +1,97 @@
+// @ts-nocheck: a test needs no annotations.
+import assert from "node:assert/strict";
+import { execFileSync, spawnSync } from "node:child_process";
+import { chmodSync, chownSync } from "node:fs";
+import { describe, it } from "node:test";
+import { get, pairs, put } from "@quorate/fronts/testing";
+import { KVService } from "@quorate/proto";
+import { dataDir, findBackend } from "@quorate/storage";
+import { drawSeed, rerun } from "@quorate/testkit";
+import { isFailure, runCampaign } from "../testing/node-damage-campaign.ts";
+import { LabCluster } from "../testing/node-lab-cluster.ts";
+import { LabMember, SERVER_MAIN } from "../testing/node-lab-member.ts";
+
+const NOBODY = 65_534;
+const AS_NOBODY = ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups"];
+const isLinux = process.platform === "linux";
+const canChangeUser =
+  isLinux && spawnSync(AS_NOBODY[0], [...AS_NOBODY.slice(1), "test", "-r", SERVER_MAIN]).status === 0;
+const needsRoot = { skip: !canChangeUser && "needs root, setpriv and a checkout that others can read" };
+
+const limitedTo = (kib) => ["sh", "-c", `ulimit -v ${kib} && exec "$@"`, "sh"];
+
+/** A stopped member with one key, which starts under `wrapper` from now on. */
+async function stoppedMember(t, wrapper) {
+  const cluster = await LabCluster.start({ mode: "spawned", size: 1 });
+  const [first] = cluster.members;
+  const member = new LabMember(first.place, "spawned", [...wrapper, process.execPath, SERVER_MAIN]);
+  t.after(async () => {
+    if (member.isRunning) await member.kill();
+    await cluster.stop();
+  });
+  await first.client.ok(KVService.put, put("a", "1"));
+  await first.stop();
+  return { member, root: cluster.root, backend: findBackend(dataDir(member.place.dataDir)) };
+}
+
+async function assertRefused(member, flags, message) {
+  await member.start(flags);
+  assert.deepEqual(await member.ended(), { code: 1, signal: null });
+  assert.match(member.log, message);
+}
+
+async function assertServes(member, flags = []) {
+  await member.start(flags);
+  await member.ready();
+  await member.client.ok(KVService.put, put("b", "2"));
+  assert.deepEqual(pairs((await member.client.ok(KVService.range, get("a"))).kvs), ["a=1"]);
+}
+
+describe("server/process-damage", () => {
+  it("serves the right data or names the file and the remedy, whatever is damaged", async () => {
+    const seed = drawSeed();
+    const results = [];
+    const indexes = Array.from({ length: 16 }, (_, i) => i);
+    await runCampaign({ seed, indexes, jobs: 2, keepsDirectories: false, report: (result) => results.push(result) });
+    assert.deepEqual(results.filter(isFailure), [], rerun("process-damage", seed));
+    assert.equal(results.length, indexes.length);
+  });
+
+  it("names a limit on address space, and starts with a quota that fits", { skip: !isLinux }, async (t) => {
+    const { member } = await stoppedMember(t, limitedTo(6_000_000));
+    await assertRefused(member, [], /db\.lmdb cannot be opened.*ulimit -v.*--quota-backend-bytes/);
+    // Too little for the threads. With much less, Node 24 aborts before it has loaded the program.
+    const tight = new LabMember(member.place, "spawned", [...limitedTo(2_500_000), process.execPath, SERVER_MAIN]);
+    await assertRefused(tight, [], /limited to 2441 MiB/);
+    await assertServes(member, ["--quota-backend-bytes=100000000"]);
+  });
+
+  it("starts with a quota that is larger than the address space", async (t) => {
+    const { member } = await stoppedMember(t, []);
+    await assertServes(member, [`--quota-backend-bytes=${2 ** 50}`]);
+  });
+
+  it("names a backend or lock file that it may not write", needsRoot, async (t) => {
+    const { member, root, backend } = await stoppedMember(t, AS_NOBODY);
+    for (const [file, mode] of [
+      [`${backend}-lock`, 0o600],
+      [backend, 0o600],
+      [backend, 0o644],
+    ]) {
+      execFileSync("chown", ["-R", `${NOBODY}:${NOBODY}`, root]);
+      chownSync(file, 0, 0);
+      chmodSync(file, mode);
+      await assertRefused(member, [], new RegExp(`${file} cannot be opened.*chown.*\\s*$`));
+    }
+  });
+
+  it("opens a group-writable backend of another owner", needsRoot, async (t) => {
+    const { member, root, backend } = await stoppedMember(t, AS_NOBODY);
+    execFileSync("chown", ["-R", `${NOBODY}:${NOBODY}`, root]);
+    for (const file of [backend, `${backend}-lock`]) {
+      chownSync(file, 0, NOBODY);
+      chmodSync(file, 0o660);
+    }
+    await assertServes(member);
+  });
+});

@@ -1,0 +1,128 @@
+/** Members, gateway and proxy that know each other by name. The file runs itself again in namespaces with a name server and /etc files of its own. */
+import assert from "node:assert/strict";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { after, before, describe, it, type TestContext } from "node:test";
+import { LabClient, put } from "@quorate/fronts/testing";
+import { KVService } from "@quorate/proto";
+import { createCertificateAuthority, DnsServer, endWithTest, freePort, until } from "@quorate/testkit";
+import { LabCluster } from "../testing/node-lab-cluster.ts";
+import { LabMember, type LabMode, SERVER_MAIN, spawnMember } from "../testing/node-lab-member.ts";
+import { LabProxy } from "../testing/node-lab-proxy.ts";
+
+const INSIDE = "--inside-namespaces";
+const UNSHARE = "unshare";
+const NAMESPACES = ["--map-root-user", "--net", "--mount", "sh", "-ec"];
+const ETC = {
+  // All connections come from 127.0.0.1. Its first name matches one wildcard, and only aliases match the other.
+  hosts: "127.0.0.1 m1.peers.test\n127.0.0.2 m2.peers.test\n127.0.0.1 localhost m1.short m2.short\n",
+  "resolv.conf": "nameserver 127.0.0.1\nsearch other.test svc.test\noptions ndots:5 timeout:30\n",
+  "nsswitch.conf": "hosts: files dns\n",
+};
+
+if (process.argv.includes(INSIDE)) describe("by name", testByName);
+else {
+  const canIsolate = spawnSync(UNSHARE, [...NAMESPACES, "ip link set lo up"]).status === 0;
+  describe("server/process-dns", { skip: canIsolate ? false : "needs unshare and ip" }, () => {
+    it("resolves each name without delay by others, from DNS and from the hosts file", runInside);
+  });
+}
+
+async function runInside(t: TestContext): Promise<void> {
+  const cwd = temporaryDirectory(t);
+  for (const [name, content] of Object.entries(ETC)) writeFileSync(join(cwd, name), content);
+  const script = 'ip link set lo up; for f in *; do [ ! -e "/etc/$f" ] || mount --bind "$f" "/etc/$f"; done; exec "$@"';
+  const { NODE_TEST_CONTEXT: _, ...env } = process.env;
+  const child = spawn(UNSHARE, [...NAMESPACES, script, "sh", process.execPath, import.meta.filename, INSIDE], {
+    cwd,
+    env,
+  });
+  endWithTest(child);
+  const [out, err, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, "exit")]);
+  assert.equal(code, 0, out + err);
+}
+
+function testByName(): void {
+  let dns: DnsServer;
+  before(async () => {
+    dns = await DnsServer.start({}, 53);
+    for (const name of ["m1", "m2", "m3"]) dns.hosts.set(`${name}.etcd.svc.test`, "127.0.0.1");
+  });
+  after(() => dns.close());
+
+  it("regains the quorum after a restart while the name of a member that is down gets no answer", async (t) => {
+    const { members, start } = await startByName(t, "spawned", ["m1.etcd", "m2.etcd", "m3.etcd"]);
+    const [down, restarted] = members;
+    assert.ok(down !== undefined && restarted !== undefined);
+    // It is the first name in the certificate, too.
+    dns.silent.add("m1");
+    await down.kill();
+    await restarted.wait("the silent name is queried", () => dns.asked.at(-1)?.startsWith("m1.") || undefined);
+    await restarted.kill();
+    await start(restarted);
+    await restarted.ready();
+    await restarted.client.ok(KVService.put, put("a", "1"));
+  });
+
+  for (const domain of ["peers.test", "short"]) {
+    it(`accepts the peer certificate *.${domain} for names in the hosts file`, async (t) => {
+      const { members } = await startByName(t, "inside", [`m1.${domain}`, `m2.${domain}`], [`*.${domain}`]);
+      await members[0]?.client.ok(KVService.put, put("a", "1"));
+    });
+  }
+
+  it("serves through gateway and proxy while the names of other endpoints get no answer", async (t) => {
+    const cluster = await LabCluster.start({ mode: "inside", size: 1 });
+    t.after(() => cluster.stop());
+    dns.silent.add("gone");
+    const hosts = ["m2.etcd", "gone.a", "gone.b", "gone.c"];
+    const endpoints = `--endpoints=${hosts.map((host) => `${host}:${cluster.members[0]?.place.clientPort}`).join()}`;
+    const [port, log] = [await freePort(), join(cluster.root, "gateway.log")];
+    const flags = ["gateway", "start", endpoints, `--listen-addr=127.0.0.1:${port}`];
+    const gateway = spawnMember(flags, log, [process.execPath, SERVER_MAIN]);
+    t.after(() => gateway.child.kill("SIGKILL"));
+    const proxy = await LabProxy.start([endpoints], join(cluster.root, "proxy.log"));
+    t.after(() => proxy.stop());
+    await until(() => readFileSync(log, "utf8").includes("ready to proxy"), "the gateway serves");
+    for (const client of [new LabClient(port), proxy.client()]) {
+      await client.ok(KVService.put, put("a", "1"));
+      client.close();
+    }
+  });
+}
+
+/** A cluster with these hosts in its peer URLs, whose members share one peer certificate. */
+async function startByName(t: TestContext, mode: LabMode, hosts: readonly string[], certified = hosts) {
+  const members: LabMember[] = [];
+  t.after(() => Promise.all(members.filter((m) => m.isRunning).map((m) => (mode === "inside" ? m.stop() : m.kill()))));
+  const root = temporaryDirectory(t);
+  const authority = createCertificateAuthority("ca");
+  const files = { ...authority.issue("peer", { hosts: certified, ipv4: [] }), "trusted-ca": authority.ca };
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(root, name), content);
+  for (const name of hosts) {
+    const ports = { clientPort: await freePort(), peerPort: await freePort() };
+    members.push(new LabMember({ name, ...ports, dataDir: join(root, name) }, mode));
+  }
+  const urlOf = ({ place }: LabMember): string => `https://${place.name}:${place.peerPort}`;
+  const start = (member: LabMember): Promise<void> =>
+    member.start([
+      `--listen-peer-urls=https://0.0.0.0:${member.place.peerPort}`,
+      `--initial-advertise-peer-urls=${urlOf(member)}`,
+      `--initial-cluster=${members.map((one) => `${one.place.name}=${urlOf(one)}`).join()}`,
+      "--peer-client-cert-auth",
+      ...Object.keys(files).map((name) => `--peer-${name}-file=${join(root, name)}`),
+    ]);
+  await Promise.all(members.map(start));
+  await Promise.all(members.map((member) => member.ready()));
+  return { members, start };
+}
+
+function temporaryDirectory(t: TestContext): string {
+  const path = mkdtempSync(join(tmpdir(), "quorate-names-"));
+  t.after(() => rmSync(path, { recursive: true }));
+  return path;
+}

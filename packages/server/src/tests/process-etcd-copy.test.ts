@@ -1,0 +1,205 @@
+// @ts-nocheck: a test needs no annotations.
+/** `member/snap/db` is only a copy: whatever its state, a start and a restore end up with the member's data, or say what is missing. */
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { cpSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, describe, it } from "node:test";
+import { silentLogger } from "@quorate/base";
+import { getPrefix, pairs, put } from "@quorate/fronts/testing";
+import { KVService } from "@quorate/proto";
+import { dataDir, findBackend, readStoredLog } from "@quorate/storage";
+import { etcdBinary, freePort, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
+import { findEtcdBackend, importEtcdBackend } from "../bootstrap/node-etcd-data.ts";
+import { LabMember, type LabPlace, SERVER_MAIN } from "../testing/node-lab-member.ts";
+
+const ROOT = mkdtempSync(join(tmpdir(), "quorate-etcd-copy-"));
+after(() => rmSync(ROOT, { recursive: true, force: true }));
+
+const LAST = "the last value";
+/** A busy member makes its first copy after a minute. */
+const BEFORE_BUSY_COPY_MS = 45_000;
+const IMPORTED = /imported the backend of an etcd/;
+
+async function newPlace() {
+  const ports = { clientPort: await freePort(), peerPort: await freePort() };
+  return { name: "one", ...ports, dataDir: join(mkdtempSync(join(ROOT, "test-")), "one") };
+}
+
+async function serve(t, place, { mode = "inside", program, flags = [] } = {}) {
+  const member = new LabMember(place, mode, program);
+  await member.start([`--initial-cluster=one=${member.peerUrl}`, ...flags]);
+  t.after(() => (member.isRunning ? member.stop() : undefined));
+  await member.ready();
+  return member;
+}
+
+function copyIn(place) {
+  return join(place.dataDir, "member/snap/db");
+}
+
+async function contentOf({ client }) {
+  const { kvs, header } = await client.ok(KVService.range, getPrefix("/"));
+  return { revision: header.revision, pairs: pairs(kvs).map((pair) => `${pair.slice(0, 30)} ${pair.length}`) };
+}
+
+function snapshot(...argv) {
+  return new Promise((done) => {
+    execFile(process.execPath, [SERVER_MAIN, "snapshot", ...argv], (error, _, stderr) =>
+      done({ code: error?.code ?? 0, stderr }),
+    );
+  });
+}
+
+/** What the command said, and what a member then serves. */
+async function restore(t, file) {
+  const place = await newPlace();
+  const url = `http://127.0.0.1:${place.peerPort}`;
+  const cluster = ["--name=one", `--initial-cluster=one=${url}`, `--initial-advertise-peer-urls=${url}`];
+  const { code, stderr } = await snapshot(
+    "restore",
+    file,
+    "--skip-hash-check",
+    `--data-dir=${place.dataDir}`,
+    ...cluster,
+  );
+  if (code !== 0) return { stderr };
+  return { stderr, content: await contentOf(await serve(t, place)) };
+}
+
+function flipBit(file, text) {
+  const bytes = readFileSync(file);
+  assert.ok(bytes.includes(text));
+  for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at)) bytes[at] ^= 1;
+  writeFileSync(file, bytes);
+  const later = new Date(Date.now() + 3_600_000);
+  utimesSync(file, later, later);
+}
+
+describe("server/the copy for etcd", () => {
+  let original: LabPlace;
+  /** A directory in an earlier state, with one key. */
+  let early: LabPlace;
+  let content: object;
+
+  before(async () => {
+    original = await newPlace();
+    const member = new LabMember(original, "inside");
+    const start = async () => {
+      await member.start([`--initial-cluster=one=${member.peerUrl}`]);
+      await member.ready();
+    };
+    await start();
+    await member.client.ok(KVService.put, put("/first", "1"));
+    await member.stop();
+    early = await clone();
+    await start();
+    for (let i = 0; i < 4; i++) await member.client.ok(KVService.put, put(`/large/${i}`, "x".repeat(500_000)));
+    await member.client.ok(KVService.put, put("/last", LAST));
+    content = await contentOf(member);
+    await member.stop();
+  });
+
+  async function clone(...outdatedParts) {
+    const place = { ...original, dataDir: (await newPlace()).dataDir };
+    cpSync(original.dataDir, place.dataDir, { recursive: true });
+    for (const part of outdatedParts)
+      cpSync(join(early.dataDir, "member", part), join(place.dataDir, "member", part), { recursive: true });
+    return place;
+  }
+
+  it("is renewed when the member is idle, and restores with its age", async (t) => {
+    const place = await clone();
+    const member = await serve(t, place, { mode: "spawned" });
+    await member.client.ok(KVService.put, put("/idle", "then idle"));
+    const isCopied = () => readFileSync(copyIn(place)).includes("then idle") || undefined;
+    await waitUntil("the copy has the write", BEFORE_BUSY_COPY_MS, isCopied);
+    const written = await contentOf(member);
+    const live = await restore(t, copyIn(place));
+    assert.match(live.stderr, /is running: stop it, or use `etcdctl snapshot save`/);
+    await member.kill();
+    const lone = `${place.dataDir}.db`;
+    cpSync(copyIn(place), lone);
+    utimesSync(lone, 0, 0);
+    const { stderr, content: restored } = await restore(t, lone);
+    assert.deepEqual(restored, written);
+    assert.match(stderr, /one\.db is a copy from a data directory, written at 2\S+Z \(\d+ (seconds|minutes) ago\)/);
+  });
+
+  it("restores the backend and the WAL beside an outdated copy", async (t) => {
+    const place = await clone("snap/db", "backend");
+    const { stderr, content: restored } = await restore(t, copyIn(place));
+    assert.deepEqual(restored, content);
+    assert.match(stderr, /is only a copy: restoring from .*db\.lmdb and its WAL/);
+    const status = await snapshot("status", copyIn(place));
+    assert.equal(status.code, 0);
+    assert.match(status.stderr, /the member's data is in .*db\.lmdb.*\n.*written at/);
+  });
+
+  it("restores a member that has no copy, and says so if the WAL is missing too", async (t) => {
+    const place = await clone();
+    for (const part of ["snap/db", "wal"]) rmSync(join(place.dataDir, "member", part), { recursive: true });
+    const { stderr, content: restored } = await restore(t, copyIn(place));
+    assert.deepEqual(restored, content);
+    assert.match(stderr, /the newest writes may be missing, because the WAL cannot be used/);
+    assert.match((await snapshot("status", copyIn(place))).stderr, /db does not exist: the member's data is in/);
+  });
+
+  it("does not fall back to the copy unasked where the backend is damaged", async (t) => {
+    const place = await clone("snap/db");
+    flipBit(findBackend(dataDir(place.dataDir)), LAST);
+    const { stderr, content: restored } = await restore(t, copyIn(place));
+    assert.equal(restored, undefined);
+    assert.match(stderr, /Error: .*db\.lmdb.*; to restore from .* alone, copy it to another directory/);
+  });
+
+  it("never uses a damaged copy, however new its file time is", async (t) => {
+    const place = await clone();
+    flipBit(copyIn(place), LAST);
+    const lone = `${place.dataDir}.db`;
+    cpSync(copyIn(place), lone);
+    assert.match((await restore(t, lone)).stderr, /Error: .*one\.db is damaged: its checksum does not match/);
+    assert.deepEqual((await restore(t, copyIn(place))).content, content);
+    const member = await serve(t, place);
+    assert.deepEqual(await contentOf(member), content);
+    assert.doesNotMatch(member.log, IMPORTED);
+  });
+
+  describe("after etcd has continued", { skip: skipWithoutEtcd() }, () => {
+    async function continued(t) {
+      const place = await clone();
+      const etcd = await serve(t, place, { mode: "spawned", program: [etcdBinary()] });
+      await etcd.client.ok(KVService.put, put("/etcd", "written by etcd"));
+      const theirs = await contentOf(etcd);
+      await etcd.stop();
+      return { place, theirs };
+    }
+
+    it("imports its file, however old its file time is, and only once", async (t) => {
+      const { place, theirs } = await continued(t);
+      utimesSync(copyIn(place), 0, 0);
+      // A start that ends right after the import leaves backend and file at the same index.
+      const dir = dataDir(place.dataDir);
+      const found = findEtcdBackend(dir);
+      assert.ok(found !== undefined);
+      await importEtcdBackend(found, readStoredLog(dir), { dir, quotaBytes: 0, logger: silentLogger });
+      flipBit(copyIn(place), LAST);
+      const member = await serve(t, place);
+      assert.deepEqual(await contentOf(member), theirs);
+      assert.doesNotMatch(member.log, IMPORTED);
+    });
+
+    it("continues from the backend and the WAL if its file is broken", async (t) => {
+      const { place, theirs } = await continued(t);
+      // Keys out of order, which only the import notices.
+      const bytes = readFileSync(copyIn(place));
+      const key = Buffer.from([0, 0, 0, 0, 0, 0, 0, theirs.revision, 0x5f, 0, 0, 0, 0, 0, 0, 0, 0]);
+      for (let at = bytes.indexOf(key); at >= 0; at = bytes.indexOf(key, at)) bytes[at + 7] = 1;
+      writeFileSync(copyIn(place), bytes);
+      const member = await serve(t, place);
+      assert.deepEqual(await contentOf(member), theirs);
+      assert.match(member.log, /ignoring member\/snap\/db/);
+    });
+  });
+});

@@ -1,0 +1,194 @@
+// @ts-nocheck: a test needs no annotations.
+/** A member's directory is etcd's, too: either goes on where the other stopped. */
+import assert from "node:assert/strict";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, describe, it } from "node:test";
+import { put } from "@quorate/fronts/testing";
+import { decodeKeyValue, decodeUtf8, encodeUtf8, KVService } from "@quorate/proto";
+import { BboltImage, openFileSource } from "@quorate/storage";
+import { freePort } from "@quorate/testkit";
+import { STAMP_BYTES } from "../bootstrap/copy-stamp.ts";
+import { ETCD_RELEASES } from "../testing/node-etcd-releases.ts";
+import { filesIn } from "../testing/node-files-in.ts";
+import { LabMember } from "../testing/node-lab-member.ts";
+import { stateOf, writeSome } from "../testing/some-state.ts";
+
+// Removed after the tests' own hooks have ended the members, which write into it.
+const ROOT = mkdtempSync(join(tmpdir(), "quorate-in-place-"));
+after(() => rmSync(ROOT, { recursive: true, force: true }));
+
+describe("server, in place of etcd", () => {
+  async function lone() {
+    const root = mkdtempSync(join(ROOT, "test-"));
+    const ports = { clientPort: await freePort(), peerPort: await freePort() };
+    const place = { name: "one", ...ports, dataDir: join(root, "one") };
+    const member = new LabMember(place, "spawned");
+    const flags = [`--initial-cluster=one=${member.peerUrl}`, "--snapshot-count=10"];
+    return { member, place, flags, copy: join(root, "one/member/snap/db") };
+  }
+
+  async function write(client, from, to) {
+    for (let i = from; i < to; i++) await client.ok(KVService.put, put(`/k/${i}`, `${i}`));
+  }
+
+  it("keeps a copy in etcd's format of what it has committed", async () => {
+    const { member, flags, copy } = await lone();
+    await member.start(flags);
+    await member.ready();
+    await write(member.client, 0, 20);
+    const keysIn = () => {
+      if (!existsSync(copy)) return [];
+      const source = openFileSource(copy);
+      try {
+        const pairs = new BboltImage(source).bucket(encodeUtf8("key")).pairs();
+        return Array.from(pairs, ({ value }) => decodeUtf8(decodeKeyValue(value).key));
+      } finally {
+        source.close();
+      }
+    };
+    await member.wait("the copy has all keys", () => (keysIn().length === 20 ? true : undefined));
+    await member.kill();
+    assert.deepEqual(
+      keysIn(),
+      Array.from({ length: 20 }, (_, i) => `/k/${i}`),
+    );
+    // Nobody else was here: its own backend counts.
+    await member.start(flags);
+    await member.ready();
+    await member.stop();
+    assert.doesNotMatch(member.log, /importing the backend of an etcd/);
+  });
+
+  it("does not go on from what a later etcd has made of the directory", async () => {
+    const { member, place, flags, copy } = await lone();
+    await member.start([...flags, "--advertise-version=3.6.0"]);
+    await member.ready();
+    await member.wait("there is a copy of the agreed version", () =>
+      existsSync(copy) && readFileSync(copy).includes("3.6.0") ? true : undefined,
+    );
+    await member.stop();
+    rmSync(join(place.dataDir, "member/backend"), { recursive: true });
+    await member.start([...flags, "--advertise-version=3.5.30"]);
+    assert.notEqual((await member.ended()).code, 0);
+    assert.match(member.log, /incompatible with the cluster of .*member\/snap\/db, which speaks 3\.6\.0/);
+  });
+
+  for (const { minor, claim, program, skip } of ETCD_RELEASES) {
+    // With few entries there is no snapshot yet; with one, the log begins at it.
+    for (const count of ["10", "10000"]) {
+      it(`changes places with etcd ${minor}, also a killed one, with --snapshot-count=${count}`, {
+        skip,
+      }, async (t) => {
+        const { member: ours, place, flags } = await lone();
+        const theirs = new LabMember(place, "spawned", program);
+        const both = [flags[0], `--snapshot-count=${count}`];
+        let before = {};
+        for (const [turn, member] of [theirs, ours, theirs, ours, theirs].entries()) {
+          await member.start(member === ours ? [...both, `--advertise-version=${claim}`] : both);
+          t.after(() => (member.isRunning ? member.kill() : undefined));
+          await member.ready();
+          if (turn > 0) assert.deepEqual(await stateOf(member.client), before);
+          await writeSome(member.client, turn);
+          before = await stateOf(member.client);
+          // What a member of ours that was killed leaves for etcd may begin before the log: then it takes an export.
+          if (member === ours || turn === 0) await member.stop();
+          else await member.kill();
+        }
+        assert.match(ours.log, /imported the backend of an etcd/);
+      });
+    }
+  }
+
+  describe("a directory as etcd leaves it", () => {
+    /** A member of ours has stopped, and without its own backend the directory is etcd's. */
+    async function etcds(t, snapshotCount = 10_000) {
+      const { place, flags } = await lone();
+      const member = new LabMember(place, "inside");
+      t.after(() => (member.isRunning ? member.stop() : undefined));
+      const own = [flags[0], `--snapshot-count=${snapshotCount}`];
+      await member.start(own);
+      await member.ready();
+      await writeSome(member.client, 0);
+      const state = await stateOf(member.client);
+      await member.stop();
+      rmSync(join(place.dataDir, "member/backend"), { recursive: true });
+      const [wal, snap] = ["wal", "snap"].map((name) => join(place.dataDir, "member", name));
+      const segment = join(wal, readdirSync(wal)[0]);
+      return { place, member, own, state, segment, snap, db: join(snap, "db") };
+    }
+
+    async function goesOn({ member, own, state }) {
+      await member.start(own);
+      await member.ready();
+      assert.deepEqual(await stateOf(member.client), state);
+      await member.stop();
+    }
+
+    async function refuses({ place, member, own }, why) {
+      const before = filesIn(place.dataDir);
+      await assert.rejects(member.start(own), why);
+      assert.deepEqual(filesIn(place.dataDir), before);
+    }
+
+    it("goes on from a log alone, and from one without its snapshots", async (t) => {
+      const begun = await etcds(t);
+      writeFileSync(begun.db, "");
+      await goesOn(begun);
+      const bare = await etcds(t, 10);
+      for (const name of readdirSync(bare.snap).filter((file) => file.endsWith(".snap"))) rmSync(join(bare.snap, name));
+      await goesOn(bare);
+    });
+
+    it("refuses a backend of which the structure is damaged", async (t) => {
+      const data = await etcds(t);
+      const bytes = readFileSync(data.db).subarray(0, -STAMP_BYTES);
+      const whole = new Uint8Array(bytes);
+      // The id of a page behind the two that say where the others are.
+      bytes[2 * 4096] ^= 1;
+      writeFileSync(data.db, bytes);
+      await refuses(data, /member\/snap\/db cannot be imported: page 2: says it is page 3/);
+      writeFileSync(data.db, whole.subarray(0, 3 * 4096));
+      await refuses(
+        data,
+        /member\/snap\/db cannot be imported: .*; put back the file that belongs here, or remove this member/,
+      );
+      writeFileSync(data.db, whole);
+      await goesOn(data);
+    });
+
+    it("refuses a copy of ours with a flipped bit in a value", async (t) => {
+      const data = await etcds(t);
+      const bytes = readFileSync(data.db);
+      bytes[bytes.indexOf("0".repeat(100))] ^= 1;
+      writeFileSync(data.db, bytes);
+      await refuses(data, /member\/snap\/db cannot be imported: its checksum does not match/);
+    });
+
+    it("refuses a log that was cut before what the backend has", async (t) => {
+      const data = await etcds(t);
+      const log = readFileSync(data.segment);
+      const end = log.findLastIndex((byte) => byte !== 0);
+      truncateSync(data.segment, end >> 1);
+      await refuses(
+        data,
+        /db does not belong to the log beside it: it holds entry \d+, and the log ends at \d+; put back/,
+      );
+      writeFileSync(data.segment, log);
+      await goesOn(data);
+    });
+
+    it("refuses a backend that is older than the log, or another cluster's", async (t) => {
+      const data = await etcds(t, 10);
+      const other = await etcds(t, 10);
+      const own = readFileSync(data.db);
+      writeFileSync(data.db, readFileSync(other.db));
+      await refuses(data, /db does not belong to the log beside it: it is of another cluster/);
+      writeFileSync(data.db, "");
+      await refuses(data, /its log begins at index \d+, and neither the backend nor a received image reaches so far/);
+      writeFileSync(data.db, own);
+      await goesOn(data);
+    });
+  });
+});

@@ -1,0 +1,107 @@
+// @ts-nocheck: a test needs no annotations.
+/** A member of ours among three of etcd, for each version that is there: it claims what they speak, and takes part in everything. */
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { bytesFromLatin1 as ascii } from "@quorate/base";
+import { get, put, swap } from "@quorate/fronts/testing";
+import * as proto from "@quorate/proto";
+import { etcdBinary, request, skipWithoutEtcd } from "@quorate/testkit";
+import { LabCluster } from "../testing/node-lab-cluster.ts";
+
+const { AuthService, ClusterService, KVService, LeaseService, MaintenanceService } = proto;
+
+const { QUORATE_ETCD_36, QUORATE_ETCD_37 } = process.env;
+const missing = (name, version) => `no etcd ${version} here: set ${name} to its binary`;
+const VERSIONS = [
+  { minor: "3.5", claim: "3.5.30", binary: etcdBinary(), skip: skipWithoutEtcd() },
+  {
+    minor: "3.6",
+    claim: "3.6.14",
+    binary: QUORATE_ETCD_36,
+    skip: QUORATE_ETCD_36 === undefined && missing("QUORATE_ETCD_36", "3.6"),
+  },
+  {
+    minor: "3.7",
+    claim: "3.7.1",
+    binary: QUORATE_ETCD_37,
+    skip: QUORATE_ETCD_37 === undefined && missing("QUORATE_ETCD_37", "3.7"),
+  },
+];
+
+describe("server/process-mixed-versions", () => {
+  for (const { minor, claim, binary, skip } of VERSIONS) {
+    it(`is a full member beside those of etcd ${minor}`, { skip }, async (t) => {
+      // Members of etcd take nobody in before they have known each other for five seconds, unless they are told.
+      const flags = ["--strict-reconfig-check=false"];
+      const cluster = await LabCluster.start({ mode: "spawned", size: 3, flags, program: [binary] });
+      t.after(() => cluster.stop());
+      const theirs = cluster.members.slice();
+      const [first, second] = theirs;
+      const ours = await cluster.place();
+      const added = await first.client.ok(
+        ClusterService.memberAdd,
+        proto.newMemberAddRequest({ peerURLs: [ours.peerUrl] }),
+      );
+      await cluster.join(ours, theirs);
+      await ours.ready();
+
+      const versions = async () => {
+        const { etcdserver, etcdcluster } = JSON.parse((await request(ours.place.peerPort, "GET", "/version")).body);
+        const { version } = await ours.client.ok(MaintenanceService.status, proto.newStatusRequest());
+        return { etcdserver, etcdcluster, version };
+      };
+      const same = { etcdserver: claim, etcdcluster: `${minor}.0`, version: claim };
+      await ours.wait("it knows what the cluster speaks", async () =>
+        (await versions()).etcdcluster === same.etcdcluster ? true : undefined,
+      );
+      assert.deepEqual(await versions(), same);
+
+      const write = async (from, to) => {
+        const { ID } = await from.client.ok(LeaseService.leaseGrant, proto.newLeaseGrantRequest({ TTL: 600 }));
+        await from.client.ok(KVService.put, put("a", from.place.name, { lease: ID }));
+        const { succeeded } = await to.client.ok(KVService.txn, swap("a", from.place.name, to.place.name));
+        assert.ok(succeeded);
+        const renewals = to.client.stream(LeaseService.leaseKeepAlive);
+        renewals.call.write(proto.newLeaseKeepAliveRequest({ ID }));
+        const [renewed] = await renewals.until(1);
+        assert.equal(renewed.TTL, 600);
+        renewals.call.cancel();
+        const user = `${from.place.name}-${ID}`;
+        await from.client.ok(AuthService.userAdd, proto.newAuthUserAddRequest({ name: user, password: "p" }));
+        await to.client.ok(AuthService.roleAdd, proto.newAuthRoleAddRequest({ name: user }));
+        await from.client.ok(AuthService.userGrantRole, proto.newAuthUserGrantRoleRequest({ user, role: user }));
+        const { kvs } = await from.client.ok(KVService.range, get("a"));
+        assert.deepEqual(kvs[0].value, ascii(to.place.name));
+      };
+      const haveSameData = async () => {
+        const revision = (await ours.client.ok(KVService.range, get("a"))).header.revision;
+        const hashes = await Promise.all(
+          cluster.members.map(async ({ client }) => {
+            // A read that is up to date: the member has applied everything then.
+            await client.ok(KVService.range, get("a"));
+            return (await client.ok(MaintenanceService.hashKV, proto.newHashKVRequest({ revision }))).hash;
+          }),
+        );
+        assert.equal(new Set(hashes).size, 1, hashes.join());
+      };
+      await write(ours, first);
+      await write(second, ours);
+      await haveSameData();
+
+      const leader = await cluster.leader();
+      await leader.client.ok(MaintenanceService.moveLeader, { targetID: added.member.ID });
+      assert.equal(await cluster.leader(), ours);
+      await write(first, second);
+      await write(ours, first);
+      await haveSameData();
+
+      await ours.stop();
+      await ours.start(["--initial-cluster-state=existing", ...flags]);
+      await ours.ready();
+      assert.deepEqual(await versions(), same);
+      await write(ours, second);
+      await haveSameData();
+      for (const { log } of theirs) assert.doesNotMatch(log, /"level":"(?:panic|fatal)"|^panic:/m);
+    });
+  }
+});

@@ -1,0 +1,52 @@
+// @ts-nocheck: a test needs no annotations.
+/** More than a member can do at once: everybody is served in the end, and who asks for little does not wait for those who ask for much. */
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { get, LabClient, put } from "@quorate/fronts/testing";
+import { KVService } from "@quorate/proto";
+import { LabCluster } from "../testing/node-lab-cluster.ts";
+
+describe("server/process-overload", () => {
+  async function lone(t) {
+    const cluster = await LabCluster.start({ mode: "spawned", size: 1 });
+    t.after(() => cluster.stop());
+    const [member] = cluster.members;
+    await member.ready();
+    return () => {
+      const client = new LabClient(member.place.clientPort);
+      t.after(() => client.close());
+      return client;
+    };
+  }
+
+  it("answers twenty thousand puts that come at once", async (t) => {
+    const connect = await lone(t);
+    const client = connect();
+    // Before it is connected, the client itself lets few calls wait.
+    await client.ok(KVService.range, get("k"));
+    const calls = Array.from({ length: 20_000 }, (_, i) => client.call(KVService.put, put(`k${i % 100}`, "v")));
+    const failed = (await Promise.all(calls)).filter(({ response }) => response === undefined);
+    assert.deepEqual(failed, []);
+  });
+
+  it("writes a small value before many large ones that came first", async (t) => {
+    const connect = await lone(t);
+    const large = "v".repeat(500_000);
+    let written = 0;
+    let failed = 0;
+    const calls = Array.from({ length: 8 }, connect).flatMap((client, i) =>
+      Array.from({ length: 25 }, async () => {
+        const { response } = await client.call(KVService.put, put(`large/${i}`, large));
+        if (response === undefined) failed++;
+        else written++;
+      }),
+    );
+    // All of them are on their way then.
+    await Promise.race(calls);
+    await connect().ok(KVService.put, put("small", "v"));
+    assert.ok(written < 160, `${written} of 200 large values were written first`);
+    await Promise.all(calls);
+    assert.equal(failed, 0);
+    assert.equal((await connect().ok(KVService.range, get("small"))).count, 1);
+  });
+});

@@ -1,0 +1,106 @@
+/** What released versions stored opens in this one, whole: the keys, their history, the leases, and the cluster that they belong to. */
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, describe, it } from "node:test";
+import { get, getPrefix, put } from "@quorate/fronts/testing";
+import {
+  type KeyValue,
+  KVService,
+  LeaseService,
+  MaintenanceService,
+  newHashKVRequest,
+  newLeaseTimeToLiveRequest,
+} from "@quorate/proto";
+import { canListen, freePort, releasedVersions, skipWithoutReleased, unpackReleased } from "@quorate/testkit";
+import { LabMember } from "../testing/node-lab-member.ts";
+
+// Removed after the tests' own hooks have ended the members, which write into it.
+const ROOT = mkdtempSync(join(tmpdir(), "quorate-released-"));
+after(() => rmSync(ROOT, { recursive: true, force: true }));
+
+describe("server/released data", { skip: skipWithoutReleased() }, () => {
+  for (const version of releasedVersions("data")) {
+    it(`opens a member of ${version}`, async (t) => {
+      const folder = unpack(version);
+      const place = {
+        name: "one",
+        dataDir: join(folder, "one"),
+        clientPort: await freePort(),
+        peerPort: await freePort(),
+      };
+      const member = new LabMember(place, "spawned");
+      t.after(() => member.kill());
+      await member.start([`--initial-cluster=one=http://127.0.0.1:${place.peerPort}`]);
+      await member.ready();
+      await holdsAll(member, folder, "one");
+    });
+
+    it(`opens a cluster of three of ${version}, which goes on writing`, async (t) => {
+      const folder = unpack(version);
+      // Members find each other where they were: under the addresses that the cluster has stored.
+      const cluster = readFileSync(join(folder, "three.cluster"), "utf8").trim();
+      const ports = cluster.split(",").map((one) => Number(new URL(one.slice(one.indexOf("=") + 1)).port));
+      const free = await Promise.all(ports.map(canListen));
+      if (free.includes(false)) return t.skip(`one of the ports ${ports.join(", ")} of that cluster is taken`);
+      const members: LabMember[] = [];
+      t.after(() => Promise.all(members.map((member) => member.kill())));
+      for (const [i, peerPort] of ports.entries()) {
+        const name = `m${i + 1}`;
+        const member = new LabMember(
+          { name, dataDir: join(folder, name), clientPort: await freePort(), peerPort },
+          "spawned",
+        );
+        await member.start([`--initial-cluster=${cluster}`]);
+        members.push(member);
+      }
+      for (const member of members) await member.ready();
+      for (const member of members) await holdsAll(member, folder, "three");
+      await members[0]?.client.ok(KVService.put, put("/after", "the upgrade"));
+      for (const { client } of members) {
+        const { kvs } = await client.ok(KVService.range, get("/after"));
+        assert.equal(kvs.length, 1);
+      }
+    });
+  }
+});
+
+function unpack(version: string): string {
+  const root = mkdtempSync(join(ROOT, "test-"));
+  return unpackReleased("data", version, root);
+}
+
+/** What etcdctl printed of the member before it was stopped: NAME.keys.json, NAME.rev100.json, NAME.hash.json and NAME.lease. */
+async function holdsAll({ client }: LabMember, folder: string, name: string): Promise<void> {
+  const read = (file: string): string => readFileSync(join(folder, `${name}.${file}`), "utf8");
+  const now = await client.ok(KVService.range, getPrefix("/"));
+  assert.deepEqual(now.kvs.map(printed), JSON.parse(read("keys.json")).kvs);
+  const then = JSON.parse(read("rev100.json")).kvs;
+  const key = Buffer.from(then[0].key, "base64").toString();
+  const old = await client.ok(KVService.range, get(key, { revision: 100 }));
+  assert.deepEqual(old.kvs.map(printed), then);
+  const [{ HashKV: hash }] = JSON.parse(read("hash.json"));
+  const own = await client.ok(MaintenanceService.hashKV, newHashKVRequest({ revision: hash.header.revision }));
+  assert.deepEqual([own.hash, own.compactRevision], [hash.hash, hash.compact_revision]);
+  const lease = BigInt(`0x${read("lease").trim()}`);
+  const { TTL: ttl, keys } = await client.ok(
+    LeaseService.leaseTimeToLive,
+    newLeaseTimeToLiveRequest({ ID: lease, keys: true }),
+  );
+  assert.ok(ttl > 0, "the lease lives");
+  assert.ok(keys.length > 0, "the lease has its keys");
+}
+
+/** As etcdctl prints it: fields that are zero are left out. */
+function printed({ key, value, createRevision, modRevision, version, lease }: KeyValue): object {
+  const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
+  return {
+    key: text(key),
+    create_revision: createRevision,
+    mod_revision: modRevision,
+    version,
+    value: text(value),
+    ...(lease === 0n ? {} : { lease: Number(lease) }),
+  };
+}

@@ -1,0 +1,29 @@
+/** Public surface of telemetry: logging, metrics, tracing, and notifications to systemd. */
+export {
+  createLogger,
+  LOG_LEVELS,
+  type LogFields,
+  type LogLevel,
+  type LogOptions,
+  type StructuredLogger,
+} from "./log/logger.ts";
+export { type NodeLog, openLog } from "./log/node-log.ts";
+export { RateBound } from "./log/rate-bound.ts";
+export { RecentLines } from "./log/recent-lines.ts";
+export type { LogRotation } from "./log/rotation.ts";
+export { SlowLines } from "./log/slow-lines.ts";
+export { EXPOSITION_CONTENT_TYPE, Exposition } from "./metrics/exposition.ts";
+export { ALL_SERVICES, GrpcMetrics } from "./metrics/grpc-metrics.ts";
+export { Histogram } from "./metrics/histogram.ts";
+export { OperationTimes } from "./metrics/labelled.ts";
+export { Metrics, Operation, operationOf, type RequestKind } from "./metrics/metrics.ts";
+export { ProcessReader } from "./metrics/node-process-figures.ts";
+export { renderMetrics, writeProcessFamilies } from "./metrics/render.ts";
+export type { FeatureGate, MetricsSources, PeerFigures, ProcessFigures } from "./metrics/sources.ts";
+export { TurnClock } from "./metrics/turn-clock.ts";
+export { endBySignal } from "./process/node-end-by-signal.ts";
+export { tellSystemd } from "./process/node-systemd.ts";
+export { Progress } from "./process/progress.ts";
+export { SpanExporter } from "./tracing/node-span-exporter.ts";
+export { parseTraceparent, type Span } from "./tracing/spans.ts";
+export { Tracer } from "./tracing/tracer.ts";
