@@ -1,6 +1,6 @@
 /**
- * A server from its options: who it is, what it left, the member, the services, the ports, in the order in which they depend on each
- * other; and the way back. The one place where everything meets; every decision is made elsewhere.
+ * Starts a server from its configuration (identity, stored data, member, services, ports, in dependency order) and
+ * shuts it down again. This file only wires the parts together.
  */
 import { randomBytes } from "node:crypto";
 import { setTimeout as after } from "node:timers/promises";
@@ -41,41 +41,47 @@ import { TracedMember } from "./tracing/node-traced-member.ts";
 import { Tracing } from "./tracing/node-tracing.ts";
 import { TracedCalls } from "./tracing/traced-calls.ts";
 
-/** How a server ended. */
+/** Why a server exited. */
 export type ServerEnd =
   | { readonly kind: "stopped" }
   | { readonly kind: "removed" }
   | { readonly kind: "failed"; readonly error: unknown };
 
 export type RunningServer = {
-  /** Resolves once it serves clients: it knows a leader, and the cluster knows it. */
+  /** Resolves once the member knows a leader and has published its attributes, and so serves clients. */
   readonly ready: Promise<void>;
   readonly ended: Promise<ServerEnd>;
-  /** Stops gracefully: hands leadership over, lets calls finish, closes the disk. */
+  /** Stops gracefully: transfers leadership, lets open calls finish, closes the storage. */
   readonly stop: () => void;
-  /** Stops without waiting for calls or a successor, where nobody will go on with the cluster. */
+  /** Stops without waiting for calls or a new leader. For a cluster that is being discarded. */
   readonly abandon: () => void;
   readonly member: MemberServer;
 };
 
 export type ServerDeps = {
   readonly logger: StructuredLogger;
-  /** Told once it is known which version of etcd this member claims to be. */
+  /** Called once the etcd version that this member advertises is known. */
   readonly claimed?: (version: string) => void;
 };
 
-/** How a server leaves its clients and its cluster. `graceMs`: how long open calls may take to end. */
-type Farewell = { readonly handsOver: boolean; readonly graceMs: number };
+/** `graceMs` is how long open calls may take to finish. */
+type ShutdownOptions = { readonly transfersLeadership: boolean; readonly graceMs: number };
 
-/** How long open calls may take to end where nobody will answer them, or other members would. One that stops in good order waits as long as a request may take. */
+/**
+ * The grace period for open calls after a failure, or when other members can serve them. A graceful stop waits for the
+ * request timeout instead.
+ */
 const DRAIN_MS = 2_000;
-/** A host that does not take a connection by then is not there. */
-const NEIGHBOUR_CONNECT_MS = 500;
-const ABRUPT: Farewell = { handsOver: false, graceMs: DRAIN_MS };
-/** Late looks at the clock beyond this do not cost leases their time: three heartbeats. */
+/** A peer that does not accept a connection within this time counts as down. */
+const PEER_CONNECT_MS = 500;
+const ABRUPT: ShutdownOptions = { transfersLeadership: false, graceMs: DRAIN_MS };
+/** A pause of the process counts against lease TTLs for at most this many heartbeats. */
 const CLOCK_STEP_HEARTBEATS = 3;
 
-/** Starts a server: resolves once its ports listen. @throws StartError, StorageError: nothing is left running. */
+/**
+ * Resolves once the ports are listening.
+ * @throws StartError or StorageError, with nothing left running.
+ */
 export async function startServer(options: Config, deps: ServerDeps): Promise<RunningServer> {
   const recentLines = options.log.level === "debug" ? new RecentLines(deps.logger, Date.now) : undefined;
   const { logger } = recentLines ?? deps;
@@ -101,7 +107,7 @@ export async function startServer(options: Config, deps: ServerDeps): Promise<Ru
 type OpenDeps = {
   readonly dir: DataDir;
   readonly logger: StructuredLogger;
-  /** For its page, while the log has everything. */
+  /** Backs /debug/events. Only present at log level debug. */
   readonly recentLines: RecentLines | undefined;
   readonly peerClient: PeerClient;
   readonly lock: DataDirLock;
@@ -119,7 +125,7 @@ class QuorateServer implements RunningServer {
   readonly #turn = new Turn();
   readonly #router = new Router();
   readonly #passwords: NodePasswords;
-  /** What users have logged in with; undefined where tokens are signed. */
+  /** Issued simple tokens; undefined with JWT. */
   readonly #tokens: SimpleTokens | undefined;
   readonly #tracing: Tracing | undefined;
   readonly #ports: Ports;
@@ -134,7 +140,7 @@ class QuorateServer implements RunningServer {
   #resolveReady: () => void = () => {};
   #resolveEnded: (end: ServerEnd) => void = () => {};
   #isStopping = false;
-  /** What is left to do once everything is closed. */
+  /** Runs after everything is closed. */
   #undo: () => void = () => {};
 
   constructor(options: Config, deps: OpenDeps) {
@@ -162,7 +168,7 @@ class QuorateServer implements RunningServer {
     return this.#member;
   }
 
-  /** Opens everything, from the disk outwards. @throws what keeps it from starting, with nothing left open. */
+  /** Opens everything, storage first and ports last. On failure it closes what it opened and throws. */
   async open({ first, peers, version: planned }: StartPlan): Promise<void> {
     try {
       const opened = await this.#openMember(first);
@@ -183,7 +189,7 @@ class QuorateServer implements RunningServer {
       await this.#ports.listen(this.#member.transport, this.#health, { methods, hasProfiles, traces: this.#traces });
       this.#begin(this.#member, opened, peers);
     } catch (error) {
-      await this.#leave(ABRUPT);
+      await this.#drain(ABRUPT);
       await this.#close();
       throw error;
     }
@@ -195,11 +201,11 @@ class QuorateServer implements RunningServer {
   }
 
   stop(): void {
-    this.#end({ kind: "stopped" }, { handsOver: true, graceMs: this.member.limits.requestTimeoutMs });
+    this.#end({ kind: "stopped" }, { transfersLeadership: true, graceMs: this.member.limits.requestTimeoutMs });
   }
 
   abandon(): void {
-    this.#end({ kind: "stopped" }, { handsOver: false, graceMs: 0 });
+    this.#end({ kind: "stopped" }, { transfersLeadership: false, graceMs: 0 });
   }
 
   async #openMember(first: FirstStart | undefined): Promise<OpenedMember> {
@@ -240,22 +246,24 @@ class QuorateServer implements RunningServer {
     };
   }
 
-  /** What the members had agreed on is in the backend; who was stopped before that came there asks the others. @throws StartError `Incompatible` */
+  /**
+   * The cluster version is in the backend. A member that stopped before it was stored asks its peers.
+   * @throws StartError `Incompatible`
+   */
   async #claimIn({ state }: OpenedMember): Promise<string> {
     const { name, initialCluster, advertiseVersion } = this.#options;
     const others = [...initialCluster].filter(([other]) => other !== name);
-    const neighbours = others.map(([, urls]) => ({ peerUrls: textsOf(urls) }));
+    const peers = others.map(([, urls]) => ({ peerUrls: textsOf(urls) }));
     const version =
-      state.machine.parts.cluster.version ??
-      (await askSpokenVersion(this.#deps.peerClient, neighbours, NEIGHBOUR_CONNECT_MS));
+      state.machine.parts.cluster.version ?? (await askSpokenVersion(this.#deps.peerClient, peers, PEER_CONNECT_MS));
     const by = `the cluster of ${this.#deps.dir.root}`;
     return claimVersion(advertiseVersion, version === undefined ? undefined : { version, by });
   }
 
-  /** One that turns out to have started before leaves nothing of this start. */
+  /** If the peers show that this member has run before, the data that this start created is removed. */
   #newcomerOf(opened: OpenedMember, first: readonly ClusterMember[]): Newcomer | undefined {
     if (!isNewcomer(opened)) return undefined;
-    // What it tells of itself it tells when it has learned the cluster's version.
+    // A member publishes its attributes only after it has learned the cluster version.
     const isBlank = (): boolean => this.member.machine.parts.cluster.version === undefined;
     const onFault = (error: StartError): void => {
       this.#undo = () => undoFirstStart(this.#deps.dir);
@@ -293,7 +301,7 @@ class QuorateServer implements RunningServer {
       peerLimits: {
         readTimeoutMs: options.raftReadTimeoutMs,
         writeTimeoutMs: options.raftWriteTimeoutMs,
-        // A silent stream is told from a broken one by three heartbeats, as in etcd.
+        // As in etcd, three missed heartbeats distinguish a broken stream from an idle one.
         linkHeartbeatMs: options.raftReadTimeoutMs / 3,
       },
     };
@@ -305,7 +313,7 @@ class QuorateServer implements RunningServer {
       newcomer,
       afterStep: () => {
         this.#services?.afterStep();
-        // Answers leave with the turn that made them.
+        // Send responses in the turn that produced them.
         this.#turn.flush();
       },
       onLeadChanged: () => this.#leadChanged(),
@@ -319,8 +327,11 @@ class QuorateServer implements RunningServer {
       : new TracedMember(served, opened, deps, this.#tracing.tracer);
   }
 
-  /** Remembers calls for their page, where there is one. */
-  #remembering(observer: CallObserver, { clock, methods }: Pick<CallObserverDeps, "clock" | "methods">): CallObserver {
+  /** Records calls for /debug/requests, if that endpoint is enabled. */
+  #withCallTrace(
+    observer: CallObserver,
+    { clock, methods }: Pick<CallObserverDeps, "clock" | "methods">,
+  ): CallObserver {
     const { recentLines } = this.#deps;
     if (recentLines === undefined) return observer;
     const trace = new CallTrace({ nowMs: () => clock.now(), wallMs: Date.now, methods });
@@ -335,7 +346,10 @@ class QuorateServer implements RunningServer {
     const jitter = new Prng(randomBytes(SEED_BYTES).toString("hex"));
     const clock = new TurnClock(() => performance.now());
     const methods = (): Services["methods"] => services.methods;
-    const counting = this.#remembering(callObserver(metrics, { clock, slow: this.#slow, methods }), { clock, methods });
+    const counting = this.#withCallTrace(callObserver(metrics, { clock, slow: this.#slow, methods }), {
+      clock,
+      methods,
+    });
     const tracing = this.#tracing && new TracedCalls(this.#tracing.tracer, counting);
     const services: Services = new Services(this.#router, member, {
       observer: tracing ?? counting,
@@ -354,11 +368,11 @@ class QuorateServer implements RunningServer {
     this.#health = { server: handled, metrics, logger: this.#deps.logger };
   }
 
-  /** The member begins to tick; those who know it may call. */
+  /** Starts ticking and connects to the known peers. */
   #begin(member: MemberServer, opened: OpenedMember, first: readonly ClusterMember[]): void {
     member.start(this.#pastOf(opened, first).others.map(({ id, peerUrls }) => [id, peerUrls] as const));
     const isAlone = opened.start.confState.voters.length === 1 && opened.start.confState.voters[0] === opened.id;
-    // Nobody else could lead: there is nothing to wait for.
+    // The only voter need not wait for an election timeout.
     if (isAlone || (opened.isNew && first.length === 1)) member.host.push({ kind: "campaign" });
     const { electionTimeoutMs, logger } = { ...this.#options, ...this.#deps };
     this.#pollTimer = setInterval(() => this.#services?.pollLeader(), electionTimeoutMs);
@@ -407,10 +421,10 @@ class QuorateServer implements RunningServer {
     );
   }
 
-  #end(end: ServerEnd, farewell: Farewell = ABRUPT): void {
+  #end(end: ServerEnd, shutdown: ShutdownOptions = ABRUPT): void {
     if (this.#isStopping) return;
     this.#isStopping = true;
-    this.#leave(farewell)
+    this.#drain(shutdown)
       .then(() => this.#close())
       .then(
         () => this.#resolveEnded(end),
@@ -419,21 +433,21 @@ class QuorateServer implements RunningServer {
   }
 
   /**
-   * Takes no more calls at once. Streams end only after leadership is transferred, so that their clients find a leader at the next member.
-   * Other open calls finish.
+   * Refuses new calls at once and lets open ones finish. Streams end only after leadership is transferred, so that
+   * their clients find a leader at the next member.
    */
-  async #leave({ handsOver, graceMs }: Farewell): Promise<void> {
+  async #drain({ transfersLeadership, graceMs }: ShutdownOptions): Promise<void> {
     clearInterval(this.#readyTimer);
     this.#corruptionWatch?.stop();
     const closed = this.#ports.closeForClients(graceMs);
     // A member that fails during the transfer never reports its end.
-    if (handsOver) await Promise.race([this.#member?.handOver(), after(graceMs, undefined, { ref: false })]);
+    if (transfersLeadership) await Promise.race([this.#member?.handOver(), after(graceMs, undefined, { ref: false })]);
     clearInterval(this.#pollTimer);
     this.#services?.stop();
     await closed;
   }
 
-  /** From the outside in. Data that cannot be closed, because its directory is gone, keeps no port open. */
+  /** Releases the ports and the lock even if the storage fails to close, as when its directory is gone. */
   async #close(): Promise<void> {
     try {
       await this.#closeData();
@@ -456,7 +470,7 @@ class QuorateServer implements RunningServer {
   }
 }
 
-/** True once the work is done. */
+/** Returns a function that runs one step, and returns true once the work is done. */
 function stepsOf(work: Generator<void, unknown, void>): () => boolean {
   return () => work.next().done === true;
 }
@@ -466,5 +480,5 @@ const MEGABYTE = 1024 * 1024;
 const SEED_BYTES = 16;
 const JITTER_STEPS = 1_000;
 const READY_POLL_MS = 20;
-/** How often what is left of long leases is written to the log, where that is on. */
+/** How often the remaining TTL of long leases is checkpointed, if the feature gate is on. */
 const LEASE_CHECKPOINT_MS = 5 * 60_000;

@@ -1,6 +1,6 @@
 /**
- * The running member of a server: the host with files, sockets and a clock under it, and what services ask of the process around it. It decides
- * nothing that another member would have to agree with.
+ * A running member: the host on real files, sockets and clocks, and what the services need from the process. It makes
+ * no decision that other members must agree with.
  */
 import { randomInt } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -41,7 +41,7 @@ import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
 
 /** How long a peer may take to respond to a forwarded request or a request for its status. */
 const PEER_TIMEOUT_MS = 5_000;
-/** A removed member goes on this long, so that the others learn from it that its removal is committed (etcd: one second). */
+/** A removed member keeps running this long, so that its peers learn that the removal is committed (as in etcd). */
 const LINGER_AFTER_REMOVAL_MS = 1_000;
 /** The longest that slices of background work hold the event loop. */
 const SLICE_MS = 2;
@@ -51,7 +51,7 @@ export type MemberServerOptions = PeerLinksOptions & {
   readonly limits: ServiceLimits;
   readonly signedTokens: SignedTokens | undefined;
   readonly backend: BackendOptions;
-  /** Etcd's feature gate PriorityRequest: leases are revoked even where other requests find too many before them. */
+  /** etcd's feature gate PriorityRequest: lease revocations are accepted even when the proposal queue is full. */
   readonly priorityRequests: boolean;
   readonly initialElectionTickAdvance: boolean;
   readonly autoDefrag: boolean;
@@ -61,10 +61,10 @@ export type MemberServerOptions = PeerLinksOptions & {
 
 export type MemberServerDeps = Omit<PeerLinksDeps, "host"> & {
   readonly slow: SlowLines;
-  /** After each step. */
+  /** Called after each step of the member. */
   readonly afterStep: () => void;
   readonly onLeadChanged: () => void;
-  /** Sends clients to other members, until they are welcome again; resolves when their calls have ended. */
+  /** Redirects clients to other members until `welcomeClients`. Resolves when their open calls have ended. */
   readonly leaveClients: () => Promise<void>;
   readonly welcomeClients: () => void;
   readonly onFatal: (error: unknown) => void;
@@ -159,7 +159,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     );
   }
 
-  /** Begins to live: ticks, and peers that are known. */
+  /** Connects to the known peers and starts ticking. */
   start(peers: readonly (readonly [bigint, readonly string[]])[]): void {
     const { onLeadChanged, onRemoved, onFatal, afterStep } = this.#deps;
     for (const [id, urls] of peers) this.#links.addPeer(id, urls);
@@ -190,7 +190,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     }, member.tickMs);
   }
 
-  /** Once a peer answers, nobody is heard for longer than this process runs: an election need not wait a whole timeout (etcd: advanceTicks). */
+  /** Fast-forwards the election timer once a peer is reachable and no leader is known (etcd: advanceTicks). */
   async #advanceTicks(peers: readonly bigint[]): Promise<void> {
     const others = peers.filter((id) => id !== this.memberId);
     if (others.length === 0) return;
@@ -198,7 +198,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     if (this.raft.lead === 0n) this.host.push({ kind: "advanceTicks", ticks: this.#options.member.electionTicks - 1 });
   }
 
-  /** Stops for good: everyone who waits is told, peers are let go, the disk is closed. */
+  /** Fails all waiting requests, disconnects the peers and closes the storage. */
   async stop(): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;
@@ -214,7 +214,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     try {
       await this.#backends.desk.close();
     } finally {
-      // A log that waited for room has failed, and holds everything that anybody was promised.
+      // A WAL that was waiting for disk space fails to close, but it holds everything that was acknowledged.
       await this.storage.close().catch((error: unknown) => this.#endOnFullDisk(error));
     }
   }
@@ -253,7 +253,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     return this.#guard.isAway;
   }
 
-  /** When another member last passed on what its clients want. */
+  /** When a peer last forwarded a client's request. */
   get lastPassedOnMs(): number {
     return this.#links.lastPassedOnMs;
   }
@@ -305,7 +305,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     );
   }
 
-  /** Runs work in slices between turns until `step` says that it is done. */
+  /** Calls `step` until it returns true, yielding to the event loop between slices. */
   async slice(step: () => boolean): Promise<void> {
     for (;;) {
       const until = performance.now() + SLICE_MS;
@@ -315,7 +315,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     }
   }
 
-  /** The backend finished a commit. */
+  /** Called when the backend has finished a commit. */
   committed(): void {
     this.#backends.desk.committed();
   }
@@ -329,7 +329,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   }
 }
 
-/** The host over what this process has: the opened log and backend, the transport, and the event loop. */
+/** Builds the host on the opened WAL and backend, the transport and the event loop. */
 function partsOf(options: MemberServerOptions, opened: OpenedMember, deps: MemberServerDeps): Parts {
   const { metrics, slow, logger } = deps;
   const { storage, start, state } = opened;
