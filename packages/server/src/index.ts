@@ -26,10 +26,8 @@ export type { HandlerResponse as PageResponse } from "@quorate/http";
 export { nodeTimers } from "@quorate/http";
 export { newSha256, sha1 } from "@quorate/storage";
 export { claimVersion } from "./bootstrap/claim.ts";
-export { checkStamp, STAMP_BYTES } from "./bootstrap/copy-stamp.ts";
 export { planFirstStart } from "./bootstrap/node-cluster-plan.ts";
 export { UNFINISHED_EXPORT, UNFINISHED_RESTORE } from "./bootstrap/node-data-checks.ts";
-export { findEtcdBackend, readEtcdBackend, writeEtcdBackend } from "./bootstrap/node-etcd-data.ts";
 export type { ClusterFlags, ClusterPlan } from "./bootstrap/plan.ts";
 export { parseCommandLine } from "./config/command-line.ts";
 export type { Environment } from "./config/environment.ts";
@@ -48,5 +46,7 @@ export {
   startCluster,
   startMember,
 } from "./embed.ts";
+export { checkStamp, STAMP_BYTES } from "./etcd-backend/copy-stamp.ts";
+export { findEtcdBackend, readEtcdBackend, writeEtcdBackend } from "./etcd-backend/node-etcd-data.ts";
 export { positionOf } from "./member/image-position.ts";
 export { type RunningServer, type ServerDeps, type ServerEnd, startServer } from "./node-server.ts";

@@ -1,7 +1,9 @@
 /** Public surface of tls: who gets in at a port, whom a client trusts, and how names are resolved. Start at node-door.ts and node-context.ts. */
-export { CauseMemory } from "./cause-memory.ts";
+
 export { type CertificateNames, canonicalAddress, commonNameOf, parseSubjectAltName } from "./certificate-names.ts";
 export * as der from "./der.ts";
+export { CauseMemory } from "./log-deduplicator.ts";
+export { Door, type DoorOptions, guardHttp } from "./node-acceptor.ts";
 export {
   type EcPair,
   type Holder,
@@ -19,7 +21,6 @@ export {
   handshakeOf,
 } from "./node-context.ts";
 export { descriptorBudget } from "./node-descriptors.ts";
-export { Door, type DoorOptions, guardHttp } from "./node-door.ts";
 export type { HandshakeOptions } from "./node-handshake.ts";
 export { certificatesFault, type KeyPair, readKeyPair } from "./node-key-pair.ts";
 export { RenewedFiles } from "./node-renewed-files.ts";

@@ -15,7 +15,7 @@ import {
   LOCK_NAME,
   SEGMENT_SIZE_BYTES,
 } from "@quorate/storage";
-import { type EtcdBackend, findEtcdBackend } from "./node-etcd-data.ts";
+import { type EtcdBackend, findEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
 
 /** A new member begins with a segment of the log. */
 const NEW_MEMBER_BYTES = SEGMENT_SIZE_BYTES;

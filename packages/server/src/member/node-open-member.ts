@@ -32,7 +32,12 @@ import {
 } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { forceNewCluster } from "../bootstrap/force-new-cluster.ts";
-import { type EtcdBackend, findEtcdBackend, importEtcdBackend, readEtcdBackend } from "../bootstrap/node-etcd-data.ts";
+import {
+  type EtcdBackend,
+  findEtcdBackend,
+  importEtcdBackend,
+  readEtcdBackend,
+} from "../etcd-backend/node-etcd-data.ts";
 import { positionOf } from "./image-position.ts";
 import { loadCheckpoint } from "./node-index-checkpoints.ts";
 

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { createDialer, DEFAULT_LIMITS, type Dialer, type TlsOptions } from "@quorate/rafthttp";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { descriptorBudget } from "@quorate/tls";
-import { ConcurrencyLimit } from "./node-concurrency-limit.ts";
+import { ConcurrencyLimit } from "./concurrency-limit.ts";
 
 /** The largest answer that is read: a list of members, a lease with its keys. */
 const MAX_ANSWER_BYTES = 16 * 1024 * 1024;

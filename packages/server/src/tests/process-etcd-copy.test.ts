@@ -11,7 +11,7 @@ import { getPrefix, pairs, put } from "@quorate/fronts/testing";
 import { KVService } from "@quorate/proto";
 import { dataDir, findBackend, readStoredLog } from "@quorate/storage";
 import { etcdBinary, freePort, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
-import { findEtcdBackend, importEtcdBackend } from "../bootstrap/node-etcd-data.ts";
+import { findEtcdBackend, importEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
 import { LabMember, type LabPlace, SERVER_MAIN } from "../testing/node-lab-member.ts";
 
 const ROOT = mkdtempSync(join(tmpdir(), "quorate-etcd-copy-"));

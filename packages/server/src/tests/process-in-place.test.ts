@@ -9,7 +9,7 @@ import { put } from "@quorate/fronts/testing";
 import { decodeKeyValue, decodeUtf8, encodeUtf8, KVService } from "@quorate/proto";
 import { BboltImage, openFileSource } from "@quorate/storage";
 import { freePort } from "@quorate/testkit";
-import { STAMP_BYTES } from "../bootstrap/copy-stamp.ts";
+import { STAMP_BYTES } from "../etcd-backend/copy-stamp.ts";
 import { ETCD_RELEASES } from "../testing/node-etcd-releases.ts";
 import { filesIn } from "../testing/node-files-in.ts";
 import { LabMember } from "../testing/node-lab-member.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { BackendDesk, type DeskBackend, StoppedError } from "./backend-desk.ts";
+import { BackendDesk, type DeskBackend, StoppedError } from "./backend-maintenance.ts";
 import type { ImageExport } from "./image-protocol.ts";
 
-describe("storage/backend/backend-desk", () => {
+describe("storage/backend/backend-maintenance", () => {
   it("answers who waits for a commit out of the backend that was put in place meanwhile", async () => {
     const [old, next] = [new Bench("old", 5), new Bench("next", 100)];
     const desk = new BackendDesk<DeskBackend>(old);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { CopySchedule } from "./etcd-copy-schedule.ts";
+import { CopySchedule } from "./copy-schedule.ts";
 
 const MIB = 1024 * 1024;
 const HOUR_MS = 3_600_000;
@@ -23,7 +23,7 @@ function copiesOf(bytes: number, everyMs: number): number[] {
   return copies;
 }
 
-describe("server/member/etcd-copy-schedule", () => {
+describe("server/etcd-backend/copy-schedule", () => {
   it("follows a small database twice a second", () => {
     assert.deepEqual(copiesOf(MIB, 100).slice(0, 3), [0, 500, 1_000]);
   });

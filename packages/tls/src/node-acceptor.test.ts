@@ -45,7 +45,7 @@ async function hear(t: TestContext, port: number, options: tls.ConnectionOptions
   });
 }
 
-describe("tls/node-door, certificates", () => {
+describe("tls/node-acceptor, certificates", () => {
   const past = Date.now() - 60_000;
   const cases: readonly (readonly [string, Partial<Certificate>, RegExp, RegExp, RegExp])[] = [
     ["none", {}, /alert certificate required/, /alert handshake failure/, /client didn't provide a certificate/],
@@ -130,7 +130,7 @@ describe("tls/node-door, certificates", () => {
   });
 });
 
-describe("tls/node-door, room", () => {
+describe("tls/node-acceptor, room", () => {
   it("lets those go that have shown nothing, oldest first, and keeps the others", async (t) => {
     const { port } = await start(t, { maxConnections: 4 });
     const proven = tls.connect({ port, ...client(authority.issue("x")) });

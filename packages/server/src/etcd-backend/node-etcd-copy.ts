@@ -6,8 +6,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "@quorate/base";
 import { type DataDir, exportImage, type LmdbBackend } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { removeEtcdBackend, writeEtcdBackend } from "../bootstrap/node-etcd-data.ts";
-import { CopySchedule, SMALL_COPY_BYTES } from "./etcd-copy-schedule.ts";
+import { CopySchedule, SMALL_COPY_BYTES } from "./copy-schedule.ts";
+import { removeEtcdBackend, writeEtcdBackend } from "./node-etcd-data.ts";
 
 /** A larger copy would occupy the disk for seconds, and double the space needed. */
 const MAX_BYTES = 256 * 1024 * 1024;

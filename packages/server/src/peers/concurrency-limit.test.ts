@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { ConcurrencyLimit } from "./node-concurrency-limit.ts";
+import { ConcurrencyLimit } from "./concurrency-limit.ts";
 
 const LONG_MS = 60_000;
 
-describe("server/peers/node-concurrency-limit", () => {
+describe("server/peers/concurrency-limit", () => {
   it("runs waiting tasks in order, also after a failure, and drops those that are too many or too late", async () => {
     const limit = new ConcurrencyLimit(1, 2);
     const ran: string[] = [];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { CauseMemory } from "./index.ts";
 
-describe("tls/cause-memory", () => {
+describe("tls/log-deduplicator", () => {
   it("takes a cause for news once, until it changes, is mended, or was away for a minute", () => {
     const memory = new CauseMemory();
     assert.equal(memory.isNews("a", "expired", 0), true);

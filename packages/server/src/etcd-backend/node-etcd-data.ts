@@ -24,9 +24,9 @@ import {
   readStoredLog,
 } from "@quorate/storage";
 import { Progress, type StructuredLogger } from "@quorate/telemetry";
+import { votersInLog } from "../bootstrap/log-voters.ts";
 import { positionOf } from "../member/image-position.ts";
 import { checkStamp, encodeStamp } from "./copy-stamp.ts";
-import { votersInLog } from "./log-voters.ts";
 
 const ETCD_BACKEND_NAME = "db";
 /** Beside a backend that was imported: the bbolt transaction id of its source, in decimal. */
