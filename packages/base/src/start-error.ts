@@ -1,20 +1,20 @@
-/** Why a server does not start, or ends: one error class whose message is a sentence for the person at the command line. */
+/** Why a member fails to start or must exit. The message is written for the operator. */
 import { CodedError } from "./errors.ts";
 
 export type StartErrorCode =
   /** The flags do not describe a cluster that this member is part of. */
   | "BadCluster"
-  /** The other members could not be asked, or their answers do not fit. */
+  /** The other members are unreachable, or their responses contradict the flags. */
   | "JoinFailed"
-  /** The data directory holds something else, or not enough. */
+  /** The data directory is incomplete, or holds something else. */
   | "BadData"
   | "ListenFailed"
   /** A certificate or key cannot be used. */
   | "BadTls"
-  /** The cluster speaks a version that this member does not. */
+  /** This member does not support the cluster's version. */
   | "Incompatible"
   | "DiskFull"
-  /** This member promised more to others than its disk remembers. */
+  /** This member's log lacks entries that it has acknowledged to its peers. */
   | "Forgetful"
   /** This member was removed from the cluster before. */
   | "Removed";

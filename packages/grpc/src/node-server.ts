@@ -5,7 +5,7 @@
 import type { Server as Http1Server } from "node:http";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { TLSSocket, type TlsOptions } from "node:tls";
-import { Door, type HandshakeOptions, handshakeOf } from "@quorate/tls";
+import { Acceptor, type HandshakeOptions, handshakeOf } from "@quorate/tls";
 import type { Exchange } from "./exchange.ts";
 import type { HttpHandler } from "./http-exchange.ts";
 import type { HttpStreams } from "./http-stream.ts";
@@ -69,7 +69,7 @@ export class GrpcServer {
   readonly #links = new Set<ServerLink>();
   /** Every socket, whatever it speaks. */
   readonly #sockets = new Set<Socket>();
-  readonly #door: Door;
+  readonly #acceptor: Acceptor;
   #ticker: NodeJS.Timeout | undefined;
   #closing = false;
   #isSuspended = false;
@@ -80,7 +80,7 @@ export class GrpcServer {
     this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.#turn = options.turn ?? new Turn();
     const { tls, plain, maxConnections = DEFAULT_MAX_CONNECTIONS, maxHandshakes = DEFAULT_MAX_HANDSHAKES } = options;
-    this.#door = new Door({
+    this.#acceptor = new Acceptor({
       maxConnections,
       maxNewcomers: maxHandshakes,
       handshakeTimeoutMs: this.#limits.handshakeTimeoutMs,
@@ -118,7 +118,7 @@ export class GrpcServer {
   serve(socket: Socket): void {
     this.#ticker ??= setInterval(() => this.#tick(), this.#options.tickMs ?? DEFAULT_TICK_MS).unref();
     this.#own(socket);
-    this.#door.receive(socket, (ready) => this.#sniff(ready));
+    this.#acceptor.receive(socket, (ready) => this.#sniff(ready));
   }
 
   /** Closes HTTP/2 connections, open calls within `graceMs`, and takes none until `resume`: clients go elsewhere. HTTP/1.1 is served on. */
@@ -140,7 +140,7 @@ export class GrpcServer {
     this.#closing = true;
     this.#server.close();
     this.#options.http1?.close();
-    this.#door.close();
+    this.#acceptor.close();
     for (const { core } of this.#links) core.connection.drain();
     return new Promise((resolve) => {
       const timer = setTimeout(() => this.#destroyAll(), graceMs);
@@ -180,7 +180,7 @@ export class GrpcServer {
       const isHttp2 = isAgreed || seen.compare(PREFACE, 0, length, 0, length) === 0;
       if (isHttp2 && !isAgreed && length < PREFACE.length) return;
       settle();
-      this.#door.prove(socket);
+      this.#acceptor.prove(socket);
       if (isHttp2) return this.#speakHttp2(socket, seen);
       socket.pause();
       socket.unshift(seen);

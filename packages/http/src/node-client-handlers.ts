@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type RequestListener, type Server, 
 import type { TlsOptions } from "node:tls";
 import { fail } from "@quorate/base";
 import type { HttpHandler, HttpStreams, Metadata } from "@quorate/grpc";
-import { type DoorOptions, guardHttp, type HandshakeOptions, handshakeOf } from "@quorate/tls";
+import { type AcceptorOptions, guardHttp, type HandshakeOptions, handshakeOf } from "@quorate/tls";
 import {
   badRequest,
   type Handler,
@@ -40,7 +40,7 @@ const LIMITS = {
 };
 
 /** What a port of handlers does besides; tests lower the bounds. */
-export type HandlerBounds = Partial<Pick<DoorOptions, "maxConnections" | "plain" | "onRefused">> & {
+export type HandlerBounds = Partial<Pick<AcceptorOptions, "maxConnections" | "plain" | "onRefused">> & {
   /** How long a body may take to arrive. */
   readonly bodyTimeoutMs?: number;
   /** What the handler leaves to others. */
@@ -101,7 +101,7 @@ function newServer(handler: Handler, isSecure: boolean, bounds: HandlerBounds): 
     const head = isValid ? headOf(request, traits) : undefined;
     request.url = url;
     if (head === undefined || !streams.mayUpgrade(head)) return false;
-    // The door lets those stay who ask for something, and hears of requests alone.
+    // The acceptor keeps connections that send a request, and is only notified of requests.
     upgraded.add(request);
     server.emit("request", request, new ServerResponse(request));
     serveWebSocket((answer) => streams.serve({ ...head, isWebSocket: true }, answer), upgrade, maxMessageBytes);

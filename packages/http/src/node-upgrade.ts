@@ -14,7 +14,7 @@ const OFFERS: ReadonlySet<string> = new Set(["upgrade", "connection", "http2-set
 const PIPELINE_TIMEOUT_MS = 10_000;
 
 /**
- * Takes upgrades on `server`, which has no door yet: its listeners get back the connections that are none.
+ * Takes upgrades on `server`, which has no acceptor yet: its listeners get back the connections that are none.
  * @param take returns false where it wants nothing of the connection.
  */
 export function takeUpgrades(server: Server, take: (upgraded: Upgraded) => boolean): void {

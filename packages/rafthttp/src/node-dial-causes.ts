@@ -1,6 +1,6 @@
 /** Hears why peers do not answer, and passes each cause on once, not at every heartbeat. */
 import type { ClientRequest } from "node:http";
-import { CauseMemory, tlsReason } from "@quorate/tls";
+import { LogDeduplicator, tlsReason } from "@quorate/tls";
 
 /** @param url a peer URL. */
 export type OnUnreachable = (url: string, why: string) => void;
@@ -14,7 +14,7 @@ const OURS: ReadonlySet<string> = new Set(["ECONNRESET", "ABORT_ERR"]);
 
 export class DialCauses {
   readonly #onUnreachable: OnUnreachable;
-  readonly #memory = new CauseMemory();
+  readonly #memory = new LogDeduplicator();
   /** Failures in a row that said nothing, by peer. */
   readonly #unclear = new Map<string, number>();
 

@@ -1,7 +1,7 @@
 /** The server on a peer URL: HTTP/1.1, with or without TLS, every timeout and bound set on purpose. */
 import * as http from "node:http";
 import type { Socket } from "node:net";
-import { type DoorOptions, guardHttp, type HandshakeOptions, handshakeOf } from "@quorate/tls";
+import { type AcceptorOptions, guardHttp, type HandshakeOptions, handshakeOf } from "@quorate/tls";
 import { checkPeerNames } from "./node-peer-names.ts";
 import type { TlsOptions } from "./tls-options.ts";
 
@@ -16,7 +16,7 @@ const BOUNDS = { maxConnections: MAX_CONNECTIONS - 1, maxNewcomers: MAX_CONNECTI
 export type OnRefusedPeer = (remoteAddress: string, why: string) => void;
 
 /** What tests lower. */
-export type PeerServerBounds = Partial<Pick<DoorOptions, "maxConnections" | "maxNewcomers" | "handshakeTimeoutMs">>;
+export type PeerServerBounds = Partial<Pick<AcceptorOptions, "maxConnections" | "maxNewcomers" | "handshakeTimeoutMs">>;
 
 /** A server for the peer paths, not listening yet. Streams and snapshots last: there is no limit on a request's time as a whole. */
 export function createPeerServer(

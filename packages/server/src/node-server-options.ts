@@ -1,4 +1,4 @@
-/** What the parts of a server are given, from its configuration. */
+/** Derives the options of a server's components from its configuration. */
 import { randomBytes } from "node:crypto";
 import { Prng } from "@quorate/base";
 import { type MemberUrl, textsOf } from "@quorate/flags";
@@ -11,7 +11,7 @@ import type { Config } from "./config/config.ts";
 import { processLimitBytes } from "./member/node-memory.ts";
 
 const SEED_BYTES = 16;
-/** The most of its memory that a leader spends on entries for a lagging follower. */
+/** The largest share of its memory that a leader spends on entries for a lagging follower. */
 const LOG_MEMORY_SHARE = 0.25;
 
 function autoCompactionOf({ autoCompaction }: Config): MemberOptions["autoCompaction"] {

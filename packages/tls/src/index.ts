@@ -1,9 +1,12 @@
-/** Public surface of tls: who gets in at a port, whom a client trusts, and how names are resolved. Start at node-door.ts and node-context.ts. */
+/**
+ * Public surface of tls: which connections a port accepts, which servers a client trusts, and name resolution. Start at
+ * node-acceptor.ts and node-context.ts.
+ */
 
 export { type CertificateNames, canonicalAddress, commonNameOf, parseSubjectAltName } from "./certificate-names.ts";
 export * as der from "./der.ts";
-export { CauseMemory } from "./log-deduplicator.ts";
-export { Door, type DoorOptions, guardHttp } from "./node-acceptor.ts";
+export { LogDeduplicator } from "./log-deduplicator.ts";
+export { Acceptor, type AcceptorOptions, guardHttp } from "./node-acceptor.ts";
 export {
   type EcPair,
   type Holder,

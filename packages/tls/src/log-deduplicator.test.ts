@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { CauseMemory } from "./index.ts";
+import { LogDeduplicator } from "./index.ts";
 
 describe("tls/log-deduplicator", () => {
   it("takes a cause for news once, until it changes, is mended, or was away for a minute", () => {
-    const memory = new CauseMemory();
+    const memory = new LogDeduplicator();
     assert.equal(memory.isNews("a", "expired", 0), true);
     for (let nowMs = 0; nowMs < 200_000; nowMs += 50_000) assert.equal(memory.isNews("a", "expired", nowMs), false);
     assert.equal(memory.isNews("a", "unknown", 150_000), true);
@@ -16,7 +16,7 @@ describe("tls/log-deduplicator", () => {
   });
 
   it("remembers a bounded number of them", () => {
-    const memory = new CauseMemory();
+    const memory = new LogDeduplicator();
     for (let n = 0; n < 1_000; n++) memory.isNews(`peer ${n}`, "away", 0);
     assert.equal(memory.knows("peer 0", 0), false);
     assert.equal(memory.isNews("peer 999", "away", 0), false);

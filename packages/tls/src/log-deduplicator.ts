@@ -1,14 +1,14 @@
-/** Remembers what was said about whom, so that a cause that stays is told once and not at every attempt, and a new one at once. */
+/** Suppresses repeated log lines: a persistent cause is logged once per peer, and a new one at once. */
 
-/** A cause that was not seen for so long is news again. */
+/** A cause that has not occurred for this long is logged again. */
 const FORGET_MS = 60_000;
-/** Causes that are remembered; of more the oldest are forgotten. */
+/** Beyond this, the oldest causes are dropped. */
 const MAX_CAUSES = 256;
 
-export class CauseMemory {
+export class LogDeduplicator {
   readonly #seen = new Map<string, { readonly who: string; atMs: number }>();
 
-  /** Whether this has to be said. */
+  /** Records the cause, and returns whether it should be logged. */
   isNews(who: string, cause: string, nowMs: number): boolean {
     const key = `${who} ${cause}`;
     const known = this.#seen.get(key);
@@ -20,12 +20,12 @@ export class CauseMemory {
     return isNews;
   }
 
-  /** Whether anything was said of them lately. */
+  /** Whether any cause was recorded for this peer recently. */
   knows(who: string, nowMs: number): boolean {
     return [...this.#seen.values()].some((seen) => seen.who === who && nowMs - seen.atMs <= FORGET_MS);
   }
 
-  /** All is well with them: whatever comes next is news. */
+  /** Resets log suppression for this peer. */
   forget(who: string): void {
     for (const [key, seen] of this.#seen) if (seen.who === who) this.#seen.delete(key);
   }

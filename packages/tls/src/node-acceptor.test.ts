@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer as createNetServer, type Socket
 import { describe, it, type TestContext } from "node:test";
 import * as tls from "node:tls";
 import { type Certificate, createCertificateAuthority, until } from "@quorate/testkit";
-import { Door, type DoorOptions, guardHttp, handshakeOf } from "./index.ts";
+import { Acceptor, type AcceptorOptions, guardHttp, handshakeOf } from "./index.ts";
 
 const HOST = "127.0.0.1";
 const BOUNDS = { maxConnections: 100, maxNewcomers: 100, handshakeTimeoutMs: 60_000 };
@@ -16,12 +16,12 @@ const LOOPBACK = { hosts: [], ipv4: [HOST] };
 const client = (pair: Partial<Certificate>): tls.ConnectionOptions => ({ ...pair, ca: authority.ca, host: HOST });
 
 /** A port that says "hello" to whoever is let in. */
-async function start(t: TestContext, options: Partial<DoorOptions> = {}, settings: tls.TlsOptions = {}) {
+async function start(t: TestContext, options: Partial<AcceptorOptions> = {}, settings: tls.TlsOptions = {}) {
   const refused: string[] = [];
   const secure = handshakeOf({ ...SERVER, ca: authority.ca, requestCert: true, ...settings }, ["x"]);
   const onRefused = (_remote: string, why: string): void => void refused.push(why);
-  const door = new Door({ ...BOUNDS, secure, onRefused, ...options });
-  const server = createNetServer((raw) => door.receive(raw, (socket) => void socket.write("hello")));
+  const acceptor = new Acceptor({ ...BOUNDS, secure, onRefused, ...options });
+  const server = createNetServer((raw) => acceptor.receive(raw, (socket) => void socket.write("hello")));
   server.listen(0, HOST);
   await once(server, "listening");
   const sockets: Socket[] = [];
@@ -30,7 +30,7 @@ async function start(t: TestContext, options: Partial<DoorOptions> = {}, setting
     for (const socket of sockets) socket.destroy();
     server.close();
   });
-  return { port: (server.address() as AddressInfo).port, refused, door };
+  return { port: (server.address() as AddressInfo).port, refused, acceptor };
 }
 
 /** What a client hears: the first octets, the alert, or "end". */

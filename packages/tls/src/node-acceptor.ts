@@ -1,6 +1,6 @@
 /**
- * A port's door: takes every connection that was accepted through what has to happen before anybody speaks on it, within bounds. It does not
- * know what is spoken inside.
+ * Admits the connections of a port: applies the connection limits and performs the TLS handshake. It does not know the
+ * protocol.
  */
 import type { Server as HttpServer } from "node:http";
 import type { Socket } from "node:net";
@@ -8,35 +8,35 @@ import { Admission, type AdmissionBounds } from "./admission.ts";
 import { descriptorBudget, type PortKind } from "./node-descriptors.ts";
 import { type HandshakeOptions, shakeHands } from "./node-handshake.ts";
 
-export type DoorOptions = AdmissionBounds & {
-  /** Whose share of the process's open files its connections use. Default: that of clients. */
+export type AcceptorOptions = AdmissionBounds & {
+  /** Which share of the process's file descriptors the connections use. Default: the clients'. */
   readonly kind?: PortKind;
   /** Without it the port is plain. */
   readonly secure?: HandshakeOptions | undefined;
-  /** Beside TLS: takes the connections that do not begin with a handshake. */
+  /** With TLS: receives the connections that do not start with a handshake. */
   readonly plain?: ((socket: Socket) => void) | undefined;
   /** How long a handshake may take. */
   readonly handshakeTimeoutMs: number;
-  /** Why somebody was turned away, and whose address it was. */
+  /** Called with the address and the reason when a connection is refused. */
   readonly onRefused?: ((remoteAddress: string, why: string) => void) | undefined;
 };
 
-/** The first octet of a TLS handshake; no HTTP begins with it. */
+/** The first byte of a TLS handshake. No HTTP request starts with it. */
 const HANDSHAKE_RECORD = 22;
 
-export class Door {
-  readonly #options: DoorOptions;
+export class Acceptor {
+  readonly #options: AcceptorOptions;
   readonly #admission: Admission<Socket>;
   readonly #descriptors = descriptorBudget();
-  /** What was accepted, by what is spoken on. */
+  /** Maps a TLS socket to the underlying TCP socket. */
   readonly #accepted = new WeakMap<Socket, Socket>();
 
-  constructor(options: DoorOptions) {
+  constructor(options: AcceptorOptions) {
     this.#options = options;
     this.#admission = new Admission(options);
   }
 
-  /** `deliver` gets the connection once it may speak. */
+  /** Calls `deliver` once the connection is admitted and its handshake is done. */
   receive(raw: Socket, deliver: (socket: Socket) => void): void {
     const { secure, plain } = this.#options;
     raw.on("error", () => raw.destroy());
@@ -60,14 +60,14 @@ export class Door {
     });
   }
 
-  /** The connection has shown what it is here for: it keeps its place. */
+  /** Marks a connection as legitimate, so that it is not evicted to make way for new ones. */
   prove(socket: Socket): void {
     const raw = this.#accepted.get(socket) ?? socket;
     this.#admission.prove(raw);
     this.#descriptors.prove(raw);
   }
 
-  /** Ends what has shown nothing. */
+  /** Closes the connections that have not been proven. */
   close(): void {
     this.#admission.endNewcomers();
   }
@@ -96,20 +96,20 @@ export class Door {
   }
 }
 
-/** Puts a door in front of a server of node:http, whose connections prove themselves by a request. */
-export function guardHttp(server: HttpServer, options: DoorOptions): void {
-  const door = new Door(options);
+/** Puts an acceptor in front of a node:http server. A connection is proven by its first request. */
+export function guardHttp(server: HttpServer, options: AcceptorOptions): void {
+  const acceptor = new Acceptor(options);
   const serve = server.listeners("connection");
   server.removeAllListeners("connection");
   server.on("connection", (raw: Socket) => {
-    door.receive(raw, (socket) => {
+    acceptor.receive(raw, (socket) => {
       for (const listener of serve) listener.call(server, socket);
     });
   });
-  server.prependListener("request", ({ socket }) => door.prove(socket));
+  server.prependListener("request", ({ socket }) => acceptor.prove(socket));
   const close = server.close.bind(server);
   server.close = (callback) => {
-    door.close();
+    acceptor.close();
     return close(callback);
   };
 }

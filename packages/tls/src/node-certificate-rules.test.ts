@@ -6,7 +6,7 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { describe, it, type TestContext } from "node:test";
 import * as tls from "node:tls";
 import { type Certificate, createCertificateAuthority } from "@quorate/testkit";
-import { CertificateRules, clientOptions, Door, handshakeOf, type RevokedSerials, revokedSerials } from "./index.ts";
+import { CertificateRules, clientOptions, Acceptor, handshakeOf, type RevokedSerials, revokedSerials } from "./index.ts";
 
 const HOST = "127.0.0.1";
 const authority = createCertificateAuthority("ca");
@@ -16,7 +16,7 @@ const serialOf = ({ cert }: Certificate): string => new X509Certificate(cert).se
 /** A port that says "hello" to whoever is let in. */
 async function start(t: TestContext, rules: CertificateRules | undefined, pair = SERVER) {
   const refused: string[] = [];
-  const door = new Door({
+  const acceptor = new Acceptor({
     maxConnections: 100,
     maxNewcomers: 100,
     handshakeTimeoutMs: 60_000,
@@ -26,7 +26,7 @@ async function start(t: TestContext, rules: CertificateRules | undefined, pair =
   const sockets: Socket[] = [];
   const server = createServer((raw) => {
     sockets.push(raw);
-    door.receive(raw, (socket) => void socket.write("hello"));
+    acceptor.receive(raw, (socket) => void socket.write("hello"));
   });
   server.listen(0, HOST);
   await once(server, "listening");

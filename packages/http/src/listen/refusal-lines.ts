@@ -1,7 +1,7 @@
 /** Tells of connections that were turned away: each cause once for each address, and never many lines at once, whoever tries again and again. */
 
 import { RateBound, type StructuredLogger } from "@quorate/telemetry";
-import { CauseMemory } from "@quorate/tls";
+import { LogDeduplicator } from "@quorate/tls";
 
 const MAX_LINES = 10;
 const PERIOD_MS = 1_000;
@@ -10,7 +10,7 @@ export type RefusalLines = (remoteAddress: string, why: string) => void;
 
 /** @param port what was knocked at, in etcd's words. @param now a clock that only goes forward. */
 export function refusalLines(logger: StructuredLogger, port: "client" | "peer", now: () => number): RefusalLines {
-  const memory = new CauseMemory();
+  const memory = new LogDeduplicator();
   const bound = new RateBound(MAX_LINES, PERIOD_MS);
   return (remoteAddress, why) => {
     const nowMs = now();

@@ -48,7 +48,7 @@ export class NodePasswords implements Passwords {
     }, done);
   }
 
-  /** Without a hash the answer is no, after the same time. */
+  /** Without a hash it reports false after the same delay, so that timing does not reveal which users exist. */
   verify(password: string, hash: Uint8Array | undefined, done: (isRight: boolean | Error) => void): Cancel {
     return this.#enqueue(async (bcrypt) => {
       if (hash !== undefined) return bcrypt.verify(password, latin1FromBytes(hash));

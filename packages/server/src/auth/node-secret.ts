@@ -1,8 +1,8 @@
-/** Letters that nobody can guess: what a simple token begins with. */
+/** The random prefix of a simple token. */
 import { randomInt } from "node:crypto";
 
 const LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-/** As many as etcd has: 91 bits. */
+/** As in etcd: 91 bits. */
 const LENGTH = 16;
 
 export function newSecret(): string {

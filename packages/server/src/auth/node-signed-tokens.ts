@@ -1,6 +1,6 @@
 /**
- * JSON Web Tokens as etcd makes them: signed, with the user's name and the revision of users and roles at which they logged in. Ours also
- * carry a stamp of the password, which etcd ignores. No token, however malformed, causes an exception.
+ * JSON Web Tokens in etcd's format: signed, with the user's name and the auth revision at login. Ours also carry a
+ * stamp of the password, which etcd ignores. No token, however malformed, causes an exception.
  */
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import type { SignedTokens } from "@quorate/api";
@@ -9,7 +9,7 @@ import type { Requester } from "@quorate/machine";
 import type { JwtTokens } from "../config/auth.ts";
 import { isSignatureOf, signatureOf } from "./node-jws.ts";
 
-/** Tokens that were verified lately: a client sends the same one with each of its calls. */
+/** The size of the cache of verified tokens: a client sends the same one with every call. */
 const MAX_KNOWN = 1_024;
 const MS = 1_000;
 const THREE_PARTS = /^([\w-]+)\.([\w-]+)\.([\w-]+)$/;
@@ -23,7 +23,7 @@ export class NodeSignedTokens implements SignedTokens {
   readonly #verifying: KeyObject;
   readonly #known = new Map<string, Known>();
 
-  /** @param options whose keys the configuration has found to be fit. */
+  /** @param options with keys that the configuration has validated. */
   constructor(options: JwtTokens) {
     this.#options = options;
     const { signMethod, publicKey, privateKey = "" } = options;
@@ -88,7 +88,7 @@ function decodePart(part: string): Fields {
   return { ...(JSON.parse(Buffer.from(part, "base64url").toString()) as Fields) };
 }
 
-/** Undefined unless the claims name a user and hold now. */
+/** Undefined unless the claims name a user and are valid now. */
 function knownOf(claims: Fields, nowMs: number): Known | undefined {
   const { username: user, revision, password_stamp: passwordStamp, exp = Number.POSITIVE_INFINITY, nbf = 0 } = claims;
   if (typeof user !== "string" || typeof revision !== "number" || revision < 0) return undefined;

@@ -1,4 +1,4 @@
-/** Plans of clusters whose URLs name hosts: names are looked up where the same URL is written in two ways, and only there. */
+/** Plans clusters whose URLs contain host names. A name is resolved only if URLs that should match differ as text. */
 
 import { textsOf } from "@quorate/flags";
 import { type OnUnknownHost, withAddresses } from "@quorate/http";
@@ -12,17 +12,17 @@ import {
   checkOwnUrls,
   planJoin,
   planNewCluster,
-  type StandIn,
+  type UrlNormalizer,
 } from "./plan.ts";
 
-/** A cluster that begins now, and knows this member by what it advertises. @throws StartError `BadCluster`. */
+/** Plans a new cluster, which must list this member's advertised URLs. @throws StartError `BadCluster`. */
 export async function planFirstStart(
   flags: ClusterFlags,
   sha1: Sha1,
   onUnknownHost: OnUnknownHost,
 ): Promise<ClusterPlan> {
   const listed = textsOf(flags.initialCluster.get(flags.name) ?? []);
-  checkOwnUrls(flags, await standIn([listed], [textsOf(flags.initialAdvertisePeerUrls)], onUnknownHost));
+  checkOwnUrls(flags, await normalizerFor([listed], [textsOf(flags.initialAdvertisePeerUrls)], onUnknownHost));
   return planNewCluster(flags, sha1);
 }
 
@@ -34,15 +34,15 @@ export async function planJoining(
 ): Promise<ClusterPlan> {
   const listed = [...flags.initialCluster.values()].map(textsOf);
   const known = running.members.map(({ peerUrls }) => peerUrls);
-  return planJoin(flags, running, await standIn(listed, known, onUnknownHost));
+  return planJoin(flags, running, await normalizerFor(listed, known, onUnknownHost));
 }
 
 type UrlSets = readonly (readonly string[])[];
 
-/** How sets of URLs are compared that should be the same. */
-async function standIn(some: UrlSets, others: UrlSets, onUnknownHost: OnUnknownHost): Promise<StandIn> {
+/** Chooses how to compare sets of URLs that should be equal. */
+async function normalizerFor(some: UrlSets, others: UrlSets, onUnknownHost: OnUnknownHost): Promise<UrlNormalizer> {
   const [urls, otherUrls] = [some.flat(), others.flat()];
-  // Where the numbers differ no address helps.
+  // If the counts differ, resolving cannot help.
   if (urls.length !== otherUrls.length || areWrittenAlike(some, others)) return asWritten;
   // A URL that both sides have needs no address, and its member may be down.
   const unmatched = [...urls, ...otherUrls].filter((url) => !urls.includes(url) || !otherUrls.includes(url));

@@ -1,6 +1,6 @@
 /**
- * What keeps a member from starting out of a directory, found before anything is written there. What only the log and the backend
- * themselves can tell is found when they are opened.
+ * Checks a data directory before anything is written to it. The contents of the WAL and the backend are checked when
+ * they are opened.
  */
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
@@ -17,59 +17,63 @@ import {
 } from "@quorate/storage";
 import { type EtcdBackend, findEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
 
-/** A new member begins with a segment of the log. */
+/** A new member needs one WAL segment. */
 const NEW_MEMBER_BYTES = SEGMENT_SIZE_BYTES;
-/** One that has started before must be able to come up and delete; LMDB's lock file alone needs room, and a bus error says nothing. */
+/**
+ * An existing member must be able to start and delete data. LMDB's lock file alone needs space, and without it the
+ * process dies of a bus error with no message.
+ */
 const OLD_MEMBER_BYTES = 1024 * 1024;
 
-/** In a data directory, while `quorate snapshot restore` makes what will be its `member`. */
+/** Exists in a data directory while `quorate snapshot restore` builds its `member` directory. */
 export const UNFINISHED_RESTORE = "restore.tmp";
-/** The same, while `quorate export` does so. */
+/** The same for `quorate export`. */
 export const UNFINISHED_EXPORT = "export.tmp";
 
 export type FoundData = {
-  /** A log was started there. */
+  /** Whether a WAL exists. */
   readonly hasLog: boolean;
-  /** That a start begins with, where it is not one of ours. */
+  /** etcd's backend, if the start must import it. */
   readonly etcd: EtcdBackend | undefined;
 };
 
 /** @throws StartError `BadData`, `DiskFull`; StorageError. */
 export async function checkDataDir(dir: DataDir): Promise<FoundData> {
-  refuseOthers(dir);
+  checkUsable(dir);
   const etcd = findEtcdBackend(dir);
   const hasBackend = findBackend(dir) !== undefined || etcd !== undefined;
   const hasLog = hasWal(createNodeDisk(), dir);
   if (!hasLog && (hasBackend || hasSnapshots(dir))) {
     throw new StartError(
       "BadData",
-      `${dir.root} holds a ${hasBackend ? "backend" : "snapshot"}, but there is no log in ${dir.wal}; if the log is elsewhere, say so with ` +
-        "--wal-dir, and if it is lost, remove this member from the cluster, delete its data directory, and add it again",
+      `${dir.root} holds a ${hasBackend ? "backend" : "snapshot"}, but there is no log in ${dir.wal}; ` +
+        "if the log is elsewhere, set --wal-dir; " +
+        "if it is lost, remove this member from the cluster, delete its data directory, and add it again",
     );
   }
   const needed = hasLog ? OLD_MEMBER_BYTES : NEW_MEMBER_BYTES;
-  for (const path of new Set([dir.root, dir.wal])) await checkRoom(path, needed);
+  for (const path of new Set([dir.root, dir.wal])) await checkFreeSpace(path, needed);
   return { hasLog, etcd };
 }
 
-/** What lies beside a member's data, as on a volume of its own. */
-export function strangersIn({ root }: DataDir): string[] {
+/** Files in the data directory that are not the member's, as on a dedicated volume. */
+export function foreignFilesIn({ root }: DataDir): string[] {
   return readdirSync(root).filter((name) => !["member", OWN_CERTIFICATES, LOCK_NAME].includes(name));
 }
 
-/** What is wrong with who may look into a directory; undefined where only its owner may. A volume's root often belongs to nobody in particular. */
+/** Returns a warning unless only the owner can access the directory. A volume's root is often open to all. */
 export function permissionProblem({ root }: DataDir): string | undefined {
   const mode = statSync(root).mode & 0o777;
   if ((mode & 0o077) === 0) return undefined;
   return `directory "${root}" exists with the permission ${mode.toString(8)}; 700 is recommended, so that nobody else can read the data`;
 }
 
-/** True where a log may begin at a snapshot. */
+/** True if the WAL may start at a snapshot. */
 export function hasSnapshots({ snap }: DataDir): boolean {
   return existsSync(snap) && readdirSync(snap).some((name) => name.endsWith(".snap"));
 }
 
-function refuseOthers({ root }: DataDir): void {
+function checkUsable({ root }: DataDir): void {
   if (existsSync(`${root}/proxy`)) {
     throw new StartError("BadData", `${root} holds the data of an old etcd proxy; use another directory`);
   }
@@ -85,7 +89,7 @@ function refuseOthers({ root }: DataDir): void {
   }
 }
 
-async function checkRoom(path: string, needed: number): Promise<void> {
+async function checkFreeSpace(path: string, needed: number): Promise<void> {
   const free = await freeBytes(nearestThatExists(path));
   if (free >= needed) return;
   throw new StartError("DiskFull", `no space left for ${path}: ${free} bytes are free, a start needs ${needed}`);

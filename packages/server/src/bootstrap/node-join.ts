@@ -1,4 +1,4 @@
-/** Asks running members who is in their cluster and what they speak, before a new member joins them. */
+/** Asks running members for their member list and their versions, before a new member joins them. */
 import { idFromHex, StartError } from "@quorate/base";
 import { type ClusterMember, parseMembers } from "@quorate/machine";
 import type { PeerClient } from "../peers/node-peer-client.ts";
@@ -9,7 +9,7 @@ const ASK_TIMEOUT_MS = 10_000;
 
 export type RunningCluster = { readonly clusterId: bigint; readonly members: readonly ClusterMember[] };
 
-/** The first good answer, asked in the order of the URLs. @throws StartError `JoinFailed`. */
+/** Returns the first valid response, trying the URLs in sorted order. @throws StartError `JoinFailed`. */
 export async function askMembers(client: PeerClient, urls: readonly string[]): Promise<RunningCluster> {
   for (const url of [...urls].sort()) {
     const reply = await client.ask({ method: "GET", url, path: "/members", timeoutMs: ASK_TIMEOUT_MS });
@@ -26,7 +26,7 @@ export async function askMembers(client: PeerClient, urls: readonly string[]): P
 
 export type MemberVersions = Claims & { readonly isDiskLow: boolean };
 
-/** What a member says of its versions. */
+/** Fetches a member's /version. */
 export async function askVersion(
   client: PeerClient,
   urls: readonly string[],
@@ -44,13 +44,13 @@ export async function askVersion(
       if (typeof etcdserver === "string" && typeof etcdcluster === "string")
         return { server: etcdserver, cluster: etcdcluster, isDiskLow: disk === "low" };
     } catch {
-      // Somebody else answers there.
+      // Not an etcd member.
     }
   }
   return undefined;
 }
 
-/** What a running cluster speaks, undefined where no member says it. @param connectMs how long a connection may take. */
+/** The version of a running cluster, or undefined if no member reports it. */
 export async function askSpokenVersion(
   client: PeerClient,
   others: readonly Pick<ClusterMember, "peerUrls">[],

@@ -1,6 +1,6 @@
 /**
- * Who this member is when it starts: from its data directory, from the flags, or from the members that run. A directory is held before anything
- * in it is read; one that is not there yet is made only when there is a plan for it.
+ * Determines a member's identity at start-up: from its data directory, the flags, or the running members. An existing
+ * directory is locked before it is read; a new one is created only once the plan has succeeded.
  */
 import { existsSync, mkdirSync } from "node:fs";
 import { StartError } from "@quorate/base";
@@ -22,12 +22,12 @@ import {
 import type { StructuredLogger } from "@quorate/telemetry";
 import { newSrvLookup, type SrvLookup } from "@quorate/tls";
 import type { Config } from "../config/config.ts";
-import { withFoundMembers } from "../discovery/node-found-members.ts";
+import { withDiscoveredMembers } from "../discovery/node-found-members.ts";
 import type { FirstStart } from "../member/node-open-member.ts";
 import type { PeerClient } from "../peers/node-peer-client.ts";
 import { claimVersion, type Spoken } from "./claim.ts";
 import { planFirstStart, planJoining } from "./node-cluster-plan.ts";
-import { checkDataDir, permissionProblem, strangersIn } from "./node-data-checks.ts";
+import { checkDataDir, permissionProblem, foreignFilesIn } from "./node-data-checks.ts";
 import { askMembers, askSpokenVersion } from "./node-join.ts";
 import { refuseStartedBefore } from "./node-past.ts";
 import { type ClusterPlan, planNewCluster } from "./plan.ts";
@@ -38,55 +38,58 @@ const THREADS_ADDRESS_BYTES = 2 * 1024 ** 3;
 export type StartPlan = {
   readonly first: FirstStart | undefined;
   readonly peers: readonly ClusterMember[];
-  /** What this member claims; undefined where only a backend of ours can say what its cluster speaks. */
+  /** The version to advertise; undefined if it depends on the cluster version in our backend. */
   readonly version: string | undefined;
 };
 
 type StartDeps = {
   readonly client: PeerClient;
   readonly logger: StructuredLogger;
-  /** Who is asked for members that DNS lists: the name servers of the system, unless it is said. */
+  /** Resolves SRV records. Default: the system's name servers. */
   readonly lookup?: SrvLookup;
 };
 
-/** A plan, and the hold on the directory that it is for. @throws StartError, StorageError, with nothing held and nothing written. */
+/**
+ * Returns the plan and the lock on its directory.
+ * @throws StartError or StorageError, with nothing locked and nothing written.
+ */
 export async function planStart(
   options: Config,
   dir: DataDir,
   deps: StartDeps,
 ): Promise<StartPlan & { readonly lock: DataDirLock }> {
-  const holds = new Holds();
-  const places = dir.wal === dataDir(dir.root).wal ? [dir.root] : [dir.root, dir.wal];
+  const locks = new DirectoryLocks();
+  const paths = dir.wal === dataDir(dir.root).wal ? [dir.root] : [dir.root, dir.wal];
   const hadLog = hasLogIn(dir);
   try {
-    for (const place of places) {
-      if (existsSync(place === dir.wal ? place : `${place}/member`)) await holds.take(place);
+    for (const path of paths) {
+      if (existsSync(path === dir.wal ? path : `${path}/member`)) await locks.take(path);
     }
     let plan = await planFor(options, dir, deps);
     checkAddressSpace(findBackend(dir) ?? dir.root, mapBytes(options.quotaBackendBytes) + THREADS_ADDRESS_BYTES);
-    for (const place of places) await holds.take(place);
-    // Another process may have begun there, and ended, since it was looked at.
+    for (const path of paths) await locks.take(path);
+    // Another process may have started and exited there since the first look.
     if (hasLogIn(dir) !== hadLog) plan = await planFor(options, dir, deps);
     const problem = permissionProblem(dir);
     if (problem !== undefined) deps.logger.warn("check file permission", { error: problem });
-    for (const filename of strangersIn(dir)) {
+    for (const filename of foreignFilesIn(dir)) {
       deps.logger.warn("found invalid file under data directory", { filename, "data-dir": dir.root });
     }
-    // They are no obstacle: from here on it is a member's directory.
+    // Foreign files do not prevent a start.
     mkdirSync(`${dir.root}/member`, { recursive: true, mode: 0o700 });
-    return { ...plan, lock: holds };
+    return { ...plan, lock: locks };
   } catch (error) {
-    await holds.release();
+    await locks.release();
     throw error;
   }
 }
 
-/** A member's directories, its own and perhaps one of the log, as one hold. */
-class Holds implements DataDirLock {
+/** The locks on the data directory and on a separate WAL directory, as one. */
+class DirectoryLocks implements DataDirLock {
   readonly #locks = new Map<string, DataDirLock>();
 
-  async take(place: string): Promise<void> {
-    if (!this.#locks.has(place)) this.#locks.set(place, await lockDataDir(place));
+  async take(path: string): Promise<void> {
+    if (!this.#locks.has(path)) this.#locks.set(path, await lockDataDir(path));
   }
 
   readonly release = async (): Promise<void> => {
@@ -99,15 +102,15 @@ function hasLogIn(dir: DataDir): boolean {
   return hasWal(createNodeDisk(), dir);
 }
 
-/** A data directory knows who it is; without one the flags, or the members that run, say it. */
+/** An existing data directory determines the identity; otherwise the flags or the running members do. */
 async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<StartPlan> {
   const { client, logger, lookup = newSrvLookup() } = deps;
   const { hasLog, etcd } = await checkDataDir(dir);
   const claim = (cluster?: Spoken): string => claimVersion(given.advertiseVersion, cluster);
-  // What this release cannot honour is said before others hear of this member, and while an etcd can still go on with what it left.
+  // Refuse an unsupported version before peers learn of this member, and while etcd can still use the directory.
   const left = etcd && { version: etcd.version ?? "", by: `the cluster of ${etcd.path}` };
   const version = hasLog && left === undefined ? undefined : claim(left);
-  const options = hasLog ? given : await withFoundMembers(given, { lookup, logger });
+  const options = hasLog ? given : await withDiscoveredMembers(given, { lookup, logger });
   if (options.initialClusterState === "existing") {
     if (hasLog) return { first: undefined, peers: [], version };
     const { plan, spoken } = await joinPlan(options, deps);
@@ -116,8 +119,8 @@ async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<St
     const first = { id: plan.id, clusterId: plan.clusterId, bootstrap: undefined };
     return { first, peers: plan.members, version: claimed };
   }
-  // With a log the flags count only where the first start got no further than making it.
-  const plan = hasLog ? tryPlan(options) : await planFirstStart(options, sha1, tellUnknownHost(deps.logger));
+  // With a WAL, the flags matter only if the first start stopped right after creating it.
+  const plan = hasLog ? tryPlan(options) : await planFirstStart(options, sha1, warnUnknownHost(deps.logger));
   if (plan === undefined) return { first: undefined, peers: [], version };
   if (!hasLog) await refuseStartedBefore({ client, id: plan.id, others: plan.members }, true);
   const bootstrap = plan.members.map((member) => ({ id: member.id, context: encodeMember(member) }));
@@ -132,7 +135,7 @@ function tryPlan(options: Config): ClusterPlan | undefined {
   }
 }
 
-/** @returns who is in it, and what it speaks. */
+/** Returns the members and the version of the running cluster. */
 async function joinPlan(
   options: Config,
   { client, logger }: StartDeps,
@@ -140,13 +143,13 @@ async function joinPlan(
   const others = [...options.initialCluster]
     .filter(([name]) => name !== options.name)
     .flatMap(([, urls]) => textsOf(urls));
-  const plan = await planJoining(options, await askMembers(client, others), tellUnknownHost(logger));
+  const plan = await planJoining(options, await askMembers(client, others), warnUnknownHost(logger));
   const known = plan.members.filter(({ id }) => id !== plan.id);
   const spoken = await askSpokenVersion(client, known);
   if (spoken !== undefined) return { plan, spoken };
   throw new StartError("Incompatible", "incompatible with current running cluster: no member said its version");
 }
 
-function tellUnknownHost(logger: StructuredLogger): OnUnknownHost {
+function warnUnknownHost(logger: StructuredLogger): OnUnknownHost {
   return (host, error) => logger.warn("cannot resolve the host of a peer URL yet", { host, error });
 }

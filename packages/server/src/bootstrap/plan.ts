@@ -1,6 +1,6 @@
 /**
- * Who is in the cluster that a member starts with or joins, worked out from flags and from what running members say. Pure: files and
- * sockets are asked elsewhere, and nothing is written before this has said yes.
+ * Works out the members of the cluster that a member bootstraps or joins, from the flags and from what running members
+ * report. It does no I/O, and nothing is written before it has succeeded.
  */
 
 import { StartError } from "@quorate/base";
@@ -18,12 +18,12 @@ export type ClusterPlan = {
   readonly members: readonly ClusterMember[];
 };
 
-/** What stands for a URL where sets of them are compared: itself, or one with the address of its host. */
-export type StandIn = (url: string) => string;
+/** Maps a URL to the form in which it is compared: unchanged, or with its host resolved. */
+export type UrlNormalizer = (url: string) => string;
 
-export const asWritten: StandIn = (url) => url;
+export const asWritten: UrlNormalizer = (url) => url;
 
-/** A cluster that begins now. @throws StartError `BadCluster`. */
+/** Plans a new cluster. @throws StartError `BadCluster`. */
 export function planNewCluster(flags: ClusterFlags, sha1: Sha1): ClusterPlan {
   const members: ClusterMember[] = [];
   let own: ClusterMember | undefined;
@@ -54,13 +54,14 @@ export function planNewCluster(flags: ClusterFlags, sha1: Sha1): ClusterPlan {
 }
 
 /**
- * A running cluster that this member was added to: ids come from the others, names of URL sets from the flags. What this member advertises it has
- * told when it was added. @throws StartError `JoinFailed`, `BadCluster`.
+ * Plans joining a running cluster: ids come from its members, and names from the flags. The advertised URLs are not
+ * checked, because they were given when the member was added.
+ * @throws StartError `JoinFailed`, `BadCluster`.
  */
 export function planJoin(
   flags: Pick<ClusterFlags, "name" | "initialCluster">,
   running: { readonly clusterId: bigint; readonly members: readonly ClusterMember[] },
-  standIn: StandIn = asWritten,
+  normalize: UrlNormalizer = asWritten,
 ): ClusterPlan {
   const { members } = running;
   if (members.length !== flags.initialCluster.size) {
@@ -69,13 +70,13 @@ export function planJoin(
       `error validating peerURLs: member count is unequal: the cluster has ${members.length} members, --initial-cluster has ${flags.initialCluster.size}`,
     );
   }
-  const byUrls = new Map(members.map((member) => [urlSet(member.peerUrls, standIn), member]));
+  const byUrls = new Map(members.map((member) => [urlSet(member.peerUrls, normalize), member]));
   if (byUrls.size < members.length) {
     throw new StartError("JoinFailed", "error validating peerURLs: those of two members lead to the same address");
   }
   let own: ClusterMember | undefined;
   for (const [name, urls] of flags.initialCluster) {
-    const member = byUrls.get(urlSet(textsOf(urls), standIn));
+    const member = byUrls.get(urlSet(textsOf(urls), normalize));
     if (member === undefined) {
       throw new StartError(
         "JoinFailed",
@@ -88,14 +89,14 @@ export function planJoin(
   return { id: own.id, clusterId: running.clusterId, members: [...members].sort(byId) };
 }
 
-/** A new cluster has to know this member by what it advertises. @throws StartError `BadCluster`. */
-export function checkOwnUrls(flags: ClusterFlags, standIn: StandIn = asWritten): void {
+/** A new cluster must list this member's advertised URLs. @throws StartError `BadCluster`. */
+export function checkOwnUrls(flags: ClusterFlags, normalize: UrlNormalizer = asWritten): void {
   const { name, initialCluster, initialAdvertisePeerUrls } = flags;
   const listed = initialCluster.get(name);
   if (listed === undefined) throw noLocalName(flags);
   const urls = textsOf(listed);
   const own = textsOf(initialAdvertisePeerUrls);
-  if (urlSet(urls, standIn) === urlSet(own, standIn)) return;
+  if (urlSet(urls, normalize) === urlSet(own, normalize)) return;
   throw new StartError(
     "BadCluster",
     `--initial-cluster has ${name}=${urls.join(",")} but --initial-advertise-peer-urls has ${own.join(",")}`,
@@ -116,11 +117,11 @@ function noLocalName({ name }: Pick<ClusterFlags, "name">): StartError {
   return new StartError("BadCluster", `couldn't find local name "${name}" in the initial cluster configuration`);
 }
 
-function urlSet(urls: readonly string[], standIn: StandIn): string {
-  return urls.map(standIn).sort().join(",");
+function urlSet(urls: readonly string[], normalize: UrlNormalizer): string {
+  return urls.map(normalize).sort().join(",");
 }
 
-/** True where each set of URLs is among the others as it is written: no name needs to be looked up then. */
+/** True if each set of URLs is among the others as text, so that no name needs resolving. */
 export function areWrittenAlike(some: readonly (readonly string[])[], others: readonly (readonly string[])[]): boolean {
   const known = new Set(others.map((urls) => urlSet(urls, asWritten)));
   return some.every((urls) => known.has(urlSet(urls, asWritten)));

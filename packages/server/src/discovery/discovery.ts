@@ -1,10 +1,10 @@
-/** Where a new member learns who else is in its cluster, where the flags do not list them. */
+/** How a new member discovers its cluster when the flags do not list the members. */
 import type { MemberUrl } from "@quorate/flags";
 import type { SrvDomain } from "@quorate/tls";
 
-/** Another cluster, in which the members of a new one register. Texts that were not given are "". */
+/** The cluster in which the members of a new one register. Strings that were not given are "". */
 export type DiscoveryService = {
-  /** What the new cluster is called there; its members' ids are made with it too. */
+  /** Names the new cluster in the service. Member ids are derived from it too. */
   readonly token: string;
   readonly endpoints: readonly MemberUrl[];
   readonly dialTimeoutMs: number;
@@ -13,10 +13,10 @@ export type DiscoveryService = {
   readonly keepaliveTimeoutMs: number;
   readonly certFile: string;
   readonly keyFile: string;
-  /** "": the system's authorities. */
+  /** "" means the system's CAs. */
   readonly caFile: string;
   readonly skipsVerification: boolean;
-  /** "": nobody logs in. */
+  /** "" means no authentication. */
   readonly user: string;
   readonly password: string;
 };

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createLogger } from "@quorate/telemetry";
-import { joinCluster, Unanswered } from "./join.ts";
+import { joinCluster, RetryableError } from "./join.ts";
 import { refusal, registrationOf } from "./registry.ts";
 
 const own = registrationOf("t", 1n, "m1", ["http://a:1"]);
@@ -44,7 +44,7 @@ describe("server/discovery/join", () => {
   });
 
   it("asks again for as long as nobody answers, less and less often, and says why", async () => {
-    const failures = Array.from({ length: 6 }, () => new Unanswered("http://s:1: connection refused"));
+    const failures = Array.from({ length: 6 }, () => new RetryableError("http://s:1: connection refused"));
     const { lines, pauses, cluster } = join(service({ size: "1", failures }).client);
     assert.equal(await cluster, own.text);
     assert.deepEqual(pauses, [1_000, 2_000, 4_000, 8_000, 8_000, 8_000]);

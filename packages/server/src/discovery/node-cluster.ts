@@ -1,6 +1,6 @@
 /**
- * The members of a new cluster as DNS lists them, in place of --initial-cluster. A record names a host and no member, so a member knows itself by its
- * own addresses, and gives the others numbers: nothing else hangs on a name.
+ * Discovers the members of a new cluster from DNS SRV records, instead of --initial-cluster. Records name hosts, not
+ * members, so a member recognises itself by its addresses and numbers the others; nothing depends on their names.
  */
 import { messageOf, StartError } from "@quorate/base";
 import { type MemberUrl, parseUrls } from "@quorate/flags";
@@ -9,10 +9,9 @@ import type { StructuredLogger } from "@quorate/telemetry";
 import { type SrvDomain, type SrvLookup, type SrvRecord, srvName } from "@quorate/tls";
 import type { Config } from "../config/config.ts";
 
-/** What finding members needs. */
 export type DiscoveryHost = { readonly lookup: SrvLookup; readonly logger: StructuredLogger };
 
-/** @throws StartError `BadCluster` where DNS lists nobody, or not this member. */
+/** @throws StartError `BadCluster` if DNS lists no members, or not this one. */
 export async function discoverCluster(
   { name, initialAdvertisePeerUrls: own }: Pick<Config, "name" | "initialAdvertisePeerUrls">,
   domain: SrvDomain,
@@ -24,16 +23,16 @@ export async function discoverCluster(
   const listed = answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
   const faults = answers.flatMap((answer) => (answer.status === "rejected" ? [messageOf(answer.reason)] : []));
   if (listed.length === 0) throw new StartError("BadCluster", `error querying DNS SRV records: ${faults.join("; ")}`);
-  // A member that is listed as it advertises itself does not wait for the names of the others.
+  // A member that is listed exactly as it advertises itself need not resolve the other names.
   const isListed = own.every(({ text }) => listed.some((url) => url.text === text));
   const addresses = await withAddresses(isListed ? [] : [...own, ...listed].map(({ text }) => text), (host, error) =>
     logger.warn("cannot resolve the host of a peer URL yet", { host, error }),
   );
-  const placeOf = ({ text }: MemberUrl): string => (addresses.get(text) ?? text).replace(/^.*:\/\//, "");
+  const addressOf = ({ text }: MemberUrl): string => (addresses.get(text) ?? text).replace(/^.*:\/\//, "");
   const cluster = new Map<string, readonly MemberUrl[]>();
   const nextName = numbersBut(name);
   for (const url of listed) {
-    const mine = own.find((one) => placeOf(one) === placeOf(url));
+    const mine = own.find((one) => addressOf(one) === addressOf(url));
     if (mine !== undefined && mine.secure !== url.secure) {
       logger.warn("a record in DNS has another scheme than this member", { record: url.text, member: mine.text });
       continue;
@@ -48,7 +47,7 @@ export async function discoverCluster(
   return cluster;
 }
 
-/** 0, 1, 2 and so on, without a name that is taken. */
+/** Generates 0, 1, 2 and so on, skipping `taken`. */
 function numbersBut(taken: string): () => string {
   let next = 0;
   return () => {

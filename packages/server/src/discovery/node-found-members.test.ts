@@ -18,7 +18,7 @@ import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
 import { LabCluster } from "../testing/node-lab-cluster.ts";
 
-import { withFoundMembers } from "./node-found-members.ts";
+import { withDiscoveredMembers } from "./node-found-members.ts";
 
 const logger = createLogger({ level: "info", format: "json" }, { sink: { write: () => {} }, wallMs: Date.now });
 
@@ -28,7 +28,7 @@ async function find(name, ...flags) {
   const own = [`--name=${name}`, `--initial-advertise-peer-urls=${url}`, ...flags];
   const reading = readConfig(own, {}, createConfigHost("0.0.0"));
   assert.equal(reading.kind, "run", reading.message);
-  const { initialCluster } = await withFoundMembers(reading.config, { logger, lookup: undefined });
+  const { initialCluster } = await withDiscoveredMembers(reading.config, { logger, lookup: undefined });
   return [...initialCluster].map(([member, urls]) => `${member}=${textsOf(urls)}`);
 }
 

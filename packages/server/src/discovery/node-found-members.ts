@@ -1,4 +1,4 @@
-/** The members of a new cluster where the flags leave it to others to list them: to DNS, or to a discovery service. */
+/** Fills in the initial cluster from DNS or from a discovery service. */
 import { setTimeout as after } from "node:timers/promises";
 import { StartError, unreachable } from "@quorate/base";
 import { parseInitialCluster, textsOf } from "@quorate/flags";
@@ -11,8 +11,8 @@ import { type DiscoveryHost, discoverCluster } from "./node-cluster.ts";
 import { ServiceClient } from "./node-service-client.ts";
 import { refusal, registrationOf } from "./registry.ts";
 
-/** The configuration with the members that were found, where it does not list them itself. @throws StartError. */
-export async function withFoundMembers(options: Config, host: DiscoveryHost): Promise<Config> {
+/** Returns the configuration with the discovered members, if it uses discovery. @throws StartError. */
+export async function withDiscoveredMembers(options: Config, host: DiscoveryHost): Promise<Config> {
   const { discovery } = options;
   switch (discovery?.kind) {
     case undefined:

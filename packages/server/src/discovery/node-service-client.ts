@@ -1,6 +1,6 @@
 /**
- * A discovery service over gRPC: one endpoint at a time, the next one where one fails. A connection serves one look and what follows from it, so whoever
- * is refused is not refused for a login that has aged.
+ * A gRPC client for a discovery service, which fails over between endpoints. Each connection serves one read and the
+ * write or watch after it, so a refusal is never due to an expired token.
  */
 import { readFileSync } from "node:fs";
 import { messageOf, StartError } from "@quorate/base";
@@ -37,14 +37,14 @@ import {
 } from "@quorate/proto";
 import { readKeyPair } from "@quorate/tls";
 import type { DiscoveryService } from "./discovery.ts";
-import { type RegistryClient, Unanswered } from "./join.ts";
+import { type RegistryClient, RetryableError } from "./join.ts";
 import { type KeyRange, memberRange, type Registration, type Registry, refusal, sizeKey } from "./registry.ts";
 
-/** No server of gRPC likes to be asked more often whether it is there, so no client does. */
-const LEAST_KEEPALIVE_MS = 10_000;
-/** A member of the service that knows no leader learns of no registration: it ends the watch. */
+/** gRPC servers refuse more frequent keepalive pings. */
+const MIN_KEEPALIVE_MS = 10_000;
+/** A service member without a leader sees no registrations; this makes it cancel the watch. */
 const REQUIRES_LEADER = ["hasleader", "true"] as const;
-/** What is no better at the next attempt. */
+/** Statuses that a retry would not change. */
 const FINAL: ReadonlySet<StatusCode> = new Set<StatusCode>([
   StatusCode.InvalidArgument,
   StatusCode.NotFound,
@@ -78,20 +78,20 @@ export class ServiceClient implements RegistryClient {
         return registryOf(size, await this.#session.range(memberRange(token)));
       } catch (error) {
         this.close();
-        if (!(error instanceof Unanswered)) throw error;
+        if (!(error instanceof RetryableError)) throw error;
         causes.push(`${endpoint.text}: ${error.message}`);
         this.#turn++;
       }
     }
-    throw new Unanswered(causes.join("; "));
+    throw new RetryableError(causes.join("; "));
   }
 
   register(own: Registration): Promise<void> {
-    return this.#lastly((session) => session.putNew(own));
+    return this.#runAndClose((session) => session.putNew(own));
   }
 
   changedAfter(revision: number): Promise<void> {
-    return this.#lastly((session) => session.nextEvent(memberRange(this.#service.token), revision + 1));
+    return this.#runAndClose((session) => session.nextEvent(memberRange(this.#service.token), revision + 1));
   }
 
   close(): void {
@@ -99,8 +99,8 @@ export class ServiceClient implements RegistryClient {
     this.#session = undefined;
   }
 
-  async #lastly(work: (session: Session) => Promise<void>): Promise<void> {
-    if (this.#session === undefined) throw new Unanswered("the connection was closed");
+  async #runAndClose(work: (session: Session) => Promise<void>): Promise<void> {
+    if (this.#session === undefined) throw new RetryableError("the connection was closed");
     try {
       await work(this.#session);
     } finally {
@@ -109,7 +109,7 @@ export class ServiceClient implements RegistryClient {
   }
 }
 
-/** One connection, and who has logged in on it. */
+/** One connection and its auth token. */
 class Session {
   readonly #service: DiscoveryService;
   readonly #client: GrpcClient;
@@ -118,7 +118,7 @@ class Session {
   constructor({ host, port, secure }: MemberUrl, service: DiscoveryService, tls: GrpcClientOptions["tls"]) {
     this.#service = service;
     const { dialTimeoutMs: connectMs, keepaliveTimeMs, keepaliveTimeoutMs: timeoutMs } = service;
-    const intervalMs = Math.max(keepaliveTimeMs, LEAST_KEEPALIVE_MS);
+    const intervalMs = Math.max(keepaliveTimeMs, MIN_KEEPALIVE_MS);
     const keepalive = { ...CLIENT_KEEPALIVE, intervalMs, timeoutMs };
     this.#client = new GrpcClient({
       host,
@@ -136,7 +136,7 @@ class Session {
       const { token } = await this.#call(AuthService.authenticate, newAuthenticateRequest({ name, password }));
       this.#metadata = Metadata.of([["token", token]]);
     } catch (error) {
-      // A user for a service that asks nobody who they are does no harm.
+      // Credentials for a service without auth are harmless.
       if (!messageOf(error).includes("authentication is not enabled")) throw error;
     }
   }
@@ -159,14 +159,14 @@ class Session {
     await this.#call(KVService.txn, newTxnRequest({ compare: [isFree], success: [put] }));
   }
 
-  /** The next thing that happens to these keys. */
+  /** Resolves at the next event in the range. */
   nextEvent(range: KeyRange, startRevision: number): Promise<void> {
     return new Promise((resolve, reject) => {
       const onMessage = ({ events, canceled, cancelReason }: WatchResponse): void => {
-        if (canceled) reject(new Unanswered(cancelReason));
+        if (canceled) reject(new RetryableError(cancelReason));
         else if (events.length > 0) resolve();
       };
-      const onStatus = ({ message }: Status): void => reject(new Unanswered(message));
+      const onStatus = ({ message }: Status): void => reject(new RetryableError(message));
       const metadata = Metadata.of([...this.#metadata.entries(), REQUIRES_LEADER]);
       const call = this.#client.stream(WatchService.watch, { metadata }, { onMessage, onStatus });
       const value = newWatchCreateRequest({ ...range, startRevision });
@@ -183,7 +183,7 @@ class Session {
     return new Promise((resolve, reject) => {
       this.#client.unary(method, request, options, ({ code, message }, response) => {
         if (response !== undefined) resolve(response);
-        else reject(FINAL.has(code) ? refusal(message) : new Unanswered(message));
+        else reject(FINAL.has(code) ? refusal(message) : new RetryableError(message));
       });
     });
   }
@@ -202,7 +202,7 @@ function registryOf(size: RangeResponse, members: RangeResponse): Registry & { r
   };
 }
 
-/** Without the end of a line, which a shell may leave. What is no text cannot be anything that is looked for. */
+/** Trims the newline that a shell may leave. Invalid UTF-8 can match nothing, and becomes "". */
 function textIn(bytes: Uint8Array): string {
   return decodeUtf8(bytes)?.trim() ?? "";
 }

@@ -1,7 +1,7 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { registrationOf, standingOf } from "./registry.ts";
+import { registrationOf, discoveryStateOf } from "./registry.ts";
 
 const own = registrationOf("t", 0xabn, "m1", ["http://a:1", "http://a:2"]);
 
@@ -21,16 +21,16 @@ describe("server/discovery/registry", () => {
   });
 
   it("knows a cluster that is open, one that waits, and one that is complete", () => {
-    assert.deepEqual(standingOf(registry("2"), own), { kind: "open" });
-    assert.deepEqual(standingOf(registry("2", own), own), { kind: "waiting", size: 2, found: 1 });
+    assert.deepEqual(discoveryStateOf(registry("2"), own), { kind: "open" });
+    assert.deepEqual(discoveryStateOf(registry("2", own), own), { kind: "waiting", size: 2, found: 1 });
     const cluster = `m2=http://m2:1,${own.text}`;
-    assert.deepEqual(standingOf(registry("2", member(0xffn, "m2"), own), own), { kind: "complete", cluster });
+    assert.deepEqual(discoveryStateOf(registry("2", member(0xffn, "m2"), own), own), { kind: "complete", cluster });
   });
 
   it("takes those who came first", () => {
     const found = registry("2", member(3n, "m3"), own, member(1n, "m2"));
-    assert.equal(standingOf(found, own).cluster, `m3=http://m3:1,${own.text}`);
-    assert.throws(() => standingOf(found, member(1n, "m2")), /^StartError: .*\(discovery: cluster is full\)$/);
+    assert.equal(discoveryStateOf(found, own).cluster, `m3=http://m3:1,${own.text}`);
+    assert.throws(() => discoveryStateOf(found, member(1n, "m2")), /^StartError: .*\(discovery: cluster is full\)$/);
   });
 
   for (const [what, found, message] of [
@@ -50,7 +50,7 @@ describe("server/discovery/registry", () => {
     ],
   ]) {
     it(`refuses ${what}`, () => {
-      assert.throws(() => standingOf(found, own), {
+      assert.throws(() => discoveryStateOf(found, own), {
         code: "BadCluster",
         message: `failed to join discovery cluster (${message})`,
       });

@@ -1,26 +1,26 @@
 /**
- * What stands in a discovery service about a new cluster, in etcd's keys: how many members it has, and who registered. The first ones make the
- * cluster, in the order in which they came. Pure: who reads and writes the keys is a port.
+ * A new cluster's keys in a discovery service, in etcd's layout: its size and its registrations. The earliest
+ * registrations form the cluster. This file does no I/O.
  */
 
 import { StartError } from "@quorate/base";
 import { prefixEnd } from "@quorate/mvcc";
 import { encodeUtf8 } from "@quorate/proto";
 
-/** A member as it registers: by its id, as name=url, with a comma between several URLs. */
+/** The key ends in the member's id; the text is name=url, comma-separated for several URLs. */
 export type Registration = { readonly key: string; readonly text: string };
 
 export type Registry = {
-  /** The value of the size key; undefined where there is none. */
+  /** The value of the size key, if it exists. */
   readonly size: string | undefined;
   readonly members: readonly (Registration & { readonly createRevision: number })[];
 };
 
-export type Standing =
-  /** There is room for this member, which has not registered. */
+export type DiscoveryState =
+  /** This member has not registered, and the cluster is not full. */
   | { readonly kind: "open" }
   | { readonly kind: "waiting"; readonly size: number; readonly found: number }
-  /** @param cluster as --initial-cluster has it. */
+  /** `cluster` is in the format of --initial-cluster. */
   | { readonly kind: "complete"; readonly cluster: string };
 
 export function sizeKey(token: string): string {
@@ -29,7 +29,7 @@ export function sizeKey(token: string): string {
 
 export type KeyRange = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
 
-/** Of all registrations. */
+/** The key range of all registrations. */
 export function memberRange(token: string): KeyRange {
   const key = encodeUtf8(memberKey(token, ""));
   return { key, rangeEnd: prefixEnd(key) };
@@ -43,24 +43,24 @@ export function registrationOf(token: string, id: bigint, name: string, urls: re
   return { key: memberKey(token, id.toString(16)), text: urls.map((url) => `${name}=${url}`).join(",") };
 }
 
-/** How far the cluster has come for this member. @throws StartError `BadCluster`, in etcd's words where it has some. */
-export function standingOf(registry: Registry, own: Registration): Standing {
+/** @throws StartError `BadCluster`, with etcd's message where etcd has one. */
+export function discoveryStateOf(registry: Registry, own: Registration): DiscoveryState {
   const size = sizeOf(registry.size);
-  const seats = registry.members
+  const accepted = registry.members
     .filter(({ text }) => text.includes("="))
     .sort((a, b) => a.createRevision - b.createRevision)
     .slice(0, size);
-  const mine = seats.find(({ key }) => key === own.key);
+  const mine = accepted.find(({ key }) => key === own.key);
   if (mine === undefined) {
-    if (seats.length === size) throw refusal("discovery: cluster is full");
+    if (accepted.length === size) throw refusal("discovery: cluster is full");
     return { kind: "open" };
   }
   if (mine.text !== own.text) {
     throw refusal(`discovery: found duplicate id: ${mine.text} is registered with the URLs of ${own.text}`);
   }
-  if (seats.length < size) return { kind: "waiting", size, found: seats.length };
-  checkNames(seats);
-  return { kind: "complete", cluster: seats.map(({ text }) => text).join(",") };
+  if (accepted.length < size) return { kind: "waiting", size, found: accepted.length };
+  checkNames(accepted);
+  return { kind: "complete", cluster: accepted.map(({ text }) => text).join(",") };
 }
 
 function sizeOf(text: string | undefined): number {
@@ -70,10 +70,10 @@ function sizeOf(text: string | undefined): number {
   return size;
 }
 
-/** Two members of one name would become one with the URLs of both. */
-function checkNames(seats: readonly Registration[]): void {
+/** Two members with the same name would be merged into one with the URLs of both. */
+function checkNames(accepted: readonly Registration[]): void {
   const byName = new Map<string, string>();
-  for (const { text } of seats) {
+  for (const { text } of accepted) {
     const name = text.slice(0, text.indexOf("="));
     const other = byName.get(name);
     if (other !== undefined) throw refusal(`discovery: found duplicate name: ${other} and ${text}`);
@@ -81,7 +81,7 @@ function checkNames(seats: readonly Registration[]): void {
   }
 }
 
-/** As etcd says it. */
+/** With etcd's message. */
 export function refusal(cause: string): StartError {
   return new StartError("BadCluster", `failed to join discovery cluster (${cause})`);
 }

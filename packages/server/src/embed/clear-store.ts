@@ -1,4 +1,4 @@
-/** An empty store, without a new cluster: every lease and key is deleted through the log, so that all members and watchers see it. */
+/** Empties the store. Leases and keys are deleted through raft, so that all members and watchers see it. */
 
 import type { EtcdServer } from "@quorate/api";
 import { CodedError } from "@quorate/base";
@@ -6,7 +6,7 @@ import { NOBODY } from "@quorate/host";
 import type { FailureCode } from "@quorate/member";
 import { type InternalRaftRequestBody, newDeleteRangeRequest, newLeaseRevokeRequest } from "@quorate/proto";
 
-/** From this key to this end is everything. */
+/** As both key and range end, this selects all keys. */
 const ALL = new Uint8Array(1);
 
 type Store = Pick<EtcdServer, "machine" | "propose">;
@@ -21,7 +21,7 @@ export async function clearStore(store: Store): Promise<void> {
 function change(store: Store, body: InternalRaftRequestBody): Promise<void> {
   return new Promise((resolve, reject) => {
     store.propose(NOBODY, body, (settled) => {
-      // A lease that ended meanwhile is gone, as was wanted.
+      // The lease may have expired in the meantime.
       if (settled.kind !== "failed" || settled.code === "LeaseNotFound") resolve();
       else
         reject(new CodedError<{ readonly code: FailureCode }>(`the store cannot be cleared: ${settled.code}`, settled));

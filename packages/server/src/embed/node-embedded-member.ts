@@ -12,7 +12,7 @@ import { type RunningServer, type ServerEnd, startServer } from "../node-server.
 import { clearStore } from "./clear-store.ts";
 import { type EmbeddedMember, EmbedError, type MemberEnd, type StartOptions } from "./embedded.ts";
 import { freePort } from "./node-free-port.ts";
-import { passingFolder } from "./node-temp-dir.ts";
+import { tempDir } from "./node-temp-dir.ts";
 
 const LOCALHOST = "127.0.0.1";
 /** How often free ports are drawn: somebody may take one between the look and its use. */
@@ -80,7 +80,7 @@ export class HostedMember implements EmbeddedMember {
     this.name = name;
     this.clientUrl = clientUrl;
     this.peerUrl = peerUrl;
-    const folder = dataDir === undefined ? passingFolder() : { path: dataDir, remove: () => {} };
+    const folder = dataDir === undefined ? tempDir() : { path: dataDir, remove: () => {} };
     this.dataDir = folder.path;
     this.#isPassing = dataDir === undefined;
     this.#removeData = folder.remove;

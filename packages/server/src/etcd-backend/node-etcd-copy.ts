@@ -16,7 +16,7 @@ const MAX_COMMIT_WAIT_MS = 5_000;
 
 export type EtcdCopyDeps = {
   readonly dir: DataDir;
-  /** The current one. */
+  /** Returns the current backend. */
   readonly backend: () => LmdbBackend;
   readonly hasRoom: () => boolean;
   readonly logger: StructuredLogger;

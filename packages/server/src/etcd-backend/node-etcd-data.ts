@@ -1,6 +1,6 @@
 /**
- * etcd's own backend in a data directory, the bbolt file `member/snap/db` beside a log that both read as it is. A start makes a backend of
- * ours out of it where there is none, or where an etcd has gone on from the copy that a member keeps there.
+ * Reads, imports and writes etcd's backend, the bbolt file `member/snap/db`. Both programs share the WAL as it is. A
+ * start imports the file if there is no backend of ours, or if etcd has run on the copy that a member keeps there.
  */
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
@@ -33,40 +33,42 @@ const ETCD_BACKEND_NAME = "db";
 const IMPORTED_TXID_NAME = "imported-txid";
 const WHAT_TO_DO =
   "put back the file that belongs here, or remove this member from the cluster, delete its data directory, and add it again";
-/** Few rows, which say what the others are. */
-const ABOUT = ["auth", "cluster", "members", "members_removed", "meta"] as const;
+/** The small buckets that describe the cluster and the applied position. */
+const METADATA_BUCKETS = ["auth", "cluster", "members", "members_removed", "meta"] as const;
 
 export type EtcdBackend = {
   readonly path: string;
   readonly txid: number;
   readonly applied: AppliedPosition;
   readonly members: readonly ClusterMember[];
-  /** That the members had agreed on. */
+  /** The cluster version. */
   readonly version: string | undefined;
 };
 
 /**
- * The one that a start begins with: where there is none of ours, or where it supersedes ours, which must not be open.
- * @param passedOver told why a broken one beside ours is ignored. @throws StartError `BadData` where there is nothing but a broken one
+ * Returns etcd's backend if the start must import it: there is none of ours, or it supersedes ours, which must not be
+ * open.
+ * @param onIgnored called with the reason when a damaged file next to our backend is ignored.
+ * @throws StartError `BadData` if a damaged file is all there is.
  */
 export function findEtcdBackend(
   dir: DataDir,
-  passedOver: (error: unknown) => void = () => {},
+  onIgnored: (error: unknown) => void = () => {},
 ): EtcdBackend | undefined {
   const ours = findBackend(dir);
-  if (ours === undefined) return readFitting(dir);
+  if (ours === undefined) return readChecked(dir);
   const path = pathIn(dir);
   try {
-    if (!existsSync(path) || !isNewWork(path, ours)) return undefined;
+    if (!existsSync(path) || !isModifiedByEtcd(path, ours)) return undefined;
     const etcd = readEtcdBackend(dir);
     if (etcd === undefined) return undefined;
     if (!hasWal(createNodeDisk(), dir)) return etcd;
     const log = readStoredLog(dir);
-    checkFits(etcd, log);
+    checkMatchesWal(etcd, log);
     // It may be behind our backend, as after a crash, if the log has the rest.
     return etcd.applied.index >= (log.snapshot?.metadata.index ?? 0) ? etcd : undefined;
   } catch (error) {
-    passedOver(error);
+    onIgnored(error);
     return undefined;
   }
 }
@@ -75,7 +77,7 @@ export function findEtcdBackend(
  * True if bbolt has committed to the file since we wrote or imported it. The transaction id is under bbolt's checksum, so damage cannot fake
  * that. A wrong "false" loses nothing: whatever an etcd applied is in the WAL, and a backend that the WAL has left behind is replaced anyway.
  */
-function isNewWork(path: string, ours: string): boolean {
+function isModifiedByEtcd(path: string, ours: string): boolean {
   const { isModified, txid } = withImage(path, (image) => image);
   const note = importNoteOf(ours);
   return isModified && !(existsSync(note) && readFileSync(note, "latin1") === `${txid}`);
@@ -85,20 +87,20 @@ function importNoteOf(backend: string): string {
   return join(dirname(backend), IMPORTED_TXID_NAME);
 }
 
-/** Reads the log too, before a start repairs that: what does not fit is refused while the directory is as it was. */
-function readFitting(dir: DataDir): EtcdBackend | undefined {
+/** Reads the WAL before the start repairs it, so that a mismatch is refused with the directory unchanged. */
+function readChecked(dir: DataDir): EtcdBackend | undefined {
   const etcd = readEtcdBackend(dir);
-  if (etcd !== undefined && hasWal(createNodeDisk(), dir)) checkFits(etcd, readStoredLog(dir));
+  if (etcd !== undefined && hasWal(createNodeDisk(), dir)) checkMatchesWal(etcd, readStoredLog(dir));
   return etcd;
 }
 
-/** Undefined where there is none, or one that was only begun: for etcd that is one without rows. @throws StartError `BadData` */
+/** Undefined if the file is missing or empty, which etcd treats as no rows. @throws StartError `BadData` */
 export function readEtcdBackend(dir: DataDir): EtcdBackend | undefined {
   const path = pathIn(dir);
   if (!existsSync(path) || statSync(path).size === 0) return undefined;
   return withImage(path, (image) => {
     const rows = new MemoryBackend();
-    for (const name of ABOUT)
+    for (const name of METADATA_BUCKETS)
       for (const { key, value } of image.bucket(bytesFromLatin1(name))?.pairs() ?? []) rows.put(name, key, value);
     const applied = appliedOf(rows);
     if (applied === undefined) throw new Error("its applied position is no number");
@@ -119,7 +121,7 @@ function withImage<T>(path: string, read: (image: BboltImage, source: ImageSourc
   }
 }
 
-/** What a log tells of the time up to a backend. */
+/** The part of a WAL that a backend is checked against. */
 type Log = Pick<Restored, "snapshot" | "entries">;
 
 export type EtcdImport = {
@@ -129,21 +131,22 @@ export type EtcdImport = {
 };
 
 /**
- * Makes a backend out of it, and returns its path. A start that is cut short leaves etcd's, and the next one begins again.
- * @throws StartError `BadData` where it does not belong to the log, StorageError where it is damaged: then there is no backend
+ * Imports etcd's backend and returns the path of ours. An interrupted import leaves etcd's file, and the next start
+ * begins again.
+ * @throws StartError `BadData` if it does not match the WAL, StorageError if it is damaged; no backend is left then.
  */
 export async function importEtcdBackend(
   etcd: EtcdBackend,
   restored: Log,
   { dir, quotaBytes, logger }: EtcdImport,
 ): Promise<string> {
-  checkFits(etcd, restored);
+  checkMatchesWal(etcd, restored);
   const { path, applied, members } = etcd;
   const { index } = applied;
   withImage(path, (image, source) => {
     if (checkStamp(source, image)?.isIntact === false) throw new Error("its checksum does not match");
   });
-  // A member of etcd 3.5 may have forgotten to write down who was promoted.
+  // etcd 3.5 may fail to persist a learner's promotion.
   const voters = votersInLog(restored, index);
   const promoted = members.filter(({ id, isLearner }) => isLearner && voters.has(id));
   const confState = confStateOf(members, promoted);
@@ -163,17 +166,17 @@ export async function importEtcdBackend(
   return file;
 }
 
-function checkFits(etcd: EtcdBackend, log: Log): void {
-  const problem = strangeness(etcd, log);
+function checkMatchesWal(etcd: EtcdBackend, log: Log): void {
+  const problem = backendWalMismatch(etcd, log);
   if (problem === undefined) return;
   throw new StartError("BadData", `${etcd.path} does not belong to the log beside it: ${problem}; ${WHAT_TO_DO}`);
 }
 
 /**
- * Why a backend is not of this log; undefined where nothing speaks against it. An etcd takes the file of another member, or one that is ahead, and
- * then leaves out entries that it believes to have.
+ * Returns why a backend cannot belong to this WAL, if there is a reason. etcd accepts another member's file, or one
+ * that is ahead, and then skips entries that it believes it has applied.
  */
-function strangeness({ applied, members }: EtcdBackend, restored: Log): string | undefined {
+function backendWalMismatch({ applied, members }: EtcdBackend, restored: Log): string | undefined {
   const mismatch = positionMismatch(applied, restored);
   if (mismatch !== undefined) return mismatch;
   const voters = votersInLog(restored, applied.index);
@@ -189,20 +192,23 @@ function positionMismatch({ index, term }: AppliedPosition, log: Log): string | 
   return `its entry ${index} is of term ${term}, that of the log of term ${known}`;
 }
 
-/** Out of the list of members: what etcd keeps besides may be an older cluster's. */
+/** Derived from the member list: the ConfState that etcd stores may be an older cluster's. */
 function confStateOf(members: readonly ClusterMember[], promoted: readonly ClusterMember[]): ConfState {
   const learners = members.filter((member) => member.isLearner && !promoted.includes(member));
   const voters = members.filter((member) => !learners.includes(member));
   return newConfState({ voters: voters.map(({ id }) => id), learners: learners.map(({ id }) => id) });
 }
 
-/** Before 3.5 the backend does not say it. */
+/** Backends before etcd 3.5 do not store the term. */
 function termAt({ snapshot, entries }: Log, index: number): number {
   if (snapshot?.metadata.index === index) return snapshot.metadata.term;
   return entries.find((entry) => entry.index === index)?.term ?? 0;
 }
 
-/** Puts an image where etcd has its backend: complete, stamped and durable. Returns its path. @param onWritten gets the bytes written so far */
+/**
+ * Writes an image as etcd's backend: complete, stamped and durable. Returns its path.
+ * @param onWritten called with the bytes written so far.
+ */
 export async function writeEtcdBackend(
   { chunks }: Pick<ImageExport, "chunks">,
   dir: DataDir,

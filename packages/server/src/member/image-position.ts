@@ -1,8 +1,9 @@
-/** Where a snapshot stands, as storage writes it into the rows of the backend that it makes. */
+/** Converts a snapshot's metadata to the position that storage writes into an imported backend. */
 import { formatConfState } from "@quorate/machine";
 import type { SnapshotMetadata } from "@quorate/proto";
 import type { ImagePosition } from "@quorate/storage";
 
+/** The position that storage writes into a backend imported from this snapshot. */
 export function positionOf({ index, term, confState }: SnapshotMetadata): ImagePosition {
   return { index, term, confState: formatConfState(confState) };
 }

@@ -2,6 +2,7 @@
 import type { ImageExport as ImageForServices } from "@quorate/api";
 import type { ImageExport } from "@quorate/storage";
 
+/** Adapts an image to the callbacks with which services read it, a chunk at a time. */
 export function readerOf({ byteLength, chunks, close }: ImageExport): ImageForServices {
   const iterator = chunks[Symbol.asyncIterator]();
   return {

@@ -1,8 +1,8 @@
-/** The backends of a running member, as its host asks for them: images that are sent, received ones that are opened, and those that are done with. */
+/** The host's port to the backends: takes images to send, opens received ones, and discards replaced ones. */
 import type { Backends, Image, Opened } from "@quorate/host";
 import type { SnapshotMetadata } from "@quorate/proto";
 import {
-  BackendDesk,
+  BackendMaintenance,
   type DataDir,
   discardBackend,
   importSnapshot,
@@ -18,20 +18,20 @@ export type NodeBackendsDeps = {
   readonly dir: DataDir;
   readonly options: BackendOptions;
   readonly metrics: Metrics;
-  /** A received snapshot cannot be opened: the member must end. */
+  /** Called if a received snapshot cannot be opened. The member must exit. */
   readonly fail: (error: unknown) => void;
 };
 
 export class NodeBackends implements Backends<LmdbBackend, PinnedImage> {
-  readonly desk: BackendDesk<LmdbBackend>;
+  readonly maintenance: BackendMaintenance<LmdbBackend>;
   readonly #deps: NodeBackendsDeps;
 
   constructor(backend: LmdbBackend, deps: NodeBackendsDeps) {
-    this.desk = new BackendDesk(backend);
+    this.maintenance = new BackendMaintenance(backend);
     this.#deps = deps;
   }
 
-  readonly sizeBytes = (): number => this.desk.backend.stats.sizeBytes;
+  readonly sizeBytes = (): number => this.maintenance.backend.stats.sizeBytes;
 
   takeImage(use: (image: Image<PinnedImage>) => void, failed: (error: unknown) => void): void {
     this.#takeImage(use).catch(failed);
@@ -45,13 +45,13 @@ export class NodeBackends implements Backends<LmdbBackend, PinnedImage> {
 
   replaced(old: LmdbBackend, { index }: SnapshotMetadata): void {
     const { dir, metrics, fail } = this.#deps;
-    this.desk.retire(old, () => discardBackend(old.file));
+    this.maintenance.retire(old, () => discardBackend(old.file));
     removeImages(dir, index).catch(fail);
     metrics.server.snapshotApplyInProgress--;
   }
 
   async #takeImage(use: (image: Image<PinnedImage>) => void): Promise<void> {
-    const { snapshot: rows, image } = await this.desk.backend.pinSnapshot();
+    const { snapshot: rows, image } = await this.maintenance.backend.pinSnapshot();
     try {
       use({ rows, applied: image.applied, image });
     } catch (error) {
@@ -62,12 +62,12 @@ export class NodeBackends implements Backends<LmdbBackend, PinnedImage> {
     }
   }
 
-  /** Beside the one in use, which readers go on with until this one is whole. */
+  /** Readers keep using the current backend until the new one is complete. */
   async #open(snapshot: SnapshotMetadata): Promise<Opened<LmdbBackend>> {
     const { dir, options } = this.#deps;
     const file = await importSnapshot(dir, positionOf(snapshot), options.quotaBytes);
     const state = await openState(file, options);
-    this.desk.replace(state.backend);
+    this.maintenance.replace(state.backend);
     void state.backend.verify();
     return state;
   }

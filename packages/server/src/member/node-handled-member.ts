@@ -1,4 +1,4 @@
-/** What the handlers and the metrics ask of a running member, answered from it. */
+/** Adapts a running member to the interfaces that the HTTP endpoints and the metrics read. */
 
 import {
   type Confirmed,
@@ -28,7 +28,6 @@ export type HandledOptions = {
   readonly features: readonly FeatureGate[];
 };
 
-/** The handlers' view of a member. */
 export function handledMember(
   server: MemberServer,
   services: Services,
@@ -89,7 +88,7 @@ export function handledMember(
   };
 }
 
-/** Counts promotions by how they ended, a failure by what the client is told. */
+/** Counts learner promotions; failures are labelled with the message that the client gets. */
 export function promotionCounter({ server }: Metrics): Confirmed {
   return (failure) => {
     if (failure === undefined) server.learnerPromoteSuccesses++;
@@ -141,7 +140,7 @@ function metricsSourcesOf(
   };
 }
 
-/** What others count is copied at each scrape. */
+/** Counters that other components keep are copied at each scrape. */
 function copyCounts({ raft: member, storage, transport, machine, memberId }: MemberServer, metrics: Metrics): void {
   metrics.server.leaderChangesSeenTotal = member.figures.leaderChanges;
   metrics.server.proposalsFailedTotal = member.figures.proposalsFailed;

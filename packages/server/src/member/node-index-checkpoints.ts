@@ -1,7 +1,7 @@
 /**
- * The index checkpoint beside a backend's file: loads it at a start. In the background it then has the backend verified, checks all rows
- * against the index, and writes new checkpoints. The format and the decisions are in mvcc. A checkpoint that cannot be read or written costs
- * time at a start, and nothing else.
+ * Loads the index checkpoint next to the backend's file at start-up. In the background it then verifies the backend,
+ * checks all rows against the index, and writes new checkpoints. The format and the policy are in mvcc. A checkpoint
+ * that cannot be read or written only makes a start slower.
  */
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -62,7 +62,7 @@ export type IndexCheckpointsDeps = {
 
 export class IndexCheckpoints {
   readonly #deps: IndexCheckpointsDeps;
-  /** Ends the pauses. */
+  /** Interrupts the pauses. */
   readonly #stopping = new AbortController();
   readonly #policies = new WeakMap<Machine, CheckpointPolicy>();
   #work: Promise<unknown> | undefined;
@@ -80,7 +80,8 @@ export class IndexCheckpoints {
   /** Writes a last checkpoint. Call it while the member still runs, because the checkpoint waits for a commit. */
   async stop(): Promise<void> {
     const { host } = this.#deps;
-    // Damage that is not found yet may be why it failed. Without a checkpoint the next start reads every row, and names the damage.
+    // Undetected damage may be why it failed. Without a checkpoint the next start reads every row and reports the
+    // damage.
     const isSuspect = host.isStopped && !this.#isVerified;
     this.#stopping.abort();
     // A member that has failed commits nothing more.

@@ -121,7 +121,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     });
     this.#etcdCopy = new EtcdCopy({
       dir: options.dir,
-      backend: () => backends.desk.backend,
+      backend: () => backends.maintenance.backend,
       hasRoom: () => this.disk.room === "enough",
       logger: deps.logger,
     });
@@ -212,7 +212,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.transport.stop();
     await this.#etcdCopy.stop();
     try {
-      await this.#backends.desk.close();
+      await this.#backends.maintenance.close();
     } finally {
       // A WAL that was waiting for disk space fails to close, but it holds everything that was acknowledged.
       await this.storage.close().catch((error: unknown) => this.#endOnFullDisk(error));
@@ -238,7 +238,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   }
 
   get backendSize(): { readonly sizeBytes: number; readonly sizeInUseBytes: number } {
-    return this.#backends.desk.backend.stats;
+    return this.#backends.maintenance.backend.stats;
   }
 
   get isDiskLow(): boolean {
@@ -286,20 +286,20 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   #defragmentBackend(done: () => void, failed: Failed): void {
     const { disk } = this.#deps.metrics;
     disk.defragInflight++;
-    timed(disk.backendDefragSeconds, () => this.#backends.desk.defragment())
+    timed(disk.backendDefragSeconds, () => this.#backends.maintenance.defragment())
       .finally(() => disk.defragInflight--)
       .then(done, failed);
   }
 
   exportImage(done: (image: ServedImage) => void, failed: Failed): void {
-    this.#backends.desk
+    this.#backends.maintenance
       .exportImage(this.raft.appliedIndex)
       .then((image) => done(timedExport(this.#deps.metrics, readerOf(image))), failed);
   }
 
   hashBackend(done: (hashed: { readonly hash: number; readonly at: AppliedPosition }) => void, failed: Failed): void {
     const { hashSeconds } = this.#deps.metrics.mvcc;
-    timed(hashSeconds, () => this.#backends.desk.hash(this.raft.appliedIndex)).then(
+    timed(hashSeconds, () => this.#backends.maintenance.hash(this.raft.appliedIndex)).then(
       ({ hash, applied }) => done({ hash, at: applied }),
       failed,
     );
@@ -317,7 +317,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
 
   /** Called when the backend has finished a commit. */
   committed(): void {
-    this.#backends.desk.committed();
+    this.#backends.maintenance.committed();
   }
 
   async #askPeer(id: bigint, request: Omit<PeerRequest, "url" | "timeoutMs">): Promise<PeerAnswer | undefined> {

@@ -1,6 +1,6 @@
 /**
- * Opens what a member left when it last stopped, or makes it anew: log, backend, keyspace. It owns the order of opening and the
- * checks between the parts: the log must reach as far as the backend, and the backend back to where the log begins.
+ * Opens or creates a member's WAL, backend and key index, and checks that they match: the WAL must reach the backend's
+ * applied index, and the backend must reach the start of the WAL.
  */
 import { existsSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -41,7 +41,7 @@ import {
 import { positionOf } from "./image-position.ts";
 import { loadCheckpoint } from "./node-index-checkpoints.ts";
 
-/** Rows restored between two looks at the clock, and the time between two turns of the event loop. */
+/** Rows restored between clock reads, and the time after which the restore yields to the event loop. */
 const RESTORE_ROWS = 32;
 const RESTORE_SLICE_MS = 5;
 
@@ -53,7 +53,7 @@ export type BackendOptions = MachineOptions & {
   readonly onFailure: (error: StorageError) => void;
 };
 
-/** The replicated state: rows, and the machine over them. */
+/** The replicated state: the backend and the state machine on it. */
 export type OpenedState = { readonly backend: LmdbBackend; readonly machine: Machine };
 
 /** Opens the backend and loads or builds the key index, in slices. @throws StorageError, MvccError. */
@@ -69,7 +69,10 @@ export async function openState(file: string, options: BackendOptions): Promise<
   }
 }
 
-/** Nothing is written to the backend meanwhile, so its rows are read from the pages of its file: faster, and they do not stay mapped. */
+/**
+ * Nothing writes to the backend meanwhile, so rows are read directly from the pages of its file. That is faster, and
+ * the pages do not stay mapped.
+ */
 async function restoreMachine(backend: LmdbBackend, options: BackendOptions): Promise<Machine> {
   const indexes = await loadCheckpoint(backend, options.logger);
   if (indexes === undefined) await prefetch(backend.file, backend.stats.sizeBytes);
@@ -88,17 +91,17 @@ async function restoreMachine(backend: LmdbBackend, options: BackendOptions): Pr
   }
 }
 
-/** Who a member is, where its data directory does not say so yet. */
+/** The identity of a member that has no data directory yet. */
 export type FirstStart = {
   readonly id: bigint;
   readonly clusterId: bigint;
-  /** The first members, where the cluster begins with this start; undefined for one that joins. */
+  /** The initial members if this start bootstraps the cluster; undefined when joining. */
   readonly bootstrap: readonly Peer[] | undefined;
 };
 
 export type OpenOptions = BackendOptions & {
   readonly dir: DataDir;
-  /** Needed where there is no log yet. */
+  /** Required if there is no WAL yet. */
   readonly first: FirstStart | undefined;
   readonly forceNewCluster: boolean;
   /** With `forceNewCluster` they replace the stored ones. */
@@ -106,7 +109,7 @@ export type OpenOptions = BackendOptions & {
   readonly keepSegments: number;
   readonly keepSnapshots: number;
   readonly logObserver: LogObserver;
-  /** What there must be to gain for a defragmentation at the start; 0: none. */
+  /** Defragment at start-up if at least this much would be freed; 0 disables it. */
   readonly defragThresholdBytes: number;
   readonly logger: StructuredLogger;
 };
@@ -125,41 +128,41 @@ export async function openMember(options: OpenOptions): Promise<OpenedMember> {
   const { first, dir, logger, keepSegments, keepSnapshots, logObserver: observer } = options;
   const { id, clusterId } = first ?? { id: 0n, clusterId: 0n };
   const metadata = encodeWalMetadata(newWalMetadata({ nodeId: id, clusterId }));
-  // Beside the log, so that a restart takes as long as the slower of the two. Nothing is written to it before the log was read.
-  const finding = openFound(options);
+  // Opened in parallel with the WAL, to shorten a restart. Nothing is written to it until the WAL has been read.
+  const opening = openExisting(options);
   let storage: DurableStorage;
   try {
     const log = { dir, metadata, logger, keepSegments, keepSnapshots, observer, waitsForRoom: true };
     storage = await startStorageThread(log);
   } catch (error) {
-    await finding.then(
+    await opening.then(
       (found) => found?.state.backend.close(),
       () => undefined,
     );
     throw error;
   }
   try {
-    return await openBehind(storage, await finding, options);
+    return await openWithLog(storage, await opening, options);
   } catch (error) {
     await storage.close().catch(() => undefined);
     throw error;
   }
 }
 
-type Found = {
+type ExistingBackend = {
   readonly file: string;
   readonly state: OpenedState;
-  /** Of an etcd that has gone on from this directory since, or that a tool has changed. */
+  /** Set if etcd has since run in this directory, or a tool has changed its backend. */
   readonly etcd: EtcdBackend | undefined;
 };
 
-/** The backend that an earlier run left; undefined where there is none. */
-function openFound(options: OpenOptions): Promise<Found | undefined> {
+/** Opens the backend of an earlier run, if there is one. */
+function openExisting(options: OpenOptions): Promise<ExistingBackend | undefined> {
   const file = findBackend(options.dir);
   if (file === undefined) return Promise.resolve(undefined);
   const etcd = findEtcdBackend(options.dir, (error) => warnIgnored(options, error));
   const opening = openState(file, options).then((state) => ({ file, state, etcd }));
-  // What the log says against the start comes first.
+  // An error from the WAL takes precedence.
   opening.catch(() => undefined);
   return opening;
 }
@@ -168,9 +171,9 @@ function warnIgnored({ logger }: OpenOptions, error: unknown): void {
   logger.warn("ignoring member/snap/db: the member's own backend is used", { error: messageOf(error) });
 }
 
-async function openBehind(
+async function openWithLog(
   storage: DurableStorage,
-  found: Found | undefined,
+  found: ExistingBackend | undefined,
   options: OpenOptions,
 ): Promise<OpenedMember> {
   const { restored } = storage;
@@ -206,7 +209,7 @@ async function openBehind(
   }
 }
 
-/** Gives free space back before anything is served, where that is asked for and worth it. */
+/** Defragments before serving, if that is configured and frees enough. */
 async function maybeDefragment(backend: LmdbBackend, { defragThresholdBytes, logger }: OpenOptions): Promise<void> {
   if (defragThresholdBytes === 0) return;
   const { sizeBytes, sizeInUseBytes } = backend.stats;
@@ -223,11 +226,11 @@ async function maybeDefragment(backend: LmdbBackend, { defragThresholdBytes, log
   logger.info("finished defragmenting the backend on boot", { ...sizes, "new-db-size-bytes": sizeBytesAfter });
 }
 
-/** A backend for a log that begins behind a snapshot must come from that snapshot, or reach as far; for a whole log it may begin empty. */
+/** If the WAL starts after a snapshot, the backend must reach that snapshot. For a complete WAL it may start empty. */
 async function makeBackend(options: OpenOptions, restored: Restored): Promise<string> {
   const { dir, quotaBytes } = options;
   const snapshot = restored.snapshot?.metadata;
-  // Before the copy for etcd, which is older than a received image and may be damaged.
+  // A received image comes first: the copy for etcd is older and may be damaged.
   if (snapshot !== undefined && existsSync(imageFile(dir, snapshot)))
     return importSnapshot(dir, positionOf(snapshot), quotaBytes);
   const etcd = readEtcdBackend(dir);
@@ -236,7 +239,8 @@ async function makeBackend(options: OpenOptions, restored: Restored): Promise<st
   if (snapshot === undefined) return newBackendFile(dir, 0);
   throw new StartError(
     "BadData",
-    `${dir.root} cannot be started from: its log begins at index ${snapshot.index}, and neither the backend nor a received image reaches so far; ` +
+    `${dir.root} cannot be used: its log begins at index ${snapshot.index}, ` +
+      "and neither the backend nor a received snapshot reaches that index; " +
       "remove this member from the cluster, delete its data directory, and add it again",
   );
 }
@@ -276,7 +280,7 @@ async function startOf(
   return { start, isBootstrap: start.bootstrap !== undefined };
 }
 
-/** An earlier start may have made the log and got no further: then this one is the first. */
+/** An earlier start may have created the WAL and then stopped; in that case this start bootstraps. */
 function bootstrapOf(storage: DurableStorage, first: FirstStart | undefined): readonly Peer[] | undefined {
   const owner = ownerOf(storage);
   return first?.id === owner.id && first.clusterId === owner.clusterId ? first.bootstrap : undefined;

@@ -1,6 +1,6 @@
 /**
- * The first request of each kind finds its code uncompiled, which takes longer than the request. So a member that has started, and waits
- * for its peers anyway, serves a few to itself: of a state machine in memory that nobody else sees and that is gone afterwards.
+ * The first request of each kind spends more time on compiling its code than on running it. So while a new process
+ * waits for its peers, it applies a few requests to a throwaway state machine in memory.
  */
 import { MemoryBackend } from "@quorate/base";
 import { openMachine } from "@quorate/machine";
@@ -18,12 +18,12 @@ import {
   newTxnRequest,
 } from "@quorate/proto";
 
-/** Once for the code, and again for what the runtime learns from the first time. */
+/** Once to compile the code, and once more for the runtime to use its type feedback. */
 const ROUNDS = 2;
 const KEY = encodeUtf8("key");
 const OPTIONS = { isWanted: () => true, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };
 
-/** One request a step, so that each may have a turn of its own. Returns the revision that they came to. */
+/** Applies one request per step, so that the caller can yield in between. Returns the final revision. */
 export function* warmUp(): Generator<void, number, void> {
   const machine = openMachine(new MemoryBackend());
   const { store } = machine.parts;

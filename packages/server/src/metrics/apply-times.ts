@@ -3,7 +3,8 @@ import { Operation, type OperationTimes } from "@quorate/telemetry";
 
 const SERIES = 2 * Object.keys(Operation).length;
 
-export class ApplyTimes {
+/** Apply durations by operation. Only a whole run of entries is timed, and its entries share that time equally. */
+class ApplyTimes {
   readonly #times: OperationTimes;
   /** Entries of this run, at 2 * operation, + 1 for those that succeeded. */
   readonly #counts = new Uint32Array(SERIES);
@@ -19,7 +20,7 @@ export class ApplyTimes {
     this.#total++;
   }
 
-  /** @param entries that the run finished. With none it was a slice of a long entry, whose time adds up until it is done. */
+  /** @param entries how many the run finished. 0 means a slice of a long entry, whose time accumulates. */
   endRun(entries: number, seconds: number): void {
     this.#seconds += seconds;
     if (entries === 0) return;

@@ -1,4 +1,4 @@
-/** Counts the calls of clients by method, as metrics name them, and has slow ones logged. Nothing is made for it on a call. */
+/** Counts client calls by method and logs slow ones, without allocating per call. */
 
 import type { MethodName } from "@quorate/api";
 import type { CallObserver } from "@quorate/fronts";
@@ -14,10 +14,10 @@ export type CallObserverDeps = {
 
 const MS = 1_000;
 
-/** A method as it is counted here. */
+/** A method and the index of its series. */
 type Counted = { readonly index: number; readonly path: string; readonly isUnary: boolean; readonly isRange: boolean };
 
-/** How a stream ends whose request is too large, or cannot be decoded. */
+/** The statuses of a stream whose request is too large or cannot be decoded. */
 const UNREADABLE: readonly StatusCode[] = [StatusCode.ResourceExhausted, StatusCode.Internal];
 
 export function callObserver(metrics: Metrics, { clock, slow, methods }: CallObserverDeps): CallObserver {

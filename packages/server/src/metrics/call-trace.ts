@@ -1,15 +1,15 @@
-/** Remembers the last calls of clients, and the last that were slow or failed, for /debug/requests. Of what is asked and answered it keeps nothing. */
+/** Keeps the latest calls, and the latest slow and failed ones, for /debug/requests. It stores no payloads. */
 import type { MethodName } from "@quorate/api";
 import type { CallObserver } from "@quorate/fronts";
 import { StatusCode } from "@quorate/grpc";
 
-/** Of each kind. */
+/** Per list. */
 const MAX_CALLS = 100;
-/** The least that etcd's page calls slow. */
+/** The lowest latency bucket that etcd's endpoint shows as slow. */
 const SLOW_MS = 50;
 
 export type CallTraceDeps = {
-  /** The clock of the observer whose calls these are. */
+  /** Must be the clock of the wrapped observer. */
   readonly nowMs: () => number;
   readonly wallMs: () => number;
   readonly methods: () => readonly MethodName[];
@@ -25,7 +25,7 @@ type Counts = { active: number; ended: number; failed: number; longestMs: number
 
 export class CallTrace {
   readonly #deps: CallTraceDeps;
-  /** By the number of the method. */
+  /** By method number. */
   readonly #counts = new Map<number, Counts>();
   readonly #last: EndedCall[] = [];
   readonly #slow: EndedCall[] = [];
@@ -35,7 +35,7 @@ export class CallTrace {
     this.#deps = deps;
   }
 
-  /** Listens to what `observer` is told. */
+  /** Wraps `observer`. */
   over(observer: CallObserver): CallObserver {
     return {
       ...observer,
@@ -50,7 +50,7 @@ export class CallTrace {
     };
   }
 
-  /** The page, in plain text. */
+  /** The body of /debug/requests, in plain text. */
   describe(): string {
     const counts = Array.from(this.#counts, ([method, { active, ended, failed, longestMs }]) =>
       [active, ended, failed, seconds(longestMs), this.#nameOf(method)].join("\t"),

@@ -1,4 +1,4 @@
-/** How long entries take to be applied, and compactions, as a member tells it while it works. */
+/** Records how long a member takes to apply entries and to compact. */
 
 import { formatGoDuration } from "@quorate/flags";
 import type { MemberFigures } from "@quorate/member";
@@ -14,7 +14,7 @@ export function memberFigures(metrics: Metrics, slow: SlowLines, logger: Structu
     applying: () => {
       startedMs = performance.now();
     },
-    // A compaction that came too late is no failure for etcd.
+    // etcd does not count compacting an already compacted revision as a failure.
     requestApplied: (kind, failure) => times.count(operationOf(kind), failure === undefined || failure === "Compacted"),
     applied: (entries) => {
       const nowMs = performance.now();

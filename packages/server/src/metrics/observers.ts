@@ -1,4 +1,4 @@
-/** What storage and the transport tell of times, written where metrics have them. */
+/** Records the timings that storage and the transport report as metrics. */
 import type { ImageExport } from "@quorate/api";
 import type { PeerObserver, SnapshotStore } from "@quorate/rafthttp";
 import type { BackendObserver, LogObserver } from "@quorate/storage";
@@ -21,7 +21,7 @@ export function backendObserver({ disk }: Metrics): BackendObserver {
   return { committed: (seconds) => disk.backendCommitSeconds.observe(seconds) };
 }
 
-/** `store`, with the time that it takes to make a received backend durable. */
+/** Wraps `store` to time the fsync of a received snapshot. */
 export function timedStore(metrics: Metrics, store: SnapshotStore): SnapshotStore {
   return {
     openSink: async (index) => {
@@ -39,7 +39,7 @@ export function timedStore(metrics: Metrics, store: SnapshotStore): SnapshotStor
   };
 }
 
-/** Observes the seconds of work that succeeds. */
+/** Records the duration of `work` if it succeeds. */
 export async function timed<T>(histogram: Histogram, work: () => Promise<T>): Promise<T> {
   const startedMs = performance.now();
   const result = await work();
@@ -47,7 +47,7 @@ export async function timed<T>(histogram: Histogram, work: () => Promise<T>): Pr
   return result;
 }
 
-/** `image`, with the time until its reader is done with it. */
+/** Wraps `image` to time how long it is being read. */
 export function timedExport({ disk }: Metrics, image: ImageExport): ImageExport {
   const startedMs = performance.now();
   let isOpen = true;

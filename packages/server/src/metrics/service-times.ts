@@ -1,4 +1,4 @@
-/** Times of requests, reads and watch responses. What comes in batches is timed once for each batch, so that no request pays for a clock. */
+/** Times requests, reads and watch responses. A batch is timed once, so that no request pays for reading the clock. */
 import type { ServiceObserver, Settled } from "@quorate/api";
 import { MEMBER_ERROR_TEXTS } from "@quorate/member";
 import { type Metrics, Operation, operationOf, type RequestKind, TurnClock } from "@quorate/telemetry";
@@ -11,7 +11,7 @@ export class ServiceTimes implements ServiceObserver {
   readonly #metrics: Metrics;
   readonly #now: () => number;
   readonly #turn: TurnClock;
-  /** The first read of a key in each callback is timed, and stands for the others. */
+  /** Only the first read of a key in each callback is timed; the others reuse its duration. */
   readonly #key = { turnMs: Number.NaN, isTimed: false, startedMs: 0, seconds: 0 };
   readonly #watch = { depth: 0, startedMs: 0, responses: 0, controls: 0, events: 0 };
 

@@ -1,18 +1,18 @@
-/** What a member notices when its clock ticks and an operator looks for in its log, in etcd's words: late heartbeats, lost read indexes, alarms. */
+/** Logs what a member notices on a tick, with etcd's messages: late heartbeats, slow read indexes and alarms. */
 import { idToHex } from "@quorate/base";
 import { formatGoDuration } from "@quorate/flags";
 import { RETRY_READ_INDEX_MS } from "@quorate/member";
 import { type AlarmMember, AlarmType } from "@quorate/proto";
 import { RateBound, type StructuredLogger } from "@quorate/telemetry";
 
-/** A busy processor must not be kept busy with lines about it. */
+/** Rate-limited, so that logging does not add to an overload. */
 const MAX_LINES = 1;
 const WINDOW_MS = 1_000;
 
 export type Ticked = {
   readonly nowMs: number;
   readonly isLeader: boolean;
-  /** Read indexes that had to be asked for again, since the start. */
+  /** Read index requests that were retried since the start. */
   readonly slowReads: number;
   readonly alarms: readonly AlarmMember[];
 };
@@ -29,12 +29,12 @@ export class TickLines {
     this.#logger = logger;
   }
 
-  /** True where a leader sent its heartbeats late. */
+  /** Returns true if a leader sent its heartbeats late. */
   ticked(now: Ticked): boolean {
     const last = this.#last;
     this.#last = now;
     if (last === undefined) return false;
-    this.#tellAlarms(last.alarms, now.alarms);
+    this.#logAlarms(last.alarms, now.alarms);
     if (now.slowReads > last.slowReads && this.#reads.admit(now.nowMs) !== undefined) {
       this.#logger.warn("waiting for ReadIndex response took too long, retrying", {
         "retry-timeout": formatGoDuration(RETRY_READ_INDEX_MS),
@@ -60,7 +60,7 @@ export class TickLines {
     return true;
   }
 
-  #tellAlarms(before: readonly AlarmMember[], now: readonly AlarmMember[]): void {
+  #logAlarms(before: readonly AlarmMember[], now: readonly AlarmMember[]): void {
     for (const alarm of now) if (!isAmong(before, alarm)) this.#logger.warn("alarm raised", fieldsOf(alarm));
     for (const alarm of before) if (!isAmong(now, alarm)) this.#logger.warn("alarm disarmed", fieldsOf(alarm));
   }

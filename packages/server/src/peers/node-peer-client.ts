@@ -1,12 +1,12 @@
-/** Short requests to other members' peer ports, bounded in size and time. It never retries: the caller knows what a failure means. */
+/** Short HTTP requests to other members' peer ports, bounded in size and time. Retrying is left to the caller. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { createDialer, DEFAULT_LIMITS, type Dialer, type TlsOptions } from "@quorate/rafthttp";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { descriptorBudget } from "@quorate/tls";
 import { ConcurrencyLimit } from "./concurrency-limit.ts";
 
-/** The largest answer that is read: a list of members, a lease with its keys. */
-const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
+/** The largest response that is read, such as a member list or a lease with its keys. */
+const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 /**
  * Each running request takes a descriptor here and one at the peer, and clients decide how many lease renewals a follower forwards. So requests
  * for one path of one peer get an eighth of the peers' share, and the others wait.
@@ -23,7 +23,7 @@ export type PeerRequest = {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
   readonly timeoutMs: number;
-  /** How long a new connection may take, where that is less. */
+  /** A shorter timeout for establishing a connection. */
   readonly connectMs?: number;
 };
 
@@ -34,7 +34,7 @@ export type PeerReply = {
 };
 
 export class PeerClient {
-  /** All connections that this member begins with others may go through it: then each cause why one fails is logged once. */
+  /** Shared by all outgoing peer connections, so that each cause of failure is logged once. */
   readonly dialer: Dialer;
   readonly #limit = new ConcurrencyLimit(
     Math.min(Math.ceil(descriptorBudget().shares.peers * SHARE_OF_PEERS), MAX_RUNNING),
@@ -48,7 +48,7 @@ export class PeerClient {
     );
   }
 
-  /** The answer, or undefined where none came in time. */
+  /** Resolves to undefined if the request fails or times out. */
   ask(request: PeerRequest): Promise<PeerReply | undefined> {
     const { url, path, timeoutMs } = request;
     const deadlineMs = performance.now() + timeoutMs;
@@ -91,7 +91,7 @@ function collect(incoming: IncomingMessage, end: (reply: PeerReply | undefined) 
   let bytes = 0;
   incoming.on("data", (chunk: Buffer) => {
     bytes += chunk.length;
-    if (bytes > MAX_ANSWER_BYTES) incoming.destroy();
+    if (bytes > MAX_RESPONSE_BYTES) incoming.destroy();
     else chunks.push(chunk);
   });
   incoming.on("error", () => end(undefined));

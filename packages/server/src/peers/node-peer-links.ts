@@ -1,4 +1,4 @@
-/** The links of a running member to the others, as its host asks for them: rafthttp's transport, and what of it goes on to the member. */
+/** The host's port to its peers: sends through rafthttp's transport, and passes received messages to the member. */
 import { hasCode } from "@quorate/base";
 import type { MemberHost, Peers } from "@quorate/host";
 import { type Message, MessageType } from "@quorate/proto";
@@ -29,7 +29,7 @@ export type PeerLinksDeps = {
   readonly logger: StructuredLogger;
   /** Decides whom a member with a new log hears. */
   readonly newcomer: Newcomer | undefined;
-  /** Another member says that this one was removed. */
+  /** Called when a peer reports that this member was removed. */
   readonly onRemoved: () => void;
 };
 
@@ -70,7 +70,7 @@ export class PeerLinks implements Peers<PeerImage> {
     );
   }
 
-  /** When another member last passed on what its clients want. */
+  /** When a peer last forwarded a client's request. */
   get lastPassedOnMs(): number {
     return this.#lastPassedOnMs;
   }

@@ -1,12 +1,15 @@
-/** `GODEBUG=http2debug=2`, as people set it for etcd to see what a client sends: the header fields of calls on stderr, in Go's words. */
+/**
+ * Supports `GODEBUG=http2debug=2`, which etcd users set to see what a client sends: prints the header fields of calls
+ * on stderr in Go's format.
+ */
 
 import { printable, quote } from "@quorate/flags";
 import type { OnFields } from "@quorate/grpc";
 
-/** Also in the forms that the JSON gateway takes. */
+/** Includes the forms that the JSON gateway accepts. */
 const SECRET = /^(?:(?:grpc-metadata-)?(?:token|authorization)|cookie)$/;
 
-/** Undefined where nobody asks for it. */
+/** Returns undefined unless the environment enables it. */
 export function headerPrinter(
   env: NodeJS.ProcessEnv,
   write: (text: string) => void = (text) => void process.stderr.write(text),

@@ -1,6 +1,6 @@
 /**
- * The ports of a server, by the flags that name them: peers, clients, handlers and metrics, plain or TLS. It owns what listens, and says where;
- * what is served there is given to it.
+ * A server's listeners for peers, clients, HTTP and metrics, plain or TLS, as the flags configure them. It opens, logs
+ * and closes the ports; the caller supplies what they serve.
  */
 
 import type { Server as HttpServer } from "node:http";
@@ -52,7 +52,7 @@ import type { HandshakeOptions } from "@quorate/tls";
 import type { Config } from "../config/config.ts";
 import { headerPrinter } from "./node-header-printer.ts";
 
-/** What a port for clients speaks, in etcd's words. */
+/** The protocols of a client port, as etcd logs them. */
 type Traffic = "grpc+http" | "grpc" | "http";
 
 export type PortsDeps = {
@@ -62,16 +62,16 @@ export type PortsDeps = {
   readonly turn: Turn;
 };
 
-/** What is served besides, where flags ask for it. */
-export type Extras = {
-  /** What the JSON gateway and /kv/ serve; without it there are none. */
+/** Endpoints that flags enable. */
+export type OptionalEndpoints = {
+  /** The methods of the JSON gateway and /kv/. Undefined disables both. */
   readonly methods?: HttpMethods | undefined;
   readonly hasProfiles?: boolean;
   readonly traces?: Traces | undefined;
 };
 
-/** What the ports for clients serve beside gRPC. */
-type Site = { readonly handler: Handler; readonly streams: StreamedPaths | undefined };
+/** The HTTP endpoints of a client port. */
+type HttpEndpoints = { readonly handler: Handler; readonly streams: StreamedPaths | undefined };
 
 /** Bytes of a gRPC message beyond the largest request (etcd: grpcOverheadBytes). */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
@@ -82,10 +82,10 @@ export class Ports {
   readonly #grpcServers: GrpcServer[] = [];
   readonly #httpServers: HttpServer[] = [];
   readonly #peerServers: HttpServer[] = [];
-  /** Of every https port for clients. */
+  /** Shared by all https client ports. */
   readonly #handshake: HandshakeOptions | undefined;
   readonly #onRefused: RefusalLines;
-  /** Where clients are served, by the ports that they really are. */
+  /** The client listeners, with the port numbers that were actually bound. */
   readonly #clientPorts: { readonly address: string; readonly secure: boolean; readonly traffic: Traffic }[] = [];
 
   constructor(options: Config, deps: PortsDeps) {
@@ -95,21 +95,24 @@ export class Ports {
     this.#onRefused = refusalLines(deps.logger, "client", () => performance.now());
   }
 
-  /** Opens every port, those for peers first. @throws StartError `ListenFailed`; `close` lets go of what is open by then. */
-  async listen(transport: Transport, health: HealthDeps, extras: Extras = {}): Promise<void> {
+  /**
+   * Opens every port, peer ports first.
+   * @throws StartError `ListenFailed`; the caller then calls `close`.
+   */
+  async listen(transport: Transport, health: HealthDeps, optional: OptionalEndpoints = {}): Promise<void> {
     const options = this.#options;
     const { logger } = this.#deps;
-    const site = this.#siteOf(health, extras);
+    const endpoints = this.#endpointsOf(health, optional);
     await this.#listenPeers(transport, health);
     const hasHandlers = options.listenClientHttpUrls.length === 0;
     for (const urls of byAddress(options.listenClientUrls)) {
-      const port = await this.#listenClients(urls, this.#grpcOptions(hasHandlers ? site : undefined));
-      this.#served(urls, port, hasHandlers ? "grpc+http" : "grpc");
+      const port = await this.#listenClients(urls, this.#grpcOptions(hasHandlers ? endpoints : undefined));
+      this.#recordClientPort(urls, port, hasHandlers ? "grpc+http" : "grpc");
     }
     for (const urls of byAddress(options.listenClientHttpUrls)) {
-      this.#served(urls, await this.#listenHandlers(urls, site), "http");
+      this.#recordClientPort(urls, await this.#listenHandlers(urls, endpoints), "http");
     }
-    // A certificate that belongs elsewhere is turned away here as on a peer's port, and not on those for clients: so does etcd.
+    // As in etcd, a certificate for another host is refused here and on peer ports, but not on client ports.
     const metrics = { handler: metricsHandlers(health), streams: undefined };
     for (const url of eachOnce(options.listenMetricsUrls)) {
       const port = await this.#listenHandlers([url], metrics, checkPeerNames);
@@ -117,7 +120,7 @@ export class Ports {
     }
   }
 
-  /** Said once the member is ready: tooling takes the lines for that. */
+  /** Call it once the member is ready: tools wait for these log lines. */
   announce(): void {
     const { logger } = this.#deps;
     for (const { address, secure, traffic } of this.#clientPorts) {
@@ -127,7 +130,7 @@ export class Ports {
     }
   }
 
-  /** Sends clients to other members: calls that are open may end within so long, and none begins. Handlers are served on. */
+  /** Redirects clients to other members: refuses new calls and gives open ones `graceMs`. HTTP is still served. */
   async suspend(graceMs: number): Promise<void> {
     await Promise.all(this.#grpcServers.map((server) => server.suspend(graceMs)));
   }
@@ -136,7 +139,7 @@ export class Ports {
     for (const server of this.#grpcServers) server.resume();
   }
 
-  /** Takes no more calls, and waits so long for the open ones. */
+  /** Refuses new calls, and waits up to `graceMs` for the open ones. */
   async closeForClients(graceMs: number): Promise<void> {
     await Promise.all(this.#grpcServers.map((server) => server.close(graceMs)));
     for (const server of this.#httpServers) server.closeAllConnections();
@@ -168,7 +171,7 @@ export class Ports {
     }
   }
 
-  #siteOf(health: HealthDeps, { methods, hasProfiles = false, traces }: Extras): Site {
+  #endpointsOf(health: HealthDeps, { methods, hasProfiles = false, traces }: OptionalEndpoints): HttpEndpoints {
     const { hostWhitelist, cors: corsOrigins, maxRequestBytes, maxConcurrentStreams } = this.#options;
     const { logger } = this.#deps;
     const rules = { hostWhitelist, corsOrigins };
@@ -186,8 +189,11 @@ export class Ports {
     return { handler, streams: clientStreams([gateway, keys], rules) };
   }
 
-  /** The options of a port, without TLS and with it. @param site undefined where HTTP has ports of its own, and these speak gRPC alone. */
-  #grpcOptions(site: Site | undefined): (isSecure: boolean) => GrpcServerOptions {
+  /**
+   * Returns a port's options with or without TLS.
+   * @param endpoints undefined if HTTP has separate ports, so that this one serves only gRPC.
+   */
+  #grpcOptions(endpoints: HttpEndpoints | undefined): (isSecure: boolean) => GrpcServerOptions {
     const options = this.#options;
     const { grpcKeepaliveIntervalMs: intervalMs } = options;
     return (isSecure) => ({
@@ -205,17 +211,17 @@ export class Ports {
       onFields: headerPrinter(process.env),
       ...(options.auth.takesCommonNames ? { describePeer: grpcPeerOf } : {}),
       ...(isSecure && this.#handshake !== undefined ? { tls: this.#handshake } : {}),
-      ...(site === undefined
+      ...(endpoints === undefined
         ? {}
         : {
-            http1: createHandlerServer(site.handler, isSecure, this.#boundsOf(site)),
-            http: createHttpHandler(site.handler, isSecure),
-            httpStreams: site.streams && createHttpStreams(site.streams, isSecure),
+            http1: createHandlerServer(endpoints.handler, isSecure, this.#boundsOf(endpoints)),
+            http: createHttpHandler(endpoints.handler, isSecure),
+            httpStreams: endpoints.streams && createHttpStreams(endpoints.streams, isSecure),
           }),
     });
   }
 
-  #boundsOf({ streams }: Site): HandlerBounds {
+  #boundsOf({ streams }: HttpEndpoints): HandlerBounds {
     const { takesCommonNames } = this.#options.auth;
     const maxRequestBytes = this.#options.maxRequestBytes + GRPC_OVERHEAD_BYTES;
     return {
@@ -225,7 +231,7 @@ export class Ports {
     };
   }
 
-  /** One port for URLs that differ in their scheme alone. */
+  /** URLs that differ only in their scheme share one port. */
   async #listenClients(urls: AddressUrls, optionsOf: (isSecure: boolean) => GrpcServerOptions): Promise<number> {
     const plain = urls.every(({ secure }) => secure) ? undefined : new GrpcServer(optionsOf(false));
     const secure = urls.some(({ secure: isSecure }) => isSecure)
@@ -241,13 +247,13 @@ export class Ports {
     }
   }
 
-  #served(urls: AddressUrls, port: number, traffic: Traffic): void {
+  #recordClientPort(urls: AddressUrls, port: number, traffic: Traffic): void {
     for (const url of urls) this.#clientPorts.push({ address: addressOfUrl(url, port), secure: url.secure, traffic });
   }
 
-  async #listenHandlers(urls: AddressUrls, site: Site, check?: HandshakeOptions["check"]): Promise<number> {
-    const { handler } = site;
-    const bounds = this.#boundsOf(site);
+  async #listenHandlers(urls: AddressUrls, endpoints: HttpEndpoints, check?: HandshakeOptions["check"]): Promise<number> {
+    const { handler } = endpoints;
+    const bounds = this.#boundsOf(endpoints);
     const handshake = urls.some(({ secure }) => secure) ? this.#handshake : undefined;
     const tls = handshake === undefined || check === undefined ? handshake : { ...handshake, check };
     const plain = urls.every(({ secure }) => secure) ? undefined : createHandlerPort(handler, undefined, bounds);

@@ -8,6 +8,7 @@ import type { OpenedMember } from "../member/node-open-member.ts";
 
 type Settle = (settled: Settled) => void;
 
+/** A member that records spans for proposals and for read indexes. */
 export class TracedMember extends MemberServer {
   readonly #tracer: Tracer;
 

@@ -1,4 +1,4 @@
-/** What a member has that traces: its tracer, and where spans go. */
+/** Distributed tracing for a member: its tracer, the span exporter, and the spans of its waits. */
 import { randomBytes } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { Prng } from "@quorate/base";

@@ -1,4 +1,4 @@
-/** Gives calls their spans: begins them where a handler gets the call, ends them where the call's observer hears that it has ended. */
+/** Gives each call a span, from when its handler receives it until its observer sees it end. */
 
 import type { CallObserver, CallTracing } from "@quorate/fronts";
 import { type ServerCall, StatusCode } from "@quorate/grpc";
@@ -7,13 +7,13 @@ import { parseTraceparent, type Span, type Tracer } from "@quorate/telemetry";
 
 type Open = { readonly started: number; span: Span | undefined };
 
-/** By code, as OpenTelemetry has them. */
+/** OpenTelemetry's names, by status code. */
 const STATUS_NAMES: readonly string[] = [
   ...["OK", "CANCELLED", "UNKNOWN", "INVALID_ARGUMENT", "DEADLINE_EXCEEDED", "NOT_FOUND", "ALREADY_EXISTS"],
   ...["PERMISSION_DENIED", "RESOURCE_EXHAUSTED", "FAILED_PRECONDITION", "ABORTED", "OUT_OF_RANGE", "UNIMPLEMENTED"],
   ...["INTERNAL", "UNAVAILABLE", "DATA_LOSS", "UNAUTHENTICATED"],
 ];
-/** What is the server's fault; the others are answers. */
+/** The statuses that mark a span as an error; the others are normal responses. */
 const FAULTS: ReadonlySet<StatusCode> = new Set<StatusCode>([
   StatusCode.Unknown,
   StatusCode.DeadlineExceeded,
@@ -26,7 +26,7 @@ const FAULTS: ReadonlySet<StatusCode> = new Set<StatusCode>([
 export class TracedCalls implements CallObserver, CallTracing {
   readonly #tracer: Tracer;
   readonly #observer: CallObserver;
-  /** Calls that have started and not ended, by the number that their observer is given. */
+  /** Open calls, by the number that `started` returned. */
   readonly #open = new Map<number, Open>();
   #last = 0;
 
@@ -41,7 +41,7 @@ export class TracedCalls implements CallObserver, CallTracing {
     return this.#last;
   }
 
-  /** The call that started last: nothing comes between its start and its handler. */
+  /** Applies to the call that started last: nothing runs between `started` and its handler. */
   handle(path: string, call: ServerCall, work: () => void): void {
     const span = this.#tracer.call(path.slice(1), parseTraceparent(call.metadata.get("traceparent")));
     const open = this.#open.get(this.#last);

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { BackendDesk, type DeskBackend, StoppedError } from "./backend-maintenance.ts";
+import { BackendMaintenance, type MaintainedBackend, StoppedError } from "./backend-maintenance.ts";
 import type { ImageExport } from "./image-protocol.ts";
 
 describe("storage/backend/backend-maintenance", () => {
   it("answers who waits for a commit out of the backend that was put in place meanwhile", async () => {
     const [old, next] = [new Bench("old", 5), new Bench("next", 100)];
-    const desk = new BackendDesk<DeskBackend>(old);
-    const image = desk.exportImage(8);
-    const hash = desk.hash(9);
-    desk.replace(next);
+    const maintenance = new BackendMaintenance<MaintainedBackend>(old);
+    const image = maintenance.exportImage(8);
+    const hash = maintenance.hash(9);
+    maintenance.replace(next);
     assert.equal((await image).byteLength, 100);
     assert.equal((await hash).hash, 100);
     assert.deepEqual(old.done, []);
@@ -18,43 +18,43 @@ describe("storage/backend/backend-maintenance", () => {
 
   it("waits for the commit that it was asked for, and for no later one", async () => {
     const backend = new Bench("one", 5);
-    const desk = new BackendDesk<DeskBackend>(backend);
-    const [early, late] = [desk.exportImage(7), desk.exportImage(8)];
+    const maintenance = new BackendMaintenance<MaintainedBackend>(backend);
+    const [early, late] = [maintenance.exportImage(7), maintenance.exportImage(8)];
     backend.commit(7);
-    desk.committed();
+    maintenance.committed();
     assert.equal((await early).byteLength, 7);
     backend.commit(9);
-    desk.committed();
+    maintenance.committed();
     assert.equal((await late).byteLength, 9);
   });
 
   it("defragments the new backend where the old one was to be, and is not committed to any more", async () => {
     const [old, next] = [new Bench("old", 5), new Bench("next", 100)];
-    const desk = new BackendDesk<DeskBackend>(old);
-    const done = desk.defragment();
+    const maintenance = new BackendMaintenance<MaintainedBackend>(old);
+    const done = maintenance.defragment();
     await nextTurn();
-    desk.replace(next);
+    maintenance.replace(next);
     await done;
     assert.deepEqual([old.done, next.done], [[], ["defragment"]]);
   });
 
   it("begins again what the end of a replaced backend has cut off", async () => {
     const [old, next] = [new Bench("old", 5), new Bench("next", 100)];
-    const desk = new BackendDesk<DeskBackend>(old);
+    const maintenance = new BackendMaintenance<MaintainedBackend>(old);
     old.hash = () => new Promise((_, reject) => old.onClose(() => reject(new Error("closed"))));
-    const hash = desk.hash(5);
+    const hash = maintenance.hash(5);
     await nextTurn();
-    desk.replace(next);
-    desk.retire(old, () => undefined);
+    maintenance.replace(next);
+    maintenance.retire(old, () => undefined);
     assert.equal((await hash).hash, 100);
   });
 
   it("keeps a replaced backend until its last reader has gone", async () => {
     const [old, next] = [new Bench("old", 5), new Bench("next", 100)];
-    const desk = new BackendDesk<DeskBackend>(old);
+    const maintenance = new BackendMaintenance<MaintainedBackend>(old);
     const leave = old.read();
-    desk.replace(next);
-    const removed = new Promise<void>((resolve) => desk.retire(old, resolve));
+    maintenance.replace(next);
+    const removed = new Promise<void>((resolve) => maintenance.retire(old, resolve));
     await nextTurn();
     assert.deepEqual(old.done, []);
     leave();
@@ -63,16 +63,16 @@ describe("storage/backend/backend-maintenance", () => {
   });
 
   it("tells everyone who waits that it has stopped", async () => {
-    const desk = new BackendDesk<DeskBackend>(new Bench("one", 5));
-    const waiting = [desk.exportImage(8), desk.hash(8), desk.defragment()];
+    const maintenance = new BackendMaintenance<MaintainedBackend>(new Bench("one", 5));
+    const waiting = [maintenance.exportImage(8), maintenance.hash(8), maintenance.defragment()];
     await nextTurn();
-    await desk.close();
-    for (const work of [...waiting, desk.exportImage(1)]) await assert.rejects(work, StoppedError);
+    await maintenance.close();
+    for (const work of [...waiting, maintenance.exportImage(1)]) await assert.rejects(work, StoppedError);
   });
 });
 
 /** A backend whose image is as long as its last commit, and which never flushes by itself. */
-class Bench implements DeskBackend {
+class Bench implements MaintainedBackend {
   readonly done: string[] = [];
   readonly #name: string;
   #index: number;

@@ -1,19 +1,19 @@
 /**
- * Work with the backend that takes its time: images, hashes, defragmentations, and the wait for a commit before them. A received snapshot may
- * put another backend in place meanwhile; who waits goes on over that one, and an image that is being read is read to its end. It owns which
- * backend is the present one, and when the others go.
+ * Long-running work on the backend: exporting images, hashing, defragmenting, and waiting for the commit that these
+ * need. A received snapshot may replace the backend meanwhile: waiting work continues on the new one, and an image that
+ * is being read is read to its end. This class tracks the current backend and closes the replaced ones.
  */
 import { CodedError } from "@quorate/base";
 import type { ImageExport } from "./image-protocol.ts";
 import type { LmdbBackend } from "./node-lmdb-backend.ts";
 
-/** What is asked of a backend here. */
-export type DeskBackend = Pick<
+/** The part of a backend that maintenance uses. */
+export type MaintainedBackend = Pick<
   LmdbBackend,
   "committed" | "flushed" | "defragment" | "exportImage" | "hash" | "whenRead" | "close"
 >;
 
-/** What was asked for cannot be done any more: the member has stopped. */
+/** The member stopped before the work was done. */
 export class StoppedError extends CodedError<{ readonly code: "Stopped" }> {
   override readonly name = "StoppedError";
 
@@ -25,12 +25,12 @@ export class StoppedError extends CodedError<{ readonly code: "Stopped" }> {
 type CommitWait = { readonly index: number; readonly settle: () => void };
 type Signal = { readonly given: Promise<void>; readonly give: () => void };
 
-export class BackendDesk<B extends DeskBackend> {
+export class BackendMaintenance<B extends MaintainedBackend> {
   #backend: B;
   #waits: CommitWait[] = [];
-  /** Settles when the present backend is no longer that, or closed. */
+  /** Resolves when the current backend is replaced or closed. */
   #replaced: Signal = signal();
-  /** Backends that were replaced, while somebody reads them. */
+  /** Replaced backends that still have readers. */
   readonly #retired = new Map<B, Promise<void>>();
   #isClosed = false;
 
@@ -42,7 +42,7 @@ export class BackendDesk<B extends DeskBackend> {
     return this.#backend;
   }
 
-  /** The present backend finished a commit. */
+  /** Called when the current backend has finished a commit. */
   committed(): void {
     const { index } = this.#backend.committed;
     const reached = this.#waits.filter((wait) => wait.index <= index);
@@ -50,7 +50,7 @@ export class BackendDesk<B extends DeskBackend> {
     for (const { settle } of reached) settle();
   }
 
-  /** Another backend is in place, further on than anybody waits for. The old one is open until `retire`. */
+  /** Switches to a backend that is ahead of every awaited index. The old one stays open until `retire`. */
   replace(backend: B): void {
     this.#backend = backend;
     this.committed();
@@ -58,7 +58,7 @@ export class BackendDesk<B extends DeskBackend> {
     this.#replaced = signal();
   }
 
-  /** Closes a replaced backend once nobody reads an image of it, and then calls `remove`. */
+  /** Closes a replaced backend after its last reader is done, and then calls `remove`. */
   retire(old: B, remove: () => unknown): void {
     const gone = old
       .whenRead()
@@ -68,7 +68,7 @@ export class BackendDesk<B extends DeskBackend> {
     this.#retired.set(old, gone);
   }
 
-  /** The image of everything that is applied up to `index`, and maybe more. @throws StoppedError, StorageError */
+  /** Exports an image that includes at least entry `index`. @throws StoppedError, StorageError */
   exportImage(index: number): Promise<ImageExport> {
     return this.#run(index, (backend) => backend.exportImage());
   }
@@ -78,17 +78,20 @@ export class BackendDesk<B extends DeskBackend> {
     return this.#run(index, (backend) => backend.hash()) as ReturnType<B["hash"]>;
   }
 
-  /** What a compaction has removed is still buffered for a moment; without it in the file little would be gained. @throws StoppedError, StorageError */
+  /**
+   * Flushes first: the deletions of a compaction are buffered for a moment, and free no space until committed.
+   * @throws StoppedError, StorageError
+   */
   async defragment(): Promise<void> {
     await this.#run(0, async (backend) => {
-      // Nobody commits to a backend that was replaced.
+      // A replaced backend is never flushed.
       await Promise.race([backend.flushed(), this.#replaced.given]);
       if (this.#isClosed) throw new StoppedError();
       await this.#backend.defragment();
     });
   }
 
-  /** Whoever waits is told, whoever reads is cut off, all backends are closed. */
+  /** Fails waiting work, aborts readers and closes all backends. */
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const { settle } of this.#waits.splice(0)) settle();
@@ -97,7 +100,7 @@ export class BackendDesk<B extends DeskBackend> {
     await Promise.all(this.#retired.values());
   }
 
-  /** What the replacement of its backend has ended is begun again over the new one. */
+  /** Work that fails because its backend was replaced is retried on the new one. */
   async #run<T>(index: number, work: (backend: B) => Promise<T>): Promise<T> {
     for (;;) {
       await this.#whenCommitted(index);
@@ -112,7 +115,7 @@ export class BackendDesk<B extends DeskBackend> {
     }
   }
 
-  /** Commits come within a tenth of a second of what they hold. */
+  /** A change is committed within 100 ms. */
   #whenCommitted(index: number): Promise<void> {
     if (this.#isClosed || this.#backend.committed.index >= index) return Promise.resolve();
     return new Promise((settle) => this.#waits.push({ index, settle }));
