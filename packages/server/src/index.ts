@@ -47,6 +47,5 @@ export {
   startMember,
 } from "./embed.ts";
 export { checkStamp, STAMP_BYTES } from "./etcd-backend/copy-stamp.ts";
-export { findEtcdBackend, readEtcdBackend, writeEtcdBackend } from "./etcd-backend/node-etcd-data.ts";
-export { positionOf } from "./member/image-position.ts";
+export { findEtcdBackend, positionOf, readEtcdBackend, writeEtcdBackend } from "./etcd-backend/node-etcd-data.ts";
 export { type RunningServer, type ServerDeps, type ServerEnd, startServer } from "./node-server.ts";

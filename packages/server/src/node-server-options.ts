@@ -41,8 +41,9 @@ export function peerTlsOf(config: Config, logger: StructuredLogger): PeerTls | u
 }
 
 /**
- * DNS is not authenticated, and anybody can get a public certificate for a host of their own. So a member that finds its peers in DNS and has no CA
- * file requires the domain in their certificates. As in etcd, this does not apply after a restart, when the members are known.
+ * DNS is not authenticated, and anybody can get a public certificate for a host of their own. So a member that finds
+ * its peers in DNS and has no CA file requires the domain in their certificates. As in etcd, this does not apply after
+ * a restart, when the members are known.
  */
 function discoveryDomainOf(config: Config): string | undefined {
   const { discovery, peerTls } = config;

@@ -1,4 +1,7 @@
-/** What a client may count on, of clusters of one and of three, in this process and in processes of their own: one body for all. */
+/**
+ * What a client may count on, of clusters of one and of three, in this process and in processes of their own: one body
+ * for all.
+ */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { deleteOp, get, getPrefix, pairs, put, putOp, swap, watchPrefix } from "@quorate/fronts/testing";

@@ -37,8 +37,7 @@ import { backendObserver, logObserver } from "./metrics/observers.ts";
 import { clientUrls, dataDirOf, memberOptions, peerTlsOf } from "./node-server-options.ts";
 import { PeerClient } from "./peers/node-peer-client.ts";
 import { Ports } from "./ports/node-ports.ts";
-import { TracedMember } from "./tracing/node-traced-member.ts";
-import { Tracing } from "./tracing/node-tracing.ts";
+import { TracedMember, Tracing } from "./tracing/node-tracing.ts";
 import { TracedCalls } from "./tracing/traced-calls.ts";
 
 /** Why a server exited. */

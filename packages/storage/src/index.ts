@@ -1,5 +1,10 @@
 /** Public surface of storage: a member on disk. Log and snapshots in etcd's format, the backend in LMDB, bbolt images in and out. */
-export { BackendMaintenance, StoppedError } from "./backend/backend-maintenance.ts";
+export {
+  BackendMaintenance,
+  /** @deprecated Use `BackendMaintenance`. */
+  BackendMaintenance as BackendDesk,
+  StoppedError,
+} from "./backend/backend-maintenance.ts";
 export type { BackendStats } from "./backend/backend-protocol.ts";
 export type { HashIgnores } from "./backend/image-content.ts";
 export type { ImageExport, PinnedImage } from "./backend/image-protocol.ts";

@@ -5,8 +5,20 @@
 
 export { type CertificateNames, canonicalAddress, commonNameOf, parseSubjectAltName } from "./certificate-names.ts";
 export * as der from "./der.ts";
-export { LogDeduplicator } from "./log-deduplicator.ts";
-export { Acceptor, type AcceptorOptions, guardHttp } from "./node-acceptor.ts";
+export {
+  LogDeduplicator,
+  /** @deprecated Use `LogDeduplicator`. */
+  LogDeduplicator as CauseMemory,
+} from "./log-deduplicator.ts";
+export {
+  Acceptor,
+  /** @deprecated Use `Acceptor`. */
+  Acceptor as Door,
+  type AcceptorOptions,
+  /** @deprecated Use `AcceptorOptions`. */
+  type AcceptorOptions as DoorOptions,
+  guardHttp,
+} from "./node-acceptor.ts";
 export {
   type EcPair,
   type Holder,

@@ -6,7 +6,14 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { describe, it, type TestContext } from "node:test";
 import * as tls from "node:tls";
 import { type Certificate, createCertificateAuthority } from "@quorate/testkit";
-import { CertificateRules, clientOptions, Acceptor, handshakeOf, type RevokedSerials, revokedSerials } from "./index.ts";
+import {
+  Acceptor,
+  CertificateRules,
+  clientOptions,
+  handshakeOf,
+  type RevokedSerials,
+  revokedSerials,
+} from "./index.ts";
 
 const HOST = "127.0.0.1";
 const authority = createCertificateAuthority("ca");

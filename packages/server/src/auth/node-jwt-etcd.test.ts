@@ -1,5 +1,8 @@
 // @ts-nocheck: a test needs no annotations.
-/** JSON Web Tokens compared with a real etcd: which keys work, and what each method answers to a token with an old revision. */
+/**
+ * JSON Web Tokens compared with a real etcd: which keys work, and what each method answers to a token with an old
+ * revision.
+ */
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,5 +1,7 @@
 // @ts-nocheck: a test needs no annotations.
-/** Users of a cluster that has a member of etcd too: who logs in at one may go to the other, and both come to the same. */
+/**
+ * Users of a cluster that has a member of etcd too: who logs in at one may go to the other, and both come to the same.
+ */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,6 +1,6 @@
 /**
- * Hashes passwords with bcrypt, as etcd does, in Node's thread pool: each takes a tenth of a second. Only a few run at a time, in the order of
- * arrival, so logins leave threads for disk work and a core for the event loop.
+ * Hashes passwords with bcrypt, as etcd does, in Node's thread pool: each takes a tenth of a second. Only a few run at
+ * a time, in the order of arrival, so logins leave threads for disk work and a core for the event loop.
  */
 import { availableParallelism } from "node:os";
 import type { Passwords } from "@quorate/api";

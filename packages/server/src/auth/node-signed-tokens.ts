@@ -61,7 +61,10 @@ export class NodeSignedTokens implements SignedTokens {
     return `${signed}.${signature.toString("base64url")}`;
   }
 
-  /** Nothing is parsed before the signature is verified, with the configured method. @throws for some invalid tokens. */
+  /**
+   * Nothing is parsed before the signature is verified, with the configured method.
+   * @throws for some invalid tokens.
+   */
   async #read(token: string): Promise<Known | undefined> {
     const { signMethod } = this.#options;
     const [, header, claims, signature] = THREE_PARTS.exec(token) ?? [];

@@ -27,7 +27,7 @@ import type { FirstStart } from "../member/node-open-member.ts";
 import type { PeerClient } from "../peers/node-peer-client.ts";
 import { claimVersion, type Spoken } from "./claim.ts";
 import { planFirstStart, planJoining } from "./node-cluster-plan.ts";
-import { checkDataDir, permissionProblem, foreignFilesIn } from "./node-data-checks.ts";
+import { checkDataDir, foreignFilesIn, permissionProblem } from "./node-data-checks.ts";
 import { askMembers, askSpokenVersion } from "./node-join.ts";
 import { refuseStartedBefore } from "./node-past.ts";
 import { type ClusterPlan, planNewCluster } from "./plan.ts";

@@ -1,7 +1,7 @@
 /** Registers a member in a discovery service and waits for the others. Like etcd, it retries indefinitely. */
 import { messageOf } from "@quorate/base";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { type Registration, type Registry, discoveryStateOf } from "./registry.ts";
+import { discoveryStateOf, type Registration, type Registry } from "./registry.ts";
 
 /** A failure that may not recur at the next attempt. */
 export class RetryableError extends Error {

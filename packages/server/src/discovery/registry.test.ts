@@ -1,7 +1,7 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { registrationOf, discoveryStateOf } from "./registry.ts";
+import { discoveryStateOf, registrationOf } from "./registry.ts";
 
 const own = registrationOf("t", 0xabn, "m1", ["http://a:1", "http://a:2"]);
 

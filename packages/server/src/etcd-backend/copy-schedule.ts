@@ -1,4 +1,7 @@
-/** When the copy for etcd is renewed: soon after the member becomes idle, rarely while it is busy, and with a bound on the bytes written. */
+/**
+ * When the copy for etcd is renewed: soon after the member becomes idle, rarely while it is busy, and with a bound on
+ * the bytes written.
+ */
 
 /** Up to this size a copy is cheap, and follows every commit. */
 export const SMALL_COPY_BYTES: number = 1024 * 1024;

@@ -7,7 +7,9 @@
 import { bytesFromLatin1, crc32c, equalBytes } from "@quorate/base";
 import type { BboltImage, ImageSource } from "@quorate/storage";
 
-/** A whole page: etcd's tools take a file of any other length for one that ends in a SHA-256, or for a truncated one. */
+/**
+ * A whole page: etcd's tools take a file of any other length for one that ends in a SHA-256, or for a truncated one.
+ */
 export const STAMP_BYTES = 4096;
 const MAGIC = bytesFromLatin1("quorate-copy");
 const FORMAT = 1;

@@ -1,6 +1,7 @@
 /**
- * Keeps etcd's backend, `member/snap/db`, close to what the member has committed, and equal to it once the member is idle or has stopped.
- * So etcd can continue in the directory, its tools can read it, and a backup of that file, as in etcd's manual, has the data.
+ * Keeps etcd's backend, `member/snap/db`, close to what the member has committed, and equal to it once the member is
+ * idle or has stopped. So etcd can continue in the directory, its tools can read it, and a backup of that file, as in
+ * etcd's manual, has the data.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "@quorate/base";
@@ -38,7 +39,10 @@ export class EtcdCopy {
     this.#deps = deps;
   }
 
-  /** Renews the copy if that is due. Polled, because a restart or a received snapshot outdates the copy without a commit. */
+  /**
+   * Renews the copy if that is due. Polled, because a restart or a received snapshot outdates the copy without a
+   * commit.
+   */
   tick(): void {
     if (this.#isStopped) return;
     const nowMs = performance.now();

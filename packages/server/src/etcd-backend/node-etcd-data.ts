@@ -6,8 +6,8 @@ import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type AppliedPosition, bytesFromLatin1, crc32c, MemoryBackend, messageOf, StartError } from "@quorate/base";
-import { Cluster, type ClusterMember, memberRow } from "@quorate/machine";
-import { type ConfState, newConfState, newSnapshotMetadata } from "@quorate/proto";
+import { Cluster, type ClusterMember, formatConfState, memberRow } from "@quorate/machine";
+import { type ConfState, newConfState, newSnapshotMetadata, type SnapshotMetadata } from "@quorate/proto";
 import {
   appliedOf,
   BboltImage,
@@ -16,6 +16,7 @@ import {
   findBackend,
   hasWal,
   type ImageExport,
+  type ImagePosition,
   type ImageSource,
   makeBackendOf,
   openFileSource,
@@ -25,7 +26,6 @@ import {
 } from "@quorate/storage";
 import { Progress, type StructuredLogger } from "@quorate/telemetry";
 import { votersInLog } from "../bootstrap/log-voters.ts";
-import { positionOf } from "../member/image-position.ts";
 import { checkStamp, encodeStamp } from "./copy-stamp.ts";
 
 const ETCD_BACKEND_NAME = "db";
@@ -51,10 +51,7 @@ export type EtcdBackend = {
  * @param onIgnored called with the reason when a damaged file next to our backend is ignored.
  * @throws StartError `BadData` if a damaged file is all there is.
  */
-export function findEtcdBackend(
-  dir: DataDir,
-  onIgnored: (error: unknown) => void = () => {},
-): EtcdBackend | undefined {
+export function findEtcdBackend(dir: DataDir, onIgnored: (error: unknown) => void = () => {}): EtcdBackend | undefined {
   const ours = findBackend(dir);
   if (ours === undefined) return readChecked(dir);
   const path = pathIn(dir);
@@ -74,8 +71,9 @@ export function findEtcdBackend(
 }
 
 /**
- * True if bbolt has committed to the file since we wrote or imported it. The transaction id is under bbolt's checksum, so damage cannot fake
- * that. A wrong "false" loses nothing: whatever an etcd applied is in the WAL, and a backend that the WAL has left behind is replaced anyway.
+ * True if bbolt has committed to the file since we wrote or imported it. The transaction id is under bbolt's checksum,
+ * so damage cannot fake that. A wrong "false" loses nothing: whatever an etcd applied is in the WAL, and a backend that
+ * the WAL has left behind is replaced anyway.
  */
 function isModifiedByEtcd(path: string, ours: string): boolean {
   const { isModified, txid } = withImage(path, (image) => image);
@@ -242,4 +240,9 @@ export async function removeEtcdBackend(dir: DataDir): Promise<void> {
 
 function pathIn({ snap }: DataDir): string {
   return `${snap}/${ETCD_BACKEND_NAME}`;
+}
+
+/** The position that storage writes into a backend imported from this snapshot. */
+export function positionOf({ index, term, confState }: SnapshotMetadata): ImagePosition {
+  return { index, term, confState: formatConfState(confState) };
 }

@@ -13,7 +13,10 @@ export function cgroupLimitBytes(read: ReadText): number {
   return Math.min(...files.map((file) => Number(read(file))).filter((bytes) => bytes > 0));
 }
 
-/** A container may have its own cgroup mounted as the root, where the full path does not exist; the root is among the ancestors. */
+/**
+ * A container may have its own cgroup mounted as the root, where the full path does not exist; the root is among the
+ * ancestors.
+ */
 function limitFilesOf(line: string): string[] {
   const [, controllers, path] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];
   if (controllers === undefined || path === undefined) return [];
@@ -25,8 +28,9 @@ function limitFilesOf(line: string): string[] {
 }
 
 /**
- * The limit of V8's old generation, at which the process dies. The limit that V8 reports includes the young generation, which can be most
- * of a small heap. @param nodeOptions NODE_OPTIONS, followed by Node's command line.
+ * The limit of V8's old generation, at which the process dies. The limit that V8 reports includes the young generation,
+ * which can be most of a small heap.
+ * @param nodeOptions NODE_OPTIONS, followed by Node's command line.
  */
 export function oldSpaceLimitBytes(heapLimitBytes: number, nodeOptions: string): number {
   const bytesOf = (flag: string): number => {

@@ -1,17 +1,20 @@
 /** The host's port to the backends: takes images to send, opens received ones, and discards replaced ones. */
+
+import type { ImageExport as ImageForServices } from "@quorate/api";
 import type { Backends, Image, Opened } from "@quorate/host";
 import type { SnapshotMetadata } from "@quorate/proto";
 import {
   BackendMaintenance,
   type DataDir,
   discardBackend,
+  type ImageExport,
   importSnapshot,
   type LmdbBackend,
   type PinnedImage,
   removeImages,
 } from "@quorate/storage";
 import type { Metrics } from "@quorate/telemetry";
-import { positionOf } from "./image-position.ts";
+import { positionOf } from "../etcd-backend/node-etcd-data.ts";
 import { type BackendOptions, openState } from "./node-open-member.ts";
 
 export type NodeBackendsDeps = {
@@ -71,4 +74,16 @@ export class NodeBackends implements Backends<LmdbBackend, PinnedImage> {
     void state.backend.verify();
     return state;
   }
+}
+
+/** Adapts an image to the callbacks with which services read it, a chunk at a time. */
+export function readerOf({ byteLength, chunks, close }: ImageExport): ImageForServices {
+  const iterator = chunks[Symbol.asyncIterator]();
+  return {
+    byteLength,
+    read: (next, failed) => {
+      iterator.next().then((result) => next(result.done === true ? undefined : result.value), failed);
+    },
+    close: () => void close(),
+  };
 }

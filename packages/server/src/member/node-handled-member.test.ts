@@ -1,4 +1,7 @@
-/** What /metrics of a running cluster says of work that was done, figure by figure: what is counted where it happens gets there. */
+/**
+ * What /metrics of a running cluster says of work that was done, figure by figure: what is counted where it happens
+ * gets there.
+ */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { get, put, putOp, watchPrefix } from "@quorate/fronts/testing";

@@ -152,7 +152,10 @@ export class IndexCheckpoints {
     }
   }
 
-  /** Reads the rows that the start skipped. After a mismatch the next start reads them all, and either succeeds or names the damage. */
+  /**
+   * Reads the rows that the start skipped. After a mismatch the next start reads them all, and either succeeds or names
+   * the damage.
+   */
   async #checkRows(): Promise<void> {
     const { host, logger } = this.#deps;
     const { backend, machine } = host;

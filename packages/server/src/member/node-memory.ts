@@ -1,4 +1,7 @@
-/** Measures this process's memory for the memory guard. The page cache and the mapped backend do not count: the kernel can reclaim them. */
+/**
+ * Measures this process's memory for the memory guard. The page cache and the mapped backend do not count: the kernel
+ * can reclaim them.
+ */
 import { readFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";

@@ -36,9 +36,9 @@ import {
   type EtcdBackend,
   findEtcdBackend,
   importEtcdBackend,
+  positionOf,
   readEtcdBackend,
 } from "../etcd-backend/node-etcd-data.ts";
-import { positionOf } from "./image-position.ts";
 import { loadCheckpoint } from "./node-index-checkpoints.ts";
 
 /** Rows restored between clock reads, and the time after which the restore yields to the event loop. */

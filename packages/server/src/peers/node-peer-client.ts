@@ -8,8 +8,8 @@ import { ConcurrencyLimit } from "./concurrency-limit.ts";
 /** The largest response that is read, such as a member list or a lease with its keys. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 /**
- * Each running request takes a descriptor here and one at the peer, and clients decide how many lease renewals a follower forwards. So requests
- * for one path of one peer get an eighth of the peers' share, and the others wait.
+ * Each running request takes a descriptor here and one at the peer, and clients decide how many lease renewals a
+ * follower forwards. So requests for one path of one peer get an eighth of the peers' share, and the others wait.
  */
 const SHARE_OF_PEERS = 1 / 8;
 const MAX_RUNNING = 256;

@@ -251,7 +251,11 @@ export class Ports {
     for (const url of urls) this.#clientPorts.push({ address: addressOfUrl(url, port), secure: url.secure, traffic });
   }
 
-  async #listenHandlers(urls: AddressUrls, endpoints: HttpEndpoints, check?: HandshakeOptions["check"]): Promise<number> {
+  async #listenHandlers(
+    urls: AddressUrls,
+    endpoints: HttpEndpoints,
+    check?: HandshakeOptions["check"],
+  ): Promise<number> {
     const { handler } = endpoints;
     const bounds = this.#boundsOf(endpoints);
     const handshake = urls.some(({ secure }) => secure) ? this.#handshake : undefined;

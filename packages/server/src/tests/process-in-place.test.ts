@@ -186,7 +186,10 @@ describe("server, in place of etcd", () => {
       writeFileSync(data.db, readFileSync(other.db));
       await refuses(data, /db does not belong to the log beside it: it is of another cluster/);
       writeFileSync(data.db, "");
-      await refuses(data, /its log begins at index \d+, and neither the backend nor a received image reaches so far/);
+      await refuses(
+        data,
+        /its log begins at index \d+, and neither the backend nor a received snapshot reaches that index/,
+      );
       writeFileSync(data.db, own);
       await goesOn(data);
     });
