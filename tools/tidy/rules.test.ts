@@ -28,6 +28,12 @@ describe("tools/tidy", () => {
     assert.deepEqual(one(RAFT, 'import { assert } from "@quorate/base";\nassert(true, "fine");\n'), []);
   });
 
+  it("refuses the prefix node- on a file that does not need Node", () => {
+    const path = "packages/storage/src/node-x.ts";
+    assert.match(one(path, 'import { assert } from "@quorate/base";\n').join(), /does not need Node/);
+    assert.deepEqual(one(path, 'import "node:fs";\n'), []);
+  });
+
   it("lets tests share what another package's tests have, and nobody else", () => {
     const body = 'import { x } from "@quorate/base/testing";\n';
     assert.deepEqual(one("packages/storage/src/x.test.ts", body), []);
@@ -70,6 +76,18 @@ describe("tools/tidy", () => {
       path: "packages/raft/src/node-x.ts",
       body: 'import "node:fs";\n',
       want: "only node-*.ts and main files import node:*",
+    },
+    {
+      rule: "the simulator importing server",
+      path: "packages/sim/src/x.ts",
+      body: 'import { startServer } from "@quorate/server";\n',
+      want: "sim must not import server (tools/tidy/layers.ts)",
+    },
+    {
+      rule: "a node-*.ts file loaded by a file without the prefix",
+      path: STORAGE,
+      body: 'import { y } from "./node-y.ts";\n',
+      want: "a file that loads a node-*.ts file needs the prefix too",
     },
     {
       rule: "async in a pure package",

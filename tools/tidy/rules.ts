@@ -1,6 +1,6 @@
 /**
- * The house rules that no general linter knows: layers, file length, banned words with what to use instead, file headers, dead
- * files. Each rule takes the files and returns findings; nothing here reads the disk.
+ * The rules that no general linter knows: layers, the `node-` prefix, file and comment length, banned words, file
+ * headers, dead files. Each rule takes files and returns findings; nothing here reads the disk.
  */
 import { MAY_IMPORT, PURE_PACKAGES, TESTS_MAY_IMPORT } from "./layers.ts";
 import { importsOf, lineAt, type SourceFile } from "./source-file.ts";
@@ -9,12 +9,15 @@ import { importsOf, lineAt, type SourceFile } from "./source-file.ts";
 export type Finding = { readonly path: string; readonly line: number; readonly message: string };
 
 const MAX_FILE_LINES = 500;
+const NODE_FILE = /\/node-[^/]+\.ts$/;
+const NODE_GLOBAL = /\b(Buffer|NodeJS|process|setImmediate)\b|\.unref\(/;
 
 /** All rules over all files. */
 export function checkFiles(files: readonly SourceFile[]): Finding[] {
   const perFile = files.flatMap((file) => [
     ...checkLayers(file),
     ...checkHost(file),
+    ...checkNodePrefix(file),
     ...checkBanned(file),
     ...checkShape(file),
   ]);
@@ -53,6 +56,22 @@ function checkHost(file: SourceFile): Finding[] {
   return importsOf(file)
     .filter(({ specifier }) => specifier.startsWith("node:") && !isHost)
     .map(({ line }) => ({ path, line, message: "only node-*.ts and main files import node:*" }));
+}
+
+/** A `node-` prefix means that the file needs Node; a file without one must not load a file that has one. */
+function checkNodePrefix(file: SourceFile): Finding[] {
+  const { packageName, path, code } = file;
+  if (packageName === undefined || isForTests(file) || /(main|\/index|\/library|\/embed)\.ts$/.test(path)) return [];
+  const imports = importsOf(file);
+  if (!NODE_FILE.test(path)) {
+    return imports
+      .filter(({ specifier, isTypeOnly }) => !isTypeOnly && NODE_FILE.test(specifier))
+      .map(({ line }) => ({ path, line, message: "a file that loads a node-*.ts file needs the prefix too" }));
+  }
+  const isPortable = (specifier: string): boolean =>
+    specifier.startsWith(".") ? !NODE_FILE.test(specifier) : PURE_PACKAGES.has(specifier.replace("@quorate/", ""));
+  if (NODE_GLOBAL.test(code) || !imports.every(({ specifier }) => isPortable(specifier))) return [];
+  return [{ path, line: 1, message: "this file does not need Node: drop the prefix node-" }];
 }
 
 type Ban = { readonly pattern: RegExp; readonly message: string; readonly applies: (file: SourceFile) => boolean };

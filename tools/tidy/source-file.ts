@@ -13,7 +13,7 @@ export type SourceFile = {
 };
 
 /** An import or re-export, or an `import()` of a literal. */
-export type Import = { readonly specifier: string; readonly line: number };
+export type Import = { readonly specifier: string; readonly line: number; readonly isTypeOnly: boolean };
 
 export function sourceFile(path: string, text: string): SourceFile {
   return {
@@ -33,7 +33,7 @@ export function importsOf({ text }: SourceFile): Import[] {
     /^(?:import|export)\b[^;"']*?from\s+["']([^"']+)["']|^import\s+["']([^"']+)["']|\bimport\(["']([^"']+)["']\)/gm;
   for (const match of text.matchAll(pattern)) {
     const specifier = match[1] ?? match[2] ?? match[3] ?? "";
-    found.push({ specifier, line: lineAt(text, match.index) });
+    found.push({ specifier, line: lineAt(text, match.index), isTypeOnly: /^\w+ type\b/.test(match[0]) });
   }
   return found;
 }

@@ -1,5 +1,5 @@
 /** Where the commands print: the output of this process. A reader that has seen enough, as `head` has, ends neither run nor verdict. */
-import type { CommandDeps } from "./node-run-deps.ts";
+import type { CommandDeps } from "./command-deps.ts";
 
 export function processOutput(): Pick<CommandDeps, "print" | "printError"> {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {

@@ -1,7 +1,7 @@
 /** The command line of the simulator, from its words to an exit code. */
 import { hasCode, messageOf } from "@quorate/base";
+import type { CommandDeps } from "./command-deps.ts";
 import { parseCommand, USAGE } from "./node-cli-options.ts";
-import type { CommandDeps } from "./node-run-deps.ts";
 import { runMany } from "./node-sim-many.ts";
 import { runOne } from "./node-sim-one.ts";
 import { runRegressions } from "./node-sim-regressions.ts";

@@ -2,9 +2,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { messageOf } from "@quorate/base";
+import type { CommandDeps } from "./command-deps.ts";
 import { type OneCommand, UNNAMED, UsageError } from "./node-cli-options.ts";
 import { keepFailure } from "./node-failure-files.ts";
-import type { CommandDeps } from "./node-run-deps.ts";
 import { sealed } from "./node-sealed-world.ts";
 import { writePage } from "./report/node-write-page.ts";
 import { describePlan } from "./run/describe-plan.ts";

@@ -1,7 +1,7 @@
 /** `npm run sim -- --regressions`: everything that failed once, run again. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { CommandDeps } from "./node-run-deps.ts";
+import type { CommandDeps } from "./command-deps.ts";
 import { sealed } from "./node-sealed-world.ts";
 import { drawPlan } from "./run/draw-plan.ts";
 import type { Plan } from "./run/plan.ts";
