@@ -1,4 +1,4 @@
-/** What a program gets from `import ... from "quorate"`: members of its own, alone or as a cluster. Start at embedded.ts. */
+/** The entry of `import ... from "quorate"`: members and clusters inside a program. Start at embed/embedded.ts. */
 export {
   type EmbeddedMember,
   EmbedError,

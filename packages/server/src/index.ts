@@ -1,5 +1,9 @@
-/** Public surface of server: a server from its configuration, and the parts that benchmarks and simulators drive on their own. */
+/**
+ * Public surface of server: starts a member from its configuration, and shares its start-up logic with the offline
+ * commands. The re-exports from other packages are kept for earlier releases.
+ */
 
+/** @deprecated Import these from `@quorate/api`. */
 export type {
   Confirmed,
   EtcdServer,
@@ -10,7 +14,9 @@ export type {
   ServiceLimits,
   Settled,
 } from "@quorate/api";
+/** @deprecated Import these from `@quorate/api`. */
 export { KvEncoder, promoteMember, WatchPump, WatchService } from "@quorate/api";
+/** @deprecated Import these from `@quorate/fronts`. */
 export {
   type CallObserver,
   leaseHandlersOf as leasePagesOf,
@@ -21,9 +27,11 @@ export {
   type ServicesDeps,
   silentObserver,
 } from "@quorate/fronts";
+/** @deprecated Import it from `@quorate/host`. */
 export { encodePutProposal } from "@quorate/host";
-export type { HandlerResponse as PageResponse } from "@quorate/http";
-export { nodeTimers } from "@quorate/http";
+/** @deprecated Import these from `@quorate/http`. */
+export { type HandlerResponse as PageResponse, nodeTimers } from "@quorate/http";
+/** @deprecated Import these from `@quorate/storage`. */
 export { newSha256, sha1 } from "@quorate/storage";
 export { claimVersion } from "./bootstrap/claim.ts";
 export { planFirstStart } from "./bootstrap/node-cluster-plan.ts";

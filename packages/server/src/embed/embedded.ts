@@ -1,59 +1,59 @@
 /**
- * What a program sees of a member inside of it. These types go into the package `quorate` with all that they name, so they name nothing of how a
- * member is made.
+ * The public types of an embedded member. They are shipped in the package `quorate` with everything that they refer to,
+ * so they must not refer to internals.
  */
 /// <reference lib="esnext.disposable" preserve="true" />
 import { CodedError } from "@quorate/base";
 
 export type StartOptions = {
-  /** `default` without it. */
+  /** Default: `default`. */
   readonly name?: string;
-  /** Where the data is kept, and found again at the next start. Without it the data goes with the member. */
+  /** Keeps the data across starts. Default: a temporary directory that `close` removes. */
   readonly dataDir?: string;
-  /** The address to listen on and to be reached at; 127.0.0.1 without it. */
+  /** The address to listen on and to advertise. Default: 127.0.0.1. */
   readonly host?: string;
-  /** Where clients are served; 0, or nothing, takes a free port. */
+  /** The client port. 0 or undefined picks a free one. */
   readonly clientPort?: number;
-  /** Where other members are served; 0, or nothing, takes a free port. */
+  /** The peer port. 0 or undefined picks a free one. */
   readonly peerPort?: number;
   /** Flags of `quorate --help` without their dashes: `{ "auto-compaction-retention": "1h" }`. */
   readonly flags?: Readonly<Record<string, string | number | boolean>>;
-  /** Takes the log line by line, each a JSON object. Without it there is none. */
+  /** Receives each log line, a JSON object. By default nothing is logged. */
   readonly log?: (line: string) => void;
 };
 
-/** How a member ended: by `stop` or `close`, because its cluster removed it, or because it could not go on. */
+/** Why a member exited: `stop` or `close`, removal from its cluster, or a failure. */
 export type MemberEnd =
   | { readonly reason: "stopped" }
   | { readonly reason: "removed" }
   | { readonly reason: "failed"; readonly error: Error };
 
-/** A member that runs, or can be started again. */
+/** A member that is running or can be restarted. */
 export type EmbeddedMember = {
   readonly name: string;
-  /** Where clients reach it: `127.0.0.1:PORT`. */
+  /** The address for clients: `127.0.0.1:PORT`. */
   readonly endpoint: string;
-  /** The same with its scheme. */
+  /** `endpoint` with its scheme. */
   readonly clientUrl: string;
   readonly peerUrl: string;
   readonly dataDir: string;
-  /** Resolves when the member has ended, whatever the reason, and never rejects. A member that is started again has a new one. */
+  /** Resolves when the member exits for any reason, and never rejects. Each start makes a new promise. */
   readonly ended: Promise<MemberEnd>;
-  /** Deletes every key and lease. Revisions go on, and watchers are told. */
+  /** Deletes every key and lease. The revision keeps growing, and watchers are notified. */
   clear(): Promise<void>;
-  /** Ends it in good order and keeps its data. */
+  /** Stops the member gracefully and keeps its data. */
   stop(): Promise<void>;
-  /** Goes on after `stop`, at the same ports; resolves once it serves. */
+  /** Restarts the member after `stop`, on the same ports. Resolves once it serves clients. */
   start(): Promise<void>;
-  /** Ends it for good. Data that was to go with the member is removed. */
+  /** Stops the member permanently, and removes its data directory if that is temporary. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 };
 
 export type EmbedErrorCode =
-  /** An option that no member takes. */
+  /** An unknown or invalid option. */
   | "BadOption"
-  /** The member ended before it served. */
+  /** The member is not running, or exited before it was ready. */
   | "Ended";
 
 export class EmbedError extends CodedError<{ readonly code: EmbedErrorCode }> {

@@ -1,26 +1,26 @@
-/** A cluster inside one program: members that know each other from the start, and the quickest way to their first leader. */
+/** Starts a whole cluster inside one program, and elects its first leader without waiting for a timeout. */
 import { assert } from "@quorate/base";
 import type { EmbeddedMember, StartOptions } from "./embedded.ts";
 import { closedOnFailure, HostedMember, onFreePorts, placeOf } from "./node-embedded-member.ts";
 
-/** For every member: their names are m1, m2 and so on, their ports are free ones, and their data goes with them. */
+/** Options for all members. They are named m1, m2 and so on, and use free ports and temporary data directories. */
 export type ClusterOptions = Pick<StartOptions, "flags" | "host"> & {
-  /** Members; 3 without it. */
+  /** The number of members. Default: 3. */
   readonly size?: number;
-  /** Takes the log of all members line by line, and whose it is. */
+  /** Receives each log line, with the name of its member. */
   readonly log?: (line: string, name: string) => void;
 };
 
 export type EmbeddedCluster = {
   readonly members: readonly EmbeddedMember[];
-  /** Of all members, for a client: `["127.0.0.1:PORT", ...]`. */
+  /** The endpoints of all members: `["127.0.0.1:PORT", ...]`. */
   readonly endpoints: readonly string[];
-  /** Ends all members and removes their data. */
+  /** Stops all members and removes their data. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 };
 
-/** One member is told to campaign; others that did so by themselves in that moment would part the votes. */
+/** Only one member campaigns; others that campaigned at the same time would split the vote. */
 const FLAGS = { "initial-election-tick-advance": false };
 
 /** Starts a cluster; resolves once every member serves. */
@@ -47,7 +47,7 @@ export function startCluster({ size = 3, log, ...given }: ClusterOptions = {}): 
 /** The first member campaigns as soon as it reaches another: an election timeout would be most of the start. */
 async function elect([first, ...others]: readonly HostedMember[]): Promise<void> {
   assert(first !== undefined, "a cluster has members");
-  // Alone it does so by itself.
+  // A single member campaigns by itself.
   if (others.length === 0) return;
   const { transport, host } = first.server.member;
   await Promise.race(others.map(({ server }) => transport.whenActive(server.member.memberId)));

@@ -1,6 +1,6 @@
 /**
- * A member inside another program: for tests, and for services that want their store in the same process. It takes the flags of
- * `bin/quorate`, with their checks. It never prints, and never ends the process: how it ended, it tells who asks.
+ * A member inside another program, for tests and for services that want their store in-process. It accepts and
+ * validates the flags of `bin/quorate`. It never prints or exits the process; `ended` reports why it stopped.
  */
 import { hasCode, messageOf } from "@quorate/base";
 import { createLogger, type StructuredLogger } from "@quorate/telemetry";
@@ -15,10 +15,10 @@ import { freePort } from "./node-free-port.ts";
 import { tempDir } from "./node-temp-dir.ts";
 
 const LOCALHOST = "127.0.0.1";
-/** How often free ports are drawn: somebody may take one between the look and its use. */
+/** Another process may take a free port before the member listens on it. */
 const MAX_TRIES = 10;
 
-/** What stands in the options by itself, and so not among the flags. */
+/** Flags that are set through options, and so are refused in `flags`. */
 const OWN_FLAGS: Readonly<Record<string, string>> = {
   name: "name",
   "data-dir": "dataDir",
@@ -28,7 +28,7 @@ const OWN_FLAGS: Readonly<Record<string, string>> = {
   "initial-advertise-peer-urls": "host and peerPort",
 };
 
-/** Tries `start` again where a port was taken that had just been free. */
+/** Retries `start` if a port that was picked as free has been taken. */
 export async function onFreePorts<T>(isDrawn: boolean, start: () => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++) {
     try {
@@ -39,7 +39,7 @@ export async function onFreePorts<T>(isDrawn: boolean, start: () => Promise<T>):
   }
 }
 
-/** Runs `start`, and leaves nothing behind where it fails. */
+/** Runs `start`, and closes the members if it fails. */
 export async function closedOnFailure(members: readonly HostedMember[], start: () => Promise<void>): Promise<void> {
   try {
     await start();
@@ -49,7 +49,7 @@ export async function closedOnFailure(members: readonly HostedMember[], start: (
   }
 }
 
-/** Where a member is reached. */
+/** A member's advertised URLs. */
 export type Place = { readonly clientUrl: string; readonly peerUrl: string };
 
 export async function placeOf({ host = LOCALHOST, clientPort, peerPort, flags = {} }: StartOptions): Promise<Place> {
@@ -69,12 +69,12 @@ export class HostedMember implements EmbeddedMember {
   readonly dataDir: string;
   readonly #config: Config;
   readonly #logger: StructuredLogger;
-  readonly #isPassing: boolean;
+  readonly #isTemporary: boolean;
   readonly #removeData: () => void;
   #server: RunningServer | undefined;
   #ended: Promise<MemberEnd> = Promise.resolve({ reason: "stopped" });
 
-  /** @param cluster the flag `initial-cluster`, where it is not among the options. */
+  /** @param cluster the default for the flag `initial-cluster`. */
   constructor(options: StartOptions, { clientUrl, peerUrl }: Place, cluster?: string) {
     const { name = "default", dataDir, flags = {}, log } = options;
     this.name = name;
@@ -82,7 +82,7 @@ export class HostedMember implements EmbeddedMember {
     this.peerUrl = peerUrl;
     const folder = dataDir === undefined ? tempDir() : { path: dataDir, remove: () => {} };
     this.dataDir = folder.path;
-    this.#isPassing = dataDir === undefined;
+    this.#isTemporary = dataDir === undefined;
     this.#removeData = folder.remove;
     try {
       this.#config = configOf({
@@ -114,7 +114,7 @@ export class HostedMember implements EmbeddedMember {
     return this.#ended;
   }
 
-  /** What runs. @throws EmbedError `Ended` where nothing does. */
+  /** @throws EmbedError `Ended` if the member is not running. */
   get server(): RunningServer {
     if (this.#server === undefined) throw new EmbedError("Ended", `the member ${this.name} does not run`);
     return this.#server;
@@ -128,7 +128,7 @@ export class HostedMember implements EmbeddedMember {
     throw new EmbedError("Ended", `the member ${this.name} ended before it served${why}`, end);
   }
 
-  /** Starts it without waiting for others. */
+  /** Starts the member without waiting for a quorum. */
   async open(): Promise<void> {
     if (this.#server !== undefined) return;
     const server = await startServer(this.#config, { logger: this.#logger });
@@ -149,8 +149,8 @@ export class HostedMember implements EmbeddedMember {
   }
 
   async close(): Promise<void> {
-    // What goes with the member needs no successor and no last answers.
-    if (this.#isPassing) this.#server?.abandon();
+    // A member whose data is discarded need not transfer leadership or finish calls.
+    if (this.#isTemporary) this.#server?.abandon();
     await this.stop();
     this.#removeData();
   }

@@ -1,10 +1,11 @@
-/** `startMember`: one member inside a program, on ports that are free. */
+/** `startMember`: one member inside a program. */
 import type { EmbeddedMember, StartOptions } from "./embedded.ts";
 import { closedOnFailure, HostedMember, onFreePorts, placeOf } from "./node-embedded-member.ts";
 
 /**
- * Starts a member; resolves once it serves. Alone it is a cluster of its own; with the flag `initial-cluster` one of several, and serves when most
- * of them run. @throws what is wrong with the options, or keeps it from starting.
+ * Starts a member and resolves once it serves clients. By default it forms a cluster of one; with the flag
+ * `initial-cluster` it serves once a quorum is running.
+ * @throws if an option is invalid or the member cannot start.
  */
 export function startMember(options: StartOptions = {}): Promise<EmbeddedMember> {
   return onFreePorts(!options.clientPort || !options.peerPort, async () => {
