@@ -47,6 +47,7 @@ export class MemberHost<B extends HostBackend, I> {
   /** Backends that are not in use any more: the member leaves them with its next step. */
   #left: { readonly backend: B; readonly by: SnapshotMetadata }[] = [];
   #isStopped = false;
+  #hasFailed = false;
   #whenOver: (() => void)[] = [];
 
   /** @throws RaftError `InvalidConfig`. */
@@ -112,14 +113,21 @@ export class MemberHost<B extends HostBackend, I> {
     this.#appends.whenDurable(() => this.#installs.stop(() => this.#over()));
   }
 
+  /** Once `stop` is done and no commit is in progress. After a failure the state may be incomplete, and is not committed. */
+  commitApplied(): void {
+    if (!this.#hasFailed) this.member.commitApplied();
+  }
+
   /** Ends at once, without a word: nothing that was planned happens. */
   halt(): void {
+    this.#hasFailed = true;
     this.#isStopped = true;
     this.#events.close();
   }
 
   /** Nothing can go on: the log or the backend has failed. */
   fail(error: unknown): void {
+    this.#hasFailed = true;
     this.#installs.fail();
     this.#over();
     if (this.#isStopped) return;

@@ -150,6 +150,13 @@ export class Member<W> {
     return effects;
   }
 
+  /** After `stop`, while no commit is in progress: starts a last one, so that the backend is complete without the WAL. */
+  commitApplied(): void {
+    const { isInstalling, isMidEntry, backend, index, term } = this.#parts.applier;
+    if (isInstalling || isMidEntry) return;
+    if (index > backend.committed.index || backend.bufferedChanges > 0) backend.startCommit({ index, term });
+  }
+
   #take(event: MemberEvent<W>, nowMs: number, effects: Effects<W>): void {
     const { raft, proposer, reads, answers, applier, confChanges, duties, leadership, maintenance } = this.#parts;
     switch (event.kind) {

@@ -3,7 +3,6 @@
  * idle or has stopped. So etcd can continue in the directory, its tools can read it, and a backup of that file, as in
  * etcd's manual, has the data.
  */
-import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "@quorate/base";
 import { type DataDir, exportImage, type LmdbBackend } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
@@ -12,8 +11,6 @@ import { removeEtcdBackend, writeEtcdBackend } from "./node-etcd-data.ts";
 
 /** A larger copy would occupy the disk for seconds, and double the space needed. */
 const MAX_BYTES = 256 * 1024 * 1024;
-/** A commit that finds the disk full waits until the backend is closed. */
-const MAX_COMMIT_WAIT_MS = 5_000;
 
 export type EtcdCopyDeps = {
   readonly dir: DataDir;
@@ -57,9 +54,6 @@ export class EtcdCopy {
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#underWay;
-    const { backend, hasRoom } = this.#deps;
-    if (hasRoom())
-      await Promise.race([backend().commitsFinished(), delay(MAX_COMMIT_WAIT_MS, undefined, { ref: false })]);
     if (this.#wanted !== this.#written) await this.#renew();
   }
 

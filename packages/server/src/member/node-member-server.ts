@@ -2,8 +2,9 @@
  * A running member: the host on real files, sockets and clocks, and what the services need from the process. It makes
  * no decision that other members must agree with.
  */
+
 import { randomInt } from "node:crypto";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
 import type {
   EtcdServer,
   Failed,
@@ -37,6 +38,9 @@ import { handOver } from "./node-hand-over.ts";
 import { IndexCheckpoints } from "./node-index-checkpoints.ts";
 import { NodeMemory } from "./node-memory.ts";
 import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
+
+/** A commit that finds the disk full waits until the backend is closed. */
+const MAX_COMMIT_WAIT_MS = 5_000;
 
 /** How long a peer may take to respond to a forwarded request or a request for its status. */
 const PEER_TIMEOUT_MS = 5_000;
@@ -209,6 +213,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.storage.endWaits?.();
     await new Promise<void>((done) => this.host.stop(done));
     this.transport.stop();
+    if (this.disk.room === "enough") await this.#commitApplied();
     await this.#etcdCopy.stop();
     try {
       await this.#backends.maintenance.close();
@@ -216,6 +221,16 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       // A WAL that was waiting for disk space fails to close, but it holds everything that was acknowledged.
       await this.storage.close().catch((error: unknown) => this.#endOnFullDisk(error));
     }
+  }
+
+  /** Tools read the backend of a stopped member, and its copy for etcd, without the WAL. */
+  async #commitApplied(): Promise<void> {
+    const { backend } = this.host;
+    const timeout = delay(MAX_COMMIT_WAIT_MS, false, { ref: false });
+    const isIdle = (): Promise<boolean> => Promise.race([backend.commitsFinished().then(() => true), timeout]);
+    if (!(await isIdle())) return;
+    this.host.commitApplied();
+    await isIdle();
   }
 
   #endOnFullDisk(error: unknown): void {

@@ -87,7 +87,8 @@ describe("server/the copy for etcd", () => {
     original = await newPlace();
     const member = new LabMember(original, "inside");
     const start = async () => {
-      await member.start([`--initial-cluster=one=${member.peerUrl}`]);
+      // So that only the stop commits the last writes.
+      await member.start([`--initial-cluster=one=${member.peerUrl}`, "--backend-batch-interval=1h"]);
       await member.ready();
     };
     await start();
