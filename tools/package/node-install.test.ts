@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
+import { checkLinks } from "../tidy/docs.ts";
 import {
   compileAgainst,
   embedMember,
@@ -16,8 +17,15 @@ import {
 const ROOT = join(import.meta.dirname, "../../..");
 /** How npm says that it reaches no registry; anything else that fails is ours. */
 const UNREACHABLE = /\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENOTCACHED)\b/;
-/** What is in the package besides programs, libraries and threads. */
-const BESIDE = ["LICENSE", "README.md", "package.json"];
+/** What the package holds besides programs, libraries, threads and `docs/`. */
+const BESIDE = [
+  "ARCHITECTURE.md",
+  "LICENSE",
+  "README.md",
+  "package.json",
+  "packages/raft/README.md",
+  "packages/replicate/README.md",
+];
 
 type Packed = { readonly filename: string; readonly files: readonly { readonly path: string }[] };
 
@@ -57,13 +65,22 @@ describe("tools/package/node-install", () => {
     const others = paths.filter(
       (path) =>
         !BESIDE.includes(path) &&
-        !/^(bin\/[a-z.]+|contrib\/[a-z.]+|dist\/[a-z-]+\.js|dist\/types\/.+\.d\.ts)$/.test(path),
+        !/^(bin\/[a-z.]+|contrib\/[a-z.]+|dist\/[a-z-]+\.js|dist\/types\/.+\.d\.ts|docs\/.+\.md)$/.test(path),
     );
     assert.deepEqual(others, []);
     assert.deepEqual(
       paths.filter((path) => /test/.test(path)),
       [],
     );
+  });
+
+  it("holds every page that its pages link to", () => {
+    const paths = packed.files.map(({ path }) => path);
+    const isPacked = (target: string): boolean => paths.some((path) => `${path}/`.startsWith(`${target}/`));
+    const broken = paths
+      .filter((path) => path.endsWith(".md"))
+      .flatMap((path) => checkLinks(path, readFileSync(join(ROOT, path), "utf8"), isPacked));
+    assert.deepEqual(broken, []);
   });
 
   it("serves from a checkout, too, with Node's flags for it", async () => {

@@ -1,4 +1,4 @@
-/** Rules for the Markdown pages: links lead somewhere, and files that a page names exist; `raft/src/x.ts` is short for packages/raft/src/x.ts. */
+/** Rules for Markdown pages: links resolve, and named files exist. `raft/src/x.ts` means packages/raft/src/x.ts. */
 import type { Finding } from "./rules.ts";
 import { lineAt } from "./source-file.ts";
 
@@ -8,12 +8,7 @@ import { lineAt } from "./source-file.ts";
 export function checkPages(pages: ReadonlyMap<string, string>, exists: (path: string) => boolean): Finding[] {
   const findings: Finding[] = [];
   for (const [path, text] of pages) {
-    const folder = path.includes("/") ? path.slice(0, path.lastIndexOf("/")) : "";
-    for (const match of text.matchAll(/\]\((?!https?:|#|mailto:)([^)#\s]+)(?:#[^)]*)?\)/g)) {
-      const target = join(folder, match[1] as string);
-      if (!exists(target))
-        findings.push({ path, line: lineAt(text, match.index), message: `broken link: ${match[1]}` });
-    }
+    findings.push(...checkLinks(path, text, exists));
     for (const match of text.matchAll(/`([a-z]+\/src\/[A-Za-z0-9_./-]+)`/g)) {
       const target = `packages/${match[1]}`;
       if (!exists(target)) findings.push({ path, line: lineAt(text, match.index), message: `no such file: ${target}` });
@@ -24,6 +19,14 @@ export function checkPages(pages: ReadonlyMap<string, string>, exists: (path: st
     }
   }
   return findings;
+}
+
+/** Finds the relative links of one page whose targets do not exist. */
+export function checkLinks(path: string, text: string, exists: (path: string) => boolean): Finding[] {
+  const folder = path.includes("/") ? path.slice(0, path.lastIndexOf("/")) : "";
+  return [...text.matchAll(/\]\((?!https?:|#|mailto:)([^)#\s]+)(?:#[^)]*)?\)/g)]
+    .filter((match) => !exists(join(folder, match[1] as string)))
+    .map((match) => ({ path, line: lineAt(text, match.index), message: `broken link: ${match[1]}` }));
 }
 
 function join(folder: string, target: string): string {
