@@ -1,6 +1,11 @@
 /** Public surface of control: a member's decisions about its memory and about defragmentation. */
 export { Controller } from "./controller.ts";
 export { DEFAULT_DEFRAG_OPTIONS, type DefragOptions } from "./defrag-policy.ts";
+export { forceNewCluster } from "./force-new-cluster.ts";
+export { type HandOverDeps, handOver, type StoppingMember } from "./hand-over.ts";
+export { membershipAfter, votersInLog } from "./log-membership.ts";
+export type { BlankLogGate } from "./lost-disk/blank-log-gate.ts";
+export { blankLogGateOf, checkFirstStart, checkRestart, type LostDiskDeps } from "./lost-disk/guard.ts";
 export {
   checkLogRegression,
   formatProgressReport,
@@ -12,5 +17,6 @@ export {
 } from "./lost-disk/peer-acks.ts";
 export { clusterPortOf } from "./member-ports.ts";
 export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from "./member-status.ts";
-export { type ClusterPort, MEMORY_KINDS, type MemoryPort, type MemorySample } from "./ports.ts";
+export { type ClusterPort, MEMORY_KINDS, type MemoryPort, type MemorySample, type PeerResponse } from "./ports.ts";
 export { chooseSuccessor } from "./successor.ts";
+export { type ClusterVersion, claimVersion, runningClusterVersion, type VersionResponse } from "./version-claim.ts";

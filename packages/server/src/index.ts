@@ -16,6 +16,7 @@ export type {
 } from "@quorate/api";
 /** @deprecated Import these from `@quorate/api`. */
 export { KvEncoder, promoteMember, WatchPump, WatchService } from "@quorate/api";
+export { claimVersion } from "@quorate/control";
 /** @deprecated Import these from `@quorate/fronts`. */
 export {
   type CallObserver,
@@ -33,7 +34,6 @@ export { encodePutProposal } from "@quorate/host";
 export { type HandlerResponse as PageResponse, nodeTimers } from "@quorate/http";
 /** @deprecated Import these from `@quorate/storage`. */
 export { newSha256, sha1 } from "@quorate/storage";
-export { claimVersion } from "./bootstrap/claim.ts";
 export { planFirstStart } from "./bootstrap/node-cluster-plan.ts";
 export { UNFINISHED_EXPORT, UNFINISHED_RESTORE } from "./bootstrap/node-data-checks.ts";
 export type { ClusterFlags, ClusterPlan } from "./bootstrap/plan.ts";

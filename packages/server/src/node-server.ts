@@ -2,10 +2,12 @@
  * Starts a server from its configuration (identity, stored data, member, services, ports, in dependency order) and
  * shuts it down again. This file only wires the parts together.
  */
+
 import { randomBytes } from "node:crypto";
 import { setTimeout as after } from "node:timers/promises";
 import type { ServiceLimits } from "@quorate/api";
-import { assert, idToHex, messageOf, Prng, type StartError } from "@quorate/base";
+import { assert, idToHex, messageOf, Prng } from "@quorate/base";
+import { type BlankLogGate, blankLogGateOf, claimVersion } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import { type CallObserver, type HealthDeps, Services } from "@quorate/fronts";
 import { Router, Turn } from "@quorate/grpc";
@@ -18,10 +20,8 @@ import { Metrics, RecentLines, SlowLines, type StructuredLogger, TurnClock } fro
 import { NodePasswords } from "./auth/node-passwords.ts";
 import { newSecret } from "./auth/node-secret.ts";
 import { NodeSignedTokens } from "./auth/node-signed-tokens.ts";
-import { claimVersion } from "./bootstrap/claim.ts";
-import type { Newcomer } from "./bootstrap/newcomer.ts";
 import { askSpokenVersion } from "./bootstrap/node-join.ts";
-import { isNewcomer, newcomerOf, type PastDeps, refuseForgetful, undoFirstStart } from "./bootstrap/node-past.ts";
+import { type KnownPeers, lostDiskDeps, undoFirstStart, verifyRestart } from "./bootstrap/node-lost-disk.ts";
 import { planStart, type StartPlan } from "./bootstrap/node-start-plan.ts";
 import type { Config } from "./config/config.ts";
 import { featureMetrics } from "./config/feature-gates.ts";
@@ -175,12 +175,12 @@ class QuorateServer implements RunningServer {
       const version = planned ?? (await this.#claimIn(opened));
       this.#deps.claimed?.(version);
       if (!opened.storage.restored.isNew && !this.#options.forceNewCluster) {
-        const past = this.#pastOf(opened, peers);
-        await refuseForgetful(past, opened, this.#deps.dir.root);
+        const known = this.#knownPeers(opened, peers);
+        await verifyRestart(known, opened.start, this.#deps.dir);
         const { initialCorruptCheck: extent } = this.#options;
-        if (extent !== "off") await refuseCorrupt(past, opened, { extent, logger: this.#deps.logger });
+        if (extent !== "off") await refuseCorrupt(known, opened, { extent, logger: this.#deps.logger });
       }
-      this.#member = this.#createMember(opened, version, this.#newcomerOf(opened, peers));
+      this.#member = this.#createMember(opened, version, this.#gateOf(opened, peers));
       this.#openServices(this.#member);
       assert(this.#health !== undefined, "services are open");
       const { enableGrpcGateway, enablePprof: hasProfiles } = this.#options;
@@ -194,7 +194,7 @@ class QuorateServer implements RunningServer {
     }
   }
 
-  #pastOf({ id, state }: OpenedMember, first: readonly ClusterMember[]): PastDeps {
+  #knownPeers({ id, state }: OpenedMember, first: readonly ClusterMember[]): KnownPeers {
     const { cluster } = state.machine.parts;
     return { client: this.#deps.peerClient, id, others: cluster.members.size > 0 ? cluster.list() : first };
   }
@@ -260,18 +260,15 @@ class QuorateServer implements RunningServer {
   }
 
   /** If the peers show that this member has run before, the data that this start created is removed. */
-  #newcomerOf(opened: OpenedMember, first: readonly ClusterMember[]): Newcomer | undefined {
-    if (!isNewcomer(opened)) return undefined;
-    // A member publishes its attributes only after it has learned the cluster version.
-    const isBlank = (): boolean => this.member.machine.parts.cluster.version === undefined;
-    const onFault = (error: StartError): void => {
+  #gateOf(opened: OpenedMember, first: readonly ClusterMember[]): BlankLogGate | undefined {
+    const clusterVersion = (): string | undefined => this.member.machine.parts.cluster.version;
+    return blankLogGateOf(lostDiskDeps(this.#knownPeers(opened, first)), opened.start.log, clusterVersion, (error) => {
       this.#undo = () => undoFirstStart(this.#deps.dir);
       this.#end({ kind: "failed", error });
-    };
-    return newcomerOf(this.#pastOf(opened, first), opened, { isBlank, onFault });
+    });
   }
 
-  #createMember(opened: OpenedMember, version: string, newcomer: Newcomer | undefined): MemberServer {
+  #createMember(opened: OpenedMember, version: string, gate: BlankLogGate | undefined): MemberServer {
     const options = this.#options;
     const { logger, peerClient, dir, peerTls } = this.#deps;
     const member = { ...memberOptions(options, opened.id, logger), version };
@@ -309,7 +306,7 @@ class QuorateServer implements RunningServer {
       peerClient,
       metrics: this.#metrics,
       slow: this.#slow,
-      newcomer,
+      gate,
       afterStep: () => {
         this.#services?.afterStep();
         // Send responses in the turn that produced them.
@@ -369,7 +366,7 @@ class QuorateServer implements RunningServer {
 
   /** Starts ticking and connects to the known peers. */
   #begin(member: MemberServer, opened: OpenedMember, first: readonly ClusterMember[]): void {
-    member.start(this.#pastOf(opened, first).others.map(({ id, peerUrls }) => [id, peerUrls] as const));
+    member.start(this.#knownPeers(opened, first).others.map(({ id, peerUrls }) => [id, peerUrls] as const));
     const isAlone = opened.start.confState.voters.length === 1 && opened.start.confState.voters[0] === opened.id;
     // The only voter need not wait for an election timeout.
     if (isAlone || (opened.isNew && first.length === 1)) member.host.push({ kind: "campaign" });

@@ -94,7 +94,7 @@ export interface HandledServer {
   renewLease(id: bigint, done: (result: RenewResult) => void): void;
   leaseTimeToLive(id: bigint, wantsKeys: boolean, done: (result: TimeToLiveResult) => void): void;
   /** What this member heard of another one since it started. */
-  testimonyOf(id: bigint): PeerProgressReport;
+  progressReportOn(id: bigint): PeerProgressReport;
   downgradeEnabled(done: (result: DowngradeResult) => void): void;
 }
 

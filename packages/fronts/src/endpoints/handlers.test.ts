@@ -72,7 +72,8 @@ function serverWith(changes: Partial<HandledServer> = {}): HandledServer {
     renewLease: (_id, done) => done({ kind: "renewed", ttlSeconds: 1000 }),
     leaseTimeToLive: (_id, wantsKeys, done) =>
       done({ kind: "alive", ttlSeconds: 999, grantedSeconds: 1000, keys: wantsKeys ? [Uint8Array.of(0x6b)] : [] }),
-    testimonyOf: (id) => new PeerAckTracker({ firstIndex: () => 1, lastIndex: () => 7, term: () => 0 }).reportOn(id),
+    progressReportOn: (id) =>
+      new PeerAckTracker({ firstIndex: () => 1, lastIndex: () => 7, term: () => 0 }).reportOn(id),
     downgradeEnabled: (done) => done({ kind: "read", isEnabled: false }),
     ...changes,
   };

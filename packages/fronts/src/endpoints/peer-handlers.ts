@@ -45,7 +45,7 @@ export type PeerHandledServer = Pick<
   | "hashKv"
   | "renewLease"
   | "leaseTimeToLive"
-  | "testimonyOf"
+  | "progressReportOn"
   | "downgradeEnabled"
 >;
 
@@ -123,7 +123,7 @@ function promisesHandler(server: PeerHandledServer): Handler {
     const headers = [clusterHeader(server)];
     const id = idFromHex(request.path.slice(PROGRESS_REPORT_PATH.length));
     if (id === undefined) return respond(textLine(400, "the path ends with a member's id in hex", headers));
-    respond(json(200, formatProgressReport(server.testimonyOf(id)), headers));
+    respond(json(200, formatProgressReport(server.progressReportOn(id)), headers));
   });
 }
 

@@ -1,8 +1,8 @@
 /** Asks running members for their member list and their versions, before a new member joins them. */
 import { idFromHex, StartError } from "@quorate/base";
+import { runningClusterVersion, type VersionResponse } from "@quorate/control";
 import { type ClusterMember, parseMembers } from "@quorate/machine";
 import type { PeerClient } from "../peers/node-peer-client.ts";
-import { type Claims, spokenVersion } from "./claim.ts";
 
 /** How long one member may take to answer. */
 const ASK_TIMEOUT_MS = 10_000;
@@ -24,7 +24,7 @@ export async function askMembers(client: PeerClient, urls: readonly string[]): P
   );
 }
 
-export type MemberVersions = Claims & { readonly isDiskLow: boolean };
+export type MemberVersions = VersionResponse & { readonly isDiskLow: boolean };
 
 /** Fetches a member's /version. */
 export async function askVersion(
@@ -59,5 +59,5 @@ export async function askSpokenVersion(
   const ask = ({ peerUrls }: Pick<ClusterMember, "peerUrls">): Promise<MemberVersions | undefined> =>
     askVersion(client, peerUrls, ASK_TIMEOUT_MS, connectMs);
   const answers = await Promise.all(others.map(ask));
-  return spokenVersion(answers.filter((answer) => answer !== undefined));
+  return runningClusterVersion(answers.filter((answer) => answer !== undefined));
 }

@@ -4,6 +4,7 @@
  */
 import { existsSync, mkdirSync } from "node:fs";
 import { StartError } from "@quorate/base";
+import { type ClusterVersion, claimVersion } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import type { OnUnknownHost } from "@quorate/http";
 import { type ClusterMember, encodeMember } from "@quorate/machine";
@@ -25,11 +26,10 @@ import type { Config } from "../config/config.ts";
 import { withDiscoveredMembers } from "../discovery/node-found-members.ts";
 import type { FirstStart } from "../member/node-open-member.ts";
 import type { PeerClient } from "../peers/node-peer-client.ts";
-import { claimVersion, type Spoken } from "./claim.ts";
 import { planFirstStart, planJoining } from "./node-cluster-plan.ts";
 import { checkDataDir, foreignFilesIn, permissionProblem } from "./node-data-checks.ts";
 import { askMembers, askSpokenVersion } from "./node-join.ts";
-import { refuseStartedBefore } from "./node-past.ts";
+import { verifyFirstStart } from "./node-lost-disk.ts";
 import { type ClusterPlan, planNewCluster } from "./plan.ts";
 
 /** For the threads of the log, the backend and one image. V8 aborts the process if it cannot reserve a thread's share. */
@@ -106,7 +106,7 @@ function hasLogIn(dir: DataDir): boolean {
 async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<StartPlan> {
   const { client, logger, lookup = newSrvLookup() } = deps;
   const { hasLog, etcd } = await checkDataDir(dir);
-  const claim = (cluster?: Spoken): string => claimVersion(given.advertiseVersion, cluster);
+  const claim = (cluster?: ClusterVersion): string => claimVersion(given.advertiseVersion, cluster);
   // Refuse an unsupported version before peers learn of this member, and while etcd can still use the directory.
   const left = etcd && { version: etcd.version ?? "", by: `the cluster of ${etcd.path}` };
   const version = hasLog && left === undefined ? undefined : claim(left);
@@ -115,14 +115,14 @@ async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<St
     if (hasLog) return { first: undefined, peers: [], version };
     const { plan, spoken } = await joinPlan(options, deps);
     const claimed = claim({ version: spoken, by: "current running cluster" });
-    await refuseStartedBefore({ client, id: plan.id, others: plan.members }, false);
+    await verifyFirstStart({ client, id: plan.id, others: plan.members }, false);
     const first = { id: plan.id, clusterId: plan.clusterId, bootstrap: undefined };
     return { first, peers: plan.members, version: claimed };
   }
   // With a WAL, the flags matter only if the first start stopped right after creating it.
   const plan = hasLog ? tryPlan(options) : await planFirstStart(options, sha1, warnUnknownHost(deps.logger));
   if (plan === undefined) return { first: undefined, peers: [], version };
-  if (!hasLog) await refuseStartedBefore({ client, id: plan.id, others: plan.members }, true);
+  if (!hasLog) await verifyFirstStart({ client, id: plan.id, others: plan.members }, true);
   const bootstrap = plan.members.map((member) => ({ id: member.id, context: encodeMember(member) }));
   return { first: { id: plan.id, clusterId: plan.clusterId, bootstrap }, peers: plan.members, version };
 }

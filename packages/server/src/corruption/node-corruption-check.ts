@@ -8,7 +8,7 @@ import { idToHex, StartError } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
 import type { HashResult, Store } from "@quorate/mvcc";
 import type { LogFields, StructuredLogger } from "@quorate/telemetry";
-import type { PastDeps } from "../bootstrap/node-past.ts";
+import type { KnownPeers } from "../bootstrap/node-lost-disk.ts";
 import type { OpenedMember } from "../member/node-open-member.ts";
 import { ANSWER_MS, askPeerHash } from "./node-peer-hash.ts";
 
@@ -18,7 +18,7 @@ const HASH_SLICE = 5_000;
 const QUICK_BYTES = 8 * 1024 * 1024;
 const QUICK_ANSWER_MS = 1_000;
 
-type Question = PastDeps & {
+type Question = KnownPeers & {
   readonly clusterId: string;
   readonly own: HashResult;
   readonly answerMs: number;
@@ -27,7 +27,7 @@ type Question = PastDeps & {
 
 /** @throws StartError `BadData` where a peer has other data at this member's revision. */
 export async function refuseCorrupt(
-  past: PastDeps,
+  past: KnownPeers,
   { state, clusterId }: Pick<OpenedMember, "state" | "clusterId">,
   { extent, logger }: { readonly extent: "quick" | "full"; readonly logger: StructuredLogger },
 ): Promise<void> {

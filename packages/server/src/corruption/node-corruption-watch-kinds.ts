@@ -2,8 +2,9 @@
  * Which members of the cluster are of ours, and which are etcd's. A member is asked once for each connection to it: one that another kind replaces
  * under the same id and URL has to connect anew. So a cluster in which nobody comes or goes asks nothing.
  */
+
 import { idToHex } from "@quorate/base";
-import { PROMISES_PATH, parseTestimony } from "../bootstrap/promises.ts";
+import { PROGRESS_REPORT_PATH, parseProgressReport } from "@quorate/control";
 import type { MemberServer } from "../member/node-member-server.ts";
 import type { PeerClient } from "../peers/node-peer-client.ts";
 
@@ -64,12 +65,12 @@ export class PeerKinds {
     const activeSince = this.#server.activeSince(id);
     if (activeSince === undefined || activeSince === this.#known.get(id)?.activeSince) return undefined;
     // etcd has no such page.
-    const path = `${PROMISES_PATH}${idToHex(this.#server.memberId)}`;
+    const path = `${PROGRESS_REPORT_PATH}${idToHex(this.#server.memberId)}`;
     for (const url of urls) {
       const ask = { method: "GET", url, path, connectMs: CONNECT_MS, timeoutMs: ANSWER_MS } as const;
       const reply = await this.#client.ask(ask);
       if (reply === undefined) continue;
-      const isOurs = reply.status === 200 && parseTestimony(new TextDecoder().decode(reply.body)) !== undefined;
+      const isOurs = reply.status === 200 && parseProgressReport(new TextDecoder().decode(reply.body)) !== undefined;
       return { kind: isOurs ? "quorate" : "etcd", activeSince };
     }
     return undefined;

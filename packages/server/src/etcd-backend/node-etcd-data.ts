@@ -2,10 +2,12 @@
  * Reads, imports and writes etcd's backend, the bbolt file `member/snap/db`. Both programs share the WAL as it is. A
  * start imports the file if there is no backend of ours, or if etcd has run on the copy that a member keeps there.
  */
+
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type AppliedPosition, bytesFromLatin1, crc32c, MemoryBackend, messageOf, StartError } from "@quorate/base";
+import { votersInLog } from "@quorate/control";
 import { Cluster, type ClusterMember, formatConfState, memberRow } from "@quorate/machine";
 import { type ConfState, newConfState, newSnapshotMetadata, type SnapshotMetadata } from "@quorate/proto";
 import {
@@ -25,7 +27,6 @@ import {
   readStoredLog,
 } from "@quorate/storage";
 import { Progress, type StructuredLogger } from "@quorate/telemetry";
-import { votersInLog } from "../bootstrap/log-voters.ts";
 import { checkStamp, encodeStamp } from "./copy-stamp.ts";
 
 const ETCD_BACKEND_NAME = "db";

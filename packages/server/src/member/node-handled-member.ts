@@ -75,7 +75,7 @@ export function handledMember(
         () => done({ kind: "failed", code: "Stopped" }),
       );
     },
-    testimonyOf: (id) => server.promises.testimonyOf(id),
+    progressReportOn: (id) => server.peerAcks.reportOn(id),
     ...leaseHandlersOf(services.keeper),
     downgradeEnabled: (done) =>
       server.confirmRead((code) =>

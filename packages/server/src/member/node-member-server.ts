@@ -2,7 +2,6 @@
  * A running member: the host on real files, sockets and clocks, and what the services need from the process. It makes
  * no decision that other members must agree with.
  */
-
 import { randomInt } from "node:crypto";
 import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
 import type {
@@ -15,7 +14,15 @@ import type {
   SignedTokens,
 } from "@quorate/api";
 import { type AppliedPosition, idToHex, messageOf, type Timers } from "@quorate/base";
-import { Controller, clusterPortOf, DEFAULT_DEFRAG_OPTIONS, STATUS_PATH } from "@quorate/control";
+import {
+  Controller,
+  clusterPortOf,
+  DEFAULT_DEFRAG_OPTIONS,
+  type HandOverDeps,
+  handOver,
+  type PeerAckTracker,
+  STATUS_PATH,
+} from "@quorate/control";
 import { MemberHost, ServedMember, type Waiter } from "@quorate/host";
 import { nodeTimers } from "@quorate/http";
 import type { MemberOptions } from "@quorate/member";
@@ -23,7 +30,6 @@ import type { InternalRaftRequestBody } from "@quorate/proto";
 import type { Transport } from "@quorate/rafthttp";
 import { type DurableStorage, type LmdbBackend, LOW_DISK_BYTES, withCallbacks } from "@quorate/storage";
 import type { SlowLines } from "@quorate/telemetry";
-import type { PromiseBook } from "../bootstrap/promises.ts";
 import type { DiskWatch } from "../disk/disk-watch.ts";
 import { DiskGuard } from "../disk/node-disk-guard.ts";
 import { EtcdCopy } from "../etcd-backend/node-etcd-copy.ts";
@@ -34,7 +40,6 @@ import { TickLines } from "../metrics/tick-lines.ts";
 import type { PeerRequest } from "../peers/node-peer-client.ts";
 import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
 import { NodeBackends, readerOf } from "./node-backends.ts";
-import { handOver } from "./node-hand-over.ts";
 import { IndexCheckpoints } from "./node-index-checkpoints.ts";
 import { NodeMemory } from "./node-memory.ts";
 import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
@@ -246,9 +251,9 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     return this.#guard.disk;
   }
 
-  /** What the others promised to this member. */
-  get promises(): PromiseBook {
-    return this.#links.promises;
+  /** The votes and acknowledgements that this member has received. */
+  get peerAcks(): PeerAckTracker {
+    return this.#links.peerAcks;
   }
 
   get backendSize(): { readonly sizeBytes: number; readonly sizeInUseBytes: number } {
@@ -267,16 +272,16 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     return this.#guard.isAway;
   }
 
-  /** When a peer last forwarded a client's request. */
-  get lastPassedOnMs(): number {
-    return this.#links.lastPassedOnMs;
-  }
-
-  /** Leaves office, if it leads, to a member whose disk has room. */
+  /** If this member is the leader, transfers leadership, preferably to a member with free disk space. */
   handOver(): Promise<void> {
-    const { member, logger } = { ...this.#options, ...this.#deps };
-    const { survey } = this.#guard;
-    return handOver(this, { heartbeatMs: member.tickMs, hasRoom: (id) => survey.hasRoom(id), logger });
+    const deps: HandOverDeps = {
+      heartbeatMs: this.#options.member.tickMs,
+      hasDiskSpace: (id) => this.#guard.survey.hasRoom(id),
+      lastForwardedMs: () => this.#links.lastForwardedMs,
+      timers: nodeTimers,
+      logger: this.#deps.logger,
+    };
+    return new Promise((done) => handOver(this, deps, done));
   }
 
   protected override timed(kind: InternalRaftRequestBody["kind"], settle: Waiter): Waiter {

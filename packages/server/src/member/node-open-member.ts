@@ -5,6 +5,7 @@
 import { existsSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { messageOf, StartError } from "@quorate/base";
+import { forceNewCluster } from "@quorate/control";
 import { type Machine, type MachineOptions, MachineRestore } from "@quorate/machine";
 import { confStateOf, type FoundLog, hardStateOf, lastIndexOf, type MemberStart, memberStart } from "@quorate/member";
 import { encodeRevision } from "@quorate/mvcc";
@@ -31,7 +32,6 @@ import {
   startStorageThread,
 } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { forceNewCluster } from "../bootstrap/force-new-cluster.ts";
 import {
   type EtcdBackend,
   findEtcdBackend,

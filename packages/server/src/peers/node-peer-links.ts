@@ -1,12 +1,11 @@
 /** The host's port to its peers: sends through rafthttp's transport, and passes received messages to the member. */
 import { hasCode } from "@quorate/base";
+import { type BlankLogGate, PeerAckTracker } from "@quorate/control";
 import type { MemberHost, Peers } from "@quorate/host";
 import { type Message, MessageType } from "@quorate/proto";
 import { type Limits, type SnapshotStore, type TlsOptions, Transport } from "@quorate/rafthttp";
 import { type DataDir, type LmdbBackend, openNativeSink, type PinnedImage, snapDbSink } from "@quorate/storage";
 import type { Metrics, StructuredLogger } from "@quorate/telemetry";
-import type { Newcomer } from "../bootstrap/newcomer.ts";
-import { PromiseBook } from "../bootstrap/promises.ts";
 import type { OpenedMember } from "../member/node-open-member.ts";
 import { peerObserver, timedStore } from "../metrics/observers.ts";
 import type { PeerClient } from "./node-peer-client.ts";
@@ -27,34 +26,33 @@ export type PeerLinksDeps = {
   readonly peerClient: PeerClient;
   readonly metrics: Metrics;
   readonly logger: StructuredLogger;
-  /** Decides whom a member with a new log hears. */
-  readonly newcomer: Newcomer | undefined;
+  /** Set if the member started with a blank log. */
+  readonly gate: BlankLogGate | undefined;
   /** Called when a peer reports that this member was removed. */
   readonly onRemoved: () => void;
 };
 
 export class PeerLinks implements Peers<PeerImage> {
   readonly transport: Transport;
-  /** What the others promised to this member. */
-  readonly promises: PromiseBook;
+  readonly peerAcks: PeerAckTracker;
   readonly #deps: PeerLinksDeps;
   /** False once the pages of the backend were found damaged. A bbolt image needs only its rows to be intact. */
   #offersNative = true;
-  #lastPassedOnMs = Number.NEGATIVE_INFINITY;
+  #lastForwardedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: PeerLinksOptions, { id, clusterId, start, state }: OpenedMember, deps: PeerLinksDeps) {
     const { version, peerUrls, peerTls, peerLimits: limits } = options;
-    const { host, newcomer, logger, metrics, peerClient, onRemoved } = deps;
+    const { host, gate, logger, metrics, peerClient, onRemoved } = deps;
     this.#deps = deps;
-    this.promises = new PromiseBook(start.log);
+    this.peerAcks = new PeerAckTracker(start.log);
     const identity = { id, clusterId, version, urls: peerUrls };
     this.transport = new Transport(
       { identity, limits, ...(peerTls === undefined ? {} : { tls: peerTls }) },
       {
         raft: {
           process: (message) => {
-            if (newcomer === undefined) this.#receive(message);
-            else newcomer.hear(message, (heard) => this.#receive(heard));
+            const isQueued = gate?.receive(message, (accepted) => this.#receive(accepted)) ?? this.#receive(message);
+            if (!isQueued) throw new Error("no room for another message");
           },
           isIdRemoved: (peer) => host().machine.parts.cluster.removed.has(peer),
           reportUnreachable: (peer) => void host().push({ kind: "unreachable", id: peer }),
@@ -71,8 +69,8 @@ export class PeerLinks implements Peers<PeerImage> {
   }
 
   /** When a peer last forwarded a client's request. */
-  get lastPassedOnMs(): number {
-    return this.#lastPassedOnMs;
+  get lastForwardedMs(): number {
+    return this.#lastForwardedMs;
   }
 
   send(messages: readonly Message[]): void {
@@ -121,10 +119,10 @@ export class PeerLinks implements Peers<PeerImage> {
     }
   }
 
-  #receive(message: Message): void {
-    this.promises.note(message);
-    if (message.type === MessageType.MsgProp) this.#lastPassedOnMs = performance.now();
-    if (!this.#deps.host().push({ kind: "receive", message })) throw new Error("no room for another message");
+  #receive(message: Message): boolean {
+    this.peerAcks.note(message);
+    if (message.type === MessageType.MsgProp) this.#lastForwardedMs = performance.now();
+    return this.#deps.host().push({ kind: "receive", message });
   }
 }
 

@@ -195,7 +195,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       promote: (id, _token, done) =>
         promoteMember(this, id, (code) => done(code === undefined ? { kind: "promoted" } : { kind: "failed", code })),
       hashKv: () => fail("nobody asks for hashes over the peer port"),
-      testimonyOf: () => fail("nobody asks for a member's past: disks do not go back in time here"),
+      progressReportOn: () => fail("nobody asks for a member's past: disks do not go back in time here"),
       ...leaseHandlersOf(this.#services.keeper),
       downgradeEnabled: () => fail("nobody asks for downgrades over the peer port"),
     };

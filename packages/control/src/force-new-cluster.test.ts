@@ -7,17 +7,17 @@ import { forceNewCluster } from "./force-new-cluster.ts";
 const SELF = 1n;
 const TERM = 4;
 
-describe("server/bootstrap/force-new-cluster", () => {
+describe("control/force-new-cluster", () => {
   it("keeps what may have been acknowledged and removes everybody else", () => {
     const entries = [normal(1), normal(2), normal(3)];
-    const lone = forceNewCluster({ ...base(), entries, hardState: state(2), appliedIndex: 1 });
+    const forced = forceNewCluster({ ...base(), entries, hardState: state(2), appliedIndex: 1 });
     assert.deepEqual(
-      lone.entries.map(({ index }) => index),
+      forced.entries.map(({ index }) => index),
       [1, 2, 3, 4, 5],
     );
-    assert.deepEqual(changesOf(lone.added), ["remove 2", "remove 3"]);
-    assert.deepEqual([lone.hardState.commit, lone.hardState.vote, lone.hardState.term], [5, SELF, TERM]);
-    for (const { term } of lone.added) assert.equal(term, TERM);
+    assert.deepEqual(changesOf(forced.added), ["remove 2", "remove 3"]);
+    assert.deepEqual([forced.hardState.commit, forced.hardState.vote, forced.hardState.term], [5, SELF, TERM]);
+    for (const { term } of forced.added) assert.equal(term, TERM);
   });
 
   it("counts changes that are not yet applied", () => {
@@ -26,21 +26,21 @@ describe("server/bootstrap/force-new-cluster", () => {
       change(2, ConfChangeType.ConfChangeAddLearnerNode, 9n),
       change(3, ConfChangeType.ConfChangeAddNode, 8n),
     ];
-    const lone = forceNewCluster({ ...base(), entries, hardState: state(2), appliedIndex: 0 });
-    assert.deepEqual(changesOf(lone.added).sort(), ["remove 3", "remove 8", "remove 9"]);
+    const forced = forceNewCluster({ ...base(), entries, hardState: state(2), appliedIndex: 0 });
+    assert.deepEqual(changesOf(forced.added).sort(), ["remove 3", "remove 8", "remove 9"]);
   });
 
-  it("makes a voter of a learner before the others go", () => {
+  it("promotes a learner before it removes the others", () => {
     const confState = newConfState({ voters: [2n], learners: [SELF] });
-    const lone = forceNewCluster({ ...base(), confState, hardState: state(0) });
-    assert.deepEqual(changesOf(lone.added), ["add 1", "remove 2"]);
+    const forced = forceNewCluster({ ...base(), confState, hardState: state(0) });
+    assert.deepEqual(changesOf(forced.added), ["add 1", "remove 2"]);
   });
 
-  it("adds nothing where it is alone already, and begins behind a snapshot", () => {
+  it("adds nothing if it is already alone, and appends after a snapshot", () => {
     const confState = newConfState({ voters: [SELF] });
-    const lone = forceNewCluster({ ...base(), confState, hardState: state(5), appliedIndex: 7, snapshotIndex: 6 });
-    assert.deepEqual(lone.added, []);
-    assert.equal(lone.hardState.commit, 7);
+    const forced = forceNewCluster({ ...base(), confState, hardState: state(5), appliedIndex: 7, snapshotIndex: 6 });
+    assert.deepEqual(forced.added, []);
+    assert.equal(forced.hardState.commit, 7);
     const more = forceNewCluster({ ...base(), hardState: state(5), appliedIndex: 3, snapshotIndex: 6 });
     assert.deepEqual(
       more.added.map(({ index }) => index),

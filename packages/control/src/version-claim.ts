@@ -1,14 +1,14 @@
 /**
- * Which version of etcd a member claims to be. The members of a cluster settle by each other's claims what the cluster speaks: one that claims less may
- * lower it, and one that claims more raises it when the last other one leaves, which locks out whoever was there before. So a member claims
- * what its cluster speaks, and an operator who wants another version says so, member by member, as if the programs were replaced.
+ * Decides which version of etcd a member claims to be. The cluster version follows the members' claims: a lower claim
+ * may lower it, and a higher one raises it when the last older member leaves, which locks the older members out. So by
+ * default a member claims the cluster version. An operator who wants another one sets it member by member, as if the
+ * binaries were replaced.
  */
-
 import { StartError } from "@quorate/base";
 import { compareMinor, formatVersion, mayServe, parseVersion, type Version } from "@quorate/machine";
 
 const MAJOR = 3;
-/** The minor versions that this release writes and applies, each with the patch that it claims: one that has everything members ask each other for. */
+/** The supported minor versions, each with the patch to claim: one that serves every request between members. */
 const PATCHES: ReadonlyMap<number, number> = new Map([
   [4, 45],
   [5, 30],
@@ -17,20 +17,21 @@ const PATCHES: ReadonlyMap<number, number> = new Map([
 ]);
 const OLDEST = Math.min(...PATCHES.keys());
 const NEWEST = Math.max(...PATCHES.keys());
-/** Members of the next versions can join such a cluster, too. */
+/** The minor version of a new cluster. Members of the following versions can join it too. */
 const OF_NEW_CLUSTER = 5;
 
-export type Spoken = {
+export type ClusterVersion = {
   readonly version: string;
-  /** Whose it is, as it continues "incompatible with". */
+  /** Names the cluster in a message, after "incompatible with". */
   readonly by: string;
 };
 
 /**
- * @param given by the operator. @param cluster undefined for one that begins, or has not agreed on a version.
+ * @param given The value of --advertise-version.
+ * @param cluster Undefined if the cluster is new, or has not agreed on a version.
  * @throws StartError `Incompatible`
  */
-export function claimVersion(given: string | undefined, cluster: Spoken | undefined): string {
+export function claimVersion(given: string | undefined, cluster: ClusterVersion | undefined): string {
   const own = parseVersion(given ?? "");
   const theirs = parseVersion(cluster?.version ?? "");
   if (cluster !== undefined && theirs !== undefined && isUnknown(theirs)) {
@@ -56,17 +57,17 @@ export function claimVersion(given: string | undefined, cluster: Spoken | undefi
   return given;
 }
 
-/** What members say of themselves and their cluster. */
-export type Claims = { readonly server: string; readonly cluster: string };
+/** A member's response to /version. */
+export type VersionResponse = { readonly server: string; readonly cluster: string };
 
 /**
- * The version that a running cluster speaks, undefined where no member says one. The leader begins with the oldest of all if it could not ask
- * everybody: then it will be what the oldest member claims.
+ * Returns the version of a running cluster, or undefined if no member reports one. A leader that could not reach all
+ * members starts with 3.0; the version will then become the oldest member's claim.
  */
-export function spokenVersion(answers: readonly Claims[]): string | undefined {
-  const newest = ascending(answers.map(({ cluster }) => cluster)).at(-1);
+export function runningClusterVersion(responses: readonly VersionResponse[]): string | undefined {
+  const newest = ascending(responses.map(({ cluster }) => cluster)).at(-1);
   if (newest === undefined) return undefined;
-  const [oldest = newest] = ascending(answers.map(({ server }) => server));
+  const [oldest = newest] = ascending(responses.map(({ server }) => server));
   return formatVersion(isAgreed(newest) ? newest : oldest);
 }
 
@@ -77,14 +78,14 @@ function ascending(texts: readonly string[]): Version[] {
     .sort(compareMinor);
 }
 
-/** Members that have not agreed yet speak 3.0. */
+/** The cluster version is 3.0 until the members have agreed. */
 function isAgreed(cluster: Version): boolean {
   return compareMinor(cluster, { major: MAJOR, minor: OLDEST, patch: 0 }) >= 0;
 }
 
 const KNOWN = `${MAJOR}.${OLDEST} to ${MAJOR}.${NEWEST}`;
 
-/** What is older than all that is known was never refused: it says little. */
+/** Versions below the supported range are accepted: they only mean that nothing was agreed yet. */
 function isUnknown({ major, minor }: Version): boolean {
   return major !== MAJOR || minor > NEWEST;
 }
@@ -93,6 +94,6 @@ function newestOf(minor: number): string {
   return formatVersion({ major: MAJOR, minor, patch: PATCHES.get(minor) ?? 0 });
 }
 
-function incompatible({ by, version }: Spoken, why: string): StartError {
+function incompatible({ by, version }: ClusterVersion, why: string): StartError {
   return new StartError("Incompatible", `incompatible with ${by}, which speaks ${version}: ${why}`);
 }

@@ -1,13 +1,12 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { flagNamed } from "../config/flags.ts";
-import { claimVersion, spokenVersion } from "./claim.ts";
+import { claimVersion, runningClusterVersion } from "./version-claim.ts";
 
 const speaks = (version) => ({ version, by: "the cluster" });
 
-describe("server/bootstrap/claim", () => {
-  it("claims what the cluster speaks, with a late patch", () => {
+describe("control/version-claim", () => {
+  it("claims the cluster version, with a late patch", () => {
     for (const [cluster, claim] of [
       ["3.4.0", "3.4.45"],
       ["3.5.0", "3.5.30"],
@@ -18,14 +17,14 @@ describe("server/bootstrap/claim", () => {
     }
   });
 
-  it("claims what the flag has without being given where nothing is agreed", () => {
-    const { initial } = flagNamed("advertise-version");
+  it("claims the default if no version is agreed", () => {
+    const initial = "3.5.30";
     assert.equal(claimVersion(undefined, undefined), initial);
-    // What a leader begins with that could not ask all, and a row that says nothing.
+    // The version of a leader that could not reach all members, and values that are no version.
     for (const cluster of ["3.0.0", "", "not_decided"]) assert.equal(claimVersion(undefined, speaks(cluster)), initial);
   });
 
-  it("lets an operator say another one: the same minor version, or the next", () => {
+  it("accepts a given version: the same minor version, or the next", () => {
     for (const [given, cluster] of [
       ["3.6.1", undefined],
       ["3.7.0", "3.0.0"],
@@ -37,7 +36,7 @@ describe("server/bootstrap/claim", () => {
     }
   });
 
-  it("refuses what no etcd could be, and says what to do", () => {
+  it("refuses a version that etcd would refuse, and says what to do", () => {
     for (const [given, cluster, message] of [
       [
         "3.5.30",
@@ -63,12 +62,12 @@ describe("server/bootstrap/claim", () => {
     }
   });
 
-  it("hears from the members that run what their cluster speaks", () => {
-    const said = (...answers) => spokenVersion(answers.map(([server, cluster]) => ({ server, cluster })));
+  it("derives the cluster version from the members' responses", () => {
+    const said = (...answers) => runningClusterVersion(answers.map(([server, cluster]) => ({ server, cluster })));
     assert.equal(said(["3.6.14", "3.6.0"], ["3.5.30", "3.5.0"]), "3.6.0");
     assert.equal(said(["3.6.14", "3.5.0"], ["3.6.14", "not_decided"]), "3.5.0");
     assert.equal(said(["3.8.0-alpha.0", "3.8.0"]), "3.8.0");
-    // Not all were there yet.
+    // The leader has not reached all members yet.
     assert.equal(said(["3.7.1", "3.0.0"], ["3.6.14", "3.0.0"]), "3.6.14");
     assert.equal(said(["3.6.14", "not_decided"]), undefined);
     assert.equal(said(), undefined);

@@ -10,11 +10,11 @@ import {
   newSnapshotMetadata,
 } from "@quorate/proto";
 import { encodeConfChange } from "@quorate/raft";
-import { votersInLog } from "./log-voters.ts";
+import { votersInLog } from "./log-membership.ts";
 
 const { ConfChangeAddNode, ConfChangeAddLearnerNode, ConfChangeRemoveNode, ConfChangeUpdateNode } = ConfChangeType;
 
-describe("server/bootstrap/log-voters", () => {
+describe("control/log-membership", () => {
   const entry = (index, type, nodeId) =>
     newEntry({ index, ...encodeConfChange({ kind: "v1", change: newConfChange({ type, nodeId }) }) });
   const entries = [
@@ -27,7 +27,7 @@ describe("server/bootstrap/log-voters", () => {
   const confState = newConfState({ voters: [1n, 2n], learners: [3n] });
   const snapshot = newSnapshot({ metadata: newSnapshotMetadata({ index: 10, confState }) });
 
-  it("knows them at any index since the snapshot", () => {
+  it("returns the voters at any index since the snapshot", () => {
     const at = (index) => [...votersInLog({ snapshot, entries }, index)];
     assert.deepEqual(at(10), [1n, 2n]);
     assert.deepEqual(at(12), [1n, 2n]);
@@ -35,7 +35,7 @@ describe("server/bootstrap/log-voters", () => {
     assert.deepEqual(at(15), [2n, 4n]);
   });
 
-  it("counts from nothing where the log is whole", () => {
+  it("starts empty if there is no snapshot", () => {
     assert.deepEqual([...votersInLog({ snapshot: undefined, entries }, 20)], [4n]);
   });
 });

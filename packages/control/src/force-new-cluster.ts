@@ -1,0 +1,60 @@
+/**
+ * --force-new-cluster: a member whose cluster has lost its quorum for good continues alone. It keeps its whole log, as
+ * a leader would: acknowledged writes may be at the end of it, because the commit index on disk lags. One configuration
+ * change is appended to remove each other member, and one to set its own peer URLs.
+ * Divergence: etcd drops the entries after the stored commit index, and keeps the old peer URLs.
+ */
+import { encodeContext, encodeMember, newMember } from "@quorate/machine";
+import { ConfChangeType, type ConfState, type Entry, type HardState, newConfChange, newEntry } from "@quorate/proto";
+import { encodeConfChange } from "@quorate/raft";
+import { membershipAfter } from "./log-membership.ts";
+
+export type ForcedLog = {
+  /** The whole log, including `added`. */
+  readonly entries: readonly Entry[];
+  /** The new entries, which the caller must save. */
+  readonly added: readonly Entry[];
+  readonly hardState: HardState;
+};
+
+export type ForceNewClusterInput = {
+  readonly id: bigint;
+  readonly entries: readonly Entry[];
+  readonly hardState: HardState;
+  /** The configuration at `appliedIndex`. */
+  readonly confState: ConfState;
+  readonly appliedIndex: number;
+  /** Where the log begins when `entries` is empty. */
+  readonly snapshotIndex: number;
+  /** The URLs for members that join later; undefined keeps the stored URLs. */
+  readonly peerUrls?: readonly string[] | undefined;
+};
+
+export function forceNewCluster(input: ForceNewClusterInput): ForcedLog {
+  const { id, entries, hardState, appliedIndex, snapshotIndex } = input;
+  const last = entries[entries.length - 1]?.index ?? 0;
+  const commit = Math.max(last, hardState.commit, appliedIndex, snapshotIndex);
+  const unapplied = entries.filter(({ index }) => index > appliedIndex);
+  const { voters, learners } = membershipAfter(input.confState, unapplied);
+  const changes = [...voters, ...learners]
+    .filter((other) => other !== id)
+    .map((other) => newConfChange({ type: ConfChangeType.ConfChangeRemoveNode, nodeId: other }));
+  // A learner is promoted first, because raft refuses to remove the last voter.
+  if (!voters.has(id)) {
+    const context = encodeContext({ member: newMember({ id }), isPromote: true });
+    changes.unshift(newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: id, context }));
+  }
+  // After the removals: the new address may be that of a lost member.
+  if (input.peerUrls !== undefined) {
+    const context = encodeMember(newMember({ id, peerUrls: [...input.peerUrls].sort() }));
+    changes.push(newConfChange({ type: ConfChangeType.ConfChangeUpdateNode, nodeId: id, context }));
+  }
+  const added = changes.map((change, i) =>
+    newEntry({ ...encodeConfChange({ kind: "v1", change }), term: hardState.term, index: commit + 1 + i }),
+  );
+  return {
+    entries: [...entries, ...added],
+    added,
+    hardState: { ...hardState, vote: id, commit: commit + added.length },
+  };
+}

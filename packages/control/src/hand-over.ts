@@ -1,0 +1,58 @@
+/**
+ * Transfers leadership before a member stops, so that clients do not wait for an election and no proposal is lost.
+ * Proposals that arrive during the transfer are held by the member.
+ */
+import { idToHex, type Timers } from "@quorate/base";
+import type { Runtime } from "./ports.ts";
+import { type LeaderProgress, rankSuccessors } from "./successor.ts";
+
+/** After a transfer the member stops within this many heartbeats in any case. */
+const MAX_LINGER_HEARTBEATS = 10;
+
+/** The part of a served member that a transfer needs. */
+export type StoppingMember = {
+  readonly raft: { readonly isLeader: boolean; status(): LeaderProgress };
+  now(): number;
+  activeSince(id: bigint): number | undefined;
+  /** Calls back with an error code, or with undefined once the target is the leader. */
+  moveLeader(target: bigint, done: (failure: string | undefined) => void): void;
+};
+
+export type HandOverDeps = {
+  readonly heartbeatMs: number;
+  /** Whether a member is known to have free disk space. Those are tried first, because the others may refuse. */
+  readonly hasDiskSpace: (id: bigint) => boolean;
+  /** When a peer last forwarded a proposal to this member. */
+  readonly lastForwardedMs: () => number;
+  readonly timers: Pick<Timers, "after">;
+  readonly logger: Runtime["logger"];
+};
+
+/** If the member is the leader, tries its successors in order until one takes over. */
+export function handOver(member: StoppingMember, deps: HandOverDeps, done: () => void): void {
+  const { hasDiskSpace, logger } = deps;
+  const status = member.raft.status();
+  const ranked = rankSuccessors(status, (id) => member.activeSince(id) !== undefined);
+  const attempt = ([target, ...rest]: readonly bigint[]): void => {
+    if (target === undefined || !member.raft.isLeader) return done();
+    const fields = { "local-member-id": idToHex(status.id), "transferee-member-id": idToHex(target) };
+    logger.info("leadership transfer starting", fields);
+    member.moveLeader(target, (failure) => {
+      if (failure !== undefined) {
+        logger.warn("leadership transfer failed", { ...fields, error: failure });
+        return attempt(rest);
+      }
+      logger.info("leadership transfer finished", fields);
+      linger(MAX_LINGER_HEARTBEATS);
+    });
+  };
+  // Peers that do not know the new leader yet still forward proposals here, so wait for a heartbeat without any.
+  const linger = (heartbeatsLeft: number): void => {
+    const sinceMs = member.now();
+    deps.timers.after(deps.heartbeatMs, () => {
+      if (heartbeatsLeft === 1 || deps.lastForwardedMs() < sinceMs) done();
+      else linger(heartbeatsLeft - 1);
+    });
+  };
+  attempt([...ranked.filter(hasDiskSpace), ...ranked.filter((id) => !hasDiskSpace(id))]);
+}

@@ -1,0 +1,57 @@
+/**
+ * A member that started with a blank log accepts messages from a peer only after asking it whether it knows the member
+ * from an earlier run. Asking at the start is not enough: after a power failure all members come up together, and one
+ * whose disk was wiped would vote. Messages wait for the round trip.
+ */
+import type { StartError } from "@quorate/base";
+import type { Message } from "@quorate/proto";
+
+/** For all senders together. Further messages are dropped, as a network might drop them. */
+const MAX_WAITING = 1_000;
+
+export type BlankLogGateDeps = {
+  /** Asks one peer. Calls back with undefined if it has no objection or does not respond. */
+  readonly check: (id: bigint, done: (refusal: StartError | undefined) => void) => void;
+  /** True once what peers know about this member may come from the current run. */
+  readonly mayHavePublished: () => boolean;
+  /** The member must stop. That peer's messages are dropped. */
+  readonly onRefused: (refusal: StartError) => void;
+};
+
+/** Passes a message to the member. Returns false if its queue is full. */
+type Deliver = (message: Message) => boolean;
+
+export class BlankLogGate {
+  readonly #deps: BlankLogGateDeps;
+  /** The verdict on each sender, or the deliveries that wait for it. */
+  readonly #senders = new Map<bigint, "accepted" | "refused" | (() => void)[]>();
+  #waiting = 0;
+
+  constructor(deps: BlankLogGateDeps) {
+    this.#deps = deps;
+  }
+
+  /** Delivers a message now, or in order after its sender's response. Returns false only if `deliver` just did. */
+  receive(message: Message, deliver: Deliver): boolean {
+    const state = this.#senders.get(message.from);
+    if (state === "accepted") return deliver(message);
+    if (state === "refused" || this.#waiting >= MAX_WAITING) return true;
+    const queue = state ?? [];
+    queue.push(() => deliver(message));
+    this.#waiting++;
+    if (state === undefined) this.#check(message.from, queue);
+    return true;
+  }
+
+  #check(id: bigint, queue: (() => void)[]): void {
+    const { check, mayHavePublished, onRefused } = this.#deps;
+    this.#senders.set(id, queue);
+    check(id, (refusal) => {
+      const isRefused = refusal !== undefined && !mayHavePublished();
+      this.#senders.set(id, isRefused ? "refused" : "accepted");
+      this.#waiting -= queue.length;
+      if (isRefused) onRefused(refusal);
+      else for (const deliver of queue) deliver();
+    });
+  }
+}

@@ -1,0 +1,189 @@
+/**
+ * Lost-disk protection: before a member takes part, it asks its running peers what they know about it, and is refused
+ * if its disk has less. If no peer responds, as in a new cluster or after all members were down, the member starts.
+ */
+import { idToHex, StartError } from "@quorate/base";
+import { type ClusterMember, parseMembers } from "@quorate/machine";
+import type { MemberStart } from "@quorate/member";
+import { decodeUtf8 } from "@quorate/proto";
+import { membershipAfter } from "../log-membership.ts";
+import type { PeerResponse } from "../ports.ts";
+import { BlankLogGate } from "./blank-log-gate.ts";
+import {
+  checkLogRegression,
+  type LogBounds,
+  type LogPosition,
+  type PeerProgressReport,
+  PROGRESS_REPORT_PATH,
+  parseProgressReport,
+} from "./peer-acks.ts";
+
+export type PeerAddress = Pick<ClusterMember, "id" | "peerUrls">;
+
+export type LostDiskDeps = {
+  /** Of the starting member. */
+  readonly id: bigint;
+  /** The members that it knows. May include itself. */
+  readonly members: readonly PeerAddress[];
+  /** Sends a GET to a peer. Calls back exactly once, with undefined if there is no response. */
+  readonly get: (peer: PeerAddress, path: string, done: (response: PeerResponse | undefined) => void) => void;
+};
+
+type Verdict = (refusal: StartError | undefined) => void;
+type Reports = ReadonlyMap<bigint, PeerProgressReport>;
+
+/**
+ * Checks a member that has no log. If it has run before, its votes and acknowledgements are lost, and it must not
+ * make new ones under the same id. etcd only checks whether it has published its client URLs; here a vote or an
+ * acknowledgement is enough.
+ *
+ * @param isFounder Whether it bootstraps the cluster, and so writes the first entries itself.
+ */
+export function checkFirstStart(deps: LostDiskDeps, isFounder: boolean, done: Verdict): void {
+  const empty: LogPosition = { id: deps.id, term: 0, vote: 0n, lastIndex: 0, voters: [] };
+  askPeers(deps, true, (isPublished, reports) => {
+    if (isPublished || checkLogRegression(empty, reports) !== undefined) return done(alreadyBootstrapped(deps.id));
+    done(isFounder ? checkNotRestored(reports) : undefined);
+  });
+}
+
+/** Checks a member that has a log, which may be an old copy. @param dataDir For the message. */
+export function checkRestart(deps: LostDiskDeps, start: MemberStart, dataDir: string, done: Verdict): void {
+  askPeers(deps, isBlankLog(start.log), (isPublished, reports) => {
+    if (isPublished) return done(alreadyBootstrapped(deps.id));
+    const lost = findRegression(deps.id, start, reports);
+    done(lost === undefined ? undefined : olderThanLastState(dataDir, lost));
+  });
+}
+
+/**
+ * Returns the gate through which the member must receive its messages, or undefined if its log needs none.
+ *
+ * @param clusterVersion As the running member has applied it.
+ * @param onRefused The member must stop.
+ */
+export function blankLogGateOf(
+  deps: LostDiskDeps,
+  log: LogBounds,
+  clusterVersion: () => string | undefined,
+  onRefused: (refusal: StartError) => void,
+): BlankLogGate | undefined {
+  if (!isBlankLog(log)) return undefined;
+  const check = (sender: bigint, done: Verdict): void => {
+    const one = { ...deps, members: deps.members.filter(({ id }) => id === sender) };
+    askIsPublished(one, (isPublished) => {
+      if (isPublished) return done(alreadyBootstrapped(deps.id));
+      // A running founder has its own first entries. A member that joins has none until it receives some.
+      const isFounder = log.firstIndex() === 1 && log.lastIndex() > 0;
+      if (isFounder) askReports(one, (reports) => done(checkNotRestored(reports)));
+      else done(undefined);
+    });
+  };
+  // A member publishes its client URLs only after it has learned the cluster version.
+  return new BlankLogGate({ check, mayHavePublished: () => clusterVersion() !== undefined, onRefused });
+}
+
+/**
+ * Whether the log has no entry from a leader: at most the initial members, which each founder writes in term 1. Such
+ * a member has not learned the cluster version, so it has never published its client URLs.
+ */
+function isBlankLog(log: LogBounds): boolean {
+  return log.term(log.lastIndex()) <= 1;
+}
+
+function findRegression(id: bigint, { log, confState, backend }: MemberStart, reports: Reports): string | undefined {
+  const { term, vote } = log.initialState().hardState;
+  const lastIndex = log.lastIndex();
+  const check = (voters: readonly bigint[]): string | undefined =>
+    checkLogRegression({ id, term, vote, lastIndex, voters }, reports);
+  const lost = check(confState.voters);
+  const applied = backend.committed.index;
+  if (lost === undefined || applied === lastIndex) return lost;
+  // The backend lags behind the log, so a leader may have counted its last quorum in a later configuration.
+  let members = membershipAfter(confState, []);
+  for (const entry of log.entries(applied + 1, lastIndex + 1, Number.POSITIVE_INFINITY)) {
+    members = membershipAfter(members, [entry]);
+    if (check([...members.voters]) === undefined) return undefined;
+  }
+  return lost;
+}
+
+/** The first entries of a restored log and of a new one are equal, so raft would never notice the missing data. */
+function checkNotRestored(reports: Reports): StartError | undefined {
+  if (![...reports.values()].some(({ isRestored }) => isRestored)) return undefined;
+  return new StartError(
+    "Forgetful",
+    "the other members were restored from a snapshot, and this one starts without its data: " +
+      "restore its data directory from the same file",
+  );
+}
+
+function alreadyBootstrapped(id: bigint): StartError {
+  return new StartError(
+    "Forgetful",
+    `member ${idToHex(id)} has already been bootstrapped: it has run before and its data is gone, including its ` +
+      "votes and acknowledged entries; remove it from the cluster, and add it again with --initial-cluster-state=existing",
+  );
+}
+
+function olderThanLastState(dataDir: string, lost: string): StartError {
+  return new StartError(
+    "Forgetful",
+    `${dataDir} is older than this member's last state: ${lost}; running on an old copy could lose acknowledged ` +
+      "writes: put the newest state back, or remove this member from the cluster, delete its data directory, and add it again",
+  );
+}
+
+/** Sends both kinds of request at once, so that the start is delayed by one round trip. */
+function askPeers(
+  deps: LostDiskDeps,
+  asksMembers: boolean,
+  done: (isPublished: boolean, reports: Reports) => void,
+): void {
+  let isPublished = asksMembers ? undefined : false;
+  let reports: Reports | undefined;
+  const finish = (): void => {
+    if (isPublished !== undefined && reports !== undefined) done(isPublished, reports);
+  };
+  if (asksMembers) {
+    askIsPublished(deps, (result) => {
+      isPublished = result;
+      finish();
+    });
+  }
+  askReports(deps, (result) => {
+    reports = result;
+    finish();
+  });
+}
+
+/** Calls back with true if a peer lists this member with client URLs, which means that it has served before. */
+function askIsPublished(deps: LostDiskDeps, done: (isPublished: boolean) => void): void {
+  askAll(deps, "/members", parseMembers, (lists) =>
+    done([...lists.values()].flat().some(({ id, clientUrls }) => id === deps.id && clientUrls.length > 0)),
+  );
+}
+
+function askReports(deps: LostDiskDeps, done: (reports: Reports) => void): void {
+  askAll(deps, `${PROGRESS_REPORT_PATH}${idToHex(deps.id)}`, parseProgressReport, done);
+}
+
+/** Asks all peers at once, and collects the valid responses by peer id. */
+function askAll<T>(
+  { id, members, get }: LostDiskDeps,
+  path: string,
+  parse: (text: string) => T | undefined,
+  done: (results: ReadonlyMap<bigint, T>) => void,
+): void {
+  const peers = members.filter((member) => member.id !== id);
+  const results = new Map<bigint, T>();
+  let pending = peers.length;
+  if (pending === 0) done(results);
+  for (const peer of peers) {
+    get(peer, path, (response) => {
+      const result = response?.status === 200 ? parse(decodeUtf8(response.body) ?? "") : undefined;
+      if (result !== undefined) results.set(peer.id, result);
+      if (--pending === 0) done(results);
+    });
+  }
+}
