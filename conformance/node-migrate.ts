@@ -7,7 +7,7 @@ import { type Frame, ROOT, runPage } from "./manual.ts";
 import type { Judgement, Part } from "./part.ts";
 
 const PAGE = join(ROOT, "docs/migrate.md");
-const LOAD = join(ROOT, "packages/server/dist/testing/migration-load-main.js");
+const LOAD = join(ROOT, "packages/harness/dist/migration-load-main.js");
 
 /** The load ends well or fails the page. Its ports are those of the page's members. The answers of a busy machine take a while. */
 const UNDER_LOAD: Frame = {

@@ -80,6 +80,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "server",
     "proxy",
   ],
+  harness: ["base", "proto", "storage", "grpc", "telemetry", "server", "testkit"],
   sim: [
     "base",
     "proto",
@@ -100,8 +101,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   raftexample: ["base", "proto", "raft", "storage", "replicate"],
 };
 
-/** What the tests of a package may import in addition. All tests may import testkit. */
+/** What the tests of a package may import in addition. All tests may import testkit and harness. */
 export const TESTS_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   fronts: ["storage"],
-  cli: ["fronts"],
 };

@@ -28,7 +28,7 @@ export function checkFiles(files: readonly SourceFile[]): Finding[] {
 function checkLayers(file: SourceFile): Finding[] {
   const { packageName, path } = file;
   if (packageName === undefined) return [];
-  const forTests = isForTests(file) ? ["testkit", ...(TESTS_MAY_IMPORT[packageName] ?? [])] : [];
+  const forTests = isForTests(file) ? ["testkit", "harness", ...(TESTS_MAY_IMPORT[packageName] ?? [])] : [];
   const allowed = [...(MAY_IMPORT[packageName] ?? []), ...forTests];
   const findings: Finding[] = [];
   for (const { specifier, line } of importsOf(file)) {

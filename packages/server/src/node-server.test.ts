@@ -4,7 +4,19 @@
  */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { deleteOp, get, getPrefix, pairs, put, putOp, swap, watchPrefix } from "@quorate/fronts/testing";
+import {
+  deleteOp,
+  get,
+  getPrefix,
+  LabCluster,
+  type LabMember,
+  type LabMode,
+  pairs,
+  put,
+  putOp,
+  swap,
+  watchPrefix,
+} from "@quorate/harness";
 import {
   AlarmAction,
   ClusterService,
@@ -26,8 +38,6 @@ import {
   WatchService,
 } from "@quorate/proto";
 import { request } from "@quorate/testkit";
-import { LabCluster } from "./testing/node-lab-cluster.ts";
-import type { LabMember, LabMode } from "./testing/node-lab-member.ts";
 
 const KINDS: readonly (readonly [LabMode, number])[] = [
   ["inside", 1],

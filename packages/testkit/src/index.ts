@@ -69,3 +69,4 @@ export { RawMember, type RawMemberInit, storageWith } from "./raw-member.ts";
 export { drawSeed, rerun, type Seed, withSeed } from "./seed.ts";
 export { entryIds, sampleEntries, sampleEntry, sampleSnapshot, sampleState } from "./storage-samples.ts";
 export { TurnHost, type TurnHostInit } from "./turn-host.ts";
+export { WatchedAnswers } from "./watched-answers.ts";

@@ -3,5 +3,4 @@ export { labPasswords } from "./lab-passwords.ts";
 export { ServiceLab } from "./service-lab.ts";
 export { LabImage, SingleMember, type SingleMemberOptions } from "./single-member.ts";
 export { UsersLab } from "./users-lab.ts";
-export { WatchedAnswers } from "./watched-answers.ts";
 export { WatchedMember } from "./watched-member.ts";

@@ -3,12 +3,12 @@
  * service has to wait for it as over a connection.
  */
 import type { Method } from "@quorate/proto";
+import { WatchedAnswers } from "@quorate/testkit";
 import type { Client } from "../call/call.ts";
 import { MessageCall } from "../call/message-call.ts";
 import { StatusCode } from "../call/status-code.ts";
 import type { Status } from "../call/statuses.ts";
 import type { ServedMethod } from "../gates/method-registry.ts";
-import { WatchedAnswers } from "./watched-answers.ts";
 
 /** What is on its way before a service is told to wait, as with gRPC's first window. */
 const MAX_QUEUED_BYTES = 64 * 1024;

@@ -9,7 +9,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { LabCluster, LabMember, SERVER_MAIN } from "@quorate/server/testing";
+import { LabCluster, LabMember, SERVER_MAIN } from "@quorate/harness";
 import { createCertificateAuthority, freePort, LiveEtcd, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
 
 const WITHIN_MS = 60_000;

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
-import { LabMember } from "@quorate/server/testing";
+import { LabMember } from "@quorate/harness";
 import { createLogger, tellSystemd } from "@quorate/telemetry";
 import { freePort, until } from "@quorate/testkit";
 

@@ -6,9 +6,8 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
-import { put } from "@quorate/fronts/testing";
+import { ETCD_RELEASES, filesIn, LabMember, put, SERVER_MAIN, stateOf, writeSome } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { ETCD_RELEASES, filesIn, LabMember, SERVER_MAIN, stateOf, writeSome } from "@quorate/server/testing";
 import { freePort, request } from "@quorate/testkit";
 
 const FAILED = 1;

@@ -2,9 +2,8 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
-import { get, LabClient, pairs, put } from "@quorate/fronts/testing";
+import { get, LabClient, LabCluster, pairs, put, SERVER_MAIN, spawnMember } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { LabCluster, SERVER_MAIN, spawnMember } from "@quorate/server/testing";
 import { freePort, waitUntil } from "@quorate/testkit";
 
 const WITHIN_MS = 60_000;

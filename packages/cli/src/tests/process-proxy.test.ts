@@ -3,8 +3,19 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { get, getPrefix, type LabClient, pairs, put, swap, watchPrefix } from "@quorate/fronts/testing";
 import { GrpcClient, Metadata, StatusCode } from "@quorate/grpc";
+import {
+  AcknowledgedLoad,
+  get,
+  getPrefix,
+  type LabClient,
+  LabCluster,
+  LabProxy,
+  pairs,
+  put,
+  swap,
+  watchPrefix,
+} from "@quorate/harness";
 import {
   AuthService,
   ClusterService,
@@ -30,7 +41,6 @@ import {
   newUnlockRequest,
   WatchService,
 } from "@quorate/proto";
-import { AcknowledgedLoad, LabCluster, LabProxy } from "@quorate/server/testing";
 import { createCertificateAuthority, freePort, GivenTime, request, waitUntil } from "@quorate/testkit";
 
 const WITHIN_MS = 60_000;

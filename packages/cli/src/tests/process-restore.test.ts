@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSyn
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { type BucketName, concatBytes, messageOf } from "@quorate/base";
-import { get, getPrefix, put } from "@quorate/fronts/testing";
+import { get, getPrefix, LabCluster, LabMember, put } from "@quorate/harness";
 import {
   AlarmAction,
   AlarmType,
@@ -17,7 +17,6 @@ import {
   newSnapshotRequest,
   newStatusRequest,
 } from "@quorate/proto";
-import { LabCluster, LabMember } from "@quorate/server/testing";
 import { dataDir, findBackend, mapBytes, openLmdbBackend } from "@quorate/storage";
 import { Progress } from "@quorate/telemetry";
 import { fixturesFolder, freePort, skipWithoutFixtures } from "@quorate/testkit";

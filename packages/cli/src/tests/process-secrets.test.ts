@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
-import { LabCluster, SERVER_MAIN, urlOf } from "@quorate/server/testing";
+import { LabCluster, SERVER_MAIN, urlOf } from "@quorate/harness";
 import { flagsIn } from "../migrate/pages.ts";
 
 const SECRET = "31415926";

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { LabMember } from "@quorate/server/testing";
+import { LabMember } from "@quorate/harness";
 import { freePort } from "@quorate/testkit";
 
 const BIN = join(import.meta.dirname, "../../../../bin");

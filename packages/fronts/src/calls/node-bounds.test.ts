@@ -5,14 +5,13 @@ import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { get, LabClient, put } from "@quorate/harness";
 import { NOBODY } from "@quorate/host";
 import { nodeTimers } from "@quorate/http";
 import { encodeRangeRequest, KVService } from "@quorate/proto";
 import { until } from "@quorate/testkit";
-import { LabClient } from "../testing/lab-client.ts";
 import { FRONTS, grpcRequest, overHttp1, overHttp2 } from "../testing/node-front-clients.ts";
 import { openHttpLab } from "../testing/node-http-lab.ts";
-import { get, put } from "../testing/requests.ts";
 
 setFlagsFromString("--expose-gc");
 const gc = runInNewContext("gc");

@@ -3,6 +3,7 @@ import { afterEach, describe, it } from "node:test";
 import { KvService, MaintenanceService, WatchService } from "@quorate/api";
 import { LabImage, SingleMember, WatchedMember } from "@quorate/api/testing";
 import { StatusCode } from "@quorate/grpc";
+import { getPrefix, type OpenStream, put, watchPrefix } from "@quorate/harness";
 import { NOBODY } from "@quorate/host";
 import {
   KVService as KvMethods,
@@ -14,8 +15,6 @@ import {
 } from "@quorate/proto";
 import { newSha256 } from "@quorate/storage";
 import { GrpcLab } from "../testing/grpc-lab.ts";
-import type { OpenStream } from "../testing/lab-client.ts";
-import { getPrefix, put, watchPrefix } from "../testing/requests.ts";
 
 const MEGABYTE = 1024 * 1024;
 const KEYS = 500;

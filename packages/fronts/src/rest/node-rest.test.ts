@@ -4,11 +4,11 @@ import { once } from "node:events";
 import * as http from "node:http";
 import * as http2 from "node:http2";
 import { describe, it } from "node:test";
+import { put as putRequest } from "@quorate/harness";
 import { NOBODY } from "@quorate/host";
 import { nodeTimers } from "@quorate/http";
 import { request, until } from "@quorate/testkit";
 import { HOST, openHttpLab } from "../testing/node-http-lab.ts";
-import { put as putRequest } from "../testing/requests.ts";
 
 const ALL_OCTETS = Uint8Array.from({ length: 256 }, (_, i) => i);
 /** Every octet encoded, so that nothing on the way tidies the path. */

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import * as http2 from "node:http2";
 import { connect } from "node:net";
 import type { TestContext } from "node:test";
+import { get, getPrefix, put, watchPrefix } from "@quorate/harness";
 import { encodePutRequest, encodeRangeRequest, encodeWatchRequest, KVService, WatchService } from "@quorate/proto";
 import { HOST } from "./node-http-lab.ts";
-import { get, getPrefix, put, watchPrefix } from "./requests.ts";
 
 export type RawRequest = {
   readonly method: string;

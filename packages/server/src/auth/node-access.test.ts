@@ -2,12 +2,10 @@
 /** Logins at real members: after a snapshot, in a crowd, and with credentials that must not end the process. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { get, put } from "@quorate/fronts/testing";
 import { Metadata } from "@quorate/grpc";
+import { get, LabCluster, put, urlOf } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { freePort } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import { urlOf } from "../testing/node-lab-member.ts";
 
 const { AuthService, ClusterService, KVService, MaintenanceService } = proto;
 

@@ -10,11 +10,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { bytesFromLatin1 as ascii, EMPTY_BYTES } from "@quorate/base";
-import { get, LabClient, put, swap, watchPrefix } from "@quorate/fronts/testing";
 import { Metadata } from "@quorate/grpc";
+import { get, LabClient, LabCluster, put, swap, watchPrefix } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { LiveEtcd, skipWithoutEtcd } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 import { NodeSignedTokens } from "./node-signed-tokens.ts";
 
 const { AuthService, ClusterService, ElectionService, KVService, LeaseService, LockService } = proto;

@@ -8,11 +8,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii } from "@quorate/base";
-import { LabClient, put } from "@quorate/fronts/testing";
 import { Metadata } from "@quorate/grpc";
+import { LabClient, LabMember, put } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { freePort, LiveEtcd, skipWithoutEtcd } from "@quorate/testkit";
-import { LabMember } from "../testing/node-lab-member.ts";
 
 const { AuthService, KVService, MaintenanceService } = proto;
 const DENIED = "etcdserver: permission denied";

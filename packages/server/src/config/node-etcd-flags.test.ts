@@ -2,10 +2,8 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { describe, it } from "node:test";
-import { put } from "@quorate/fronts/testing";
+import { ETCD_RELEASES, LabCluster, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { ETCD_RELEASES } from "../testing/node-etcd-releases.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 import type { Config } from "./config.ts";
 import { flagNamed } from "./flags.ts";
 import { createConfigHost } from "./node-config-host.ts";

@@ -1,12 +1,10 @@
 /** The check at the start, on members that run: whose data differs stays out, and everybody else comes back. */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { put } from "@quorate/fronts/testing";
+import { LabCluster, type LabMember, put } from "@quorate/harness";
 import { KVService, newCompactionRequest } from "@quorate/proto";
 import type { RunningServer } from "../node-server.ts";
 import { alterNewestRow } from "../testing/node-altered-row.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import type { LabMember } from "../testing/node-lab-member.ts";
 
 const PASSED = "initial corruption checking passed; no corruption";
 

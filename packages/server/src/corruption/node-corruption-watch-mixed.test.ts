@@ -2,11 +2,10 @@
 /** Members of ours beside members of etcd: whose data is another closes the cluster, whoever leads; where all is well nothing ever does. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { get, put, putOp } from "@quorate/fronts/testing";
+import { get, MixedCluster, put, putOp } from "@quorate/harness";
 import { AlarmType, KVService, newRequestOp, newTxnRequest } from "@quorate/proto";
 import { skipWithoutEtcd } from "@quorate/testkit";
 import { alterNewestRow } from "../testing/node-altered-row.ts";
-import { MixedCluster } from "../testing/node-mixed-cluster.ts";
 
 const CORRUPT = "15 etcdserver: corrupt cluster";
 /** A member that looks before it serves would not come so far. */

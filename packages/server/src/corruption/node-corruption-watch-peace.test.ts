@@ -6,12 +6,11 @@
 import assert from "node:assert/strict";
 import { it } from "node:test";
 import { Prng } from "@quorate/base";
-import { deleteOp, put, putOp } from "@quorate/fronts/testing";
+import { deleteOp, MixedCluster, put, putOp } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
 import { drawSeed, rerun, skipWithoutEtcd } from "@quorate/testkit";
 import { PeerClient } from "../peers/node-peer-client.ts";
-import { MixedCluster } from "../testing/node-mixed-cluster.ts";
 import { MixedWatch } from "./node-corruption-watch-mixed.ts";
 
 const { ClusterService, KVService, LeaseService, MaintenanceService } = proto;

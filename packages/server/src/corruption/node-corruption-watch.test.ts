@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { describe, it } from "node:test";
-import { put } from "@quorate/fronts/testing";
+import { LabCluster, put } from "@quorate/harness";
 import {
   AlarmAction,
   AlarmType,
@@ -16,7 +16,6 @@ import {
   newMemberRemoveRequest,
 } from "@quorate/proto";
 import { alterNewestRow } from "../testing/node-altered-row.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 const CORRUPT = "15 etcdserver: corrupt cluster";
 /** A member that looks before it serves would not come so far. */

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { textsOf } from "@quorate/flags";
-import { LabClient, put } from "@quorate/fronts/testing";
+import { LabClient, LabCluster, put } from "@quorate/harness";
 import {
   AuthService,
   KVService,
@@ -16,7 +16,6 @@ import { createLogger } from "@quorate/telemetry";
 import { createCertificateAuthority, freePort, LiveEtcd, skipWithoutEtcd } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 import { withDiscoveredMembers } from "./node-found-members.ts";
 

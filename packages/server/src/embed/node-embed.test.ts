@@ -7,7 +7,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { get, LabClient, pairs, put } from "@quorate/fronts/testing";
+import { get, LabClient, pairs, put } from "@quorate/harness";
 import { KVService, LeaseService, newLeaseGrantRequest, newLeaseLeasesRequest } from "@quorate/proto";
 import { startCluster, startMember } from "../embed.ts";
 

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { get, put, putOp, watchPrefix } from "@quorate/fronts/testing";
+import { get, LabCluster, type LabMember, put, putOp, watchPrefix } from "@quorate/harness";
 import {
   ClusterService,
   encodeUtf8,
@@ -22,8 +22,6 @@ import {
   WatchService,
 } from "@quorate/proto";
 import { request } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import type { LabMember } from "../testing/node-lab-member.ts";
 
 /** Values by the whole text in front of them: name and labels. */
 type Scrape = ReadonlyMap<string, number>;

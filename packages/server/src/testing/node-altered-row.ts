@@ -1,7 +1,7 @@
 /** Damage that nothing but a comparison with other members finds. */
 import assert from "node:assert/strict";
+import type { LabMember } from "@quorate/harness";
 import { dataDir, findBackend, mapBytes, openLmdbBackend } from "@quorate/storage";
-import type { LabMember } from "./node-lab-member.ts";
 
 const QUOTA_BYTES = 1024 * 1024 * 1024;
 

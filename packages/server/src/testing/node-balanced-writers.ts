@@ -5,9 +5,8 @@
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
-import { put } from "@quorate/fronts/testing";
+import { type LabCluster, put } from "@quorate/harness";
 import { KVService, type PutRequest, type PutResponse } from "@quorate/proto";
-import type { LabCluster } from "./node-lab-cluster.ts";
 
 const WRITERS = 8;
 /** Between two writes of a writer: the machine belongs to the cluster. */

@@ -2,10 +2,9 @@
 /** What etcd's dashboards and alerts ask of three running members: each metric is there, of its type, with its labels, and says what happens. */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { put, watchPrefix } from "@quorate/fronts/testing";
+import { LabCluster, put, watchPrefix } from "@quorate/harness";
 import { KVService, LeaseService, newLeaseGrantRequest, newLeaseKeepAliveRequest, WatchService } from "@quorate/proto";
 import { request } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 const CALL = ["grpc_method", "grpc_service", "grpc_type"];
 /** As etcd's mixin names them: type, and labels beside those of the scrape. */

@@ -2,10 +2,9 @@
 /** A cluster that says 3.6 goes back to 3.5, member by member, as the operator of an etcd would do it. */
 import assert from "node:assert/strict";
 import { it } from "node:test";
-import { put } from "@quorate/fronts/testing";
+import { LabCluster, put } from "@quorate/harness";
 import { DowngradeAction, KVService, MaintenanceService } from "@quorate/proto";
 import { request } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 const NEWER = "--advertise-version=3.6.4";
 const OLDER = "--advertise-version=3.5.30";

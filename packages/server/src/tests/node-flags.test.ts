@@ -1,11 +1,9 @@
 /** Flags that change what a running server does, one member at a time: each is seen to be obeyed. */
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
-import { put } from "@quorate/fronts/testing";
+import { LabCluster, type LabMember, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { freePort, type Reply, request } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import type { LabMember } from "../testing/node-lab-member.ts";
 
 async function startOne(t: TestContext, flags: readonly string[]): Promise<{ cluster: LabCluster; member: LabMember }> {
   const cluster = await LabCluster.start({ mode: "inside", size: 1, flags });

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { describe, it, type TestContext } from "node:test";
+import { LabCluster } from "@quorate/harness";
 import { request, until } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 

@@ -8,8 +8,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
-import { get, put } from "@quorate/fronts/testing";
 import { GrpcClient } from "@quorate/grpc";
+import { get, put } from "@quorate/harness";
 import {
   ClusterService,
   KVService,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { type Answered, get, LabClient } from "@quorate/fronts/testing";
+import { type Answered, get, LabClient, LabCluster } from "@quorate/harness";
 import {
   decodeUtf8,
   ElectionService,
@@ -13,7 +13,6 @@ import {
   type ResponseHeader,
 } from "@quorate/proto";
 import { LiveEtcd, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 const WITHIN_MS = 60_000;
 const LONG_SECONDS = 600;

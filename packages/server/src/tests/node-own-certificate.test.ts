@@ -7,14 +7,13 @@ import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { connect } from "node:tls";
 import type { OwnCertificate } from "@quorate/flags";
-import { get, LabClient, put } from "@quorate/fronts/testing";
 import { GrpcClient } from "@quorate/grpc";
+import { get, LabClient, LabMember, put } from "@quorate/harness";
 import { ownCertificate } from "@quorate/http";
 import { ClusterService, KVService, newMemberListRequest } from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
 import { freePort, LiveEtcd, skipWithoutEtcd } from "@quorate/testkit";
 import { selfSignedPair } from "@quorate/tls";
-import { LabMember } from "../testing/node-lab-member.ts";
 
 const HOST = "127.0.0.1";
 const YEAR_MS = 365 * 86_400_000;

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { put } from "@quorate/fronts/testing";
+import { LabCluster, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 const VERSIONS = 20;
 const VALUE_BYTES = 200_000;

@@ -5,11 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { connect } from "node:tls";
-import { get, put } from "@quorate/fronts/testing";
 import { GrpcClient } from "@quorate/grpc";
+import { get, LabMember, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { type Certificate, createCertificateAuthority, freePort } from "@quorate/testkit";
-import { LabMember } from "../testing/node-lab-member.ts";
 
 const HOST = "127.0.0.1";
 const [ours, next] = [createCertificateAuthority("ours"), createCertificateAuthority("next")];

@@ -7,10 +7,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { connect, type TLSSocket } from "node:tls";
-import { get, put } from "@quorate/fronts/testing";
+import { get, LabMember, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { type Certificate, createCertificateAuthority, freePort } from "@quorate/testkit";
-import { LabMember } from "../testing/node-lab-member.ts";
 
 const HOST = "127.0.0.1";
 const authority = createCertificateAuthority("ours");

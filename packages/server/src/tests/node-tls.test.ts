@@ -9,8 +9,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { connect } from "node:tls";
-import { get, put } from "@quorate/fronts/testing";
 import { GrpcClient, Metadata } from "@quorate/grpc";
+import { get, LabMember, put } from "@quorate/harness";
 import {
   AuthService,
   encodeUtf8,
@@ -25,7 +25,6 @@ import {
   PermissionType,
 } from "@quorate/proto";
 import { type Certificate, createCertificateAuthority, freePort, request } from "@quorate/testkit";
-import { LabMember } from "../testing/node-lab-member.ts";
 
 const HOST = "127.0.0.1";
 const authority = createCertificateAuthority("ours");

@@ -7,10 +7,9 @@ import * as https from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
-import { get, put } from "@quorate/fronts/testing";
+import { get, LabMember, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { createCertificateAuthority, freePort } from "@quorate/testkit";
-import { LabMember } from "../testing/node-lab-member.ts";
 
 const authority = createCertificateAuthority("ca");
 

@@ -4,9 +4,9 @@ import { createRequire } from "node:module";
 import { connect } from "node:net";
 import { describe, it, type TestContext } from "node:test";
 import { HOST, type HttpLab, MAX_REQUEST_BYTES, openHttpLab } from "@quorate/fronts/testing";
+import { LabCluster } from "@quorate/harness";
 import type { WebSocket } from "@quorate/http";
 import { request, until } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 type ClientSocket = WebSocket & NodeJS.EventEmitter & { ping(data: string): void };
 type ClientOptions = { readonly protocols?: readonly string[]; readonly headers?: Readonly<Record<string, string>> };

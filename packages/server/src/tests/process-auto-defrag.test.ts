@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { get } from "@quorate/fronts/testing";
+import { compactAll, get, KEYS_PER_BATCH, LabCluster, type LabMember, scatteredPuts } from "@quorate/harness";
 import { HealthService, KVService, newHealthCheckRequest } from "@quorate/proto";
-import { compactAll, KEYS_PER_BATCH, scatteredPuts } from "../testing/bulk-data.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import type { LabMember } from "../testing/node-lab-member.ts";
 
 const BATCHES = 12;
 const MIB = 1024 * 1024;

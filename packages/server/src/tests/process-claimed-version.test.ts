@@ -5,13 +5,10 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { promisify } from "node:util";
-import { put } from "@quorate/fronts/testing";
 import { Metadata } from "@quorate/grpc";
+import { ETCD_RELEASES, LabCluster, LabMember, put, urlOf } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { freePort, request } from "@quorate/testkit";
-import { ETCD_RELEASES } from "../testing/node-etcd-releases.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import { LabMember, urlOf } from "../testing/node-lab-member.ts";
 
 const { AuthService, ClusterService, KVService, MaintenanceService } = proto;
 const OK = "0 ";

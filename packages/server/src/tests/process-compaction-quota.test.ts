@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { put } from "@quorate/fronts/testing";
+import { compactAll, KEYS_PER_BATCH, LabCluster, put, scatteredPuts } from "@quorate/harness";
 import { KVService, MaintenanceService, newHashRequest } from "@quorate/proto";
-import { compactAll, KEYS_PER_BATCH, scatteredPuts } from "../testing/bulk-data.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 const BATCHES = 20_000 / KEYS_PER_BATCH;
 

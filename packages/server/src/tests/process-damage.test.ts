@@ -3,13 +3,10 @@ import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, chownSync } from "node:fs";
 import { describe, it } from "node:test";
-import { get, pairs, put } from "@quorate/fronts/testing";
+import { get, isFailure, LabCluster, LabMember, pairs, put, runCampaign, SERVER_MAIN } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
 import { drawSeed, rerun } from "@quorate/testkit";
-import { isFailure, runCampaign } from "../testing/node-damage-campaign.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import { LabMember, SERVER_MAIN } from "../testing/node-lab-member.ts";
 
 const NOBODY = 65_534;
 const AS_NOBODY = ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups"];

@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { connect, type NetConnectOpts, type Socket } from "node:net";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
-import { LabClient, put } from "@quorate/fronts/testing";
+import { LabClient, LabCluster, type LabMember, put, SERVER_MAIN, spawnMember } from "@quorate/harness";
 import {
   KVService,
   LeaseService,
@@ -15,8 +15,6 @@ import {
   newSnapshotRequest,
 } from "@quorate/proto";
 import { freePort, request, until } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import { type LabMember, SERVER_MAIN, spawnMember } from "../testing/node-lab-member.ts";
 
 const LIMIT = 256;
 /** Enough for the threads and files of several images. */

@@ -7,12 +7,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { after, before, describe, it, type TestContext } from "node:test";
-import { LabClient, put } from "@quorate/fronts/testing";
+import {
+  LabClient,
+  LabCluster,
+  LabMember,
+  type LabMode,
+  LabProxy,
+  put,
+  SERVER_MAIN,
+  spawnMember,
+} from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { createCertificateAuthority, DnsServer, endWithTest, freePort, until } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import { LabMember, type LabMode, SERVER_MAIN, spawnMember } from "../testing/node-lab-member.ts";
-import { LabProxy } from "../testing/node-lab-proxy.ts";
 
 const INSIDE = "--inside-namespaces";
 const UNSHARE = "unshare";

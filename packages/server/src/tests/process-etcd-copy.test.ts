@@ -7,12 +7,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { silentLogger } from "@quorate/base";
-import { getPrefix, pairs, put } from "@quorate/fronts/testing";
+import { getPrefix, LabMember, type LabPlace, pairs, put, SERVER_MAIN } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { dataDir, findBackend, readStoredLog } from "@quorate/storage";
 import { etcdBinary, freePort, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
 import { findEtcdBackend, importEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
-import { LabMember, type LabPlace, SERVER_MAIN } from "../testing/node-lab-member.ts";
 
 const ROOT = mkdtempSync(join(tmpdir(), "quorate-etcd-copy-"));
 after(() => rmSync(ROOT, { recursive: true, force: true }));

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { get, getPrefix, pairs, put } from "@quorate/fronts/testing";
+import { AcknowledgedLoad, get, getPrefix, LabCluster, pairs, put } from "@quorate/harness";
 import {
   ClusterService,
   KVService,
@@ -13,8 +13,6 @@ import {
   newMoveLeaderRequest,
 } from "@quorate/proto";
 import { GivenTime } from "@quorate/testkit";
-import { AcknowledgedLoad } from "../testing/acknowledged-load.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 /** Service is back this soon after the leader was killed, in time that the machine gave: a promise of the server. */
 const BACK_WITHIN_MS = 3_000;

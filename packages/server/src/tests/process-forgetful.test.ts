@@ -2,10 +2,9 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync, rmSync } from "node:fs";
 import { after, before, describe, it } from "node:test";
-import { get, pairs, put } from "@quorate/fronts/testing";
+import { get, LabCluster, type LabMember, pairs, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import type { Exit, LabMember } from "../testing/node-lab-member.ts";
+import type { Exit } from "@quorate/testkit";
 
 const FAILED = 1;
 const BOOTSTRAPPED = /member [0-9a-f]+ has already been bootstrapped/;

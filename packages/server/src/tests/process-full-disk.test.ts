@@ -5,11 +5,9 @@ import { closeSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { hasCode } from "@quorate/base";
-import { get, pairs, put } from "@quorate/fronts/testing";
+import { get, LabCluster, type LabMember, pairs, put } from "@quorate/harness";
 import { KVService, MaintenanceService, newMoveLeaderRequest } from "@quorate/proto";
 import { BalancedWriters } from "../testing/node-balanced-writers.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import type { LabMember } from "../testing/node-lab-member.ts";
 
 const DISK_MIB = 200;
 const MIB = 1024 * 1024;

@@ -1,12 +1,19 @@
 /** Under a load that does a little of everything, every histogram counts, with the series of etcd 3.7. */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { get, getOp, getPrefix, put, swap, watchPrefix } from "@quorate/fronts/testing";
+import {
+  ETCD_RELEASES,
+  get,
+  getOp,
+  getPrefix,
+  LabCluster,
+  type LabMember,
+  put,
+  swap,
+  watchPrefix,
+} from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { request } from "@quorate/testkit";
-import { ETCD_RELEASES } from "../testing/node-etcd-releases.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import type { LabMember } from "../testing/node-lab-member.ts";
 
 const { AuthService, ClusterService, KVService, LeaseService, MaintenanceService, WatchService } = proto;
 const FLAGS = ["--snapshot-count=5", "--snapshot-catchup-entries=1", "--watch-progress-notify-interval=100ms"];

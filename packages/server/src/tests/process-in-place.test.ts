@@ -5,15 +5,11 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
-import { put } from "@quorate/fronts/testing";
+import { ETCD_RELEASES, filesIn, LabMember, put, stateOf, writeSome } from "@quorate/harness";
 import { decodeKeyValue, decodeUtf8, encodeUtf8, KVService } from "@quorate/proto";
 import { BboltImage, openFileSource } from "@quorate/storage";
 import { freePort } from "@quorate/testkit";
 import { STAMP_BYTES } from "../etcd-backend/copy-stamp.ts";
-import { ETCD_RELEASES } from "../testing/node-etcd-releases.ts";
-import { filesIn } from "../testing/node-files-in.ts";
-import { LabMember } from "../testing/node-lab-member.ts";
-import { stateOf, writeSome } from "../testing/some-state.ts";
 
 // Removed after the tests' own hooks have ended the members, which write into it.
 const ROOT = mkdtempSync(join(tmpdir(), "quorate-in-place-"));

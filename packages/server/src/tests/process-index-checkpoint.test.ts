@@ -2,11 +2,10 @@
 import assert from "node:assert/strict";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { describe, it } from "node:test";
-import { deleteOp, getPrefix, put, putOp } from "@quorate/fronts/testing";
+import { deleteOp, getPrefix, LabCluster, put, putOp } from "@quorate/harness";
 import { KVService, LeaseService, newTxnRequest } from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
 import { checkpointPath } from "../member/node-index-checkpoints.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 const KEYS = 15_000;
 

@@ -1,12 +1,10 @@
 /** Clients that require a leader, as kube-apiserver does, while the leader is killed or stopped and while a member restarts. */
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
-import { get, LabClient, watchPrefix } from "@quorate/fronts/testing";
 import { Metadata, StatusCode } from "@quorate/grpc";
+import { get, LabClient, LabCluster, type LabMember, watchPrefix } from "@quorate/harness";
 import { KVService, LeaseService, WatchService } from "@quorate/proto";
 import { request } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import type { LabMember } from "../testing/node-lab-member.ts";
 
 const metadata = Metadata.of([["hasleader", "true"]]);
 /** Long enough for any election to end within three timeouts on a busy machine. */

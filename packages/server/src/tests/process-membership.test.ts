@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { get, getPrefix, pairs, put } from "@quorate/fronts/testing";
+import { get, getPrefix, LabCluster, LabMember, pairs, put, urlOf } from "@quorate/harness";
 import {
   ClusterService,
   KVService,
@@ -17,8 +17,6 @@ import {
   newMemberUpdateRequest,
 } from "@quorate/proto";
 import { freePort } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import { LabMember, urlOf } from "../testing/node-lab-member.ts";
 
 /** Members of a test have been connected for less time than the strict check wants. */
 const LOOSE = "--strict-reconfig-check=false";

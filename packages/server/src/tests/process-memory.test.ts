@@ -1,7 +1,23 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { statusOf } from "@quorate/api";
-import { type Answered, deleteOp, get, getOp, put, putOp, swap } from "@quorate/fronts/testing";
+import {
+  type Answered,
+  compactAll,
+  deleteAll,
+  deleteOp,
+  get,
+  getOp,
+  KEYS_PER_BATCH,
+  LabCluster,
+  type LabMember,
+  put,
+  putOp,
+  SERVER_MAIN,
+  scatteredPuts,
+  swap,
+  urlOf,
+} from "@quorate/harness";
 import {
   AuthService,
   ElectionService,
@@ -14,9 +30,6 @@ import {
   newCampaignRequest,
   newTxnRequest,
 } from "@quorate/proto";
-import { compactAll, deleteAll, KEYS_PER_BATCH, scatteredPuts } from "../testing/bulk-data.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import { type LabMember, SERVER_MAIN, urlOf } from "../testing/node-lab-member.ts";
 
 const REFUSED = `8 ${statusOf("NoMemory").message}`;
 /** Raises the request timeout to 15 s, for one large deletion on a busy machine. */

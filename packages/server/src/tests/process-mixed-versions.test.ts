@@ -3,10 +3,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii } from "@quorate/base";
-import { get, put, swap } from "@quorate/fronts/testing";
+import { get, LabCluster, put, swap } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { etcdBinary, request, skipWithoutEtcd } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 const { AuthService, ClusterService, KVService, LeaseService, MaintenanceService } = proto;
 

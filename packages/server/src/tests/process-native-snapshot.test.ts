@@ -4,11 +4,8 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { getPrefix, pairs, put } from "@quorate/fronts/testing";
+import { ETCD_RELEASES, getPrefix, LabCluster, LabMember, pairs, put, SERVER_MAIN } from "@quorate/harness";
 import { ClusterService, KVService, newMemberAddRequest } from "@quorate/proto";
-import { ETCD_RELEASES } from "../testing/node-etcd-releases.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import { LabMember, SERVER_MAIN } from "../testing/node-lab-member.ts";
 
 const KEYS = 150;
 const FLAGS = ["--snapshot-count=50", "--experimental-snapshot-catchup-entries=5"];

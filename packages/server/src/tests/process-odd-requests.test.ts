@@ -3,10 +3,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Prng } from "@quorate/base";
-import { get } from "@quorate/fronts/testing";
+import { get, LabCluster } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { drawSeed, rerun } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 const ROUNDS = 15;
 const SERVICES = Object.entries(proto).filter(([name]) => name.endsWith("Service"));

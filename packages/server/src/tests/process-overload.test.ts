@@ -2,9 +2,8 @@
 /** More than a member can do at once: everybody is served in the end, and who asks for little does not wait for those who ask for much. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { get, LabClient, put } from "@quorate/fronts/testing";
+import { get, LabClient, LabCluster, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 describe("server/process-overload", () => {
   async function lone(t) {

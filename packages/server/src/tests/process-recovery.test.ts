@@ -5,7 +5,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { getPrefix, pairs, put } from "@quorate/fronts/testing";
+import { getPrefix, LabCluster, LabMember, pairs, put, SERVER_MAIN } from "@quorate/harness";
 import {
   AlarmAction,
   AlarmType,
@@ -18,8 +18,6 @@ import {
   newMemberRemoveRequest,
 } from "@quorate/proto";
 import { freePort } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import { LabMember, SERVER_MAIN } from "../testing/node-lab-member.ts";
 
 /** Another user than the files' owner, in their group, as with Kubernetes' fsGroup. */
 const FS_GROUP = 5678;

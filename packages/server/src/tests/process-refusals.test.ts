@@ -17,12 +17,10 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
-import { get, pairs, put } from "@quorate/fronts/testing";
+import { get, LabCluster, LabMember, pairs, put, SERVER_MAIN, spawnMember, urlOf } from "@quorate/harness";
 import { ClusterService, KVService, newMemberAddRequest } from "@quorate/proto";
-import { etcdBinary, freePort, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
+import { type Exit, etcdBinary, freePort, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
 import { UNFINISHED_RESTORE } from "../bootstrap/node-data-checks.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
-import { type Exit, LabMember, SERVER_MAIN, spawnMember, urlOf } from "../testing/node-lab-member.ts";
 
 const FAILED = 1;
 const BAD_FLAG = 2;

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
-import { get, getPrefix, put } from "@quorate/fronts/testing";
+import { get, getPrefix, LabMember, put } from "@quorate/harness";
 import {
   type KeyValue,
   KVService,
@@ -14,7 +14,6 @@ import {
   newLeaseTimeToLiveRequest,
 } from "@quorate/proto";
 import { canListen, freePort, releasedVersions, skipWithoutReleased, unpackReleased } from "@quorate/testkit";
-import { LabMember } from "../testing/node-lab-member.ts";
 
 // Removed after the tests' own hooks have ended the members, which write into it.
 const ROOT = mkdtempSync(join(tmpdir(), "quorate-released-"));

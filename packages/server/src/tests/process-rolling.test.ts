@@ -1,7 +1,7 @@
 /** Members that are stopped and started again one after the other, as an upgrade does it, under the load of a client that knows all of them. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { getPrefix, LabClient, pairs } from "@quorate/fronts/testing";
+import { getPrefix, LabClient, LabCluster, pairs } from "@quorate/harness";
 import {
   HealthService,
   KVService,
@@ -11,7 +11,6 @@ import {
 } from "@quorate/proto";
 import { request } from "@quorate/testkit";
 import { BalancedWriters } from "../testing/node-balanced-writers.ts";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 const RESTARTS = 10;
 /** Acknowledged between two restarts. */

@@ -2,11 +2,10 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { toHex } from "@quorate/base";
-import { get, put } from "@quorate/fronts/testing";
 import { GrpcServer, Metadata, Router } from "@quorate/grpc";
+import { get, LabCluster, put } from "@quorate/harness";
 import { KVService, newExportTraceServiceResponse, newWatchRequest, TraceService, WatchService } from "@quorate/proto";
 import { freePort, request } from "@quorate/testkit";
-import { LabCluster } from "../testing/node-lab-cluster.ts";
 
 const TRACE = "0af7651916cd43dd8448eb211c80319c";
 const CALLER = "b7ad6b7169203331";

@@ -6,16 +6,14 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { messageOf } from "@quorate/base";
-import { LabClient } from "@quorate/fronts/testing";
 import { MaintenanceService, newStatusRequest, type StatusResponse } from "@quorate/proto";
+import { createConfigHost, type RunningServer, readConfig, type ServerEnd, startServer } from "@quorate/server";
 import { createLogger, type StructuredLogger } from "@quorate/telemetry";
 import { endWithTest, waitUntil } from "@quorate/testkit";
-import { createConfigHost } from "../config/node-config-host.ts";
-import { readConfig } from "../config/read-config.ts";
-import { type RunningServer, type ServerEnd, startServer } from "../node-server.ts";
+import { LabClient } from "./lab-client.ts";
 
 /** What `bin/quorate` runs. */
-export const SERVER_MAIN: string = join(import.meta.dirname, "../../../../dist/quorate.js");
+export const SERVER_MAIN: string = join(import.meta.dirname, "../../../dist/quorate.js");
 
 /** In this process, or in one of its own. */
 export type LabMode = "inside" | "spawned";

@@ -3,8 +3,9 @@
  * later time, or never; one with an answer must not be lost. Values are numbers that only grow.
  */
 
-import { get, getPrefix, type LabClient, put } from "@quorate/fronts/testing";
 import { decodeUtf8, KVService } from "@quorate/proto";
+import type { LabClient } from "./lab-client.ts";
+import { get, getPrefix, put } from "./requests.ts";
 
 export type LoadOptions = {
   /** Those that may be asked; asked again for every choice. */

@@ -2,12 +2,13 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { type LabClient, putOp } from "@quorate/fronts/testing";
 import { type KeyValue, KVService, MaintenanceService, newTxnRequest } from "@quorate/proto";
+import type { LabClient } from "../lab-client.ts";
+import { LabCluster } from "../node-lab-cluster.ts";
+import type { LabMember } from "../node-lab-member.ts";
+import { putOp } from "../requests.ts";
+import { stateOf, writeSome } from "../some-state.ts";
 import type { FileContent } from "./damage-kinds.ts";
-import { LabCluster } from "./node-lab-cluster.ts";
-import type { LabMember } from "./node-lab-member.ts";
-import { stateOf, writeSome } from "./some-state.ts";
 
 const BATCH = 100;
 const ZEROS = Buffer.alloc(4096);

@@ -1,6 +1,5 @@
 /** A little of everything that a backend holds, written to a member, and how its state is told from another. */
 
-import { getPrefix, type LabClient, put } from "@quorate/fronts/testing";
 import {
   AuthService,
   ClusterService,
@@ -17,6 +16,8 @@ import {
   newLeaseLeasesRequest,
   newMemberListRequest,
 } from "@quorate/proto";
+import type { LabClient } from "./lab-client.ts";
+import { getPrefix, put } from "./requests.ts";
 
 const KEYS = 15;
 

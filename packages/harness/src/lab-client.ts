@@ -1,5 +1,5 @@
 /** A client of the services as tests hold it: promises, failures as text, streams that can be waited for. On one real socket. */
-import { WatchedAnswers } from "@quorate/api/testing";
+
 import {
   type ClientCall,
   GrpcClient,
@@ -8,6 +8,7 @@ import {
   NO_METADATA,
   type Status,
 } from "@quorate/grpc";
+import { WatchedAnswers } from "@quorate/testkit";
 
 export type Answered<Res> = { readonly status: Status; readonly response: Res | undefined };
 

@@ -3,9 +3,9 @@
  * that fails is made again at another one. Then every member must have all that was acknowledged; the last line says how it went.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { LabClient } from "@quorate/fronts/testing";
 import { MaintenanceService, newStatusRequest } from "@quorate/proto";
 import { AcknowledgedLoad } from "./acknowledged-load.ts";
+import { LabClient } from "./lab-client.ts";
 
 const WRITERS = 8;
 /** No write may have to be tried for longer than this, on a machine with much else to do. */

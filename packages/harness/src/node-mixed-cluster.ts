@@ -5,7 +5,6 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LabClient } from "@quorate/fronts/testing";
 import {
   type AlarmMember,
   ClusterService,
@@ -16,6 +15,7 @@ import {
   newStatusRequest,
 } from "@quorate/proto";
 import { freePort, LiveEtcd, waitUntil } from "@quorate/testkit";
+import { LabClient } from "./lab-client.ts";
 import { LabMember } from "./node-lab-member.ts";
 
 export type Kind = "quorate" | "etcd";

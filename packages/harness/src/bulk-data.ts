@@ -1,7 +1,8 @@
 /** Writes and removes many keys, for tests of disk space and memory. */
 
-import { get, type LabClient, putOp } from "@quorate/fronts/testing";
 import { KVService, newCompactionRequest, newDeleteRangeRequest, newTxnRequest, type TxnRequest } from "@quorate/proto";
+import type { LabClient } from "./lab-client.ts";
+import { get, putOp } from "./requests.ts";
 
 export const KEYS_PER_BATCH = 100;
 

@@ -1,12 +1,12 @@
 /** A process that runs a member on one damaged directory after another, and reports what became of each. Damage may crash it. */
 import { writeSync } from "node:fs";
 import { messageOf } from "@quorate/base";
-import { put } from "@quorate/fronts/testing";
 import { KVService } from "@quorate/proto";
 import { freePort } from "@quorate/testkit";
+import { LabMember } from "../node-lab-member.ts";
+import { put } from "../requests.ts";
 import type { Outcome, Trial } from "./node-damage-campaign.ts";
 import { servedBy } from "./node-damage-samples.ts";
-import { LabMember } from "./node-lab-member.ts";
 
 async function run(trial: Trial): Promise<Outcome> {
   const ports = { clientPort: await freePort(), peerPort: await freePort() };

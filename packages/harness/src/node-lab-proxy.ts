@@ -1,7 +1,7 @@
 /** A proxy under test, in a process of its own, on a port that the system chose. */
 import { existsSync, readFileSync } from "node:fs";
-import { LabClient } from "@quorate/fronts/testing";
 import { waitUntil } from "@quorate/testkit";
+import { LabClient } from "./lab-client.ts";
 import { type Exit, SERVER_MAIN, spawnMember } from "./node-lab-member.ts";
 
 const WITHIN_MS = 60_000;
