@@ -2,11 +2,9 @@
  * Three members as processes on this machine under load from keep-alive connections: acknowledged PUTs a second, proposals a sync, and
  * the latency of a single client. The load generator writes requests straight to sockets, so that it costs little beside what it measures.
  */
-import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { connect, createServer, type Socket } from "node:net";
-import { join } from "node:path";
+import { connect, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";
+import { ProcessCluster } from "@quorate/testkit";
 import { atLeast, atMost, percentile, type Result } from "./measure.ts";
 
 const CONNECTIONS = 100;
@@ -14,27 +12,20 @@ const VALUE_BYTES = 256;
 /** A member is measured as it runs for days: its code compiled, its first segments prepared. */
 const WARM_UP_MS = 10_000;
 const MEASURE_MS = 8_000;
-const READY_WITHIN_MS = 30_000;
 const MEMBERS = 3;
 
-type Status = {
-  readonly id: string;
-  readonly leader: string;
-  readonly commit: number;
-  readonly wal: { readonly fsyncs: number; readonly entries: number };
-};
-
 export async function benchCluster(): Promise<Result[]> {
-  // Beside the checkout, on a real disk: a temporary folder may be in memory.
-  const root = mkdtempSync(join(fileURLToPath(new URL("../..", import.meta.url)), ".quorate-bench-"));
-  const children: ChildProcess[] = [];
+  // In the checkout, on a real disk: a temporary folder may be in memory.
+  const prefix = fileURLToPath(new URL("../../.quorate-bench-", import.meta.url));
+  const cluster = await ProcessCluster.start({ places: MEMBERS, founders: MEMBERS, prefix });
   try {
-    const ports = await startCluster(root, children);
-    const leader = await leaderPort(ports);
+    const id = await cluster.leader(cluster.founders);
+    const leader = cluster.apiPort(id);
+    const status = () => cluster.wait("the leader's status", () => cluster.status(id));
     const single = await load(leader, 1, WARM_UP_MS / 2, MEASURE_MS / 2);
-    const before = await status(leader);
+    const before = await status();
     const many = await load(leader, CONNECTIONS, WARM_UP_MS, MEASURE_MS);
-    const after = await status(leader);
+    const after = await status();
     const perSync = (after.wal.entries - before.wal.entries) / (after.wal.fsyncs - before.wal.fsyncs);
     return [
       atLeast("cluster/put-100-connections", many.count / (many.elapsedMs / 1000), "PUT/s", 10_000),
@@ -43,45 +34,8 @@ export async function benchCluster(): Promise<Result[]> {
       atMost("cluster/put-100-connections-p99", percentile(many.latenciesMs, 0.99), "ms", 50),
     ];
   } finally {
-    await Promise.all(children.map(stop));
-    rmSync(root, { recursive: true, force: true });
+    await cluster.stop();
   }
-}
-
-async function startCluster(root: string, children: ChildProcess[]): Promise<number[]> {
-  const ports = await freePorts(2 * MEMBERS);
-  const cluster = ports.slice(MEMBERS).map((port) => `http://127.0.0.1:${port}`);
-  const main = fileURLToPath(new URL("../../dist/raftexample.js", import.meta.url));
-  for (let i = 0; i < MEMBERS; i++) {
-    const args = [
-      "--id",
-      `${i + 1}`,
-      "--cluster",
-      cluster.join(","),
-      "--port",
-      `${ports[i]}`,
-      "--data-dir",
-      join(root, `m${i + 1}`),
-    ];
-    children.push(spawn(process.execPath, [main, ...args], { stdio: "ignore" }));
-  }
-  return ports.slice(0, MEMBERS);
-}
-
-async function leaderPort(ports: readonly number[]): Promise<number> {
-  for (const deadline = performance.now() + READY_WITHIN_MS; performance.now() < deadline; ) {
-    for (const port of ports) {
-      const found = await status(port).catch(() => undefined);
-      const at = Number(found?.leader ?? 0);
-      if (at > 0) return ports[at - 1] as number;
-    }
-    await new Promise((next) => setTimeout(next, 50));
-  }
-  throw new Error("the cluster has no leader");
-}
-
-async function status(port: number): Promise<Status> {
-  return (await (await fetch(`http://127.0.0.1:${port}/status`)).json()) as Status;
 }
 
 type Load = { count: number; elapsedMs: number; readonly latenciesMs: number[] };
@@ -134,23 +88,3 @@ function client(
 }
 
 const NO_CONTENT = Buffer.from("HTTP/1.1 204");
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = await Promise.all(
-    Array.from({ length: count }, () => {
-      const server = createServer();
-      return new Promise<typeof server>((done) => server.listen(0, "127.0.0.1", () => done(server)));
-    }),
-  );
-  const ports = servers.map((server) => (server.address() as { port: number }).port);
-  await Promise.all(servers.map((server) => new Promise((done) => server.close(done))));
-  return ports;
-}
-
-function stop(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve();
-  return new Promise((done) => {
-    child.once("exit", () => done());
-    child.kill("SIGTERM");
-  });
-}

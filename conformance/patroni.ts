@@ -98,7 +98,7 @@ async function live(
   events.push(`two follows: ${await until(two, isReplica)}`);
   await one.sql("CREATE TABLE book AS SELECT 'first' AS title");
 
-  await system.kill(await leaderOf(part, system));
+  await system.terminate(await leaderOf(part, system), "SIGKILL");
   await keepsItsPlace(one);
   events.push(`one still leads: ${await until(one, isPrimary)}`);
 

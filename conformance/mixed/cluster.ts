@@ -2,7 +2,6 @@
  * Three members under load, each etcd's or ours: changes them into each other, and asks them what an operator asks. Everything that is waited
  * for is a condition.
  */
-import { join } from "node:path";
 import { messageOf } from "@quorate/base";
 import { GrpcClient, type Metadata, type MethodDescriptor, NO_METADATA, StatusCode } from "@quorate/grpc";
 import {
@@ -190,10 +189,8 @@ export class MixedCluster {
   /** Ends a member; its seat stays. */
   async end(seat: Seat, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
     seat.isUp = false;
-    this.system.mayEnd(seat.place.name);
-    if (signal === "SIGKILL") await this.system.kill(seat.place.name);
-    else await this.system.terminate(seat.place.name);
-    this.#options.onEnded(this.dataDir(seat.place));
+    await this.system.terminate(seat.place.name, signal);
+    this.#options.onEnded(seat.place.dataDir);
   }
 
   /** Starts a member that has ended, as one of this side. */
@@ -201,10 +198,6 @@ export class MixedCluster {
     await this.system.restart(seat.place.name, this.#options.sides[side]);
     seat.side = side;
     seat.isUp = true;
-  }
-
-  dataDir({ name }: Place): string {
-    return join(this.system.root, name);
   }
 
   /** Another program goes on with the directory of a member. */
@@ -263,6 +256,6 @@ export class MixedCluster {
       return undefined;
     });
     await this.system.ended(place.name);
-    this.#options.onEnded(this.dataDir(place));
+    this.#options.onEnded(place.dataDir);
   }
 }

@@ -151,7 +151,7 @@ class Round {
     this.#tell("the members end");
     for (const seat of [...cluster.running]) {
       await cluster.end(seat, "SIGKILL");
-      this.#parts.log.read(cluster.dataDir(seat.place), applied);
+      this.#parts.log.read(seat.place.dataDir, applied);
     }
   }
 

@@ -4,8 +4,8 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { join, resolve } from "node:path";
+import { canListen, freePort } from "@quorate/testkit";
 
 const MEMBERS = 3;
 const READY_WITHIN_MS = 30_000;
@@ -65,20 +65,8 @@ async function loadPorts(dataDir: string, preferred: Ports): Promise<Ports> {
 
 async function freePorts(preferred: readonly number[]): Promise<number[]> {
   const ports: number[] = [];
-  for (const port of preferred) ports.push((await tryPort(port)) ?? (await tryPort(0)) ?? 0);
+  for (const port of preferred) ports.push((await canListen(port)) ? port : await freePort());
   return ports;
-}
-
-/** The port that could be bound on loopback (0 asks for any), or undefined. */
-function tryPort(port: number): Promise<number | undefined> {
-  return new Promise((done) => {
-    const server = createServer();
-    server.once("error", () => done(undefined));
-    server.listen(port, "127.0.0.1", () => {
-      const address = server.address();
-      server.close(() => done(typeof address === "object" && address !== null ? address.port : undefined));
-    });
-  });
 }
 
 function startMember(recipe: Recipe, dataDir: string, ports: Ports, i: number): ChildProcess {

@@ -1,17 +1,13 @@
 /** What somebody does who has just installed the package: serve, write and read a key, use the libraries, compile against their types. */
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { once } from "node:events";
+import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { createInterface } from "node:readline";
-import { GrpcClient, type MethodDescriptor, NO_METADATA } from "@quorate/grpc";
-import { decodeUtf8, encodeUtf8, KVService, newPutRequest, newRangeRequest } from "@quorate/proto";
-import { freePort } from "@quorate/testkit";
+import { get, initialCluster, LabMember, newPlace, put } from "@quorate/harness";
+import { decodeUtf8, KVService } from "@quorate/proto";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const COMPILER = join(ROOT, "node_modules/typescript/bin/tsc");
 const SOURCES = /^npm_config_(registry|cache|userconfig|globalconfig)$/;
-const SERVES = "ready to serve client requests";
 
 /** A Node, and the npm that comes with it. */
 export type Toolchain = { readonly node: string; readonly npm: string };
@@ -39,57 +35,17 @@ export async function serveOneKey(
   folder: string,
   command: string = join(folder, "node_modules/.bin/quorate"),
 ): Promise<string> {
-  const [client, peer] = [await freePort(), await freePort()].map((port) => `http://127.0.0.1:${port}`) as [
-    string,
-    string,
-  ];
-  const member = spawn(
-    command,
-    [
-      ...["--data-dir", join(folder, "data"), "--listen-client-urls", client, "--advertise-client-urls", client],
-      ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", `default=${peer}`],
-    ],
-    { cwd: folder, env: environment(node), stdio: ["ignore", "ignore", "pipe"], shell: process.platform === "win32" },
-  );
-  const ended = once(member, "close");
+  const place = await newPlace(folder, "default");
+  const spawn = { cwd: folder, env: environment(node), shell: process.platform === "win32" };
+  const member = new LabMember({ ...place, dataDir: join(folder, "data") }, "spawned", [command], { spawn });
+  await member.start([initialCluster([place])]);
   try {
-    await serves(member);
-    return await writeAndRead(Number(new URL(client).port));
-  } finally {
-    member.kill("SIGTERM");
-    await ended;
-  }
-}
-
-/** Rejects, with all that the member said, where it ends instead. */
-async function serves(member: ChildProcess): Promise<void> {
-  const said: string[] = [];
-  for await (const line of createInterface({ input: member.stderr as NodeJS.ReadableStream })) {
-    said.push(line);
-    if (line.includes(SERVES)) {
-      member.stderr?.resume();
-      return;
-    }
-  }
-  throw new Error(`the member ended:\n${said.join("\n")}`);
-}
-
-async function writeAndRead(port: number): Promise<string> {
-  const connection = new GrpcClient({ host: "127.0.0.1", port });
-  const call = <Req, Res>(method: MethodDescriptor<Req, Res>, request: Req): Promise<Res> =>
-    new Promise((resolve, reject) => {
-      connection.unary(method, request, { metadata: NO_METADATA }, (status, response) => {
-        if (response === undefined) reject(new Error(`${method.path}: ${status.code} ${status.message}`));
-        else resolve(response);
-      });
-    });
-  try {
-    const key = encodeUtf8("greeting");
-    await call(KVService.put, newPutRequest({ key, value: encodeUtf8("hello, quorum") }));
-    const { kvs } = await call(KVService.range, newRangeRequest({ key }));
+    await member.loggedReady();
+    await member.client.ok(KVService.put, put("greeting", "hello, quorum"));
+    const { kvs } = await member.client.ok(KVService.range, get("greeting"));
     return kvs.map(({ value }) => decodeUtf8(value)).join();
   } finally {
-    connection.close();
+    await member.stop();
   }
 }
 

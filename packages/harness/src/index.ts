@@ -3,11 +3,20 @@ export { AcknowledgedLoad } from "./acknowledged-load.ts";
 export * from "./bulk-data.ts";
 export { isFailure, runCampaign } from "./damage/node-damage-campaign.ts";
 export { type Answered, LabClient, type OpenStream } from "./lab-client.ts";
-export { ETCD_RELEASES } from "./node-etcd-releases.ts";
 export { filesIn } from "./node-files-in.ts";
 export { LabCluster } from "./node-lab-cluster.ts";
-export { LabMember, type LabMode, type LabPlace, SERVER_MAIN, spawnMember, urlOf } from "./node-lab-member.ts";
+export {
+  initialCluster,
+  LabMember,
+  type LabMode,
+  type LabPlace,
+  newPlace,
+  SERVER_MAIN,
+  spawnMember,
+  urlOf,
+} from "./node-lab-member.ts";
 export { LabProxy } from "./node-lab-proxy.ts";
+export { ETCD_RELEASES, type LiveEtcd, startEtcd } from "./node-live-etcd.ts";
 export { MixedCluster } from "./node-mixed-cluster.ts";
 export * from "./requests.ts";
 export { stateOf, writeSome } from "./some-state.ts";

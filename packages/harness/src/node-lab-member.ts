@@ -1,21 +1,28 @@
 /**
- * A member under test, in this process or in one of its own: where it listens, what it left on disk, how it is started, stopped and
- * killed. It knows nothing of other members but the flags that name them.
+ * One member under test: Quorate in this process, or any program that takes etcd's flags in a child process. Every
+ * test, conformance suite and benchmark starts its members here. It knows other members only from its flags.
  */
-import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import type { SpawnOptions } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { messageOf } from "@quorate/base";
 import { MaintenanceService, newStatusRequest, type StatusResponse } from "@quorate/proto";
-import { createConfigHost, type RunningServer, readConfig, type ServerEnd, startServer } from "@quorate/server";
-import { createLogger, type StructuredLogger } from "@quorate/telemetry";
-import { endWithTest, waitUntil } from "@quorate/testkit";
+import type { RunningServer, ServerEnd } from "@quorate/server";
+import { createLogger } from "@quorate/telemetry";
+import { type Exit, freePort, type Spawned, spawnLogged, waitUntil } from "@quorate/testkit";
 import { LabClient } from "./lab-client.ts";
 
 /** What `bin/quorate` runs. */
 export const SERVER_MAIN: string = join(import.meta.dirname, "../../../dist/quorate.js");
 
-/** In this process, or in one of its own. */
+/** The deadline of every wait. A busy machine can take 15 seconds to start three processes. */
+export const WITHIN_MS = 60_000;
+const STATUS_TIMEOUT_MS = 1_000;
+/** The log line that etcd's own tools wait for. */
+const READY_LINE = "ready to serve client requests";
+const QUORATE = [process.execPath, SERVER_MAIN];
+
+/** In this process, or in a child process. */
 export type LabMode = "inside" | "spawned";
 
 export type LabPlace = {
@@ -25,150 +32,174 @@ export type LabPlace = {
   readonly dataDir: string;
 };
 
-/** How a process ended. */
-export type Exit = { readonly code: number | null; readonly signal: NodeJS.Signals | null };
+export type LabMemberOptions = {
+  /** Default: the data directory's path plus ".log". */
+  readonly logFile?: string;
+  /** Replaces `WITHIN_MS`. */
+  readonly withinMs?: number;
+  readonly spawn?: SpawnOptions;
+};
 
-/** How long to wait for anything: a machine with much else to do may take a quarter of a minute to start three processes. */
-const WITHIN_MS = 60_000;
-/** How long a member may take to say how it is. */
-const STATUS_MS = 1_000;
+/** Returns undefined until the condition holds. */
+export type Probe<T> = () => T | undefined | Promise<T | undefined>;
 
-type Running =
-  | { readonly kind: "spawned"; readonly child: ChildProcess; readonly exited: Promise<Exit> }
-  | { readonly kind: "inside"; readonly server: RunningServer };
+type Running = ({ readonly kind: "spawned" } & Spawned) | { readonly kind: "inside"; readonly server: RunningServer };
 
 export class LabMember {
   readonly place: LabPlace;
   readonly #mode: LabMode;
-  readonly #program: readonly string[] | undefined;
-  readonly #logFile: string;
+  readonly #program: readonly string[];
+  readonly #options: Required<LabMemberOptions>;
+  readonly #lines: string[] = [];
   #running: Running | undefined;
   #client: LabClient | undefined;
-  #lines: string[] = [];
 
-  /** @param program of a process of its own, where it is not ours. */
-  constructor(place: LabPlace, mode: LabMode, program?: readonly string[]) {
+  /** @param program the command of a spawned member: etcd, or Quorate behind another command. */
+  constructor(place: LabPlace, mode: LabMode, program: readonly string[] = QUORATE, options: LabMemberOptions = {}) {
     this.place = place;
     this.#mode = mode;
     this.#program = program;
-    this.#logFile = `${place.dataDir}.log`;
+    this.#options = { logFile: `${place.dataDir}.log`, withinMs: WITHIN_MS, spawn: {}, ...options };
   }
 
   get peerUrl(): string {
     return urlOf(this.place.peerPort);
   }
 
-  /** All that the member logged, of every time it ran. */
+  /** The log of all its runs. */
   get log(): string {
-    return this.#mode === "inside" ? this.#lines.join("") : readIfThere(this.#logFile);
+    if (this.#mode === "inside") return this.#lines.join("");
+    return existsSync(this.#options.logFile) ? readFileSync(this.#options.logFile, "utf8") : "";
   }
 
-  /** A connection that works, or is being made. */
+  /** A client that is connected or connecting. */
   get client(): LabClient {
     if (this.#client === undefined || this.#client.isClosing) this.#client = new LabClient(this.place.clientPort);
     return this.#client;
   }
 
-  /** Starts it; it need not serve yet. @throws StartError, of one in this process. */
+  /** True from `start` until `stop`, `kill` or `ended`, even if the process has exited meanwhile. */
+  get isRunning(): boolean {
+    return this.#running !== undefined;
+  }
+
+  get running(): Running {
+    if (this.#running === undefined) throw new Error(`${this.place.name} is not running`);
+    return this.#running;
+  }
+
+  get process(): Spawned {
+    const { running } = this;
+    if (running.kind === "inside") throw new Error(`${this.place.name} has no process of its own`);
+    return running;
+  }
+
+  /** The exit code or signal, if the process has exited while `isRunning`. */
+  get exitStatus(): number | NodeJS.Signals | undefined {
+    if (this.#running?.kind !== "spawned") return undefined;
+    return this.#running.child.exitCode ?? this.#running.child.signalCode ?? undefined;
+  }
+
+  /**
+   * Does not wait until the member serves. `flags` override its name, directory and URLs.
+   * @throws StartError in mode "inside".
+   */
   async start(flags: readonly string[]): Promise<void> {
     const { name, dataDir, clientPort } = this.place;
-    const own = [
+    const all = [
       `--name=${name}`,
       `--data-dir=${dataDir}`,
       `--listen-client-urls=${urlOf(clientPort)}`,
       `--advertise-client-urls=${urlOf(clientPort)}`,
       `--listen-peer-urls=${this.peerUrl}`,
       `--initial-advertise-peer-urls=${this.peerUrl}`,
+      ...flags,
     ];
-    if (this.#mode === "spawned") this.#running = spawnMember([...own, ...flags], this.#logFile, this.#program);
-    else this.#running = { kind: "inside", server: await startInside([...own, ...flags], this.#logger()) };
+    const { logFile, spawn } = this.#options;
+    this.#running =
+      this.#mode === "spawned"
+        ? { kind: "spawned", ...spawnLogged([...this.#program, ...all], logFile, spawn) }
+        : { kind: "inside", server: await startInside(all, this.#lines) };
   }
 
-  /** Asks it to stop; resolves when it has. */
+  /** Stops it gracefully. */
   async stop(): Promise<Exit | ServerEnd> {
-    const { running } = this;
-    this.#leave();
-    if (running.kind === "spawned") {
-      running.child.kill("SIGTERM");
-      return running.exited;
-    }
-    running.server.stop();
-    return running.server.ended;
+    const running = this.#detach();
+    if (running.kind === "spawned") running.child.kill("SIGTERM");
+    else running.server.stop();
+    return endOf(running);
   }
 
-  /** Ends a process with nothing said. */
   async kill(): Promise<void> {
-    const { running } = this;
-    if (running.kind === "inside") throw new Error("only a process of its own can be killed");
-    this.#leave();
-    running.child.kill("SIGKILL");
-    await running.exited;
+    const { child, exited } = this.process;
+    this.#detach();
+    child.kill("SIGKILL");
+    await exited;
   }
 
-  /** How it ends by itself. */
+  /** Stops it the fastest way, if it is running. */
+  async dispose(): Promise<void> {
+    if (this.isRunning) await (this.#mode === "spawned" ? this.kill() : this.stop());
+  }
+
+  /** Waits until it exits by itself. */
   async ended(): Promise<Exit | ServerEnd> {
-    const { running } = this;
-    const end = await (running.kind === "spawned" ? running.exited : running.server.ended);
-    this.#leave();
+    const end = await endOf(this.running);
+    if (this.isRunning) this.#detach();
     return end;
   }
 
-  get isRunning(): boolean {
-    return this.#running !== undefined;
-  }
-
-  get running(): Running {
-    if (this.#running === undefined) throw new Error(`${this.place.name} does not run`);
-    return this.#running;
-  }
-
-  /** What it says of itself; undefined while it does not answer. */
+  /** Undefined while it does not respond. */
   async status(): Promise<StatusResponse | undefined> {
-    if (this.#running === undefined) return undefined;
-    const { response } = await this.client.call(MaintenanceService.status, newStatusRequest(), {
-      timeoutMs: STATUS_MS,
-    });
-    return response;
+    if (!this.isRunning) return undefined;
+    const options = { timeoutMs: STATUS_TIMEOUT_MS };
+    return (await this.client.call(MaintenanceService.status, newStatusRequest(), options)).response;
   }
 
   /** Waits until it serves and knows a leader. */
   ready(): Promise<StatusResponse> {
-    return this.wait(`${this.place.name} serves`, async () => {
-      if (this.#running?.kind === "spawned" && this.#running.child.exitCode !== null) {
-        throw new Error(`${this.place.name} ended with code ${this.#running.child.exitCode}\n${this.log}`);
-      }
+    return this.waitAlive(`${this.place.name} serves`, async () => {
       const status = await this.status();
-      return status !== undefined && status.leader !== 0n ? status : undefined;
+      return status?.leader === 0n ? undefined : status;
     });
   }
 
-  /** Waits for a line of the log that has `text`. */
-  logged(text: string): Promise<true> {
-    return this.wait(`${this.place.name} logs ${text}`, () => (this.log.includes(text) ? true : undefined));
+  /** Waits until its process logs that it serves. Unlike `ready`, this sends no request that would count in metrics. */
+  loggedReady(): Promise<true> {
+    return this.waitAlive(`${this.place.name} serves`, () => this.process.output().includes(READY_LINE) || undefined);
   }
 
-  /** Polls until `probe` has a value; a failure shows the end of the log. */
-  async wait<T>(what: string, probe: () => T | undefined | Promise<T | undefined>): Promise<T> {
-    try {
-      return await waitUntil(what, WITHIN_MS, probe);
-    } catch (error) {
-      throw new Error(`${messageOf(error)}\n${this.lastLines()}`);
-    }
+  logged(text: string): Promise<true> {
+    return this.wait(`${this.place.name} logs ${text}`, () => this.log.includes(text) || undefined);
+  }
+
+  /** Polls until `probe` returns a value. A failure shows the end of the log. */
+  wait<T>(what: string, probe: Probe<T>): Promise<T> {
+    return waitWithLogs([this], what, probe, this.#options.withinMs);
+  }
+
+  /** Like `wait`, but fails as soon as the process exits. */
+  waitAlive<T>(what: string, probe: Probe<T>): Promise<T> {
+    return this.wait(what, () => {
+      this.assertAlive();
+      return probe();
+    });
+  }
+
+  assertAlive(): void {
+    if (this.exitStatus !== undefined) throw new Error(`${this.place.name} exited with ${this.exitStatus}`);
   }
 
   lastLines(): string {
     return `--- ${this.place.name}\n${this.log.split("\n").slice(-30).join("\n")}`;
   }
 
-  #leave(): void {
+  #detach(): Running {
+    const { running } = this;
     this.#client?.close();
     this.#client = undefined;
     this.#running = undefined;
-  }
-
-  #logger(): StructuredLogger {
-    const write = (line: string): void => void this.#lines.push(line);
-    return createLogger({ level: "info", format: "json" }, { sink: { write }, wallMs: Date.now });
+    return running;
   }
 }
 
@@ -176,28 +207,43 @@ export function urlOf(port: number): string {
   return `http://127.0.0.1:${port}`;
 }
 
-/** A process of its own; it does not outlive this one. @param program what runs: Node with the server, or that behind another command. */
-export function spawnMember(
-  flags: readonly string[],
-  logFile: string,
-  program: readonly string[] = [process.execPath, SERVER_MAIN],
-): Running & { readonly kind: "spawned" } {
-  mkdirSync(dirname(logFile), { recursive: true });
-  const log = openSync(logFile, "a");
-  const [command = "", ...args] = program;
-  const child = spawn(command, [...args, ...flags], { stdio: ["ignore", log, log] });
-  closeSync(log);
-  endWithTest(child);
-  const exited = new Promise<Exit>((done) => child.once("exit", (code, signal) => done({ code, signal })));
-  return { kind: "spawned", child, exited };
+/** Free ports, and a data directory in `root`. */
+export async function newPlace(root: string, name: string): Promise<LabPlace> {
+  return { name, clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, name) };
 }
 
-async function startInside(flags: readonly string[], logger: StructuredLogger): Promise<RunningServer> {
+export function initialCluster(places: readonly LabPlace[]): string {
+  return `--initial-cluster=${places.map(({ name, peerPort }) => `${name}=${urlOf(peerPort)}`).join(",")}`;
+}
+
+/** Runs Quorate, or `program`, with exactly these flags: for subcommands, and for starts that must fail. */
+export function spawnMember(flags: readonly string[], logFile: string, program: readonly string[] = QUORATE): Spawned {
+  return spawnLogged([...program, ...flags], logFile);
+}
+
+export async function waitWithLogs<T>(
+  members: readonly LabMember[],
+  what: string,
+  probe: Probe<T>,
+  withinMs: number = WITHIN_MS,
+): Promise<T> {
+  try {
+    return await waitUntil(what, withinMs, probe);
+  } catch (error) {
+    throw new Error([messageOf(error), ...members.map((member) => member.lastLines())].join("\n"));
+  }
+}
+
+function endOf(running: Running): Promise<Exit | ServerEnd> {
+  return running.kind === "spawned" ? running.exited : running.server.ended;
+}
+
+async function startInside(flags: readonly string[], lines: string[]): Promise<RunningServer> {
+  // Imported late: a test that only spawns members does not load the server's modules.
+  const { createConfigHost, readConfig, startServer } = await import("@quorate/server");
   const reading = readConfig(flags, {}, createConfigHost("0.0.0"));
   if (reading.kind !== "run") throw new Error(reading.kind === "refuse" ? reading.message : reading.text);
+  const sink = { write: (line: string): void => void lines.push(line) };
+  const logger = createLogger({ level: "info", format: "json" }, { sink, wallMs: Date.now });
   return startServer(reading.config, { logger });
-}
-
-function readIfThere(path: string): string {
-  return existsSync(path) ? readFileSync(path, "utf8") : "";
 }

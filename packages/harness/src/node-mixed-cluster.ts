@@ -1,10 +1,4 @@
-/**
- * A cluster of members of ours, which run in this process, and of etcd's. Each has a place, a data directory and a peer URL, that the other kind can
- * take over.
- */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+/** A cluster of Quorate members in this process and etcd members. Either kind can take over the other's data directory. */
 import {
   type AlarmMember,
   ClusterService,
@@ -12,77 +6,51 @@ import {
   newAlarmRequest,
   newMemberAddRequest,
   newMoveLeaderRequest,
-  newStatusRequest,
+  type StatusResponse,
 } from "@quorate/proto";
-import { freePort, LiveEtcd, waitUntil } from "@quorate/testkit";
-import { LabClient } from "./lab-client.ts";
-import { LabMember } from "./node-lab-member.ts";
+import type { LabClient } from "./lab-client.ts";
+import { LabCluster } from "./node-lab-cluster.ts";
+import { initialCluster, LabMember, type Probe } from "./node-lab-member.ts";
+import { ETCD } from "./node-live-etcd.ts";
 
 export type Kind = "quorate" | "etcd";
 
-const WITHIN_MS = 60_000;
-const STATUS_MS = 1_000;
-
-type Etcd = { readonly process: LiveEtcd; readonly client: LabClient };
-
+/** Two members with the same ports and data directory; `kind` selects the one that runs. */
 export class MixedMember {
   readonly ours: LabMember;
+  readonly #etcd: LabMember;
   kind: Kind;
-  #etcd: Etcd | undefined;
 
   constructor(ours: LabMember, kind: Kind) {
     this.ours = ours;
+    this.#etcd = new LabMember(ours.place, "spawned", ETCD);
     this.kind = kind;
   }
 
-  /** Resolves once it serves, for which it needs a quorum. */
-  async start(flags: readonly string[], ownFlags: readonly string[]): Promise<void> {
-    if (this.kind === "quorate") {
-      await this.ours.start([...flags, ...ownFlags]);
-      await this.ours.ready();
-      return;
-    }
-    const { place, peerUrl } = this.ours;
-    const own = [`--name=${place.name}`, `--data-dir=${place.dataDir}`];
-    const urls = [`--listen-peer-urls=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`];
-    const process = await LiveEtcd.start([...own, ...urls, ...flags]);
-    this.#etcd = { process, client: new LabClient(process.clientPort) };
-  }
-
-  async stop(): Promise<void> {
-    if (this.kind === "quorate") {
-      await this.ours.stop();
-      return;
-    }
-    const etcd = this.#etcd;
-    this.#etcd = undefined;
-    etcd?.client.close();
-    await etcd?.process.stop();
+  get current(): LabMember {
+    return this.kind === "quorate" ? this.ours : this.#etcd;
   }
 
   get isRunning(): boolean {
-    return this.ours.isRunning || this.#etcd !== undefined;
+    return this.current.isRunning;
   }
 
   get client(): LabClient {
-    if (this.kind === "quorate") return this.ours.client;
-    if (this.#etcd === undefined) throw new Error(`${this.ours.place.name} does not run`);
-    return this.#etcd.client;
+    return this.current.client;
+  }
+
+  stop(): Promise<void> {
+    return this.current.dispose();
   }
 }
 
-export type MixedFlags = {
-  /** For all members. */
-  readonly all?: readonly string[];
-  /** For those of ours. */
-  readonly ours?: readonly string[];
-};
+/** Flags for all members, and for Quorate's only. */
+export type MixedFlags = { readonly all?: readonly string[]; readonly ours?: readonly string[] };
 
 export class MixedCluster {
   readonly members: MixedMember[] = [];
-  readonly #root = mkdtempSync(join(tmpdir(), "quorate-mixed-"));
+  readonly #lab = new LabCluster({ mode: "inside", size: 0 });
   readonly #flags: MixedFlags;
-  #placed = 0;
 
   private constructor(flags: MixedFlags) {
     this.#flags = flags;
@@ -90,84 +58,71 @@ export class MixedCluster {
 
   static async start(kinds: readonly Kind[], flags: MixedFlags = {}): Promise<MixedCluster> {
     const cluster = new MixedCluster(flags);
-    for (const kind of kinds) cluster.members.push(await cluster.#place(kind));
+    for (const kind of kinds) cluster.members.push(new MixedMember(await cluster.#lab.place(), kind));
     await Promise.all(cluster.members.map((member) => cluster.boot(member)));
     return cluster;
   }
 
-  boot(member: MixedMember, flags: readonly string[] = []): Promise<void> {
-    const names = this.members.map(({ ours }) => `${ours.place.name}=${ours.peerUrl}`);
+  /** Resolves when the member serves, which needs a quorum. */
+  async boot({ current, kind }: MixedMember, flags: readonly string[] = []): Promise<void> {
     const { all = [], ours = [] } = this.#flags;
-    return member.start([`--initial-cluster=${names.join(",")}`, ...all, ...flags], ours);
+    const cluster = initialCluster(this.members.map((member) => member.ours.place));
+    await current.start([cluster, ...all, ...flags, ...(kind === "quorate" ? ours : [])]);
+    await current.ready();
   }
 
-  /** A learner that begins with nothing. @param through who is asked to let it in */
+  /** Adds a learner with an empty data directory. */
   async join(kind: Kind, through: MixedMember): Promise<MixedMember> {
-    const member = await this.#place(kind);
-    const asked = newMemberAddRequest({ peerURLs: [member.ours.peerUrl], isLearner: true });
-    await through.client.ok(ClusterService.memberAdd, asked);
+    const member = new MixedMember(await this.#lab.place(), kind);
+    const request = newMemberAddRequest({ peerURLs: [member.ours.peerUrl], isLearner: true });
+    await through.client.ok(ClusterService.memberAdd, request);
     this.members.push(member);
     await this.boot(member, ["--initial-cluster-state=existing"]);
     return member;
   }
 
-  async #place(kind: Kind): Promise<MixedMember> {
-    const name = `m${++this.#placed}`;
-    const ports = { clientPort: await freePort(), peerPort: await freePort() };
-    return new MixedMember(new LabMember({ name, ...ports, dataDir: join(this.#root, name) }, "inside"), kind);
-  }
-
   async stop(): Promise<void> {
-    await Promise.all(this.members.filter(({ isRunning }) => isRunning).map((member) => member.stop()));
-    rmSync(this.#root, { recursive: true, force: true });
+    await Promise.all(this.members.map((member) => member.stop()));
+    await this.#lab.stop();
   }
 
-  /** Polls until `probe` has a value; a failure shows the end of our logs. */
-  async wait<T>(what: string, probe: () => T | undefined | Promise<T | undefined>): Promise<T> {
-    try {
-      return await waitUntil(what, WITHIN_MS, probe);
-    } catch (error) {
-      const logs = this.members.filter(({ kind }) => kind === "quorate").map(({ ours }) => ours.lastLines());
-      throw new Error([String(error), ...logs].join("\n"));
-    }
+  wait<T>(what: string, probe: Probe<T>): Promise<T> {
+    return this.#lab.wait(what, probe);
   }
 
-  /** Has a member lead. */
+  /** Moves the leadership to `member`. */
   async letLead(member: MixedMember): Promise<void> {
+    const targetID = await this.idOf(member);
     await this.wait(`${member.ours.place.name} leads`, async () => {
-      const statuses = await Promise.all(this.members.map((one) => this.#statusOf(one)));
-      const [own, lead] = [statuses[this.members.indexOf(member)]?.id, statuses[0]?.lead];
-      if (own === undefined || lead === undefined || lead === 0n) return undefined;
-      if (own === lead) return statuses.every((status) => status?.lead === lead) ? true : undefined;
-      const leader = this.members[statuses.findIndex((status) => status?.id === lead)];
-      await leader?.client.call(MaintenanceService.moveLeader, newMoveLeaderRequest({ targetID: own }));
+      const statuses = await Promise.all(this.members.map(({ current }) => current.status()));
+      if (statuses.every((status) => status?.leader === targetID)) return true;
+      const leader = this.members[statuses.findIndex(isLeader)];
+      if (leader !== member)
+        await leader?.client.call(MaintenanceService.moveLeader, newMoveLeaderRequest({ targetID }));
       return undefined;
     });
   }
 
-  async idOf(member: MixedMember): Promise<bigint> {
-    return this.wait("its id", async () => (await this.#statusOf(member))?.id);
+  idOf({ current }: MixedMember): Promise<bigint> {
+    return this.wait("the member's id", async () => (await current.status())?.header?.memberId);
   }
 
-  async alarms(): Promise<readonly AlarmMember[]> {
+  alarms(): Promise<readonly AlarmMember[]> {
     return this.wait("a list of alarms", async () => {
-      const [member] = this.members.filter(({ isRunning }) => isRunning);
+      const member = this.members.find(({ isRunning }) => isRunning);
       return (await member?.client.call(MaintenanceService.alarm, newAlarmRequest()))?.response?.alarms;
     });
   }
 
-  /** The alarms, once there are any. */
+  /** Waits for an alarm, and returns all. */
   untilAlarm(): Promise<readonly AlarmMember[]> {
-    return this.wait("the alarm", async () => {
+    return this.wait("an alarm", async () => {
       const alarms = await this.alarms();
       return alarms.length > 0 ? alarms : undefined;
     });
   }
+}
 
-  async #statusOf(member: MixedMember): Promise<{ readonly id: bigint; readonly lead: bigint } | undefined> {
-    if (!member.isRunning) return undefined;
-    const asked = await member.client.call(MaintenanceService.status, newStatusRequest(), { timeoutMs: STATUS_MS });
-    const id = asked.response?.header?.memberId;
-    return id === undefined ? undefined : { id, lead: asked.response?.leader ?? 0n };
-  }
+function isLeader(status: StatusResponse | undefined): boolean {
+  return status !== undefined && status.leader === status.header?.memberId;
 }

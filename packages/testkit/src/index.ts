@@ -26,13 +26,13 @@ export { repeated } from "./mutations.ts";
 export { type Certificate, type CertificateAuthority, createCertificateAuthority } from "./node-certificates.ts";
 export { type CorpusResult, corpusFolder, replayCorpus } from "./node-corpus.ts";
 export { DnsServer } from "./node-dns-server.ts";
-export { endWithTest } from "./node-end-with-test.ts";
-export { findOrBuildEtcd } from "./node-etcd-lines.ts";
+export { endWithTest, type Exit, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";
+export { canListen, freePort } from "./node-free-port.ts";
+export { etcdBinary, findOrBuildEtcd, skipWithoutEtcd } from "./node-etcd-lines.ts";
 export { fixturesFolder, readFixture, skipWithoutFixtures } from "./node-fixtures.ts";
 export { fuzz } from "./node-fuzz.ts";
 export { GivenTime } from "./node-given-time.ts";
-export { canListen, freePort, type Reply, request, waitUntil } from "./node-http-probe.ts";
-export { etcdBinary, LiveEtcd, skipWithoutEtcd } from "./node-live-etcd.ts";
+export { type Reply, request, waitUntil } from "./node-http-probe.ts";
 export {
   LAB_CLUSTER_ID,
   LAB_LIMITS,
@@ -48,12 +48,9 @@ export {
 } from "./node-peer-lab.ts";
 export {
   type ClusterOptions,
-  type Exit,
   MEMBER_MAIN,
   type MemberStatus,
   ProcessCluster,
-  type Spawned,
-  spawnNode,
 } from "./node-process-cluster.ts";
 export { releasedVersions, skipWithoutReleased, unpackReleased } from "./node-released.ts";
 export { collectWarnings, until } from "./node-wait.ts";

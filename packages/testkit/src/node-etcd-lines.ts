@@ -4,7 +4,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const TOOLS = join(ROOT, "../shared/tools");
@@ -22,6 +22,19 @@ const SOURCES: Readonly<Record<string, Source>> = {
 type Lookup =
   | { readonly kind: "found"; readonly binary: string }
   | { readonly kind: "missing"; readonly reason: string };
+
+/** The binary of etcd 3.5 for tests, which build none: QUORATE_ETCD, or `etcd` on the PATH. */
+export function etcdBinary(): string | undefined {
+  const named = process.env["QUORATE_ETCD"];
+  if (named !== undefined) return named;
+  const folders = (process.env["PATH"] ?? "").split(delimiter);
+  return folders.map((folder) => join(folder, "etcd")).find((path) => existsSync(path));
+}
+
+/** For the `skip` option of a test: false, or the reason. */
+export function skipWithoutEtcd(): string | false {
+  return etcdBinary() === undefined ? "no etcd here: set QUORATE_ETCD to the binary of etcd 3.5.30" : false;
+}
 
 /** @throws Error for an unknown line. */
 export function findOrBuildEtcd(line: string): Lookup {

@@ -1,6 +1,5 @@
-/** What tests of processes need to look at them from outside: one HTTP request, a free port, a condition with a deadline. */
+/** Observes processes under test from outside: one HTTP request, and a condition with a deadline. */
 import { type Agent, request as httpRequest, type IncomingHttpHeaders } from "node:http";
-import { createServer } from "node:net";
 
 export type Reply = { readonly status: number; readonly headers: IncomingHttpHeaders; readonly body: string };
 
@@ -57,29 +56,4 @@ export async function waitUntil<T>(
     if (performance.now() > deadline) throw new Error(`not within ${withinMs} ms: ${what}`);
     await new Promise((next) => setTimeout(next, POLL_MS));
   }
-}
-
-/** First and last candidate, below the range from which the kernel takes the local ports of outgoing connections. */
-const FIRST_PORT = 15_000;
-const PORTS = 17_000;
-let lastPort = (process.pid * 97) % PORTS;
-
-/**
- * A port of loopback that nobody listens on. It must stay free while a member is down, so it is not one that the kernel gives to
- * outgoing connections.
- */
-export async function freePort(): Promise<number> {
-  for (;;) {
-    lastPort = (lastPort + 1) % PORTS;
-    const port = FIRST_PORT + lastPort;
-    if (await canListen(port)) return port;
-  }
-}
-
-export function canListen(port: number): Promise<boolean> {
-  return new Promise((done) => {
-    const server = createServer();
-    server.once("error", () => done(false));
-    server.listen(port, "127.0.0.1", () => server.close(() => done(true)));
-  });
 }

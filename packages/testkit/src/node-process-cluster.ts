@@ -1,23 +1,20 @@
 /**
- * A cluster of the example service in real processes: starts members on free ports with data in a temporary folder, kills, pauses and wipes
- * them, and waits for conditions with a deadline. It talks to them as a client does, and knows nothing of their insides.
+ * A cluster of the example service, which has its own flags and API, in child processes with their data in a temporary
+ * directory. It kills, pauses and wipes members, and observes them as a client does.
  */
-import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { messageOf } from "@quorate/base";
-import { endWithTest } from "./node-end-with-test.ts";
-import { freePort, request, waitUntil } from "./node-http-probe.ts";
+import { freePort } from "./node-free-port.ts";
+import { request, waitUntil } from "./node-http-probe.ts";
+import { type Exit, type Spawned, spawnNode } from "./node-spawn.ts";
 
 /** What `bin/raftexample` runs. */
 export const MEMBER_MAIN: string = join(import.meta.dirname, "../../../dist/raftexample.js");
 
-/** How long to wait for anything: a machine with much else to do may take a quarter of a minute to start three processes. */
+/** The deadline of every wait. A busy machine can take 15 seconds to start three processes. */
 const WITHIN_MS = 60_000;
-
-/** How a process ended. */
-export type Exit = { readonly code: number | null; readonly signal: NodeJS.Signals | null };
 
 /** The part of GET /status that tests look at. */
 export type MemberStatus = {
@@ -27,12 +24,10 @@ export type MemberStatus = {
   readonly term: number;
   readonly commit: number;
   readonly applied: number;
+  readonly wal: { readonly fsyncs: number; readonly entries: number };
   readonly members: Readonly<Record<string, string>>;
   readonly progress: Readonly<Record<string, { readonly match: number; readonly state: string }>>;
 };
-
-/** A process under test with all it wrote to its outputs. */
-export type Spawned = { readonly child: ChildProcess; readonly exited: Promise<Exit>; readonly output: () => string };
 
 export type ClusterOptions = {
   /** Peer URLs to make, of members that exist from the start and of those that join later. */
@@ -40,6 +35,8 @@ export type ClusterOptions = {
   /** Members of the new cluster: the first ones of the places. */
   readonly founders: number;
   readonly snapshotCount?: number;
+  /** Prefix of the temporary directory's path. */
+  readonly prefix?: string;
 };
 
 type Place = {
@@ -48,18 +45,6 @@ type Place = {
   readonly dataDir: string;
   process: Spawned | undefined;
 };
-
-/** Runs a Node program and collects what it prints. `logFile` is appended to. */
-export function spawnNode(args: readonly string[], logFile: string, cwd?: string): Spawned {
-  const log = openSync(logFile, "a");
-  const child = spawn(process.execPath, [...args], {
-    stdio: ["ignore", log, log],
-    ...(cwd === undefined ? {} : { cwd }),
-  });
-  endWithTest(child);
-  const exited = new Promise<Exit>((done) => child.once("exit", (code, signal) => done({ code, signal })));
-  return { child, exited, output: () => readFileSync(logFile, "utf8") };
-}
 
 export class ProcessCluster {
   readonly root: string;
@@ -73,7 +58,7 @@ export class ProcessCluster {
 
   /** Starts the founders and waits until all of them know a leader. */
   static async start(options: ClusterOptions): Promise<ProcessCluster> {
-    const cluster = new ProcessCluster(mkdtempSync(join(tmpdir(), "quorate-processes-")), options);
+    const cluster = new ProcessCluster(mkdtempSync(options.prefix ?? join(tmpdir(), "quorate-processes-")), options);
     for (let id = 1; id <= options.places; id++) {
       const dataDir = join(cluster.root, `member-${id}`);
       cluster.#places.push({ apiPort: await freePort(), peerPort: await freePort(), dataDir, process: undefined });

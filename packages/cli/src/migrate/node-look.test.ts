@@ -9,8 +9,8 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { LabCluster, LabMember, SERVER_MAIN } from "@quorate/harness";
-import { createCertificateAuthority, freePort, LiveEtcd, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
+import { LabCluster, LabMember, SERVER_MAIN, startEtcd } from "@quorate/harness";
+import { createCertificateAuthority, freePort, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
 
 const WITHIN_MS = 60_000;
 
@@ -48,7 +48,7 @@ const textOf = ({ findings }, about) => findings.find((finding) => finding.about
 
 describe("server/migrate", () => {
   it("looks at an etcd", { skip: skipWithoutEtcd() }, async (t) => {
-    const etcd = await LiveEtcd.start();
+    const etcd = await startEtcd();
     t.after(() => etcd.stop());
     const report = await soundReport(`127.0.0.1:${etcd.clientPort}`);
     assert.equal(report.members, "1 member. etcd: default");

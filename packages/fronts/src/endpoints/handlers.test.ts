@@ -4,6 +4,7 @@ import type { AddressInfo } from "node:net";
 import { describe, it } from "node:test";
 import { type Logger, silentLogger } from "@quorate/base";
 import { PeerAckTracker } from "@quorate/control";
+import { type LiveEtcd, startEtcd } from "@quorate/harness";
 import {
   createHandlerServer,
   type Handler,
@@ -19,7 +20,7 @@ import {
   encodeLeaseKeepAliveRequest,
 } from "@quorate/proto";
 import { Metrics } from "@quorate/telemetry";
-import { LiveEtcd, type Reply, request, skipWithoutEtcd } from "@quorate/testkit";
+import { type Reply, request, skipWithoutEtcd } from "@quorate/testkit";
 import { type AccessRules, clientHandlers, metricsHandlers, route } from "./client-handlers.ts";
 import type { HandledServer } from "./handled-server.ts";
 import { parseHashRequest, peerHandlers } from "./peer-handlers.ts";
@@ -535,7 +536,7 @@ describe("server/handlers beside a live etcd", () => {
   const methods = ["GET", "POST", "OPTIONS", "DELETE"];
 
   it("answers as etcd does, on all three ports", { skip: skipWithoutEtcd() }, async () => {
-    const etcd = await LiveEtcd.start();
+    const etcd = await startEtcd();
     const servers: Server[] = [];
     const listen = async (handler: Handler): Promise<number> => {
       const server = createHandlerServer(handler, false);

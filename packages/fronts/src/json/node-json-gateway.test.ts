@@ -9,16 +9,9 @@ import { createInterface } from "node:readline";
 import { describe, it, type TestContext } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { LabImage } from "@quorate/api/testing";
+import { startEtcd } from "@quorate/harness";
 import { newSha256 } from "@quorate/storage";
-import {
-  createCertificateAuthority,
-  endWithTest,
-  LiveEtcd,
-  type Reply,
-  request,
-  skipWithoutEtcd,
-  until,
-} from "@quorate/testkit";
+import { createCertificateAuthority, endWithTest, type Reply, request, skipWithoutEtcd, until } from "@quorate/testkit";
 import { HOST, HttpLab, type HttpLabOptions, MAX_REQUEST_BYTES, openHttpLab } from "../testing/node-http-lab.ts";
 import { JSON_PATHS } from "./json-paths.ts";
 
@@ -446,7 +439,7 @@ describe("server/node-json-gateway", () => {
   });
 
   it("answers as etcd does", { skip: skipWithoutEtcd() }, async (t) => {
-    const etcd = await LiveEtcd.start();
+    const etcd = await startEtcd();
     t.after(() => etcd.stop());
     const lab = await Lab.start(t);
     const key = base64("k");

@@ -11,9 +11,9 @@ import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { bytesFromLatin1 as ascii, EMPTY_BYTES } from "@quorate/base";
 import { Metadata } from "@quorate/grpc";
-import { get, LabClient, LabCluster, put, swap, watchPrefix } from "@quorate/harness";
+import { get, LabClient, LabCluster, put, startEtcd, swap, watchPrefix } from "@quorate/harness";
 import * as proto from "@quorate/proto";
-import { LiveEtcd, skipWithoutEtcd } from "@quorate/testkit";
+import { skipWithoutEtcd } from "@quorate/testkit";
 import { NodeSignedTokens } from "./node-signed-tokens.ts";
 
 const { AuthService, ClusterService, ElectionService, KVService, LeaseService, LockService } = proto;
@@ -110,8 +110,8 @@ describe("server/auth/jwt, beside an etcd", { skip: skipWithoutEtcd() }, () => {
     writeFileSync(join(root, method), key);
     return ["--bcrypt-cost=4", `--auth-token=jwt,sign-method=${method},priv-key=${join(root, method)}`];
   };
-  const startEtcd = async (t, flags) => {
-    const etcd = await LiveEtcd.start([...flags, "--heartbeat-interval=10", "--election-timeout=100"]);
+  const etcdClient = async (t, flags) => {
+    const etcd = await startEtcd([...flags, "--heartbeat-interval=10", "--election-timeout=100"]);
     const client = new LabClient(etcd.clientPort);
     t.after(() => client.close());
     t.after(() => etcd.stop());
@@ -122,7 +122,7 @@ describe("server/auth/jwt, beside an etcd", { skip: skipWithoutEtcd() }, () => {
     const flags = flagsFor("RS256", RSA_1024);
     const cluster = await LabCluster.start({ mode: "spawned", size: 1, flags });
     t.after(() => cluster.stop());
-    const clients = [cluster.members[0].client, await startEtcd(t, flags)];
+    const clients = [cluster.members[0].client, await etcdClient(t, flags)];
     const tokens = await Promise.all(clients.map(setUp));
     const [ours, theirs] = await Promise.all(
       clients.map(async (client, i) => {
@@ -143,7 +143,7 @@ describe("server/auth/jwt, beside an etcd", { skip: skipWithoutEtcd() }, () => {
 
   for (const [signMethod, privateKey] of Object.entries(KEYS)) {
     it(`exchanges tokens of ${signMethod}`, async (t) => {
-      const etcd = await startEtcd(t, flagsFor(signMethod, privateKey));
+      const etcd = await etcdClient(t, flagsFor(signMethod, privateKey));
       const { alice } = await setUp(etcd);
       const tokens = new NodeSignedTokens({ kind: "jwt", signMethod, privateKey, ttlMs: 600_000 });
       const caller = await new Promise((done) => tokens.verify(alice, done));

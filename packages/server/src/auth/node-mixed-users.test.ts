@@ -9,9 +9,9 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii } from "@quorate/base";
 import { Metadata } from "@quorate/grpc";
-import { LabClient, LabMember, put } from "@quorate/harness";
+import { LabClient, LabMember, put, startEtcd } from "@quorate/harness";
 import * as proto from "@quorate/proto";
-import { freePort, LiveEtcd, skipWithoutEtcd } from "@quorate/testkit";
+import { freePort, skipWithoutEtcd } from "@quorate/testkit";
 
 const { AuthService, KVService, MaintenanceService } = proto;
 const DENIED = "etcdserver: permission denied";
@@ -24,7 +24,7 @@ describe("server/auth, in one cluster with an etcd", { skip: skipWithoutEtcd() }
     const theirs = `http://127.0.0.1:${await freePort()}`;
     const cluster = `--initial-cluster=ours=${ours.peerUrl},theirs=${theirs}`;
     // Neither serves without the other.
-    const starting = LiveEtcd.start([
+    const starting = startEtcd([
       "--name=theirs",
       `--listen-peer-urls=${theirs}`,
       `--initial-advertise-peer-urls=${theirs}`,

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { textsOf } from "@quorate/flags";
-import { LabClient, LabCluster, put } from "@quorate/harness";
+import { LabClient, LabCluster, put, startEtcd } from "@quorate/harness";
 import {
   AuthService,
   KVService,
@@ -13,7 +13,7 @@ import {
   newAuthUserGrantRoleRequest,
 } from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
-import { createCertificateAuthority, freePort, LiveEtcd, skipWithoutEtcd } from "@quorate/testkit";
+import { createCertificateAuthority, freePort, skipWithoutEtcd } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
 
@@ -67,7 +67,7 @@ describe("server/discovery/node-found-members", () => {
   it("finds the members that register with one token, and refuses one more", () => findsEachOther(port));
 
   it("finds them through an etcd", { skip: skipWithoutEtcd() }, async () => {
-    const etcd = await LiveEtcd.start();
+    const etcd = await startEtcd();
     try {
       await findsEachOther(etcd.clientPort);
     } finally {

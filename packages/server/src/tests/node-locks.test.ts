@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { type Answered, get, LabClient, LabCluster } from "@quorate/harness";
+import { type Answered, get, LabClient, LabCluster, startEtcd } from "@quorate/harness";
 import {
   decodeUtf8,
   ElectionService,
@@ -12,7 +12,7 @@ import {
   LockService,
   type ResponseHeader,
 } from "@quorate/proto";
-import { LiveEtcd, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
+import { skipWithoutEtcd, waitUntil } from "@quorate/testkit";
 
 const WITHIN_MS = 60_000;
 const LONG_SECONDS = 600;
@@ -79,10 +79,7 @@ describe("server/node-locks, beside etcd", { skip: skipWithoutEtcd() }, () => {
     { what: "refuses what does not fit the quota as etcd does", flags: ["--quota-backend-bytes=1"], ask: refusedLines },
   ]) {
     it(what, async () => {
-      const [etcd, ours] = await Promise.all([
-        LiveEtcd.start(flags),
-        LabCluster.start({ mode: "inside", size: 1, flags }),
-      ]);
+      const [etcd, ours] = await Promise.all([startEtcd(flags), LabCluster.start({ mode: "inside", size: 1, flags })]);
       const client = new LabClient(etcd.clientPort);
       try {
         const expected = await ask(client);

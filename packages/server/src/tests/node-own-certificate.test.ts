@@ -8,11 +8,11 @@ import { after, before, describe, it } from "node:test";
 import { connect } from "node:tls";
 import type { OwnCertificate } from "@quorate/flags";
 import { GrpcClient } from "@quorate/grpc";
-import { get, LabClient, LabMember, put } from "@quorate/harness";
+import { get, LabClient, LabMember, put, startEtcd } from "@quorate/harness";
 import { ownCertificate } from "@quorate/http";
 import { ClusterService, KVService, newMemberListRequest } from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
-import { freePort, LiveEtcd, skipWithoutEtcd } from "@quorate/testkit";
+import { freePort, skipWithoutEtcd } from "@quorate/testkit";
 import { selfSignedPair } from "@quorate/tls";
 
 const HOST = "127.0.0.1";
@@ -123,7 +123,7 @@ describe("server/node-own-certificate", () => {
     const theirs = `https://${HOST}:${await freePort()}`;
     const cluster = `--initial-cluster=ours=https://${HOST}:${ours.place.peerPort},theirs=${theirs}`;
     // Neither serves without the other.
-    const starting = LiveEtcd.start([
+    const starting = startEtcd([
       "--name=theirs",
       "--peer-auto-tls",
       `--listen-peer-urls=${theirs}`,

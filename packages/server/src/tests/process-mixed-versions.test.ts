@@ -3,36 +3,18 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii } from "@quorate/base";
-import { get, LabCluster, put, swap } from "@quorate/harness";
+import { ETCD_RELEASES, get, LabCluster, put, swap } from "@quorate/harness";
 import * as proto from "@quorate/proto";
-import { etcdBinary, request, skipWithoutEtcd } from "@quorate/testkit";
+import { request } from "@quorate/testkit";
 
 const { AuthService, ClusterService, KVService, LeaseService, MaintenanceService } = proto;
 
-const { QUORATE_ETCD_36, QUORATE_ETCD_37 } = process.env;
-const missing = (name, version) => `no etcd ${version} here: set ${name} to its binary`;
-const VERSIONS = [
-  { minor: "3.5", claim: "3.5.30", binary: etcdBinary(), skip: skipWithoutEtcd() },
-  {
-    minor: "3.6",
-    claim: "3.6.14",
-    binary: QUORATE_ETCD_36,
-    skip: QUORATE_ETCD_36 === undefined && missing("QUORATE_ETCD_36", "3.6"),
-  },
-  {
-    minor: "3.7",
-    claim: "3.7.1",
-    binary: QUORATE_ETCD_37,
-    skip: QUORATE_ETCD_37 === undefined && missing("QUORATE_ETCD_37", "3.7"),
-  },
-];
-
 describe("server/process-mixed-versions", () => {
-  for (const { minor, claim, binary, skip } of VERSIONS) {
+  for (const { minor, claim, program, skip } of ETCD_RELEASES) {
     it(`is a full member beside those of etcd ${minor}`, { skip }, async (t) => {
       // Members of etcd take nobody in before they have known each other for five seconds, unless they are told.
       const flags = ["--strict-reconfig-check=false"];
-      const cluster = await LabCluster.start({ mode: "spawned", size: 3, flags, program: [binary] });
+      const cluster = await LabCluster.start({ mode: "spawned", size: 3, flags, program });
       t.after(() => cluster.stop());
       const theirs = cluster.members.slice();
       const [first, second] = theirs;

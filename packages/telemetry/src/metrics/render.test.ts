@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { StatusCode } from "@quorate/grpc";
-import { LiveEtcd, request, skipWithoutEtcd } from "@quorate/testkit";
+import { startEtcd } from "@quorate/harness";
+import { request, skipWithoutEtcd } from "@quorate/testkit";
 import { EXPOSITION_CONTENT_TYPE } from "./exposition.ts";
 import { Metrics, Operation } from "./metrics.ts";
 import { renderMetrics } from "./render.ts";
@@ -188,7 +189,7 @@ describe("server/metrics", () => {
   });
 
   it("has what a live etcd has: families, types, labels and buckets", { skip: skipWithoutEtcd() }, async () => {
-    const etcd = await LiveEtcd.start(["--metrics=extensive"]);
+    const etcd = await startEtcd(["--metrics=extensive"]);
     try {
       await request(etcd.clientPort, "GET", "/readyz");
       const reply = await request(etcd.clientPort, "GET", "/metrics");
