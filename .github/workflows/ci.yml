@@ -1,4 +1,4 @@
-# The README's own command, where people sit: it installs, builds and tests. A fresh clone needs nothing else.
+# Runs the README's commands on every push. On Linux it also compares Quorate with etcd. Long suites: nightly.yml.
 name: ci
 on:
   push:
@@ -31,6 +31,8 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
+      - if: runner.os == 'Linux'
+        uses: ./.github/actions/install-etcd
       - run: npm install
       - run: npm test
 

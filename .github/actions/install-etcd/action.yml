@@ -1,0 +1,17 @@
+name: Install etcd
+description: Installs the etcd releases that the tests compare Quorate with. Without them those tests are skipped.
+runs:
+  using: composite
+  steps:
+    - shell: bash
+      run: |
+        for pair in QUORATE_ETCD=3.5.30 QUORATE_ETCD_36=3.6.14 QUORATE_ETCD_37=3.7.1; do
+          variable=${pair%=*} version=v${pair#*=}
+          mkdir -p "$RUNNER_TEMP/$variable"
+          curl -fsSL "https://github.com/etcd-io/etcd/releases/download/$version/etcd-$version-linux-amd64.tar.gz" |
+            tar -xz --strip-components=1 -C "$RUNNER_TEMP/$variable"
+          echo "$variable=$RUNNER_TEMP/$variable/etcd" >> "$GITHUB_ENV"
+        done
+        # The conformance suites and the manual's commands use etcdctl and etcdutl of 3.5.
+        echo "QUORATE_ETCD_DIR=$RUNNER_TEMP/QUORATE_ETCD" >> "$GITHUB_ENV"
+        echo "$RUNNER_TEMP/QUORATE_ETCD" >> "$GITHUB_PATH"

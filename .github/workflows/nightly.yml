@@ -1,0 +1,39 @@
+# The suites that take too long for every push. Each prints the seed that repeats a failure.
+name: nightly
+on:
+  schedule:
+    - cron: "23 2 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+
+jobs:
+  suite:
+    name: ${{ matrix.script }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        script:
+          - test:clients -- --slow
+          - test:mixed
+          - test:install
+          - sim -- --seeds 2000
+          - sim:mutants
+          - damage
+          - fuzz
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          cache: npm
+      - if: startsWith(matrix.script, 'test:clients')
+        uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache-dependency-path: conformance/clientv3/go.sum
+      - uses: ./.github/actions/install-etcd
+      - run: npm ci
+      - run: npm run ${{ matrix.script }}
