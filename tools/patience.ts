@@ -1,17 +1,17 @@
 /**
- * How long a test file may take before it counts as hung. Where more processes want to run than there are processors, each gets its part, and so much
- * of the time counts: a machine with other work to do must not end a test.
+ * The timeout of a test file. If more processes are runnable than there are processors, time counts only in
+ * proportion, so that a busy machine does not fail a test.
  */
 import { availableParallelism, loadavg } from "node:os";
 
 const LOOK_MS = 1_000;
 
-/** Processes that want to run, for each processor; 1 where some are free, and on systems that do not count them. */
+/** Runnable processes per processor; 1 if some are idle, and on systems without a load average. */
 function crowding(): number {
   return Math.max(1, (loadavg()[0] ?? 0) / availableParallelism());
 }
 
-/** The machine: how crowded it is, and its clock, which calls `look` every second until it is told to stop. */
+/** The machine's load, and its clock. `everySecond` returns a function that stops the calls. */
 export type Machine = { readonly crowding: () => number; readonly everySecond: (look: () => void) => () => void };
 
 const THIS_MACHINE: Machine = {
@@ -36,7 +36,7 @@ export class Patience {
     });
   }
 
-  /** Aborts when it is over. */
+  /** Aborts when the time is up. */
   get signal(): AbortSignal {
     return this.#end.signal;
   }

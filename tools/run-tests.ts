@@ -1,20 +1,21 @@
 /**
- * `npm test`: runs every compiled test. Tests of pure code share a few processes, because starting one costs more than they do;
- * tests that touch files, sockets and processes get a process a file. Prints a line a suite, every skip, every failure in full,
- * and closes with the totals.
+ * `npm test`: runs every compiled test. Tests of pure code share a few processes, because starting one costs more than
+ * they do; each file of tests that use files, sockets or processes gets its own. Prints a line for each suite, the
+ * slowest files, every skip, every failure in full, and the totals.
  *
  *     npm test                     all
+ *     npm run test:unit            the tests of the product's pure code; takes the same arguments
  *     npm test -- raft wal         files whose path contains one of the words
  *     npm test -- --name=restart   tests whose name matches the pattern
- *     npm test -- --seed=7         sets SEED for every test that draws
- *     npm test -- --fuzz=100000    sets FUZZ_CASES: fuzz tests try so many inputs each, and measure time
- *     npm test -- --rewrite        sets REWRITE=1: data-driven files take what was printed
+ *     npm test -- --seed=7         sets SEED for every randomized test
+ *     npm test -- --fuzz=100000    sets FUZZ_CASES: fuzz tests try that many inputs each, and measure time
+ *     npm test -- --rewrite        sets REWRITE=1: data-driven files are rewritten with the actual output
  */
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { join, sep } from "node:path";
+import { join, relative, sep } from "node:path";
 import { run } from "node:test";
-import { pathToFileURL } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { Patience } from "./patience.ts";
 import { toSourceLines } from "./source-lines.ts";
@@ -23,12 +24,14 @@ import { TestReport } from "./test-report.ts";
 const ROOT = join(import.meta.dirname, "../..");
 /** A test file may take this long before it counts as hung, on a machine without other work. */
 const FILE_TIMEOUT_MS = 180_000;
-/** Processes that the tests of pure code share: so many that each has time to spare on a slow machine. */
+/** Processes that the tests of pure code share: enough for each to finish well within that time on a slow machine. */
 const SHARED_PROCESSES = 12;
-/** Of test files at a time on two cores: those that start processes wait half of their time, for elections mostly. */
+/** Files that run at once on two cores. Those that start processes wait half of the time, mostly for elections. */
 const CONCURRENCY = 3;
-/** Tests that touch files, sockets and processes bear it in their name, as the code does. */
+/** Tests that use files, sockets or processes say so in their name, as the code does. */
 const TOUCHES_NODE = /\/(node-|process-)[^/]*$|-main\.test\.js$/;
+/** All packages except those for development, whose tests run whole simulated or real clusters. */
+const IN_PRODUCT = /^\/packages\/(?!(sim|testkit|harness)\/)/;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -37,25 +40,29 @@ const { values, positionals } = parseArgs({
     seed: { type: "string" },
     fuzz: { type: "string" },
     rewrite: { type: "boolean" },
+    unit: { type: "boolean" },
   },
 });
 if (values.seed !== undefined) process.env["SEED"] = values.seed;
 if (values.fuzz !== undefined) process.env["FUZZ_CASES"] = values.fuzz;
 if (values.rewrite === true) process.env["REWRITE"] = "1";
 
-const wanted = compiledTests().filter(
-  (path) => positionals.length === 0 || positionals.some((word) => path.slice(ROOT.length).includes(word)),
-);
+const wanted = compiledTests().filter((path) => isWanted(path.slice(ROOT.length)));
 const pure = wanted.filter((path) => !TOUCHES_NODE.test(path));
 /** Below `dist`, where a .js file is a module. */
 const sharedFolder = mkdtempSync(join(import.meta.dirname, "shared-"));
 const files = [...shareProcesses(pure), ...wanted.filter((path) => !pure.includes(path))];
 
-const report = new TestReport((line) => process.stdout.write(`${toSourceLines(line)}\n`));
+const report = new TestReport(sourceName, (line) => process.stdout.write(`${toSourceLines(line)}\n`));
 const waiting = files.values();
 await Promise.all(Array.from({ length: CONCURRENCY }, runWaiting));
 rmSync(sharedFolder, { recursive: true });
 process.exitCode = report.finish() ? 0 : 1;
+
+function isWanted(path: string): boolean {
+  if (values.unit === true && (TOUCHES_NODE.test(path) || !IN_PRODUCT.test(path))) return false;
+  return positionals.length === 0 || positionals.some((word) => path.includes(word));
+}
 
 async function runWaiting(): Promise<void> {
   for (const file of waiting) await runFile(file);
@@ -77,7 +84,7 @@ async function runFile(file: string): Promise<void> {
   patience.stop();
 }
 
-/** Writes the files that import the tests which share a process, dealt out in turn, and gives their paths. */
+/** Writes the files that import the tests which share a process, distributed round-robin, and returns their paths. */
 function shareProcesses(tests: readonly string[]): string[] {
   const shares = Array.from({ length: SHARED_PROCESSES }, (_, share) =>
     tests.filter((_, i) => i % SHARED_PROCESSES === share),
@@ -103,10 +110,16 @@ function compiledTests(): string[] {
   return found.sort((a, b) => weightOf(b) - weightOf(a) || (a < b ? -1 : 1));
 }
 
-/** The heavier go first, so that none runs on alone at the end. */
+/** Slow files go first, so that none is left running alone at the end. */
 function weightOf(path: string): number {
   if (path.includes("/process-") || path.includes("/node-sim-")) return 2;
   return TOUCHES_NODE.test(path) ? 1 : 0;
+}
+
+/** The source of a test event's file, which some versions of Node report as a URL. */
+function sourceName(file: string): string {
+  const path = file.startsWith("file:") ? fileURLToPath(file) : file;
+  return sourceOf(`/${relative(ROOT, path).replaceAll(sep, "/")}`).slice(1);
 }
 
 /** Compiled tests outlive their source; those do not run. */

@@ -1,7 +1,7 @@
-/** Turns the events of node's test runner into what a person reads: a line a suite, skips, failures in full, totals. */
+/** Turns the events of Node's test runner into a report: a line per suite, the slowest files, skips, failures, totals. */
 import { inspect } from "node:util";
 
-/** What a test event tells; the part of node's event type that is used here. */
+/** The part of Node's event type that is used here. */
 export type TestEvent = {
   readonly name: string;
   readonly nesting: number;
@@ -16,22 +16,29 @@ export type TestEvent = {
 
 type Counts = { passed: number; failed: number; skipped: number };
 
+const SLOWEST_FILES = 10;
+
 export class TestReport {
+  readonly #nameOf: (file: string) => string;
   readonly #print: (line: string) => void;
   readonly #total: Counts = { passed: 0, failed: 0, skipped: 0 };
   readonly #failures: string[] = [];
   readonly #skips: string[] = [];
-  /** Counts of the suites that are still open, by test file: the events of several files come mixed. */
+  /** Counts of the suites that are still open, by test file: the events of several files are interleaved. */
   readonly #open = new Map<string, Counts>();
+  /** Milliseconds by test file: the sum of its outermost suites, because several files may share a process. */
+  readonly #durations = new Map<string, number>();
 
-  constructor(print: (line: string) => void) {
+  constructor(nameOf: (file: string) => string, print: (line: string) => void) {
+    this.#nameOf = nameOf;
     this.#print = print;
   }
 
   passed(event: TestEvent): void {
     if (isFile(event)) return;
-    if (event.details.type === "suite") return this.#closeSuite(event);
     const skipped = event.skip !== undefined && event.skip !== false;
+    // The tests of a skipped suite send no events, so the suite counts as one.
+    if (event.details.type === "suite" && !skipped) return this.#closeSuite(event);
     this.#count(event, skipped ? "skipped" : "passed");
     if (skipped) this.#skips.push(`skipped: ${event.name}${typeof event.skip === "string" ? ` (${event.skip})` : ""}`);
     if (event.nesting === 0) this.#closeSuite(event);
@@ -39,7 +46,7 @@ export class TestReport {
 
   failed(event: TestEvent): void {
     const { error, type } = event.details;
-    // A suite or file fails because a test in it did, which was told already, unless it broke on its own.
+    // A suite or file that only fails because of its tests is not reported again.
     const own = error?.failureType !== "subtestsFailed";
     if (own) {
       this.#count(event, "failed");
@@ -50,19 +57,27 @@ export class TestReport {
     if (type === "suite" || event.nesting === 0) this.#closeSuite(event);
   }
 
-  /** Output of a test: seeds, and whatever a broken one says. */
+  /** Output of a test: seeds, and whatever a broken test prints. */
   printed(text: string): void {
     for (const line of text.trimEnd().split("\n")) this.#print(`      ${line}`);
   }
 
-  /** Prints what remains; true when all passed and there was something to pass. */
+  /** Prints the summary. Returns true if at least one test passed and none failed. */
   finish(): boolean {
     const { passed, failed, skipped } = this.#total;
+    this.#printSlowest();
     for (const line of this.#skips) this.#print(line);
     for (const text of this.#failures) this.#print(`\n${text}`);
     if (passed + failed === 0) this.#print("no test matches");
     this.#print(`\n${passed} passed, ${failed} failed, ${skipped} skipped`);
     return failed === 0 && passed > 0;
+  }
+
+  #printSlowest(): void {
+    if (this.#durations.size <= SLOWEST_FILES) return;
+    const slowest = [...this.#durations].sort(([, a], [, b]) => b - a).slice(0, SLOWEST_FILES);
+    this.#print("\nslowest files:");
+    for (const [file, ms] of slowest) this.#print(`${(ms / 1_000).toFixed(1).padStart(6)} s  ${this.#nameOf(file)}`);
   }
 
   #count(event: TestEvent, what: keyof Counts): void {
@@ -80,6 +95,7 @@ export class TestReport {
     const counts = this.#open.get(key);
     if (counts === undefined) return;
     this.#open.delete(key);
+    this.#durations.set(key, (this.#durations.get(key) ?? 0) + event.details.duration_ms);
     const { passed, failed, skipped } = counts;
     const more = `${failed > 0 ? `, ${failed} failed` : ""}${skipped > 0 ? `, ${skipped} skipped` : ""}`;
     const time = `${Math.round(event.details.duration_ms)} ms`;
@@ -92,7 +108,7 @@ function isFile(event: TestEvent): boolean {
   return event.nesting === 0 && event.name.endsWith(".js");
 }
 
-/** The error and what caused it, down to the first one: a seed is told around the failure that it leads to. */
+/** The error and all its causes: the error that names a seed wraps the actual failure. */
 function describeCause(error: unknown): string {
   if (!(error instanceof Error)) return inspect(error);
   const text = typeof error.stack === "string" ? error.stack : inspect(error);

@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { type TestEvent, TestReport } from "./test-report.ts";
+
+function reportOf(events: readonly TestEvent[]): string[] {
+  const lines: string[] = [];
+  const report = new TestReport(String, (line) => lines.push(line.trim()));
+  for (const event of events) report.passed(event);
+  report.finish();
+  return lines;
+}
+
+describe("tools/test-report", () => {
+  it("names the ten slowest files, adding up the tests of each", () => {
+    const test = (file: string, ms: number): TestEvent => ({
+      name: "t",
+      nesting: 0,
+      file,
+      details: { duration_ms: ms },
+    });
+    const lines = reportOf([...Array.from({ length: 12 }, (_, i) => test(`f${i}`, i * 1_000)), test("f1", 20_000)]);
+    const others = [11, 10, 9, 8, 7, 6, 5, 4, 3].map((i) => `${i}.0 s  f${i}`);
+    assert.deepEqual(lines.slice(lines.indexOf("slowest files:") + 1, -1), ["21.0 s  f1", ...others]);
+  });
+
+  it("reports a skipped suite with its reason", () => {
+    const lines = reportOf([
+      { name: "s", nesting: 0, skip: "needs Linux", details: { duration_ms: 0, type: "suite" } },
+    ]);
+    assert.ok(lines.includes("skipped: s (needs Linux)"));
+    assert.equal(lines.at(-1), "0 passed, 0 failed, 1 skipped");
+  });
+});
