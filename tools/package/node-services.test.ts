@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
+import { skipWithoutLinux } from "@quorate/testkit";
 import { parse } from "yaml";
 import { commandsOf, stagesOf } from "./dockerfile.ts";
 
@@ -17,7 +18,7 @@ const scriptsIn = (text: string): string[] =>
   [...text.matchAll(/\bnpm (?:run (?:-s )?)?(test|start|[a-z]+:[a-z]+|check|build)\b/g)].map(([, name]) => name ?? "");
 const { scripts } = JSON.parse(read("package.json")) as { scripts: Record<string, string> };
 
-const noVerify = spawnSync("systemd-analyze", ["--version"]).status === 0 ? false : "there is no systemd-analyze";
+const noVerify = skipWithoutLinux("systemd", ["systemd-analyze", "--version"]);
 
 describe("tools/package/node-services", () => {
   const folder = mkdtempSync(join(tmpdir(), "quorate-services-"));

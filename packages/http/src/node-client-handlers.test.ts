@@ -239,15 +239,23 @@ describe("server/node-client-handlers", () => {
     assert.equal(JSON.parse(body).isSecure, true);
   });
 
-  it("survives a handler that answers after its client has gone", async (t) => {
-    let answer: (() => void) | undefined;
-    const port = await serve(t, (_request, respond) => (answer = () => respond(textLine(200, "late"))));
+  it("drops a response whose client has disconnected, and serves the next request", async (t) => {
+    let respondLate: (() => void) | undefined;
+    const handler: Handler = ({ path }, respond) => {
+      if (path === "/late") respondLate = () => respond(textLine(200, "late"));
+      else respond(textLine(200, "next"));
+    };
+    const server = createHandlerServer(handler, false);
+    const disconnected = new Promise((resolve) => server.once("connection", (peer) => peer.once("close", resolve)));
+    const port = await listen(t, server);
     const socket = connect(port, HOST);
-    socket.write("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
-    await until(() => answer !== undefined, "the handler is asked");
+    socket.write("GET /late HTTP/1.1\r\nHost: a\r\n\r\n");
+    await until(() => respondLate !== undefined, "the handler is called");
     socket.destroy();
-    await once(socket, "close");
-    answer?.();
-    answer?.();
+    await disconnected;
+    respondLate?.();
+    respondLate?.();
+    const { status, body } = await request(port, "GET", "/next");
+    assert.deepEqual([status, body], [200, "next\n"]);
   });
 });

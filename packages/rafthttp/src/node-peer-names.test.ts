@@ -74,11 +74,12 @@ describe("rafthttp/node-peer-names", () => {
     });
 
   it("closes such a connection also where nothing is asked on it", async () => {
-    const { port } = await start();
+    const { port, refused } = await start();
     const { cert, key } = authority.issue("peer", { hosts: [], ipv4: ["10.1.2.3"] });
     const socket = tls.connect({ host: "127.0.0.1", port, cert, key, ca: authority.ca });
     socket.on("error", () => {});
     await once(socket, "close");
+    assert.match(refused.join(), /does not match any of the addresses/);
   });
 
   it("serves anybody of the same authority where that is asked for", async () => {

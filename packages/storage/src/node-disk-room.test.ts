@@ -33,7 +33,7 @@ describe("storage/node-disk-room", () => {
       execFileSync("mount", ["-t", "tmpfs", "-o", "size=8m", "tmpfs", disk], { stdio: "ignore" });
     } catch {
       rmSync(disk, { recursive: true });
-      t.skip("needs the right to mount a small file system");
+      t.skip("needs Linux with the right to mount a tmpfs");
       return;
     }
     try {

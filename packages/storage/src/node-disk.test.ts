@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { hasCode, silentLogger } from "@quorate/base";
-import { sampleEntries, sampleSnapshot, sampleState } from "@quorate/testkit";
+import { sampleEntries, sampleSnapshot, sampleState, skipWithoutLinux } from "@quorate/testkit";
 import { dataDir } from "./data-dir.ts";
 import { MemberStorage } from "./member-storage.ts";
 import { createNodeDisk } from "./node-disk.ts";
@@ -71,7 +71,7 @@ describe("storage/node-disk", () => {
     );
   });
 
-  it("fails a write and a sync that the system refuses", () => {
+  it("fails a write and a sync that the system refuses", { skip: skipWithoutLinux("/dev/full") }, () => {
     symlinkSync("/dev/full", join(root, "full"));
     const full = disk.open(join(root, "full"), "readwrite");
     assert.throws(

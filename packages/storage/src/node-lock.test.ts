@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type ChildProcess, type ChildProcessByStdio, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, type ChildProcessByStdio, spawn } from "node:child_process";
 import { once } from "node:events";
 import {
   closeSync,
@@ -18,6 +18,7 @@ import type { Readable } from "node:stream";
 import { after, describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { hasCode } from "@quorate/base";
+import { skipWithoutLinux } from "@quorate/testkit";
 import { lockByAddon, lockByCommand } from "./node-file-lock.ts";
 import { lockDataDir } from "./node-lock.ts";
 
@@ -61,11 +62,6 @@ function moduleOf(name: string): string {
 
 /** What starts a process in a network of its own, as a container has. */
 const ELSEWHERE = ["unshare", "--net"];
-
-function skipUnless(command: readonly string[], why: string): { readonly skip: string | false } {
-  const [name = "", ...args] = command;
-  return { skip: spawnSync(name, args).status === 0 ? false : why };
-}
 
 describe("storage/node-lock", () => {
   after(() => rmSync(base, { recursive: true }));
@@ -131,8 +127,8 @@ describe("storage/node-lock", () => {
     assert.deepEqual(readdirSync(root), []);
   });
 
-  const noNetworks = skipUnless([...ELSEWHERE, "true"], "no network namespace can be made here");
-  const noCommand = skipUnless(["flock", "--version"], "there is no flock");
+  const noNetworks = { skip: skipWithoutLinux("network namespaces", [...ELSEWHERE, "true"]) };
+  const noCommand = { skip: skipWithoutLinux("flock", ["flock", "--version"]) };
   const ways: [string, Ways][] = [
     ["by the addon", "addon"],
     ["by the command, where there is no addon", "command"],

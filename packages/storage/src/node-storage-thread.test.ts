@@ -17,7 +17,7 @@ import { after, describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { hasCode, type Logger, silentLogger } from "@quorate/base";
 import { newEntry } from "@quorate/proto";
-import { entryIds, sampleEntries, sampleSnapshot, sampleState } from "@quorate/testkit";
+import { entryIds, sampleEntries, sampleSnapshot, sampleState, skipWithoutLinux } from "@quorate/testkit";
 import { dataDir } from "./data-dir.ts";
 import type { DurableStorage } from "./durable-storage.ts";
 import { startStorageThread } from "./node-storage-thread.ts";
@@ -48,7 +48,7 @@ function linkOf(fd: number): string | undefined {
   }
 }
 
-const LINUX_ONLY = { skip: process.platform === "linux" ? false : "needs /proc and /dev/null as Linux has them" };
+const LINUX_ONLY = { skip: skipWithoutLinux("/proc") };
 
 describe("storage/node-storage-thread", () => {
   const base = mkdtempSync(join(tmpdir(), "quorate-thread-"));

@@ -26,13 +26,13 @@ export { repeated } from "./mutations.ts";
 export { type Certificate, type CertificateAuthority, createCertificateAuthority } from "./node-certificates.ts";
 export { type CorpusResult, corpusFolder, replayCorpus } from "./node-corpus.ts";
 export { DnsServer } from "./node-dns-server.ts";
-export { endWithTest, type Exit, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";
-export { canListen, freePort } from "./node-free-port.ts";
 export { etcdBinary, findOrBuildEtcd, skipWithoutEtcd } from "./node-etcd-lines.ts";
 export { fixturesFolder, readFixture, skipWithoutFixtures } from "./node-fixtures.ts";
+export { canListen, freePort } from "./node-free-port.ts";
 export { fuzz } from "./node-fuzz.ts";
 export { GivenTime } from "./node-given-time.ts";
 export { type Reply, request, waitUntil } from "./node-http-probe.ts";
+export { skipWithoutLinux } from "./node-linux.ts";
 export {
   LAB_CLUSTER_ID,
   LAB_LIMITS,
@@ -53,6 +53,7 @@ export {
   ProcessCluster,
 } from "./node-process-cluster.ts";
 export { releasedVersions, skipWithoutReleased, unpackReleased } from "./node-released.ts";
+export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";
 export { collectWarnings, until } from "./node-wait.ts";
 export { WriteLoad } from "./node-write-load.ts";
 export { RaftCluster, runSchedule, type ScheduleReport } from "./raft-cluster.ts";

@@ -1,13 +1,13 @@
 /** What systemd hears of a member, with the command that it comes with, and a socket as it has one. */
 import assert from "node:assert/strict";
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { LabMember } from "@quorate/harness";
 import { createLogger, tellSystemd } from "@quorate/telemetry";
-import { freePort, until } from "@quorate/testkit";
+import { freePort, skipWithoutLinux, until } from "@quorate/testkit";
 
 /** Node has no such sockets. What comes is told line by line; descriptors that come along are closed, which is what senders wait for. */
 const LISTENER = `
@@ -18,8 +18,7 @@ print("bound", flush=True)
 while True: print(s.recv(4096).decode(), flush=True)
 `;
 
-const missing = ["python3", "systemd-notify"].filter((command) => spawnSync(command, ["--version"]).status !== 0);
-const skip = missing.length === 0 ? false : `there is no ${missing.join(", and no ")}`;
+const skip = skipWithoutLinux("systemd-notify and python3", ["sh", "-c", "systemd-notify --version && python3 -V"]);
 
 describe("cli/node-systemd", () => {
   let root: string;

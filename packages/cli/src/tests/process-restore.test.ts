@@ -160,6 +160,8 @@ describe("server/restore", () => {
     await restore(backup, ...flags, wal);
     await serve(t, member, [wal]);
     await holdsBackup(member);
+    assert.ok(readdirSync(join(cluster.root, "logs/apart")).some((name) => name.endsWith(".wal")));
+    assert.equal(existsSync(join(member.place.dataDir, "member/wal")), false);
   });
 
   it("keeps the version of the backup, so that the old flags start it", async (t) => {

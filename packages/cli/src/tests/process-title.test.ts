@@ -4,11 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { LabMember } from "@quorate/harness";
-import { freePort } from "@quorate/testkit";
+import { freePort, skipWithoutLinux } from "@quorate/testkit";
 
 const BIN = join(import.meta.dirname, "../../../../bin");
 
-describe("cli/process-title", { skip: process.platform === "linux" ? false : "needs Linux" }, () => {
+describe("cli/process-title", { skip: skipWithoutLinux("/proc") }, () => {
   for (const program of ["quorate", "installed.js"]) {
     it(`shows as etcd, with its arguments, if bin/${program} is linked so`, async (t) => {
       const root = mkdtempSync(join(tmpdir(), "quorate-name-"));

@@ -99,5 +99,7 @@ describe("server/auth/access", () => {
     await cluster.boot(leader);
     await cluster.leader();
     await leader.client.ok(KVService.put, put("k", "v"));
+    const { members } = await leader.client.ok(ClusterService.memberList, { linearizable: true });
+    assert.deepEqual(members.map(({ isLearner }) => isLearner).sort(), [false, true]);
   });
 });

@@ -67,7 +67,8 @@ describe("server/config, what starts etcd 3.7", () => {
     it(`${who} serves with all of these flags`, { skip: skipped }, async (t) => {
       const cluster = await LabCluster.start({ ...options, size: 1, flags });
       t.after(() => cluster.stop());
-      await cluster.members[0]!.client.ok(KVService.put, put("a", "1"));
+      const { header } = await cluster.members[0]!.client.ok(KVService.put, put("a", "1"));
+      assert.equal(header?.revision, 2);
     });
   }
 

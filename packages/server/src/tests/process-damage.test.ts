@@ -1,19 +1,23 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { chmodSync, chownSync } from "node:fs";
 import { describe, it } from "node:test";
 import { get, isFailure, LabCluster, LabMember, pairs, put, runCampaign, SERVER_MAIN } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
-import { drawSeed, rerun } from "@quorate/testkit";
+import { drawSeed, rerun, skipWithoutLinux } from "@quorate/testkit";
 
 const NOBODY = 65_534;
 const AS_NOBODY = ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups"];
-const isLinux = process.platform === "linux";
-const canChangeUser =
-  isLinux && spawnSync(AS_NOBODY[0], [...AS_NOBODY.slice(1), "test", "-r", SERVER_MAIN]).status === 0;
-const needsRoot = { skip: !canChangeUser && "needs root, setpriv and a checkout that others can read" };
+const needsRoot = {
+  skip: skipWithoutLinux("root, setpriv and a checkout that others can read", [
+    ...AS_NOBODY,
+    "test",
+    "-r",
+    SERVER_MAIN,
+  ]),
+};
 
 const limitedTo = (kib) => ["sh", "-c", `ulimit -v ${kib} && exec "$@"`, "sh"];
 
@@ -54,7 +58,9 @@ describe("server/process-damage", () => {
     assert.equal(results.length, indexes.length);
   });
 
-  it("names a limit on address space, and starts with a quota that fits", { skip: !isLinux }, async (t) => {
+  it("names a limit on address space, and starts with a quota that fits", {
+    skip: skipWithoutLinux("ulimit -v"),
+  }, async (t) => {
     const { member } = await stoppedMember(t, limitedTo(6_000_000));
     await assertRefused(member, [], /db\.lmdb cannot be opened.*ulimit -v.*--quota-backend-bytes/);
     // Too little for the threads. With much less, Node 24 aborts before it has loaded the program.

@@ -14,7 +14,7 @@ import {
   newLeaseTimeToLiveRequest,
   newSnapshotRequest,
 } from "@quorate/proto";
-import { freePort, request, until } from "@quorate/testkit";
+import { freePort, request, skipWithoutLinux, until } from "@quorate/testkit";
 
 const LIMIT = 256;
 /** Enough for the threads and files of several images. */
@@ -46,7 +46,7 @@ function at(port: number): NetConnectOpts {
   return { host: "127.0.0.1", port };
 }
 
-describe("server/process-descriptors", { skip: process.platform === "linux" ? false : "needs Linux" }, () => {
+describe("server/process-descriptors", { skip: skipWithoutLinux("/proc and ulimit -n") }, () => {
   let cluster: LabCluster;
   let member: LabMember;
   let other: LabMember;

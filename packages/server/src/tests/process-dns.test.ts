@@ -1,6 +1,6 @@
 /** Members, gateway and proxy that know each other by name. The file runs itself again in namespaces with a name server and /etc files of its own. */
 import assert from "node:assert/strict";
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,17 +8,26 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { after, before, describe, it, type TestContext } from "node:test";
 import {
+  get,
   LabClient,
   LabCluster,
   LabMember,
   type LabMode,
   LabProxy,
+  pairs,
   put,
   SERVER_MAIN,
   spawnMember,
 } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { createCertificateAuthority, DnsServer, endWithTest, freePort, until } from "@quorate/testkit";
+import {
+  createCertificateAuthority,
+  DnsServer,
+  endWithTest,
+  freePort,
+  skipWithoutLinux,
+  until,
+} from "@quorate/testkit";
 
 const INSIDE = "--inside-namespaces";
 const UNSHARE = "unshare";
@@ -32,8 +41,8 @@ const ETC = {
 
 if (process.argv.includes(INSIDE)) describe("by name", testByName);
 else {
-  const canIsolate = spawnSync(UNSHARE, [...NAMESPACES, "ip link set lo up"]).status === 0;
-  describe("server/process-dns", { skip: canIsolate ? false : "needs unshare and ip" }, () => {
+  const skip = skipWithoutLinux("unshare and ip", [UNSHARE, ...NAMESPACES, "ip link set lo up"]);
+  describe("server/process-dns", { skip }, () => {
     it("resolves each name without delay by others, from DNS and from the hosts file", runInside);
   });
 }
@@ -78,6 +87,7 @@ function testByName(): void {
     it(`accepts the peer certificate *.${domain} for names in the hosts file`, async (t) => {
       const { members } = await startByName(t, "inside", [`m1.${domain}`, `m2.${domain}`], [`*.${domain}`]);
       await members[0]?.client.ok(KVService.put, put("a", "1"));
+      assert.deepEqual(pairs((await members[1]!.client.ok(KVService.range, get("a"))).kvs), ["a=1"]);
     });
   }
 

@@ -13,7 +13,9 @@ const DISK_MIB = 200;
 const MIB = 1024 * 1024;
 const NO_SPACE = "8 etcdserver: mvcc: database space exceeded";
 
-describe("server/process-full-disk", { skip: canMount() ? false : "needs root and tmpfs" }, () => {
+describe("server/process-full-disk", {
+  skip: canMount() ? false : "needs Linux with the right to mount a tmpfs",
+}, () => {
   it("refuses writes and serves reads alone on a full disk, and takes writes again once there is room", async (t) => {
     const cluster = await startOnSmallDisk(t, 1);
     const [member] = cluster.members;

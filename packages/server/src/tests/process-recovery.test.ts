@@ -1,7 +1,7 @@
 // @ts-nocheck: a test needs no annotations.
 /** A member's surroundings change: its address, the other members, the user that runs it. */
 import assert from "node:assert/strict";
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -17,7 +17,7 @@ import {
   newMemberListRequest,
   newMemberRemoveRequest,
 } from "@quorate/proto";
-import { freePort } from "@quorate/testkit";
+import { freePort, skipWithoutLinux } from "@quorate/testkit";
 
 /** Another user than the files' owner, in their group, as with Kubernetes' fsGroup. */
 const FS_GROUP = 5678;
@@ -29,13 +29,6 @@ const AS_OTHER_USER = [
   process.execPath,
   SERVER_MAIN,
 ];
-
-function skipWithoutOtherUser() {
-  const [command, ...args] = AS_OTHER_USER;
-  return (
-    spawnSync(command, [...args, "--version"]).status !== 0 && "cannot run as another user: needs root and setpriv"
-  );
-}
 
 async function raise({ client }, memberID, alarm) {
   await client.ok(MaintenanceService.alarm, newAlarmRequest({ action: AlarmAction.ACTIVATE, memberID, alarm }));
@@ -105,7 +98,9 @@ describe("server/recovery", () => {
     assert.deepEqual(await alarmsWithout(member, ID), kept);
   });
 
-  it("runs on group-writable files of another owner", { skip: skipWithoutOtherUser() }, async (t) => {
+  it("runs on group-writable files of another owner", {
+    skip: skipWithoutLinux("root and setpriv", [...AS_OTHER_USER, "--version"]),
+  }, async (t) => {
     const cluster = await LabCluster.start({ mode: "spawned", size: 1 });
     t.after(() => cluster.stop());
     const [first] = cluster.members;

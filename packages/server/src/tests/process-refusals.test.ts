@@ -1,6 +1,6 @@
 /** What keeps a member from starting: one clear line, an exit code that is not zero, and nothing written that was not there. */
 import assert from "node:assert/strict";
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import {
   chmodSync,
   cpSync,
@@ -19,13 +19,15 @@ import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { get, LabCluster, LabMember, pairs, put, SERVER_MAIN, spawnMember, urlOf } from "@quorate/harness";
 import { ClusterService, KVService, newMemberAddRequest } from "@quorate/proto";
-import { type Exit, etcdBinary, freePort, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
+import { type Exit, etcdBinary, freePort, skipWithoutEtcd, skipWithoutLinux, waitUntil } from "@quorate/testkit";
 import { UNFINISHED_RESTORE } from "../bootstrap/node-data-checks.ts";
 
 const FAILED = 1;
 const BAD_FLAG = 2;
 /** What starts a process in a network of its own, with a loopback. */
 const ELSEWHERE = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
+const NEEDS_NETNS = { skip: skipWithoutLinux("network namespaces", [...ELSEWHERE, "true"]) };
+const NEEDS_ROOT = { skip: skipWithoutLinux("root", ["sh", "-c", "test $(id -u) = 0"]) };
 
 describe("server/process-refusals", () => {
   let root: string;
@@ -222,7 +224,7 @@ describe("server/process-refusals", () => {
 
   it(
     "refuses a directory that a member uses in another network, as a second container would",
-    skipWithoutNetworks(),
+    NEEDS_NETNS,
     async (t) => {
       const dataDir = copyOfUsed("networks");
       const member = new LabMember({ name: "m1", ...ports, dataDir }, "spawned");
@@ -293,7 +295,7 @@ describe("server/process-refusals", () => {
     assert.match(member.log, /"check file permission","error":"directory .*volume.* with the permission 755;/);
   });
 
-  it("refuses a directory that it may not write", skipUnlessRoot(), async () => {
+  it("refuses a directory that it may not write", NEEDS_ROOT, async () => {
     const dataDir = copyOfUsed("not-mine");
     const before = contentOf(dataDir);
     const somebody = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", process.execPath, SERVER_MAIN];
@@ -304,7 +306,7 @@ describe("server/process-refusals", () => {
     assert.deepEqual(contentOf(dataDir), before);
   });
 
-  it("refuses a disk that is full, and starts once there is room", skipWithoutTmpfs(), async (t) => {
+  it("refuses a disk that is full, and starts once there is room", NEEDS_ROOT, async (t) => {
     const folder = mountSmall(t, root, "full", 512 * 1024);
     const dataDir = join(folder, "data");
     await refuses(flagsFor(dataDir), /no space left for/);
@@ -387,20 +389,6 @@ function contentOf(folder: string): Map<string, string> {
     else content.set(name, "a folder");
   }
   return content;
-}
-
-function skipWithoutNetworks(): { readonly skip: string | false } {
-  const [command = "", ...args] = [...ELSEWHERE, "true"];
-  return { skip: spawnSync(command, args).status === 0 ? false : "no network namespace can be made here" };
-}
-
-function skipWithoutTmpfs(): { readonly skip: string | false } {
-  return { skip: skipUnlessRoot().skip === false ? false : "only root can mount a small disk" };
-}
-
-function skipUnlessRoot(): { readonly skip: string | false } {
-  const isRoot = process.platform === "linux" && process.getuid?.() === 0;
-  return { skip: isRoot ? false : "only root can be somebody else" };
 }
 
 function mountSmall(t: TestContext, root: string, name: string, bytes: number): string {

@@ -258,7 +258,7 @@ function describeDefragment(): void {
       try {
         execFileSync("mount", ["-t", "tmpfs", "-o", "size=66m", "tmpfs", disk], { stdio: "ignore" });
       } catch {
-        t.skip("needs the right to mount a small file system");
+        t.skip("needs Linux with the right to mount a tmpfs");
         return;
       }
       try {

@@ -268,7 +268,7 @@ function describeFaults(): void {
       try {
         execFileSync("mount", ["-t", "tmpfs", "-o", "size=12m", "tmpfs", disk], { stdio: "ignore" });
       } catch {
-        t.skip("needs the right to mount a small file system");
+        t.skip("needs Linux with the right to mount a tmpfs");
         return;
       }
       try {

@@ -7,10 +7,12 @@ import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { hasCode } from "@quorate/base";
+import { skipWithoutLinux } from "@quorate/testkit";
 import { openLog } from "./node-log.ts";
 import { reopenPipe } from "./node-reopen-pipe.ts";
 
 const MODULE = JSON.stringify(join(import.meta.dirname, "node-log.js"));
+const NEEDS_PROC = { skip: skipWithoutLinux("/proc") };
 
 /** A process that runs `body` with a log on standard error. */
 function start(body: string, stderr: "pipe" | number = "pipe"): ChildProcess {
@@ -62,10 +64,17 @@ describe("telemetry/log/node-log", () => {
     );
   });
 
-  it("survives a disk that takes nothing", () => {
-    const log = openLog({ level: "info", format: "json", outputs: ["/dev/full"] });
-    for (let i = 0; i < 100; i++) log.logger.error("x");
+  it("keeps writing to the other outputs when one disk is full", { skip: skipWithoutLinux("/dev/full") }, () => {
+    const path = join(dir, "other.log");
+    const log = openLog({ level: "info", format: "json", outputs: ["/dev/full", path] });
+    const messages = Array.from({ length: 100 }, (_, i) => `line ${i}`);
+    for (const message of messages) log.logger.error(message);
     log.close();
+    const lines = readFileSync(path, "utf8").trimEnd().split("\n");
+    assert.deepEqual(
+      lines.map((line) => JSON.parse(line).msg),
+      messages,
+    );
   });
 
   it("gets a fatal line out before the process ends", async () => {
@@ -91,47 +100,51 @@ describe("telemetry/log/node-log", () => {
     }
   });
 
-  it("opens a pipe again where the system shows descriptors, and nothing else", () => {
+  it("opens a pipe again where the system shows descriptors, and nothing else", NEEDS_PROC, () => {
     const fifo = join(dir, "again");
     spawnSync("mkfifo", [fifo]);
     const ends = [openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK), openSync(fifo, "w")] as const;
     const again = reopenPipe(ends[1]);
-    assert.equal(typeof again, process.platform === "linux" ? "number" : "undefined");
+    assert.equal(typeof again, "number");
     assert.equal(reopenPipe(ends[1], "/no/such/folder"), undefined);
     const file = openSync(join(dir, "file.log"), "w");
     assert.equal(reopenPipe(file), undefined);
     for (const fd of [...ends, file, again]) if (fd !== undefined) closeSync(fd);
   });
 
-  it("does not wait for the reader of a pipe that takes nothing: it keeps a bounded backlog and counts the rest", async () => {
-    const fifo = join(dir, "fifo");
-    spawnSync("mkfifo", [fifo]);
-    const readEnd = openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK);
-    const writeEnd = openSync(fifo, "w");
-    // 8 MiB of lines into a pipe that nobody reads; "done" comes on the other stream.
-    const child = start(
-      `for (let i = 0; i < 8192; i++) logger.info("x".repeat(1000));
+  it(
+    "does not wait for the reader of a pipe that takes nothing: it keeps a bounded backlog and counts the rest",
+    NEEDS_PROC,
+    async () => {
+      const fifo = join(dir, "fifo");
+      spawnSync("mkfifo", [fifo]);
+      const readEnd = openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK);
+      const writeEnd = openSync(fifo, "w");
+      // 8 MiB of lines into a pipe that nobody reads; "done" comes on the other stream.
+      const child = start(
+        `for (let i = 0; i < 8192; i++) logger.info("x".repeat(1000));
       process.stdout.write("done");
       setInterval(() => logger.info("room again"), 20);
       process.on("SIGTERM", () => { log.close(); process.exit(0); });`,
-      writeEnd,
-    );
-    closeSync(writeEnd);
-    await new Promise((resolve) => child.stdout?.once("data", resolve));
-    const reader = new Socket({ fd: readEnd, readable: true, writable: false });
-    let text = "";
-    for await (const chunk of reader) {
-      text += String(chunk);
-      if (/were dropped[\s\S]*room again/.test(text)) child.kill("SIGTERM");
-    }
-    const lines = text.split("\n");
-    const dropped = lines
-      .map((line) => Number(/^(\d+) log lines were dropped/.exec(line)?.[1] ?? 0))
-      .reduce((a, b) => a + b);
-    const kept = lines.filter((line) => line.endsWith("xxx")).length;
-    assert.ok(kept > 500, `${kept} lines kept`);
-    // Lines of the timer may be among the dropped.
-    assert.ok(kept + dropped >= 8192, `${kept} kept, ${dropped} dropped`);
-    assert.ok(kept < 4096, `${kept} lines kept`);
-  });
+        writeEnd,
+      );
+      closeSync(writeEnd);
+      await new Promise((resolve) => child.stdout?.once("data", resolve));
+      const reader = new Socket({ fd: readEnd, readable: true, writable: false });
+      let text = "";
+      for await (const chunk of reader) {
+        text += String(chunk);
+        if (/were dropped[\s\S]*room again/.test(text)) child.kill("SIGTERM");
+      }
+      const lines = text.split("\n");
+      const dropped = lines
+        .map((line) => Number(/^(\d+) log lines were dropped/.exec(line)?.[1] ?? 0))
+        .reduce((a, b) => a + b);
+      const kept = lines.filter((line) => line.endsWith("xxx")).length;
+      assert.ok(kept > 500, `${kept} lines kept`);
+      // Lines of the timer may be among the dropped.
+      assert.ok(kept + dropped >= 8192, `${kept} kept, ${dropped} dropped`);
+      assert.ok(kept < 4096, `${kept} lines kept`);
+    },
+  );
 });

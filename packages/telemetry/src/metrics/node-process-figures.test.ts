@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { until } from "@quorate/testkit";
+import { skipWithoutLinux, until } from "@quorate/testkit";
 import { ProcessReader } from "./node-process-figures.ts";
-
-const isLinux = process.platform === "linux";
 
 describe("server/node-process-figures", () => {
   it("says what this process uses", () => {
@@ -14,7 +12,12 @@ describe("server/node-process-figures", () => {
     assert.ok(figures.cpuSeconds > 0);
     assert.ok(figures.residentBytes > 1e6);
     assert.ok(Math.abs(figures.startTimeSeconds * 1000 - (Date.now() - performance.now())) < 60_000);
-    if (!isLinux) return;
+  });
+
+  it("reads the figures that only Linux has", { skip: skipWithoutLinux("/proc") }, () => {
+    const reader = new ProcessReader();
+    const figures = reader.read();
+    reader.close();
     assert.ok(figures.virtualBytes !== undefined && figures.virtualBytes > figures.residentBytes);
     assert.ok(figures.openFds !== undefined && figures.openFds > 2);
     assert.ok(figures.maxFds !== undefined && figures.maxFds >= figures.openFds);

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { DnsServer, until } from "@quorate/testkit";
+import { DnsServer, skipWithoutLinux, until } from "@quorate/testkit";
 import { NameResolver } from "./node-resolver.ts";
 
 const SRV = { name: "m1.example", port: 2380, priority: 0, weight: 1 };
@@ -21,7 +21,7 @@ async function start(t: TestContext, files: Readonly<Record<string, string>>) {
   return { dns, write, resolver: new NameResolver({ directory, servers: [dns.address] }) };
 }
 
-describe("tls/resolver/node-resolver", { skip: process.platform === "linux" ? false : "needs Linux" }, () => {
+describe("tls/resolver/node-resolver", { skip: skipWithoutLinux("its resolver files") }, () => {
   it("prefers the hosts file in both directions, and follows its changes", async (t) => {
     const { dns, write, resolver } = await start(t, { hosts: "::1 m1\n10.0.0.1 M1.example m1 # m2\n" });
     dns.hosts.set("m1", "10.9.9.9");
