@@ -38,11 +38,11 @@ async function changeLeaders(system: System, server: KubeApiserver, watchers: nu
   const logStart = server.log.length;
   const seen = await watchConfigMaps(server);
   const created: string[] = [];
-  for (const how of ["kill", "terminate"] as const) {
+  for (const signal of ["SIGKILL", "SIGTERM"] as const) {
     for (let round = 1; round <= ROUNDS; round++) {
       const leader = await waitUntil("there is a leader", WITHIN_MS, () => findLeader(system));
-      await system[how](leader.name);
-      const name = `${how}-${round}`;
+      await system.terminate(leader.name, signal);
+      const name = `${signal.toLowerCase()}-${round}`;
       await createConfigMap(server, name);
       created.push(`ADDED ${name}`);
       await system.restart(leader.name);
