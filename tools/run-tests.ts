@@ -125,7 +125,7 @@ function sourceName(file: string): string {
 /** Compiled tests outlive their source; those do not run. */
 function sourceOf(compiled: string): string {
   return compiled
-    .replace(/\/(tools|bench|clients)\/dist\//, "/$1/")
+    .replace(/\/(tools|bench|conformance)\/dist\//, "/$1/")
     .replace("/dist/", "/src/")
     .replace(/\.js$/, ".ts");
 }
