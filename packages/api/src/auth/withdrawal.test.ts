@@ -16,8 +16,8 @@ const WATCH = proto.newWatchRequest({
 });
 
 /** "alice" may use the keys that begin with "k"; the leases 1 and 2 exist. */
-async function start(t, kind) {
-  const lab = new UsersLab();
+async function start(t, kind, options) {
+  const lab = new UsersLab(options);
   t.after(() => lab.close());
   if (kind === "signed") {
     lab.server.signedTokens = {
@@ -114,6 +114,30 @@ describe("api/auth/withdrawal", () => {
     lab.server.release();
     assert.deepEqual(await Promise.all(calls), ["", OLD, "", OLD]);
   });
+
+  const RANGE = proto.newRangeRequest({ key: NAME, rangeEnd: ascii("l") });
+  const READS = [
+    [KVService.range, RANGE],
+    [KVService.rangeStream, RANGE],
+    [KVService.txn, proto.newTxnRequest({ success: [{ request: { kind: "requestRange", value: RANGE } }] })],
+    [ElectionService.leader, { name: NAME }],
+  ];
+  for (const [method, request] of READS) {
+    it(`does not let a queued ${method.path} read what was written after the role was revoked`, async (t) => {
+      const { alice, root, as } = await start(t, "simple", { limits: { readPace: { turnUnits: 1, sliceUnits: 1 } } });
+      const put = (value) => [KVService.put, proto.newPutRequest({ key: ascii("k/1"), value: ascii(value) })];
+      await as(root)(...put("public"));
+      // The first read uses up the budget of this turn, so the second starts after both changes.
+      const calls = [
+        as(alice)(method, request),
+        as(alice)(method, request),
+        as(root)(...CHANGES["her role is revoked"]),
+      ];
+      await Promise.resolve();
+      calls.push(as(root)(...put("secret")));
+      assert.deepEqual(await Promise.all(calls), ["", DENIED, "", ""]);
+    });
+  }
 
   const STREAMS = {
     Watch: ({ lab, alice }) => lab.stream(WatchService.watch, { credentials: alice }),

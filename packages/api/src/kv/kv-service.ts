@@ -9,7 +9,6 @@
 import { fail } from "@quorate/base";
 import {
   checkDeleteRange,
-  checkMayRange,
   checkMayTxn,
   checkPut,
   checkRange,
@@ -50,7 +49,7 @@ import { awaitPhysicalCompaction } from "./physical-compaction.ts";
 import { decodePut, PlainPut } from "./plain-put.ts";
 import { decodeTxn, PlainTxn } from "./plain-txn.ts";
 import { RangeStreams } from "./range-stream.ts";
-import { KvReads, type Reading } from "./reads.ts";
+import { KvReads, mayRange, type Reading } from "./reads.ts";
 
 type RangeCall = Call<RangeRequest, RangeOutcome>;
 type PutCall = Call<PlainPut | PutRequest, PutOutcome>;
@@ -105,13 +104,13 @@ export class KvService {
   #readRange(request: RangeRequest, call: RangeCall): void {
     // Nobody waits for it any more; the call still wants to hear that its handler is done.
     if (call.isFinished) return failCall(call, "Timeout");
-    const { auth, lessor: leases } = this.#server.machine.parts;
-    if (auth.isEnabled && !passes(call, () => checkMayRange({ auth, leases }, call.client.caller, request))) return;
+    if (!mayRange(this.#server, request, call)) return;
     if (request.rangeEnd === undefined && this.#reads.hasRoom) return this.#readKey(request, call);
+    const server = this.#server;
     const host = this.#host;
     const answer = (outcome: RangeOutcome): void => this.#answer(call, outcome, () => this.#readRange(request, call));
     this.#reads.add(call, function* (store) {
-      answer(yield* readingRange(store, request, host));
+      if (mayRange(server, request, call)) answer(yield* readingRange(store, request, host));
     });
   }
 
@@ -188,8 +187,9 @@ export class KvService {
     if (!this.#mayTxn(request, call)) return;
     const host = this.#host;
     const answer = (outcome: TxnOutcome): void => this.#answer(call, outcome, () => this.#readTxn(request, call));
+    const isPermitted = (): boolean => this.#mayTxn(request, call);
     const reading: Reading = function* (store) {
-      answer(yield* readingTxn(store, request, host));
+      if (isPermitted()) answer(yield* readingTxn(store, request, host));
     };
     this.#reads.add(call, reading, "txn");
   }

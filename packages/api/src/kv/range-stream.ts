@@ -3,15 +3,15 @@
  * when the client has taken the one before. When that is done is for KvReads to say.
  */
 import { bytesFromLatin1, concatBytes } from "@quorate/base";
-import { checkMayRange, checkRange, newPlainRows, type RangeOutcome, readingRange, type Work } from "@quorate/machine";
+import { checkRange, newPlainRows, type RangeOutcome, readingRange, type Work } from "@quorate/machine";
 import type { Store } from "@quorate/mvcc";
 import { decodeKeyValue, type RangeRequest, SortOrder, SortTarget } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
-import { faultOf, passes } from "../call/checks.ts";
+import { faultOf } from "../call/checks.ts";
 import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { KvEncoder } from "./encoding.ts";
-import type { KvReads } from "./reads.ts";
+import { type KvReads, mayRange } from "./reads.ts";
 
 /** Keys of the first piece. */
 const FIRST_KEYS = 10;
@@ -58,14 +58,12 @@ export class RangeStreams {
   }
 
   #send(progress: Progress, call: StreamCall): void {
-    const { auth, lessor: leases } = this.#server.machine.parts;
-    const { request } = progress;
-    if (auth.isEnabled && !passes(call, () => checkMayRange({ auth, leases }, call.client.caller, request))) return;
     this.#reads.add(call, (store) => this.#sending(store, progress, call));
   }
 
   /** Sends pieces until the client has enough for now. */
   *#sending(store: Store, progress: Progress, call: StreamCall): Work<void> {
+    if (!mayRange(this.#server, progress.request, call)) return;
     while (!call.isFinished) {
       const before = { ...progress };
       const piece = yield* this.#reading(store, progress);

@@ -7,9 +7,11 @@
  *          --longer--> line --a place is free--> rotation: a slice each --done--> answer
  */
 import { RingQueue } from "@quorate/base";
-import { failureCode, type Work } from "@quorate/machine";
+import { checkMayRange, failureCode, type Work } from "@quorate/machine";
 import type { Budget, Store } from "@quorate/mvcc";
+import type { RangeRequest } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
+import { passes } from "../call/checks.ts";
 import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, ReadPace } from "../etcd-server.ts";
 
@@ -21,7 +23,10 @@ const MAX_ROTATION = 64;
 /** A read is an open call, and the connections bound these. */
 const MAX_LINE = Number.MAX_SAFE_INTEGER;
 
-/** What a read does: it ends by answering. Stepped with `KvReads.budget`. */
+/**
+ * What a read does: it ends by answering. Stepped with `KvReads.budget`. It may start in a later turn, and again after
+ * a snapshot, so it checks its caller's permission when it starts: the data may be newer than a revocation.
+ */
 export type Reading = (store: Store) => Work<void>;
 
 type Read = {
@@ -127,6 +132,12 @@ export class KvReads {
     this.#server.observer?.read(read.kind, state === "done", this.#server.now() - read.startedMs);
     return true;
   }
+}
+
+/** Ends the call, and returns false, if its caller may not read the range now. */
+export function mayRange<Req, Res>({ machine }: EtcdServer, request: RangeRequest, call: Call<Req, Res>): boolean {
+  const { auth, lessor: leases } = machine.parts;
+  return !auth.isEnabled || passes(call, () => checkMayRange({ auth, leases }, call.client.caller, request));
 }
 
 type ReadState = "running" | "done" | "failed";

@@ -28,10 +28,10 @@ export class CreationReads {
   /** The oldest key, with its value, for who may read it. `found` is not called where the call ends before. */
   oldest<Req, Res>(prefix: Uint8Array, call: Call<Req, Res>, found: Found): void {
     const request = oldestUnder(prefix);
-    const { auth, lessor: leases } = this.#server.machine.parts;
-    const fault = faultOf(() => checkMayRange({ auth, leases }, call.client.caller, request));
-    if (fault === undefined) this.#read(request, call, found);
-    else failInner(call, fault);
+    this.#read(request, call, found, () => {
+      const { auth, lessor: leases } = this.#server.machine.parts;
+      checkMayRange({ auth, leases }, call.client.caller, request);
+    });
   }
 
   /** The youngest of those that are older than the one that revision `created` created. */
@@ -43,10 +43,12 @@ export class CreationReads {
     this.#read({ ...youngestUnder(prefix, 1), maxCreateRevision: created - 1, keysOnly: true }, call, found);
   }
 
-  #read<Req, Res>(request: RangeRequest, call: Call<Req, Res>, found: Found): void {
+  #read<Req, Res>(request: RangeRequest, call: Call<Req, Res>, found: Found, authorize = (): void => {}): void {
     const host = { budget: this.#reads.budget, newBuffer: newPlainRows };
     this.#reads.add(call, function* (store) {
-      found(yield* readingRange(store, request, host));
+      const fault = faultOf(authorize);
+      if (fault === undefined) found(yield* readingRange(store, request, host));
+      else failInner(call, fault);
     });
   }
 }

@@ -16,7 +16,7 @@ import { type Credentials, NO_CREDENTIALS } from "../call/call.ts";
 import { Services } from "../services.ts";
 import { labPasswords } from "./lab-passwords.ts";
 import { ServiceLab } from "./service-lab.ts";
-import { SingleMember } from "./single-member.ts";
+import { SingleMember, type SingleMemberOptions } from "./single-member.ts";
 
 export type LabPermission = { readonly permType: PermissionType; readonly key: string; readonly rangeEnd?: string };
 
@@ -39,8 +39,8 @@ export class UsersLab extends ServiceLab {
   readonly server: RememberingMember;
   readonly services: Services;
 
-  constructor() {
-    const server = new RememberingMember();
+  constructor(options?: SingleMemberOptions) {
+    const server = new RememberingMember(options);
     const made: Services[] = [];
     super(server, (registry) => {
       const services = new Services(registry, server, {
