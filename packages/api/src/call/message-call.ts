@@ -30,7 +30,7 @@ export class MessageCall implements Call<unknown, unknown> {
   onEnd: (() => void) | undefined = undefined;
   onCancel: (() => void) | undefined = undefined;
   onDrain: (() => void) | undefined = undefined;
-  client: Client;
+  #client: Client;
   readonly #method: ServedMethod;
   readonly #sink: CallSink;
   readonly #maxQueuedBytes: number;
@@ -43,10 +43,18 @@ export class MessageCall implements Call<unknown, unknown> {
   #slicedBytes = 0;
 
   constructor(method: ServedMethod, sink: CallSink, { client, maxQueuedBytes }: MessageCallOptions) {
-    this.client = client;
+    this.#client = client;
     this.#method = method;
     this.#sink = sink;
     this.#maxQueuedBytes = maxQueuedBytes;
+  }
+
+  get client(): Client {
+    return this.#client;
+  }
+
+  set client(client: Client) {
+    this.#client = client;
   }
 
   get queuedBytes(): number {

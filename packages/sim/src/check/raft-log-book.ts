@@ -106,7 +106,7 @@ function toLogEntry(record: LogRecord): LogEntry {
   return { index, term, proposed, committed, ...requestOf(record) };
 }
 
-function requestOf({ index, term, type, data }: LogRecord): Pick<LogEntry, "requestId" | "body"> {
+function requestOf({ index, term, type, data }: LogRecord): Pick<LogEntry, "requestId" | "body" | "requester"> {
   if (data === undefined || data.length === 0) return { requestId: 0n, body: undefined };
   if (type !== EntryType.EntryNormal) {
     const change = confChangeOfEntry({ index, term, type, data, explicitZeros: 0 });
@@ -114,5 +114,6 @@ function requestOf({ index, term, type, data }: LogRecord): Pick<LogEntry, "requ
   }
   if (isV2Request(data)) return { requestId: decodeV2Request(data).ID, body: undefined };
   const { header, ID, body } = decodeInternalRaftRequest(data);
-  return { requestId: header?.ID ?? ID, body };
+  const named = header?.username ? { requester: { user: header.username, authRevision: header.authRevision } } : {};
+  return { requestId: header?.ID ?? ID, body, ...named };
 }

@@ -5,6 +5,7 @@
  * Checkers reason about places in the log: a write at index i has place 2i, a reader that has seen it and not the next one 2i + 1.
  */
 import type { History, LogEntry, Moment } from "../history/history.ts";
+import type { AuthState } from "../model/auth-model.ts";
 import { firstIndex } from "../model/first-index.ts";
 import type { ModelResult } from "../model/model-result.ts";
 import { ReferenceModel } from "../model/reference-model.ts";
@@ -19,6 +20,8 @@ export type Replay = {
   readonly log: readonly LogEntry[];
   /** By the entry's place in `log`. */
   readonly results: readonly ModelResult[];
+  /** By the entry's place in `log`: users and roles after it. */
+  readonly authStates: readonly AuthState[];
   /** The first entry that is not in order; undefined where all are. */
   readonly disorder: LogEntry | undefined;
   /** Places in `log` of the entries with a request id. */
@@ -46,14 +49,17 @@ export function replayLog(log: readonly LogEntry[]): Replay {
   const byRequest = new Map<bigint, number[]>();
   const makers = [-1, -1];
   const compactions: Compaction[] = [];
+  const authStates: AuthState[] = [];
+  const replay = { model, results, authStates, byRequest, makers, compactions };
   let last: LogEntry | undefined;
   for (const entry of log) {
     if (last !== undefined && (entry.index <= last.index || entry.term < last.term))
-      return { model, log: log.slice(0, results.length), results, disorder: entry, byRequest, makers, compactions };
+      return { ...replay, log: log.slice(0, results.length), disorder: entry };
     last = entry;
     const at = results.length;
     const result = model.apply(entry);
     results.push(result);
+    authStates.push(model.auth);
     if (result.revision === makers.length) makers.push(at);
     if (result.answer.kind === "compact")
       compactions.push({ revision: model.compactRevision, entry, storeRevision: result.revision });
@@ -62,7 +68,7 @@ export function replayLog(log: readonly LogEntry[]): Replay {
     if (others === undefined) byRequest.set(entry.requestId, [at]);
     else others.push(at);
   }
-  return { model, log, results, disorder: undefined, byRequest, makers, compactions };
+  return { ...replay, log, disorder: undefined };
 }
 
 /** Places in the log of everything that was proposed under these ids. */

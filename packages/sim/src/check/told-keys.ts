@@ -5,6 +5,7 @@
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import type { KeyValue, PutRequest, RangeRequest } from "@quorate/proto";
 import type { Answer, Call, History, Operation } from "../history/history.ts";
+import { QUEUE_PREFIX } from "../history/service-call.ts";
 import { type Condition, conditionsOf, partsOf, writesIn } from "../history/txn-parts.ts";
 import type { Interval } from "../model/keyspace.ts";
 import { isTrueOf, TARGET_FIELDS } from "../model/model-path.ts";
@@ -166,6 +167,8 @@ export class ToldKeys {
 
   /** Takes what an answer says of a key. */
   #see(key: string, kv: KeyValue | undefined, told: Told): void {
+    // The Lock and Election services write these keys, so no operation explains them.
+    if (key.startsWith(QUEUE_PREFIX)) return;
     const before = this.#of(key);
     const isNew = kv !== undefined && kv.modRevision > before.revision;
     const isTrue = isNew

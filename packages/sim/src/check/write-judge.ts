@@ -5,6 +5,7 @@
 import { equalBytes } from "@quorate/base";
 import { encodeInternalRaftRequest, type InternalRaftRequestBody, newInternalRaftRequest } from "@quorate/proto";
 import type { Answer, Call } from "../history/history.ts";
+import { queueKeyOf } from "../history/service-call.ts";
 import { bodyOf } from "../history/txn-parts.ts";
 import { type ModelResult, REFUSALS } from "../model/model-result.ts";
 import { pointAt } from "./describe.ts";
@@ -48,9 +49,12 @@ export class WriteJudge {
 
   /** Finds writes in the log that no client has asked for. To be called after all operations. */
   judgeOwners(): void {
-    const { replay, findings } = this.#run;
+    const { history, replay, findings } = this.#run;
+    const ofServices = new Set(history.serviceCalls?.flatMap(({ proposals }) => proposals));
     replay.log.forEach(({ body, requestId, index }, place) => {
       if (this.#owners.has(place) || body === undefined || requestId === 0n || !ONLY_CLIENTS.has(body.kind)) return;
+      // queue-check.ts checks these.
+      if (ofServices.has(requestId) || queueKeyOf(body) !== undefined) return;
       const text = `Log entry ${index} is a ${body.kind} with request id ${requestId}, but no client's operation was proposed under that id.`;
       findings.add("write from nowhere", text);
     });

@@ -2,7 +2,7 @@
 import type { MethodDescriptor, StatusCode } from "@quorate/grpc";
 import { KVService, LeaseService } from "@quorate/proto";
 import type { Answer, Call } from "../history/history.ts";
-import type { Connection, UnaryCall } from "./client-world.ts";
+import type { CallEnd, Connection, UnaryCall } from "./client-world.ts";
 
 /** How one request ended. */
 export type SentEnd =
@@ -29,9 +29,11 @@ export function sendCall(
   { kind, request }: OneShot,
   timeoutMs: number,
   done: (end: SentEnd) => void,
+  token?: string,
 ): UnaryCall {
   const method = METHODS[kind] as MethodDescriptor<unknown, unknown>;
-  return connection.unary(method, request, timeoutMs, (end) => {
+  const ended = (end: CallEnd<unknown>): void => {
     done(end.kind === "ok" ? { kind: "ok", answer: { kind, response: end.response } as Answer } : end);
-  });
+  };
+  return connection.unary(method, request, timeoutMs, ended, token);
 }

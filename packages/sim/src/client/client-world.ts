@@ -4,6 +4,7 @@
 import type { Prng } from "@quorate/base";
 import type { MethodDescriptor, StatusCode } from "@quorate/grpc";
 import type { LockHold, Moment, Operation, WatchRecord } from "../history/history.ts";
+import type { ServiceCall } from "../history/service-call.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
 import type { Timeline } from "../world/event-queue.ts";
 
@@ -27,7 +28,7 @@ export type StreamHandlers<Res> = {
   readonly onEnd: (code: StatusCode, message: string) => void;
 };
 
-/** A connection to one member, dialled when first used and again after it was lost. */
+/** A connection to one member, dialled when first used and again after it was lost. A call without a token is root's. */
 export interface Connection {
   readonly member: bigint;
   /** `done` is called exactly once, never before `unary` has returned; after the timeout with DeadlineExceeded. */
@@ -36,8 +37,9 @@ export interface Connection {
     request: Req,
     timeoutMs: number,
     done: (end: CallEnd<Res>) => void,
+    token?: string,
   ): UnaryCall;
-  stream<Req, Res>(method: MethodDescriptor<Req, Res>, handlers: StreamHandlers<Res>): SimStream<Req>;
+  stream<Req, Res>(method: MethodDescriptor<Req, Res>, handlers: StreamHandlers<Res>, token?: string): SimStream<Req>;
 }
 
 /** Where clients record what they saw. */
@@ -47,6 +49,7 @@ export interface HistoryRecorder {
   operation(operation: Operation): number;
   watch(record: WatchRecord): number;
   hold(hold: LockHold): number;
+  serviceCall(call: ServiceCall): void;
 }
 
 export interface ClientWorld extends Timeline {

@@ -11,6 +11,7 @@ import { assert, type Prng } from "@quorate/base";
 import { StatusCode } from "@quorate/grpc";
 import { describeAnswer, describeCall } from "../history/describe-call.ts";
 import type { Answer, Call, Operation } from "../history/history.ts";
+import type { Login } from "../history/service-call.ts";
 import { answerOfFailure, isRead, isWorthAnother } from "./answers.ts";
 import { type SentEnd, sendCall } from "./calls.ts";
 import type { ClientWorld, Connection } from "./client-world.ts";
@@ -48,6 +49,8 @@ type Asked = { readonly call: Call; readonly tries: number; readonly done: (done
 
 export class EtcdClient {
   readonly seen: Seen = new Seen();
+  /** The token that it sends. Without one it has root's certificate. */
+  login: Login | undefined = undefined;
   readonly #world: ClientWorld;
   readonly #options: EtcdClientOptions;
   readonly #endpoints: Endpoints;
@@ -140,8 +143,9 @@ export class EtcdClient {
       const sent: Sent = { operation: { ...begun, proposals: [] }, id: 0 };
       return sent;
     }
-    const { proposals } = sendCall(connection, call, timeoutMs, (end) => this.#ended(sent, end, asked));
-    const sent: Sent = { operation: { ...begun, proposals }, id: 0 };
+    const { login } = this;
+    const { proposals } = sendCall(connection, call, timeoutMs, (end) => this.#ended(sent, end, asked), login?.token);
+    const sent: Sent = { operation: { ...begun, login, proposals }, id: 0 };
     return sent;
   }
 

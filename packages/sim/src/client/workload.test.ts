@@ -20,6 +20,9 @@ const OPTIONS: Omit<WorkloadOptions, "profile"> = {
   rate: 200,
   keys: 9,
   watchers: 3,
+  users: 0,
+  lockers: 0,
+  candidates: 0,
   timeoutMs: 500,
   maxOperations: Number.POSITIVE_INFINITY,
 };

@@ -3,7 +3,8 @@
  * place alone, so that a plan with fewer clients leaves the others as they were.
  *
  *     1..   clients of the profile      301..  restless watchers
- *     501.. their keepers of leases     751..  watchers of everything, one on each member
+ *     201.. clients of services         751..  watchers of everything, one on each member
+ *     501.. the keepers of the leases of both
  */
 import { assert } from "@quorate/base";
 import type { Profile, WorkloadOptions } from "../run/plan.ts";
@@ -20,6 +21,8 @@ import { uniformTurn } from "./profiles/uniform.ts";
 import { newKeySpace } from "./requests/keys.ts";
 import { Leases } from "./requests/leases.ts";
 import { Values } from "./requests/values.ts";
+import { adminTurn, userTurn } from "./services/auth-clients.ts";
+import { candidateTurn, lockerTurn, observerTurn } from "./services/queue-clients.ts";
 import { MemberWatchers, RestlessWatcher } from "./watchers.ts";
 
 const MAX_CLIENTS = 200;
@@ -41,6 +44,26 @@ const TURNS: Readonly<Record<Profile, CreateTurn>> = {
   kubernetes: kubernetesTurn,
   leaseStorm: leaseStormTurn,
 };
+
+/** A kind of client. `meanGapMs` is the pause between its turns, for each operation of the last turn. */
+type Role = { readonly createTurn: CreateTurn; readonly meanGapMs: number; readonly roams: boolean };
+
+const MAX_OF_A_SERVICE = 9;
+
+/** The clients that run beside those of the profile, by their numbers. */
+function serviceClients({ users = 0, lockers = 0, candidates = 0 }: WorkloadOptions): (readonly [number, Role])[] {
+  const group = (first: number, count: number, createTurn: CreateTurn, meanGapMs: number) => {
+    assert(count <= MAX_OF_A_SERVICE, "clients have distinct numbers");
+    return Array.from({ length: count }, (_, i) => [first + i, { createTurn, meanGapMs, roams: true }] as const);
+  };
+  return [
+    ...group(201, Math.min(1, users), adminTurn, 600),
+    ...group(211, users, userTurn, 300),
+    ...group(221, lockers, lockerTurn, 500),
+    ...group(231, candidates, candidateTurn, 500),
+    ...group(241, Math.min(2, candidates), observerTurn, 1_000),
+  ];
+}
 
 /** What watchers like to see. */
 const WATCHED: Readonly<Record<Profile, (options: WorkloadOptions) => string>> = {
@@ -71,7 +94,13 @@ class Clients implements Workload {
     assert(options.rate > 0, "clients ask now and then");
     this.#world = world;
     this.#options = options;
-    this.#clients = Array.from({ length: options.clients }, (_, i) => this.#newClient(1 + i));
+    const ofProfile = { createTurn: TURNS[options.profile], meanGapMs: (1_000 * options.clients) / options.rate };
+    this.#clients = [
+      ...Array.from({ length: options.clients }, (_, i) =>
+        this.#newClient(1 + i, { ...ofProfile, roams: (1 + i) % ROAMING_EVERY === 0 }),
+      ),
+      ...serviceClients(options).map(([home, role]) => this.#newClient(home, role)),
+    ];
     this.#watchers = Array.from({ length: options.watchers }, (_, i) => this.#newWatcher(FIRST_WATCHER + i));
     this.#memberWatchers = new MemberWatchers(world, MEMBER_WATCHERS);
   }
@@ -103,10 +132,10 @@ class Clients implements Workload {
     this.#world.after(FOLLOW_MS, () => this.#follow());
   }
 
-  #newClient(home: number): ProfileClient {
-    const { profile, keys, rate, clients, maxOperations } = this.#options;
+  #newClient(home: number, { createTurn, meanGapMs, roams }: Role): ProfileClient {
+    const { profile, keys, maxOperations } = this.#options;
     const values = new Values(home);
-    const client = this.#newEtcdClient(home, values, home % ROAMING_EVERY === 0);
+    const client = this.#newEtcdClient(home, values, roams);
     let streams = 0;
     const me: Me = {
       world: this.#world,
@@ -122,8 +151,7 @@ class Clients implements Workload {
       nextStream: () => home * STREAM_STRIDE + streams++,
       isStopping: () => this.#isStopping,
     };
-    const meanGapMs = (1_000 * clients) / rate;
-    const turn = TURNS[profile](me, this.#options);
+    const turn = createTurn(me, this.#options);
     return new ProfileClient(me, turn, { random: this.#world.random(home), meanGapMs, maxOperations });
   }
 

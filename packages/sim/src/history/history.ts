@@ -25,6 +25,7 @@ import type {
   TxnResponse,
   WatchCreateRequest,
 } from "@quorate/proto";
+import type { Login, ServiceCall } from "./service-call.ts";
 
 /** A moment of the world: `order` is strict over all records of one history, `ms` is simulated time. */
 export type Moment = { readonly ms: number; readonly order: number };
@@ -62,6 +63,8 @@ export type Operation = {
   /** The id of the member that was asked. */
   readonly member: bigint;
   readonly call: Call;
+  /** Undefined for a client with root's certificate. */
+  readonly login?: Login | undefined;
   readonly called: Moment;
   /** Undefined while it is pending. */
   returned: Moment | undefined;
@@ -111,6 +114,7 @@ export type History = {
   readonly operations: readonly Operation[];
   readonly watches: readonly WatchRecord[];
   readonly holds: readonly LockHold[];
+  readonly serviceCalls?: readonly ServiceCall[];
 };
 
 /** One committed entry that reached the state machine, in log order without gaps in what it changes. Ids of the members are no matter. */
@@ -121,6 +125,8 @@ export type LogEntry = {
   readonly requestId: bigint;
   /** Undefined for what does not touch the keyspace: empty entries, changes of membership, requests of older versions. */
   readonly body: InternalRaftRequestBody | undefined;
+  /** The user and the auth revision in its header; absent if it names no user. */
+  readonly requester?: { readonly user: string; readonly authRevision: number };
   /** When it was first known to be committed. */
   readonly committed: Moment;
   /** When it was first put into any log: nothing can have been read of it before. */

@@ -15,7 +15,8 @@ const NEVER = { ms: Number.NaN, order: Number.NaN };
 
 /** What clients of a real cluster have seen, and what its members' logs say. */
 function seenFromOutside(seed, profile) {
-  const hint = { workload: { profile }, member: { clockRates: [1, 1, 1, 1, 1, 1, 1, 1, 1] } };
+  const workload = { profile, users: 0, lockers: 0, candidates: 0 };
+  const hint = { workload, member: { clockRates: [1, 1, 1, 1, 1, 1, 1, 1, 1] } };
   const plan = drawPlan(seed, hint);
   const { history, log, violations } = runPlan(plan, { trace: silentTraceSink });
   assert.deepEqual(violations, []);

@@ -20,6 +20,7 @@ import { requestTimeoutMs } from "@quorate/member";
 import { newSha256, sha1 } from "@quorate/storage";
 import type { Process } from "./process.ts";
 import { type ControlWorld, controllerOf } from "./process-control.ts";
+import { type AuthPorts, authPorts } from "./sim-auth.ts";
 import type { SimBackend } from "./sim-backend.ts";
 import { isSimCaller, SimCall } from "./sim-call.ts";
 
@@ -50,7 +51,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly limits: ServiceLimits;
   readonly timers: Timers;
   readonly isDiskLow = false;
-  readonly signedTokens = undefined;
+  readonly signedTokens: AuthPorts["signedTokens"];
   readonly #process: Process;
   readonly #deps: ProcessServerDeps;
   readonly #registry = new MethodRegistry(this);
@@ -79,12 +80,13 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       watchStream: { maxQueuedEvents: deps.random.pick([1, 4, 64, 8_192]) },
       ...(sliceUnits === undefined ? {} : { readPace: { turnUnits: 2 * sliceUnits, sliceUnits } }),
     };
+    const auth = authPorts(process.clock, deps.random.fork("auth"), settings);
+    this.signedTokens = auth.signedTokens;
     this.#services = new Services(this.#registry, this, {
       sha1,
       newSha256,
       isServingWhileDefragmenting: true,
-      passwords: { hash: noPasswords, verify: noPasswords },
-      newSecret: () => "",
+      ...auth,
       unixSeconds: deps.unixSeconds,
       random: () => deps.random.below(1_000) / 1_000,
     });
@@ -107,13 +109,13 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   }
 
   /** Begins a call; undefined where the path is nobody's. @param proposals gets the ids of what is proposed for it. */
-  open(path: string, sink: CallSink, proposals: bigint[]): SimCall | undefined {
+  open(path: string, sink: CallSink, proposals: bigint[], token: string | undefined): SimCall | undefined {
     const method = this.#registry.find(path);
     if (method === undefined) {
       sink.end(StatusCode.Unimplemented, `unknown method ${path}`);
       return undefined;
     }
-    const call = new SimCall(method, sink, proposals);
+    const call = new SimCall(method, sink, proposals, token);
     call.open();
     return call;
   }
@@ -200,8 +202,4 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       downgradeEnabled: () => fail("nobody asks for downgrades over the peer port"),
     };
   }
-}
-
-function noPasswords(): never {
-  throw new Error("simulated clients have no passwords");
 }

@@ -195,7 +195,7 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
     clock.after(random.below(MAX_INSTALL_MS), () => {
       try {
         const backend = SimBackend.copyOf(this.#world.imageOf(index));
-        const machine = openState(backend, settings);
+        const machine = openState(backend, settings, this.#host().machine.parts.auth.tokens);
         this.#adopt(backend);
         opened({ backend, machine });
       } catch (error) {

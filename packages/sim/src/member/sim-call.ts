@@ -1,6 +1,7 @@
 /** A call that the simulated network carries to a process. */
-import { type CallSink, MessageCall, NO_CREDENTIALS, type ServedMethod } from "@quorate/api";
-import type { Caller } from "@quorate/host";
+import { type CallSink, type Client, MessageCall, type ServedMethod } from "@quorate/api";
+import { type Caller, NOBODY } from "@quorate/host";
+import type { Requester } from "@quorate/machine";
 
 /** With more than that on the way a service should wait; little, so that it has to now and then. */
 const MAX_QUEUED_BYTES = 1_024;
@@ -13,11 +14,35 @@ export function isSimCaller(caller: Caller): caller is SimCaller {
 }
 
 export class SimCall extends MessageCall {
-  constructor(method: ServedMethod, sink: CallSink, proposals: bigint[]) {
-    const caller: SimCaller = { user: "", authRevision: 0, proposals };
+  readonly #proposals: bigint[];
+
+  /** A client without a token has root's certificate. */
+  constructor(method: ServedMethod, sink: CallSink, proposals: bigint[], token: string | undefined) {
+    const credentials = { token, commonName: token === undefined ? "root" : undefined };
+    const caller: SimCaller = { ...NOBODY, proposals };
     super(method, sink, {
-      client: { caller, credentials: NO_CREDENTIALS, apiVersion: "unknown", wantsLeader: false },
+      client: { caller, credentials, apiVersion: "unknown", wantsLeader: false },
       maxQueuedBytes: MAX_QUEUED_BYTES,
     });
+    this.#proposals = proposals;
+  }
+
+  override get client(): Client {
+    return super.client;
+  }
+
+  /** The gate has identified the caller. Its auth revision may still change while the call waits. */
+  override set client(client: Client) {
+    const identified: Requester = client.caller;
+    const { user, passwordStamp } = identified;
+    const caller: SimCaller = {
+      user,
+      ...(passwordStamp === undefined ? {} : { passwordStamp }),
+      get authRevision() {
+        return identified.authRevision;
+      },
+      proposals: this.#proposals,
+    };
+    super.client = { ...client, caller };
   }
 }

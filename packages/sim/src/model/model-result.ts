@@ -16,7 +16,25 @@ export const REFUSALS = {
   corrupt: "etcdserver: corrupt cluster",
 } as const;
 
-export type Refusal = (typeof REFUSALS)[keyof typeof REFUSALS];
+/** The same for auth. Unlike those above, most of them can be returned without a log entry. */
+export const AUTH_REFUSALS = {
+  userEmpty: "etcdserver: user name is empty",
+  oldRevision: "etcdserver: revision of auth store is old",
+  denied: "etcdserver: permission denied",
+  failed: "etcdserver: authentication failed, invalid user ID or password",
+  noRootUser: "etcdserver: root user does not exist",
+  noRootRole: "etcdserver: root user does not have root role",
+  userExists: "etcdserver: user name already exists",
+  noUser: "etcdserver: user name not found",
+  roleExists: "etcdserver: role name already exists",
+  noRole: "etcdserver: role name not found",
+  roleNotGranted: "etcdserver: role is not granted to the user",
+  permissionNotGranted: "etcdserver: permission is not granted to the role",
+} as const;
+
+export type AuthRefusal = (typeof AUTH_REFUSALS)[keyof typeof AUTH_REFUSALS];
+
+export type Refusal = (typeof REFUSALS)[keyof typeof REFUSALS] | AuthRefusal;
 
 export type ModelAnswer =
   | Success

@@ -27,6 +27,7 @@ import {
   type TxnResponse,
 } from "@quorate/proto";
 import type { Answer, Call, LogEntry } from "../history/history.ts";
+import { type AuthState, denialOf, INITIAL_AUTH, nextAuth } from "./auth-model.ts";
 import { type Change, Keyspace } from "./keyspace.ts";
 import { type Ground, mayPut, refusalOf, takeBranch } from "./model-path.ts";
 import { answerRange } from "./model-range.ts";
@@ -44,6 +45,7 @@ export class ReferenceModel {
   readonly #alarms: Set<string> = new Set<string>();
   /** By revision - 1: what changed in it. Revision 1 was always there. */
   readonly #changes: (readonly Change[])[] = [[]];
+  #auth: AuthState = INITIAL_AUTH;
   #compactRevision = -1;
   #lastIndex = 0;
   /** Against the quota: from etcd 3.6 on. */
@@ -68,6 +70,10 @@ export class ReferenceModel {
     return this.#leases;
   }
 
+  get auth(): AuthState {
+    return this.#auth;
+  }
+
   /** Applies the next entry of the log. */
   apply(entry: LogEntry): ModelResult {
     assert(entry.index > this.#lastIndex, "entries come in log order");
@@ -75,7 +81,7 @@ export class ReferenceModel {
     const compactRevision = this.compactRevision;
     const revision = this.revision;
     const leases = this.#leases.size;
-    const answer = entry.body === undefined ? NONE : this.#answer(entry.body);
+    const answer = entry.body === undefined ? NONE : this.#answer(entry, entry.body);
     const changed =
       this.revision !== revision || this.#leases.size !== leases || this.compactRevision !== compactRevision;
     return { revision: this.revision, changed, answer };
@@ -110,8 +116,8 @@ export class ReferenceModel {
     return this.#changes[revision - 1] ?? [];
   }
 
-  #answer(body: InternalRaftRequestBody): ModelAnswer {
-    const refusal = this.#alarmRefusal(body);
+  #answer(entry: LogEntry, body: InternalRaftRequestBody): ModelAnswer {
+    const refusal = denialOf(this.#auth, entry, (id) => this.#leases.get(id)?.keys ?? []) ?? this.#alarmRefusal(body);
     if (refusal !== undefined) return refused(refusal);
     switch (body.kind) {
       case "put":
@@ -133,8 +139,15 @@ export class ReferenceModel {
         this.#alarm(body.value);
         return NONE;
       default:
-        return NONE;
+        return this.#changeAuth(body);
     }
+  }
+
+  #changeAuth(body: InternalRaftRequestBody): ModelAnswer {
+    const next = nextAuth(this.#auth, body);
+    if (typeof next === "string") return refused(next);
+    this.#auth = next;
+    return NONE;
   }
 
   /** What raised alarms forbid: all of it while the cluster is corrupt, and what needs room while there is none. */

@@ -7,6 +7,7 @@ import { KEYSPACE_MUTANTS } from "./catalogue/keyspace.ts";
 import { LEASE_MUTANTS } from "./catalogue/leases.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
 import { READ_MUTANTS } from "./catalogue/reads.ts";
+import { SERVICE_MUTANTS } from "./catalogue/services.ts";
 import { WATCH_MUTANTS } from "./catalogue/watches.ts";
 import type { Mutant } from "./mutant.ts";
 
@@ -18,6 +19,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...READ_MUTANTS,
   ...LEASE_MUTANTS,
   ...WATCH_MUTANTS,
+  ...SERVICE_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
   ...CONSENSUS_MUTANTS,
 ];

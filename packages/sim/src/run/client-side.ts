@@ -95,10 +95,10 @@ export class ClientSide implements ClientWorld {
     /** In a turn of the process, in the order in which it was asked for. */
     const soon = (run: () => void): unknown => clock.after(0, () => cluster.guard(id, run));
     return {
-      open: (path, sink, proposals) => {
+      open: (path, sink, proposals, token) => {
         let call: SimCall | undefined;
         soon(() => {
-          call = server.open(path, sink, proposals);
+          call = server.open(path, sink, proposals, token);
         });
         return {
           receive: (bytes) => void soon(() => call?.take(bytes)),

@@ -30,6 +30,7 @@ export function describeOptions({ seed, options, faults }: Plan): string[] {
       `${workload.profile}, ${counted(workload.clients, "client")}, ${workload.rate} operations/s${perClient}, ` +
         `${counted(workload.keys, "key")}, ${counted(workload.watchers, "watcher")}, timeout ${workload.timeoutMs} ms`,
     ),
+    ...describeServices(options),
     row("faults", describeKinds(faults)),
   ];
 }
@@ -60,6 +61,16 @@ function describeMember({ member }: SimOptions): string[] {
     row("clocks", drift === "" ? "exact" : drift),
     row("versions", describeVersions(member.versions)),
   ];
+}
+
+function describeServices({ workload, member }: SimOptions): string[] {
+  const { users = 0, lockers = 0, candidates = 0 } = workload;
+  const clients = [
+    users === 0 ? "" : `${counted(users, "user")} with ${member.tokens ?? "simple"} tokens`,
+    lockers === 0 ? "" : counted(lockers, "lock client"),
+    candidates === 0 ? "" : counted(candidates, "candidate"),
+  ].filter((text) => text !== "");
+  return clients.length === 0 ? [] : [row("services", clients.join(", "))];
 }
 
 function describeVersions(versions: readonly string[]): string {

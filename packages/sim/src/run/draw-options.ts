@@ -10,6 +10,7 @@ import {
   OLD_VERSION,
   PROFILES,
   type SimOptions,
+  TOKEN_KINDS,
   type WorkloadOptions,
 } from "./plan.ts";
 import type { PlanHint } from "./plan-hint.ts";
@@ -47,7 +48,11 @@ export function drawOptions(prng: Prng, mix: Mix, hint: PlanHint): SimOptions {
       clockRates: fitted(member.clockRates, slots, 1),
       versions: fitted(member.versions, slots, CURRENT_VERSION),
     },
-    workload: { ...drawWorkload(prng.fork("workload"), rate), ...hint.workload },
+    workload: {
+      ...drawWorkload(prng.fork("workload"), rate),
+      ...drawServices(prng.fork("services")),
+      ...hint.workload,
+    },
   };
 }
 
@@ -105,6 +110,7 @@ function drawMember(prng: Prng, mix: Mix): MemberSettings {
     quotaBytes: rare.chance(0.04) ? rare.pick([128, 256, 512]) * KIB : undefined,
     memoryBytes: rare.chance(0.3) ? rare.pick([16, 64, 16_384, 16_384]) * KIB : undefined,
     snapshotBytes: prng.fork("snapshotBytes").pick([undefined, undefined, 500, 4_000, 30_000]),
+    tokens: prng.fork("tokens").pick(TOKEN_KINDS),
     clockRates: drawClocks(prng.fork("clocks"), mix.voters + mix.spares),
     versions: drawVersions(prng.fork("versions"), mix),
   };
@@ -129,6 +135,12 @@ function drawVersions(prng: Prng, mix: Mix): string[] {
     const isOld = areAllOld || slot === first || prng.chance(0.5);
     return isMixed && isOld && slot < mix.voters ? OLD_VERSION : CURRENT_VERSION;
   });
+}
+
+/** Each service has clients in a share of the seeds only, because they add to the cost of a run. */
+function drawServices(prng: Prng): Partial<WorkloadOptions> {
+  const clients = (share: number): number => (prng.chance(share) ? between(prng, 2, 4) : 0);
+  return { users: clients(0.2), lockers: clients(0.15), candidates: clients(0.15) };
 }
 
 function drawWorkload(prng: Prng, rate: number): WorkloadOptions {

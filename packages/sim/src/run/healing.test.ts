@@ -10,7 +10,15 @@ const SEED_WITH_REPLACED_MEMBERS = 28;
 describe("sim/run/healing", () => {
   it("cuts off who stays broken, and not who holds the slot of a former member", () => {
     const plan = drawPlan(SEED_WITH_REPLACED_MEMBERS, {});
-    const workload = { ...plan.options.workload, clients: 1, rate: 1, watchers: 0 };
+    const workload = {
+      ...plan.options.workload,
+      clients: 1,
+      rate: 1,
+      watchers: 0,
+      users: 0,
+      lockers: 0,
+      candidates: 0,
+    };
     const events: TraceEvent[] = [];
     const trace = { active: true, emit: (event: TraceEvent) => void events.push(event) };
     const { violations } = runPlan({ ...plan, options: { ...plan.options, workload } }, { trace });

@@ -1,7 +1,9 @@
 /** All checkers of what clients saw, for simulated clusters and for real ones. */
+import { checkAuth } from "../check/auth-check.ts";
 import { checkKeyspace } from "../check/keyspace-check.ts";
 import { checkLeases, type LeaseCheckOptions } from "../check/lease-check.ts";
 import { checkLocks } from "../check/lock-check.ts";
+import { checkQueues } from "../check/queue-check.ts";
 import type { Replay } from "../check/replay.ts";
 import { checkWatches } from "../check/watch-check.ts";
 import { checkBank } from "../client/bank-check.ts";
@@ -16,6 +18,8 @@ export function judgeHistory(
 ): Violation[] {
   const { workload, leases } = options;
   return [
+    ...checkAuth(history, replay),
+    ...checkQueues(history, replay),
     ...checkKeyspace(history, replay),
     ...checkWatches(history, replay),
     ...checkLeases(history, replay, leases),

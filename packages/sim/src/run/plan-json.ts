@@ -17,7 +17,7 @@ import {
   text,
   whole,
 } from "./json-checks.ts";
-import { type Plan, PROFILES, type SimOptions } from "./plan.ts";
+import { type Plan, PROFILES, type SimOptions, TOKEN_KINDS } from "./plan.ts";
 import { type PlanHint, SCENARIOS } from "./plan-hint.ts";
 
 /** The text is not the JSON of a plan; the message names the place. */
@@ -51,6 +51,7 @@ const MEMBER = {
   quotaBytes: optional(whole),
   snapshotBytes: optional(whole),
   memoryBytes: optional(whole),
+  tokens: optional(oneOf(TOKEN_KINDS)),
   clockRates: list(number),
   versions: list(text),
 };
@@ -60,6 +61,9 @@ const WORKLOAD = {
   rate: number,
   keys: whole,
   watchers: whole,
+  users: optional(whole),
+  lockers: optional(whole),
+  candidates: optional(whole),
   timeoutMs: whole,
   maxOperations: orNull(whole),
 };

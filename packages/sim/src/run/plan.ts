@@ -78,6 +78,9 @@ export type DiskOptions = {
   readonly segmentBytes: number;
 };
 
+/** Simple tokens, simple tokens that expire after a second, or signed ones. */
+export const TOKEN_KINDS = ["simple", "shortLived", "signed"] as const;
+
 export type MemberSettings = {
   readonly tickMs: number;
   readonly electionTicks: number;
@@ -99,6 +102,8 @@ export type MemberSettings = {
    * until the healing lifts the limits.
    */
   readonly memoryBytes?: number | undefined;
+  /** Simple ones by default. */
+  readonly tokens?: (typeof TOKEN_KINDS)[number];
   /** The clock of slot i runs this much faster than the world's (1: exact). */
   readonly clockRates: readonly number[];
   /** Version of each slot's first start. */
@@ -115,6 +120,10 @@ export type WorkloadOptions = {
   readonly rate: number;
   readonly keys: number;
   readonly watchers: number;
+  /** Beside those of the profile: clients that log in, and clients of the Lock and Election services. */
+  readonly users?: number;
+  readonly lockers?: number;
+  readonly candidates?: number;
   /** Patience of a client for one request. */
   readonly timeoutMs: number;
   /** No more than so many operations of each client: Infinity, or what a shrunk plan leaves. */

@@ -2,6 +2,7 @@
 import { assert } from "@quorate/base";
 import type { HistoryRecorder } from "../client/client-world.ts";
 import type { History, LockHold, Moment, Operation, WatchRecord } from "../history/history.ts";
+import type { ServiceCall } from "../history/service-call.ts";
 import type { Timeline } from "../world/event-queue.ts";
 
 /** Records of each kind that one run may leave: a run that asks for more has no end. */
@@ -11,6 +12,7 @@ export class Recorder implements HistoryRecorder, History {
   readonly operations: Operation[] = [];
   readonly watches: WatchRecord[] = [];
   readonly holds: LockHold[] = [];
+  readonly serviceCalls: ServiceCall[] = [];
   readonly #timeline: Timeline;
   #order = 0;
 
@@ -32,6 +34,10 @@ export class Recorder implements HistoryRecorder, History {
 
   hold(hold: LockHold): number {
     return keep(this.holds, hold);
+  }
+
+  serviceCall(call: ServiceCall): void {
+    keep(this.serviceCalls, call);
   }
 }
 

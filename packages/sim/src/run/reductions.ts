@@ -55,6 +55,9 @@ function fewerClients(plan: Plan): Plan[] {
     ...lower(clients, 1).map((fewer) => withWorkload(plan, { clients: fewer })),
     ...lower(watchers, 0).map((fewer) => withWorkload(plan, { watchers: fewer })),
     ...lower(keys, 1).map((fewer) => withWorkload(plan, { keys: fewer })),
+    ...(["users", "lockers", "candidates"] as const).flatMap((kind) =>
+      lower(plan.options.workload[kind] ?? 0, 0).map((fewer) => withWorkload(plan, { [kind]: fewer })),
+    ),
   ];
 }
 

@@ -34,6 +34,7 @@ export class ClientConnection implements Connection {
     request: Req,
     timeoutMs: number,
     done: (end: CallEnd<Res>) => void,
+    token?: string,
   ): UnaryCall {
     let response: Uint8Array | undefined;
     const finish = (code: StatusCode, message: string): void => {
@@ -45,7 +46,7 @@ export class ClientConnection implements Connection {
     const onMessage = (bytes: Uint8Array): void => {
       response = bytes;
     };
-    const call: ClientCall = { path: method.path, proposals: [], isOver: false, onMessage, onEnd: finish };
+    const call: ClientCall = { path: method.path, token, proposals: [], isOver: false, onMessage, onEnd: finish };
     const stopTimer = this.#timeline.after(timeoutMs, () => {
       this.#giveUp(call);
       finish(StatusCode.DeadlineExceeded, "the deadline of the call has passed");
@@ -54,9 +55,10 @@ export class ClientConnection implements Connection {
     return { proposals: call.proposals };
   }
 
-  stream<Req, Res>(method: MethodDescriptor<Req, Res>, handlers: StreamHandlers<Res>): SimStream<Req> {
+  stream<Req, Res>(method: MethodDescriptor<Req, Res>, handlers: StreamHandlers<Res>, token?: string): SimStream<Req> {
     const onMessage = (bytes: Uint8Array): void => handlers.onMessage(method.decodeResponse(bytes));
-    const call: ClientCall = { path: method.path, proposals: [], isOver: false, onMessage, onEnd: handlers.onEnd };
+    const { onEnd } = handlers;
+    const call: ClientCall = { path: method.path, token, proposals: [], isOver: false, onMessage, onEnd };
     const waiting: Waiting = { call, messages: [] };
     this.#start(waiting);
     return {

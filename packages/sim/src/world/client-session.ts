@@ -21,12 +21,13 @@ export interface ServedCall {
 /** A process that takes calls. It may answer at once; what it says after the end of a call, or after its own, goes nowhere. */
 export interface CallHost {
   /** @param proposals is filled with the request ids under which the member proposes it. */
-  open(path: string, sink: CallSink, proposals: bigint[]): ServedCall;
+  open(path: string, sink: CallSink, proposals: bigint[], token: string | undefined): ServedCall;
 }
 
 /** A call as its client sees it. */
 export type ClientCall = {
   readonly path: string;
+  readonly token: string | undefined;
   readonly proposals: bigint[];
   /** It has ended, or the client gave it up. */
   isOver: boolean;
@@ -75,7 +76,7 @@ export class Session {
     const served: Served = { call: undefined, queuedBytes: 0, hasEnded: false };
     this.#calls.set(call, served);
     this.#toProcess(() => {
-      served.call = this.#process.open(call.path, this.#sinkOf(call, served), call.proposals);
+      served.call = this.#process.open(call.path, this.#sinkOf(call, served), call.proposals, call.token);
       for (const bytes of first) served.call.receive(bytes);
     });
   }

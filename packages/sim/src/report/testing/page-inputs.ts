@@ -12,7 +12,7 @@ export function healthyInput(): PageInput {
   const drawn = drawPlan(5, {
     ...hint,
     member: { tickMs: 100, electionTicks: 10 },
-    workload: { profile: "uniform", rate: 60, timeoutMs: 1_000 },
+    workload: { profile: "uniform", rate: 60, timeoutMs: 1_000, users: 0, lockers: 0, candidates: 0 },
   });
   const recorder = new TraceRecorder();
   const plan = {

@@ -1,0 +1,61 @@
+/** Bugs in users, permissions, locks and elections. None has a hint: ordinary seeds must find them. */
+import type { Mutant } from "../mutant.ts";
+
+export const SERVICE_MUTANTS: readonly Mutant[] = [
+  {
+    name: "login-ignores-password-change",
+    bug: "Authenticate returned a token for a password that was changed while it was being verified.",
+    expects: "auth withdrawn password",
+    module: "api/dist/auth/auth-service.js",
+    find: "if (equalBytes(hash, checkedHash))",
+    replace: "if (hash.length > 0)",
+  },
+  {
+    name: "token-outlives-password",
+    bug: "A simple token kept working after its user's password was changed.",
+    expects: "auth withdrawn login",
+    module: "machine/dist/auth/auth-store.js",
+    find: "return this.accessOf(user)?.passwordStamp === passwordStamp;",
+    replace: "return this.accessOf(user) !== undefined;",
+    also: [
+      {
+        module: "machine/dist/auth/auth-changes.js",
+        find: "auth.saveUser({ ...user, password }); auth.tokens?.revoke(name);",
+        replace: "auth.saveUser({ ...user, password });",
+      },
+    ],
+  },
+  {
+    name: "permission-cache-outlives-revocation",
+    bug: "The cached permissions of a user were kept when one of the user's roles changed.",
+    expects: "auth wrongly allowed; auth wrongly denied; C6 members differ",
+    module: "machine/dist/auth/auth-store.js",
+    find: 'this.#backend.put("authRoles", role.name, encodeRole(role)); this.#changed();',
+    replace: `this.#backend.put("authRoles", role.name, encodeRole(role));
+        saveAuthRevision(this.#backend, ++this.#revision);`,
+  },
+  {
+    name: "lock-granted-after-predecessor",
+    bug: "A waiter got the lock when the key before its own was deleted, although an older key still held it.",
+    expects: "lock two holders; election two leaders",
+    module: "api/dist/lock/older-keys-wait.js",
+    find: "if (hasNews) this.#look();",
+    replace: "if (hasNews) this.#confirm();",
+  },
+  {
+    name: "lock-waiter-misses-release",
+    bug: "A waiter watched the key before its own from the present, and missed a deletion since it had read it.",
+    expects: "C11 liveness",
+    module: "api/dist/lock/older-keys-wait.js",
+    find: "startRevision: seen + 1,",
+    replace: "startRevision: 0,",
+  },
+  {
+    name: "deposed-leader-proclaims",
+    bug: "Proclaim did not compare the key's create revision, so a leader that had resigned could still write.",
+    expects: "election deposed leader",
+    module: "api/dist/election/election-service.js",
+    find: "const txn = putIfSame({ key, created }, session.lease, value);",
+    replace: "const txn = { ...putIfSame({ key, created }, session.lease, value), compare: [] };",
+  },
+];
