@@ -39,7 +39,7 @@ describe("api/auth/advisories", () => {
     for (const lab of open.splice(0)) lab.close();
   });
 
-  it("CVE-2026-33413: nothing is answered to who did not say who they are", async () => {
+  it("CVE-2026-33413: unauthenticated callers get no response", async () => {
     const { lab, asNobody } = await start();
     const calls = [
       [ClusterService.memberList, proto.newMemberListRequest()],
@@ -56,7 +56,7 @@ describe("api/auth/advisories", () => {
     assert.equal((await stream.ended).message, NO_USER);
   });
 
-  it("CVE-2026-33343: transactions inside transactions are judged, in the branch that does not run too", async () => {
+  it("CVE-2026-33343: transactions inside transactions are checked, also in the branch that does not run", async () => {
     const { asAlice } = await start();
     for (const branch of ["success", "failure"]) {
       let txn = proto.newTxnRequest({
@@ -80,7 +80,7 @@ describe("api/auth/advisories", () => {
     assert.equal(await asAlice(KVService.put, put({})), "");
   });
 
-  it("GHSA-xg4h-6gfc-h4m8: who may read one key watches no others from that key on", async () => {
+  it("GHSA-xg4h-6gfc-h4m8: read permission on one key does not allow a watch from that key on", async () => {
     const { lab, alice } = await start();
     const stream = lab.stream(WatchService.watch, { credentials: alice });
     for (const rangeEnd of ["", "\0"]) {
@@ -93,7 +93,7 @@ describe("api/auth/advisories", () => {
     assert.equal(all.cancelReason, `rpc error: code = PermissionDenied desc = ${DENIED}`);
   });
 
-  it("CVE-2023-32082: the keys of a lease are told to who may read them", async () => {
+  it("CVE-2023-32082: the keys of a lease are returned only to users who may read them", async () => {
     const { asAlice } = await start();
     assert.equal(await asAlice(LeaseService.leaseTimeToLive, { ID: LEASE, keys: true }), DENIED);
     assert.equal(await asAlice(LeaseService.leaseTimeToLive, { ID: LEASE, keys: false }), "");
@@ -110,7 +110,7 @@ describe("api/auth/advisories", () => {
     for (const text of asked) assert.doesNotMatch(text, /password of/);
   });
 
-  it("etcd 14571: permissions change at once, also where they were asked for before", async () => {
+  it("etcd 14571: permissions change at once, even if they were cached", async () => {
     const { lab, asAlice } = await start();
     const get = proto.newRangeRequest({ key: ascii("r") });
     assert.equal(await asAlice(KVService.range, get), "");

@@ -57,7 +57,7 @@ describe("api/auth-service", () => {
     for (const lab of open.splice(0)) lab.close();
   });
 
-  it("says to a client with a user what clients take for an answer: it is off", async () => {
+  it("tells a client that logs in that auth is not enabled", async () => {
     const { lab } = start();
     const credentials = newAuthenticateRequest({ name: "root", password: "secret" });
     assert.equal(
@@ -84,7 +84,7 @@ describe("api/auth-service", () => {
     assert.match(bodies[0], new RegExp(Buffer.from("hash of canary").toString("base64").replace(/=+$/, "")));
   });
 
-  it("takes passwords as bcrypt does", async () => {
+  it("accepts the passwords that bcrypt accepts", async () => {
     const { lab, addUser } = start();
     const add = (init) => lab.failure(Methods.userAdd, newAuthUserAddRequest(init));
     assert.equal(await add({ password: "b" }), `${InvalidArgument} etcdserver: user name is empty`);
@@ -95,7 +95,7 @@ describe("api/auth-service", () => {
     assert.equal(await lab.failure(Methods.userChangePassword, change), TOO_LONG);
   });
 
-  it("finds nobody by a name that nobody can have", async () => {
+  it("finds no user by an invalid name", async () => {
     const { lab, addUser } = start();
     const long = "x".repeat(100_000);
     const tooLong = `${InvalidArgument} quorate: the name of a user or role has at most 1978 octets`;
@@ -111,7 +111,7 @@ describe("api/auth-service", () => {
     await addUser({ name: "\u00e9".repeat(989) });
   });
 
-  it("logs in who knows the password, and tells the others no more than that it was wrong", async () => {
+  it("logs in with the right password, and gives one error for all other attempts", async () => {
     const { lab, addUser, enable, logIn, as } = start();
     await enable();
     const { token } = await logIn("root", "secret");

@@ -1,6 +1,6 @@
 /**
- * etcd's Auth service: users, roles, and logging in. Changes go through the log, and every member judges them there (machine, auth-changes.ts);
- * questions are answered here once this member is up to date. A password never enters the log: only its hash does.
+ * etcd's Auth service: users, roles and login. Changes go through the log, and every member validates them when it
+ * applies them (machine, auth-changes.ts). Reads are linearizable. A password never enters the log: only its hash does.
  */
 import { base64Encode, EMPTY_BYTES, equalBytes, fail } from "@quorate/base";
 import { checkRoot, isNameTooLong, memberBehavior, nameOf } from "@quorate/machine";
@@ -35,21 +35,21 @@ import { authStatusNeeds, METHODS } from "../methods.ts";
 import { PasswordQueue } from "./password-queue.ts";
 import type { Passwords } from "./ports.ts";
 
-/** What bcrypt takes, in octets. */
+/** bcrypt's limit. */
 const MAX_PASSWORD_BYTES = 72;
 
 export type AuthDeps = {
   readonly passwords: Passwords;
-  /** Letters that nobody can guess: what a simple token begins with. */
+  /** Returns an unguessable string, the first part of a simple token. */
   readonly newSecret: () => string;
 };
 
-/** An answer that says no more than that something is done. */
+/** A response that has only a header. */
 type Done = { header: ResponseHeader | undefined };
-/** A request for a change, as the log has it. */
+/** A change of users or roles, as it is stored in the log. */
 type Change = InternalRaftRequestBody;
 
-/** What the role root may do. */
+/** The permission that RoleGet reports for the role root. */
 const ALL_KEYS = newPermission({ permType: PermissionType.READWRITE, rangeEnd: Uint8Array.of(0) });
 
 export class AuthService {
@@ -96,7 +96,7 @@ export class AuthService {
       .unary(AuthMethods.roleRevokePermission, auth.roleRevokePermission, this.#changing("authRoleRevokePermission"));
   }
 
-  /** Of the machine of this moment: a snapshot brings another one. */
+  /** Not cached: installing a snapshot replaces the machine. */
   get #auth(): EtcdServer["machine"]["parts"]["auth"] {
     return this.#server.machine.parts.auth;
   }
@@ -105,7 +105,7 @@ export class AuthService {
     return newHeader(this.#server, this.#server.machine.parts.store.currentRev);
   }
 
-  /** Serves a method whose request goes into the log as it is. */
+  /** Returns a handler that proposes its request unchanged. */
   #changing<K extends Change["kind"]>(kind: K) {
     return (value: Extract<Change, { readonly kind: K }>["value"], call: Call<never, Done>): void =>
       this.#change(call, { kind, value } as unknown as Change);
@@ -138,12 +138,12 @@ export class AuthService {
         kind: "authUserChangePassword",
         value: newAuthUserChangePasswordRequest({ name, hashedPassword: hash }),
       });
-    // Who has the hash alone may send that.
+    // A client may send a hash instead of a password.
     if (password === "") change(hashedPassword);
     else this.#hash(password, call, change);
   }
 
-  /** Goes on with the hash as the log has it, in base64. */
+  /** Calls `go` with the hash in padded base64, as the log stores it. */
   #hash<Req>(password: string, call: Call<Req, Done>, go: (hash: string) => void): void {
     if (encodeUtf8(password).length > MAX_PASSWORD_BYTES) return failCall(call, "PasswordTooLong");
     this.#passwords.hash(password, call, (hash) => {
@@ -171,7 +171,7 @@ export class AuthService {
     });
   }
 
-  /** @param checkedHash against which the password was checked. */
+  /** @param checkedHash the hash against which the password was verified. */
   #logIn(
     request: AuthenticateRequest,
     call: Call<AuthenticateRequest, AuthenticateResponse>,
@@ -220,7 +220,7 @@ export class AuthService {
     });
   }
 
-  /** Users may see the roles that they have. */
+  /** Users may read the roles that they are granted. */
   #getRole({ role: name }: AuthRoleGetRequest, call: Call<AuthRoleGetRequest, AuthRoleGetResponse>): void {
     this.#upToDate(call, () => {
       const auth = this.#auth;
@@ -233,7 +233,7 @@ export class AuthService {
     });
   }
 
-  /** False where the call has ended: it is not root's. */
+  /** Fails the call, and returns false, unless the caller has the root role. */
   #isRoot<Req, Res>(call: Call<Req, Res>): boolean {
     return passes(call, () => checkRoot({ auth: this.#auth }, call.client.caller));
   }
@@ -245,7 +245,7 @@ export class AuthService {
     });
   }
 
-  /** Goes on once this member has applied everything that was committed when the call came. */
+  /** Calls `go` once this member has applied everything that was committed when the call arrived. */
   #upToDate<Req, Res>(call: Call<Req, Res>, go: () => void): void {
     this.#server.confirmRead((failure) => {
       if (failure === undefined) go();

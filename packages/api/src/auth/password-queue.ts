@@ -1,6 +1,6 @@
 /**
- * Calls that wait for bcrypt. A call waits until its client gives up, and is then dropped. The queue is bounded, and equal logins share one
- * check, because a fleet of clients that reconnects usually has one user.
+ * Calls that wait for bcrypt. A call is dropped when its client cancels it. The queue is bounded, and equal logins
+ * share one check, because a fleet of clients that reconnects usually has one user.
  */
 import { type Cancel, latin1FromBytes } from "@quorate/base";
 import type { Call } from "../call/call.ts";
@@ -10,7 +10,7 @@ import type { Passwords } from "./ports.ts";
 import { SharedWork } from "./shared-work.ts";
 
 export const MAX_WAITING_CALLS = 4_096;
-/** Of the names and passwords of all waiting calls. */
+/** The total length of the names and passwords of all waiting calls. */
 const MAX_WAITING_CHARS = 16 * 1024 * 1024;
 
 type Waiter = Pick<Call<never, unknown>, "fail" | "onCancel">;

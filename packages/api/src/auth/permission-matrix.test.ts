@@ -131,7 +131,7 @@ describe("api/auth/permissions", () => {
     lab.close();
   });
 
-  it("asks everybody who they are, for every method that does not say that anybody may call it", async () => {
+  it("requires authentication for every method that is not public", async () => {
     const lab = new UsersLab();
     await lab.addUser("nobody special");
     await lab.addUser("gone");

@@ -1,4 +1,4 @@
-/** Slow work that several callers ask for at the same time is done once, and is cancelled when the last of them gives up. */
+/** Runs slow work once for all concurrent callers, and cancels it when the last of them has cancelled. */
 import type { Cancel } from "@quorate/base";
 
 type Done<T> = (result: T) => void;
@@ -7,7 +7,7 @@ type Job<T> = { readonly waiters: Set<{ readonly done: Done<T> }>; cancel: Cance
 export class SharedWork<T> {
   readonly #jobs = new Map<string, Job<T>>();
 
-  /** Waits for the job of `key`, which `start` begins unless it runs already. Returns a function that stops waiting. */
+  /** Waits for the job of `key`, and starts it unless it is running. Returns a function that cancels the wait. */
   join(key: string, start: (done: Done<T>) => Cancel, done: Done<T>): Cancel {
     const running = this.#jobs.get(key);
     const job: Job<T> = running ?? { waiters: new Set(), cancel: () => {} };

@@ -77,7 +77,7 @@ describe("api/election-service", () => {
     for (const lab of open.splice(0)) lab.close();
   });
 
-  it("elects who comes first, and the next one when that resigns", async () => {
+  it("elects the first candidate, and the next one when it resigns", async () => {
     const lab = await start();
     const first = await elected(campaign(lab, 1n, "one"));
     assert.deepEqual(first, { name: NAME, key: bytes("job/1"), rev: 2, lease: 1n });
@@ -89,7 +89,7 @@ describe("api/election-service", () => {
     assert.equal(await leader(lab), "job/2=two");
   });
 
-  it("takes a new value from who leads already", async () => {
+  it("accepts a new value from the current leader", async () => {
     const lab = await start();
     const first = await elected(campaign(lab, 1n, "one"));
     assert.deepEqual(await elected(campaign(lab, 1n, "uno")), first);
@@ -125,7 +125,7 @@ describe("api/election-service", () => {
     );
   });
 
-  it("elects nobody whose lease ended in line", async () => {
+  it("does not elect a candidate whose lease ended while it waited", async () => {
     const lab = await start();
     await elected(campaign(lab, 1n, "one"));
     const waiting = await queued(lab, 2n, "two");
@@ -134,7 +134,7 @@ describe("api/election-service", () => {
     assert.equal(`${code} ${message}`, NOT_LEADER);
   });
 
-  it("tells an observer who leads, what is proclaimed, and who is next", async () => {
+  it("sends an observer the leader, its values, and the next leader", async () => {
     const lab = await start();
     const early = await observe(lab);
     const first = await elected(campaign(lab, 1n, "one"));
@@ -151,7 +151,7 @@ describe("api/election-service", () => {
     }
   });
 
-  it("tells an observer who does not read for a while all that was proclaimed, once", async () => {
+  it("sends a slow observer every proclaimed value once", async () => {
     const lab = await start({ limits: { watchStream: { maxQueuedEvents: 4 } } });
     await elected(campaign(lab, 1n, "one"));
     const call = lab.stream(Methods.observe);
@@ -196,7 +196,7 @@ describe("api/election-service", () => {
     assert.equal(lab.server.pump.size, 0);
   });
 
-  it("lets go of an observer that leaves", async () => {
+  it("releases an observer that cancels", async () => {
     const lab = await start();
     const observer = await observe(lab);
     observer.cancel();

@@ -1,6 +1,6 @@
 /**
- * etcd's Election service: whoever's key under the name was created first leads, and the key's value is what the leader has to say. The line of
- * candidates is that of a lock (lock-queue.ts).
+ * etcd's Election service: the key under the name that was created first is the leader, and its value is what the
+ * leader has proclaimed. Candidates queue as for a lock (lock-queue.ts).
  */
 import {
   type CampaignRequest,
@@ -55,7 +55,7 @@ export class ElectionService {
     });
   }
 
-  /** Its closure lives as long as the wait: nothing of the request is in it. */
+  /** A separate method, so that the closure of a long wait does not retain the request. */
   #wait(entry: Entry, call: Call<CampaignRequest, CampaignResponse>): void {
     const { server } = this.#queue;
     this.#queue.wait(entry, call, "ElectionNotLeader", () => {
@@ -96,7 +96,7 @@ export class ElectionService {
     });
   }
 
-  /** Deletes the key. That it is another one's by now, or nobody's, is no error. */
+  /** Deletes the leader's key. It is no error if the key is gone or has been created again. */
   #resign({ leader }: ResignRequest, call: Call<ResignRequest, ResignResponse>): void {
     if (leader === undefined) return failInner(call, "LeaderMissing");
     const { requests, server } = this.#queue;

@@ -1,9 +1,9 @@
 /**
- * One who observes an election: hears of the leader there is, of what it proclaims, and of the next one. All that one leader proclaims is told, in
- * order; a leader that came and went between two others is not.
+ * One Observe stream: reports the current leader, each value that it proclaims, in order, and then the next leader. A
+ * leader that came and went between two others may be skipped.
  *
- *     read the oldest key --there is one--> tell it, watch it --it is gone--> read again
- *                         --none--> watch the prefix --a put--> tell it, watch that key
+ *     read the oldest key --found--> send it, watch it --deleted--> read again
+ *                         --none--> watch the prefix --a put--> send it, watch that key
  */
 import { prefixEnd, type WatchReply, type WatchStream } from "@quorate/mvcc";
 import { decodeKeyValue, type LeaderRequest, type LeaderResponse } from "@quorate/proto";
@@ -20,12 +20,12 @@ export class Observer implements PumpedStream {
   readonly #call: Call<LeaderRequest, LeaderResponse>;
   readonly #deps: Pick<LockQueue, "server" | "pump" | "reads">;
   #stream: WatchStream | undefined = undefined;
-  /** The stream is of the whole prefix, where nobody leads. */
+  /** There is no leader, and the stream watches the whole prefix. */
   #isVacant = false;
-  /** The client has enough for now: nothing until it has taken that. */
+  /** Backpressure: nothing is sent until the call has drained. */
   #isBlocked = false;
 
-  /** Begins at once. */
+  /** Starts at once. */
   constructor(
     prefix: Uint8Array,
     call: Call<LeaderRequest, LeaderResponse>,
@@ -44,7 +44,7 @@ export class Observer implements PumpedStream {
 
   drain(): void {
     const { pump } = this.#deps;
-    // Another stream takes its place where the leader changes.
+    // The stream is replaced when the leader changes.
     for (let stream = this.#stream; stream !== undefined; stream = this.#stream) {
       if (stream.queued === 0 || this.#isBlocked || !pump.mayGoOn(this)) break;
       this.#take(stream.take()!);
@@ -78,32 +78,32 @@ export class Observer implements PumpedStream {
     else this.#follow(row, revision);
   }
 
-  /** Tells who leads, and watches that key from the next revision on. */
+  /** Sends the leader, and watches its key from the next revision on. */
   #follow(row: Uint8Array, revision: number): void {
-    this.#tell(row, revision);
+    this.#send(row, revision);
     this.#watch(decodeKeyValue(row).key, undefined, revision + 1);
   }
 
   #take({ created, batch, revision }: WatchReply): void {
     if (created) return;
-    // Its history is compacted: what there is now is to be read.
+    // The watch was compacted: read the current leader instead.
     if (batch === undefined) return this.#look();
     for (const { change } of batch.events) {
       if (change.tombstone) return this.#look();
-      // The batch may go on with the next changes of the line: they come again, of this key alone.
+      // The rest of the batch is dropped: the new watch delivers this key's events again.
       if (this.#isVacant) return this.#follow(change.row, change.main);
-      this.#tell(change.row, revision);
+      this.#send(change.row, revision);
     }
   }
 
-  #tell(row: Uint8Array, revision: number): void {
+  #send(row: Uint8Array, revision: number): void {
     const { server, pump } = this.#deps;
     const hasRoom = this.#call.write({ header: newHeader(server, revision), kv: decodeKeyValue(row) });
     pump.sent(row.length, 1);
     this.#isBlocked ||= !hasRoom;
   }
 
-  /** @param end of the whole prefix; undefined for one key. */
+  /** @param end of the prefix; undefined to watch one key. */
   #watch(key: Uint8Array, end: Uint8Array | undefined, startRevision: number): void {
     if (this.#call.isFinished) return;
     if (this.#deps.pump.isStopped) return this.stop();
@@ -114,7 +114,7 @@ export class Observer implements PumpedStream {
     this.#stream = openWatches([watch], this, this.#deps);
   }
 
-  /** The pump knows an observer only while it watches, so a read that fails or is refused leaves nothing behind. */
+  /** An observer is registered with the pump only while it watches, so a failed read leaks nothing. */
   #unwatch(): void {
     this.#deps.pump.delete(this);
     this.#stream?.close();

@@ -1,6 +1,6 @@
 /**
- * Who calls, once there are users: the one whose token a client sends, or else the one that its certificate names. Tokens are etcd's simple ones,
- * which the machine keeps, or signed ones, which say themselves whom they stand for.
+ * Identifies the caller while auth is enabled: by its token, or else by the common name of its certificate. Tokens are
+ * etcd's simple tokens, which the machine stores, or signed ones.
  */
 import { type Caller, NOBODY } from "@quorate/host";
 import { checkRoot, checkUser, type Login, type Machine } from "@quorate/machine";
@@ -10,10 +10,10 @@ import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { Permission } from "../methods.ts";
 
-/** Told who calls; undefined where a token stands for nobody. */
+/** Receives the caller, or undefined if the token is invalid. */
 type Found = (caller: Caller | undefined) => void;
 
-/** The user that a certificate names, whatever has changed since: the revision is that of the moment in which it is asked for. */
+/** The user that a certificate names. Its auth revision is always the current one. */
 class KnownUser implements Caller {
   readonly user: string;
   readonly #server: { readonly machine: Machine };
@@ -28,7 +28,10 @@ class KnownUser implements Caller {
   }
 }
 
-/** The holder of a simple token. A call may wait, so the revision follows the store's only for as long as the login is not withdrawn. */
+/**
+ * The holder of a simple token. A call may wait, so the revision follows the store's only as long as the login is
+ * valid.
+ */
 class LoggedInUser implements Caller {
   readonly user: string;
   readonly passwordStamp: number;
@@ -62,22 +65,25 @@ export class Identities {
     this.#server = server;
   }
 
-  /** Whether anybody has to say who they are. */
+  /** Whether auth is enabled. */
   get areAsked(): boolean {
     return this.#server.machine.parts.auth.isEnabled;
   }
 
-  /** Lets a call go on in the name of who makes it, or ends it. What needs keys is judged where they are read or written. */
+  /**
+   * Sets the call's caller and continues, or fails the call. Permissions on keys are checked where the keys are read or
+   * written.
+   */
   admit<Req, Res>(call: Call<Req, Res>, permission: Permission, go: () => void): void {
     this.identify(call.client, (caller) => {
-      // The client is gone, and the call wants to hear that its handler is done.
+      // The client is gone, but the call counts as work until its handler ends it.
       if (call.isFinished) return failCall(call, "Timeout");
       if (caller === undefined) return failCall(call, "InvalidAuthToken");
       call.client = { ...call.client, caller };
       if (permission !== "user" && permission !== "root") return go();
       const fault = this.#faultOf(permission, caller);
       if (fault !== "PermissionDenied") return fault === undefined ? go() : failCall(call, fault);
-      // The role may have been given a moment ago, on another member.
+      // The role may just have been granted through another member.
       this.#server.confirmRead((failure) => {
         const code = this.#faultOf(permission, caller);
         if (code === undefined) go();
@@ -86,7 +92,7 @@ export class Identities {
     });
   }
 
-  /** Finds out who calls: at once where nothing has to be waited for. */
+  /** Identifies the caller, synchronously if possible. */
   identify({ credentials, caller }: Client, found: Found): void {
     if (!this.areAsked) return found(caller);
     const { token, commonName } = credentials;
@@ -94,7 +100,7 @@ export class Identities {
     else found(commonName === undefined ? NOBODY : new KnownUser(commonName, this.#server));
   }
 
-  /** Finds out whether a token still stands for a user as users and roles are now. */
+  /** Checks whether a token is still valid at the current auth revision. */
   confirm(token: string, found: (isGood: boolean) => void): void {
     this.#holderOf(token, (caller) => {
       found(caller !== undefined && caller.authRevision >= this.#server.machine.parts.auth.revision);
@@ -111,7 +117,7 @@ export class Identities {
       found(login === undefined ? undefined : new LoggedInUser(login, this.#server));
     };
     if (index <= this.#server.raft.appliedIndex) return look();
-    // Another member gave it out, and this one has not come so far.
+    // Another member issued the token, and this one has not applied its entry yet.
     this.#server.whenApplied(this.#server.limits.requestTimeoutMs, look, index);
   }
 
@@ -121,7 +127,7 @@ export class Identities {
   }
 }
 
-/** Where in the log a simple token was given out: behind the entry that it names after its letters. */
+/** The index of the entry that issued a simple token. The token ends with the index before it. */
 function indexOf(token: string): number | undefined {
   const digits = /^[^.]*\.(\d{1,15})$/.exec(token)?.[1];
   return digits === undefined ? undefined : Number(digits) + 1;

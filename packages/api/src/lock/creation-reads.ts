@@ -1,6 +1,6 @@
 /**
- * Who is in line under a prefix, in the order in which their keys were created. Reads are of the local store and go on in slices, as any prefix
- * may hold a great many keys. Whether this member is up to date is the caller's business.
+ * Reads the keys under a prefix in the order of their create revisions. Reads use the local store and run in slices,
+ * because a prefix may have very many keys. The caller is responsible for the read index.
  */
 import { checkMayRange, newPlainRows, type RangeOutcome, readingRange } from "@quorate/machine";
 import { prefixEnd } from "@quorate/mvcc";
@@ -11,7 +11,7 @@ import type { EtcdServer } from "../etcd-server.ts";
 import { KvReads } from "../kv/reads.ts";
 import { failInner } from "./inner-failure.ts";
 
-/** What a name is followed by in the keys of its line. */
+/** Separates the name from the lease id in a waiter's key. */
 const SLASH = 0x2f;
 
 type Found = (outcome: RangeOutcome) => void;
@@ -25,7 +25,7 @@ export class CreationReads {
     this.#reads = new KvReads(server, server.limits.readPace);
   }
 
-  /** The oldest key, with its value, for who may read it. `found` is not called where the call ends before. */
+  /** Reads the oldest key with its value, if the caller may. `found` is not called if the call ends first. */
   oldest<Req, Res>(prefix: Uint8Array, call: Call<Req, Res>, found: Found): void {
     const request = oldestUnder(prefix);
     this.#read(request, call, found, () => {
@@ -34,7 +34,7 @@ export class CreationReads {
     });
   }
 
-  /** The youngest of those that are older than the one that revision `created` created. */
+  /** Reads the newest key that was created before revision `created`. */
   nextOlder<Req, Res>(
     { prefix, created }: { readonly prefix: Uint8Array; readonly created: number },
     call: Call<Req, Res>,
@@ -53,7 +53,7 @@ export class CreationReads {
   }
 }
 
-/** What all keys of a name's line begin with. A copy: the name may be a view of what came in. */
+/** The prefix of all keys of a lock or election. A copy: the name may be a view of the request's buffer. */
 export function prefixOf(name: Uint8Array): Uint8Array {
   const prefix = new Uint8Array(name.length + 1);
   prefix.set(name);
@@ -61,12 +61,12 @@ export function prefixOf(name: Uint8Array): Uint8Array {
   return prefix;
 }
 
-/** Asks for the oldest key under a prefix. */
+/** A request for the oldest key under a prefix. */
 export function oldestUnder(prefix: Uint8Array): RangeRequest {
   return byCreation(prefix, SortOrder.ASCEND, 1);
 }
 
-/** Asks for the youngest keys under a prefix, beginning with the last one. */
+/** A request for the newest keys under a prefix, newest first. */
 export function youngestUnder(prefix: Uint8Array, limit: number): RangeRequest {
   return byCreation(prefix, SortOrder.DESCEND, limit);
 }

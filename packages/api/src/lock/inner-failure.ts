@@ -1,12 +1,12 @@
 /**
- * What calls of locks and elections fail with. etcd makes the requests behind them as a client of its own, and on that way an error loses its
- * status: whatever goes wrong inside reaches the caller as Unknown, with the sentence alone.
+ * The errors of the Lock and Election services. etcd implements them with an internal client, which loses an error's
+ * status: the caller gets Unknown with the original message.
  */
 import type { Call } from "../call/call.ts";
 import { StatusCode } from "../call/status-code.ts";
 import { failCall, type ServiceErrorCode, statusOf } from "../call/statuses.ts";
 
-/** What only these services can find wrong, with etcd's sentences. */
+/** Errors that only these services return, with etcd's messages. */
 const TEXTS = {
   SessionExpired: "mutex: session is expired",
   ElectionNotLeader: "election: not leader",
@@ -19,10 +19,10 @@ type OwnCode = keyof typeof TEXTS;
 
 export type InnerFailure = ServiceErrorCode | OwnCode;
 
-/** Ends a call with what went wrong inside. */
+/** Fails a call with the error of an internal request. */
 export function failInner(call: Pick<Call<never, unknown>, "fail">, code: InnerFailure): void {
   if (isOwn(code)) call.fail(StatusCode.Unknown, TEXTS[code]);
-  // This member goes away: the client should try another one, which it does for this status only.
+  // This member is stopping. Clients try another one only for this status.
   else if (code === "Stopped") failCall(call, code);
   // etcd has no such error, so no client expects it to lose its status.
   else if (code === "NoMemory") failCall(call, code);

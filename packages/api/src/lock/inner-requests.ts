@@ -1,6 +1,6 @@
 /**
- * Requests that services make for their callers: in the caller's name, and behind the checks and the quota that the same request of a client
- * meets. Permissions are judged when they are applied, like those of any other.
+ * Requests that a service proposes in its caller's name. They pass the same validation and quota as a client's own, and
+ * their permissions are checked when they are applied.
  */
 import { fail } from "@quorate/base";
 import type { Caller } from "@quorate/host";
@@ -20,7 +20,7 @@ import type { ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer, Settled } from "../etcd-server.ts";
 import { QuotaGate } from "../gates/quota-gate.ts";
 
-/** What is asked for, and what it comes to, have the same name. */
+/** A request and its result have the same kind. */
 type Kind = "txn" | "deleteRange" | "leaseGrant";
 type InnerRequest = Extract<InternalRaftRequestBody, { readonly kind: Kind }>;
 type Answer<K extends Kind> =
@@ -42,7 +42,8 @@ export class InnerRequests {
     done: (answer: Answer<K>) => void,
   ): void {
     const settle = (settled: Settled): void => {
-      if (settled.kind !== request.kind && settled.kind !== "failed") fail(`${request.kind} came to ${settled.kind}`);
+      if (settled.kind !== request.kind && settled.kind !== "failed")
+        fail(`${request.kind} was settled as ${settled.kind}`);
       done(settled as Answer<K>);
     };
     const refuse = (code: ServiceErrorCode): void => done({ kind: "failed", code });
@@ -55,10 +56,10 @@ export class InnerRequests {
   }
 }
 
-/** A key, as long as it is the one that this revision created; 0 stands for none. */
+/** A key with its create revision; 0 means that the key does not exist. */
 export type KeyOfRevision = { readonly key: Uint8Array; readonly created: number };
 
-/** A transaction that changes a key only if it is still the one that is meant. */
+/** A transaction that runs `then` only if the key still has that create revision. */
 export function ifSame(
   { key, created }: KeyOfRevision,
   then: readonly RequestOpRequest[],
@@ -81,7 +82,7 @@ export function deleteIfSame(key: KeyOfRevision): TxnRequest {
 }
 
 function checkInner(request: InnerRequest): void {
-  // How wide a transaction may be is a rule for those of clients.
+  // --max-txn-ops applies only to the transactions of clients.
   if (request.kind === "txn") checkTxn(request.value, Number.POSITIVE_INFINITY);
   else if (request.kind === "deleteRange") checkDeleteRange(request.value);
 }

@@ -1,10 +1,10 @@
 /**
- * The line in which callers wait for a lock or an election: each has a key under the prefix of the name, which goes with its lease, and whose key
- * was created first is the owner. Whoever gives up deletes the key, because all behind it would wait for it. It owns the callers that wait, up to a
- * bound.
+ * The queue of a lock or an election. Each waiter has a key under the name's prefix, attached to its lease, and the key
+ * that was created first is the owner. The key of a waiter that gives up is deleted, because it would block all later
+ * ones. The number of waiters is bounded.
  *
  *     enter --no lease--> grant one --> create the key, or find it --> wait --> first
- *                                                                      \--the call ends, or the wait fails--> leave
+ *                                                                      \--cancelled or failed--> leave
  */
 import { bytesFromLatin1, concatBytes, equalBytes, fail } from "@quorate/base";
 import type { Caller } from "@quorate/host";
@@ -30,30 +30,33 @@ import { deleteIfSame, InnerRequests, ifSame } from "./inner-requests.ts";
 import { OlderKeysWait, type Place } from "./older-keys-wait.ts";
 import { openSession } from "./session.ts";
 
-/** Callers that may wait at once, for all names together: each costs a few watches. */
+/** The limit for all names together: each waiter costs a few watches. */
 const MAX_WAITING = 10_000;
-/** How often the key of someone who gave up is tried to be deleted, and the pause after a failure: a lease that is kept alive would keep it. */
+/**
+ * Attempts to delete the key of a waiter that gave up, and the pause between them. A lease that is kept alive would
+ * keep the key forever.
+ */
 const LEAVE_TRIES = 10;
 const LEAVE_RETRY_MS = 1_000;
 
-/** What a caller comes with. */
+/** The arguments of Lock and Campaign. */
 export type Arrival = {
   readonly name: Uint8Array;
-  /** 0n for one that the server grants. */
+  /** 0n if the server is to grant one. */
   readonly lease: bigint;
   readonly value: Uint8Array;
 };
 
-/** How a key stands in line when it comes in. */
+/** A key's position when it joins the queue. */
 type Standing = Pick<Place, "created" | "revision" | "older"> & {
   readonly isFirst: boolean;
-  /** The key was there already: another call with the same lease made it. */
+  /** The key already existed: another call with the same lease created it. */
   readonly isFound: boolean;
-  /** It was there with another value. */
+  /** It existed with another value. */
   readonly hasOtherValue: boolean;
 };
 
-/** Someone in line. */
+/** A waiter in the queue. */
 export type Entry = Place & Standing & { readonly caller: Caller; readonly lease: bigint };
 
 export class LockQueue {
@@ -61,7 +64,7 @@ export class LockQueue {
   readonly pump: WatchPump;
   readonly reads: CreationReads;
   readonly requests: InnerRequests;
-  /** Waiting calls whose clients want a leader. The others go on when there is one again. */
+  /** Waiting calls that require a leader. The others keep waiting through an election. */
   readonly #leaderCalls = new LeaderStreams();
   #stopPolling: (() => void) | undefined = undefined;
   #waiting = 0;
@@ -73,11 +76,14 @@ export class LockQueue {
     this.requests = new InnerRequests(server);
   }
 
-  /** Puts the caller's key in line, or finds it there. What goes wrong ends the call. `wait` is to follow, also for a call that has ended. */
+  /**
+   * Creates the caller's key, or finds it. An error fails the call. `entered` must call `wait`, even if the call has
+   * ended.
+   */
   enter<Req, Res>({ name, lease, value }: Arrival, call: Call<Req, Res>, entered: (entry: Entry) => void): void {
     const { caller } = call.client;
     const prefix = prefixOf(name);
-    // What is under way is not stopped: `wait` sees that nobody is there any more.
+    // A proposal cannot be cancelled: `wait` sees that the call has ended.
     call.onCancel = () => {};
     openSession(this, { caller, lease }, (session) => {
       if (session.kind === "failed") return failInner(call, session.code);
@@ -97,12 +103,13 @@ export class LockQueue {
   }
 
   /**
-   * Calls back once no key in line is older than that of `entry`. A call that ends before gives up the key, and so does a wait that fails, which
-   * ends the call. @param lost what it is called that the key has vanished.
+   * Calls `first` once no key in the queue is older than that of `entry`. If the call is cancelled or the wait fails,
+   * the key is deleted.
+   * @param lost the error with which the call fails if its key disappears.
    */
   wait<Req, Res>(entry: Entry, call: Call<Req, Res>, lost: InnerFailure, first: (revision: number) => void): void {
     if (call.isFinished) {
-      // What the same client owns already, it owns by another call.
+      // The client already owns the lock through another call, so the key must stay.
       if (!entry.isFirst || !entry.isFound) this.leave(entry);
       return;
     }
@@ -130,8 +137,8 @@ export class LockQueue {
   }
 
   /**
-   * Deletes a key that nobody waits with any more, unless another one has taken its place. The member does so in its own name: the caller was
-   * allowed to write the key, and by now may have an old token or no rights.
+   * Deletes the key of a waiter that gave up, unless it has been created again. The member does so in its own name: the
+   * caller was allowed to write the key, but may by now have an old token or no permission.
    */
   leave(entry: Pick<Entry, "key" | "created">, triesLeft: number = LEAVE_TRIES): void {
     const { ofMembers } = this.server.machine.parts.auth;
@@ -141,7 +148,7 @@ export class LockQueue {
     });
   }
 
-  /** Why a caller who has waited may no longer have the key, by today's users and roles. */
+  /** Checks the caller's permission again after the wait. */
   #accessFault({ caller, key }: Entry): InnerFailure | undefined {
     const { auth } = this.server.machine.parts;
     return faultOf(() => {
@@ -172,18 +179,19 @@ function keysUnder(range: RangeRequest): RequestOpRequest {
   return { kind: "requestRange", value: { ...range, keysOnly: true } };
 }
 
-/** How a key stands in line after the transaction that created or found it. */
+/** A key's position after the transaction that created or found it. */
 function standingOf({ succeeded, outcomes, revision }: TxnOutcome, value: Uint8Array): Standing {
   const [own, others] = outcomes;
   if (succeeded) {
-    // The new key is the youngest, and behind it comes the one to wait for. A copy: what is kept must not keep its neighbours in memory.
+    // The new key is the newest; the second row is the key to wait for. It is copied, so that the wait does not retain
+    // the row's buffer.
     const older = rowsOf(others)[1]?.key.slice();
     const isFirst = older === undefined;
     return { created: revision, revision, older, isFirst, isFound: false, hasOtherValue: false };
   }
   const [found] = rowsOf(own);
   const [owner] = rowsOf(others);
-  if (found === undefined || owner === undefined) fail("a key that is in line is found");
+  if (found === undefined || owner === undefined) fail("a key that is in the queue is found");
   const { createRevision: created } = found;
   const isFirst = owner.createRevision === created;
   const hasOtherValue = !equalBytes(found.value, value);

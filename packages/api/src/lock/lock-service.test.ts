@@ -55,7 +55,7 @@ describe("api/lock-service", () => {
     for (const lab of open.splice(0)) lab.close();
   });
 
-  it("gives the lock to who comes first, and to the next when it is unlocked", async () => {
+  it("gives the lock to the first caller, and to the next when it is unlocked", async () => {
     const lab = await start();
     const first = lock(lab, 1n);
     assert.equal(await held(first), "job/1");
@@ -69,7 +69,7 @@ describe("api/lock-service", () => {
     assert.equal(lab.server.watchable.counts.synced, 0, "nobody watches any more");
   });
 
-  it("gives whoever holds it already the same key again", async () => {
+  it("returns the same key to the current holder", async () => {
     const lab = await start();
     await held(lock(lab, 1n));
     const again = lock(lab, 1n);
@@ -77,7 +77,7 @@ describe("api/lock-service", () => {
     assert.equal(again.messages[0]?.header?.revision, 2, "nothing was written");
   });
 
-  it("serves those who wait in the order in which they came", async () => {
+  it("serves waiters in order", async () => {
     const lab = await start();
     const ids = Array.from({ length: WAITERS }, (_, i) => BigInt(0x1000 + ((i * 7) % WAITERS)));
     await lab.grant(...ids);
@@ -108,7 +108,7 @@ describe("api/lock-service", () => {
     assert.equal(await held(next), "job/2");
   });
 
-  it("tells who waits that the own lease has ended, at once", async () => {
+  it("fails a waiter as soon as its lease ends", async () => {
     const lab = await start();
     await held(lock(lab, 1n));
     const waiting = await queued(lab, 2n);
@@ -139,7 +139,7 @@ describe("api/lock-service", () => {
     assert.deepEqual(lab.keys, []);
   });
 
-  it("leaves the lock with who has it when another call of theirs is cancelled", async () => {
+  it("leaves the lock with its holder when another call of the holder is cancelled", async () => {
     const lab = await start();
     await held(lock(lab, 1n));
     lab.server.isHeld = true;
@@ -162,7 +162,7 @@ describe("api/lock-service", () => {
     await until(() => lab.keys.length === 1, "its key is deleted");
   });
 
-  it("grants a lease of a minute to who brings none", async () => {
+  it("grants a lease of 60 s to a caller without one", async () => {
     const lab = await start();
     const key = await held(lock(lab, 0n));
     const lease = BigInt(`0x${key.slice("job/".length)}`);
@@ -170,7 +170,7 @@ describe("api/lock-service", () => {
     assert.ok(lease > 0n && lease < 1n << 63n);
   });
 
-  it("asks in the name of the caller", async () => {
+  it("proposes in the name of the caller", async () => {
     const lab = await start();
     const caller = { user: "alice", authRevision: 3 };
     lab.server.callers.length = 0;
@@ -180,7 +180,7 @@ describe("api/lock-service", () => {
     assert.deepEqual(lab.server.callers, [caller, caller]);
   });
 
-  it("tells what goes wrong inside as etcd does: its sentence, with the status Unknown", async () => {
+  it("reports internal errors as etcd does: their message, with the status Unknown", async () => {
     const lab = await start({ limits: { quotaBytes: 20_900 } });
     const failure = (lease: bigint): Promise<string> => lab.failure(Methods.lock, { name: NAME, lease });
     assert.equal(await failure(9n), `${StatusCode.Unknown} etcdserver: requested lease not found`);
@@ -190,7 +190,7 @@ describe("api/lock-service", () => {
     assert.equal(await failure(1n), `${StatusCode.Unknown} etcdserver: mvcc: database space exceeded`);
   });
 
-  it("ends those who wait when the member stops", async () => {
+  it("fails waiters when the member stops", async () => {
     const lab = await start();
     await held(lock(lab, 1n));
     const waiting = await queued(lab, 2n);
@@ -200,7 +200,7 @@ describe("api/lock-service", () => {
     assert.equal(await held(lock(lab, 3n)), stopped);
   });
 
-  it("ends those who want a leader when there is none for a while, and no others", async () => {
+  it("fails only the waiters that require a leader when there is none for a while", async () => {
     const lab = await start({ limits: { electionTimeoutMs: 1 } });
     await held(lock(lab, 1n));
     const patient = await queued(lab, 2n);
@@ -210,7 +210,7 @@ describe("api/lock-service", () => {
     assert.equal(patient.status, undefined);
   });
 
-  it("goes on where a snapshot was installed in which all older keys are gone, with their history", async () => {
+  it("continues after a snapshot in which all older keys are gone, with their history", async () => {
     const [lab, newer] = [await start(), await start()];
     const calls: LockCall[] = [];
     for (const one of [lab, newer]) {

@@ -1,4 +1,4 @@
-/** etcd's Lock service: a lock is held by whose key under the name was created first (lock-queue.ts). */
+/** etcd's Lock service: the key under the name that was created first holds the lock (lock-queue.ts). */
 import { EMPTY_BYTES } from "@quorate/base";
 import {
   type LockRequest,
@@ -36,7 +36,7 @@ export class LockService {
     });
   }
 
-  /** Deletes the key, whatever it is. */
+  /** As in etcd, deletes any key, even one that belongs to no lock. */
   #unlock({ key }: UnlockRequest, call: Call<UnlockRequest, UnlockResponse>): void {
     const { requests, server } = this.#queue;
     const request = { kind: "deleteRange", value: newDeleteRangeRequest({ key }) } as const;

@@ -1,11 +1,11 @@
 /**
- * The wait until no key under a prefix is older than one's own. It watches the youngest of the older keys and its own, and nothing else of the
- * line, so a key that goes wakes the one behind it and nobody more. A watch only says that something happened: who is first is read from the store
- * each time, so it does not matter whether a snapshot was installed meanwhile, or history compacted.
+ * Waits until no key under a prefix is older than the waiter's. It watches only that key and its predecessor, so a
+ * deletion wakes one waiter. A watch event is only a signal: the order is read from the store each time, so snapshots
+ * and compactions do not matter.
  *
- *     look --an older key is there--> watch it and the own --one of them is gone--> look
- *          --none--> ask whether this member is up to date --> first
- *          --the own key is gone--> lost
+ *     look --an older key exists--> watch it and the waiter's key --either is deleted--> look
+ *          --none--> confirm with a read index --> first
+ *          --the waiter's key is gone--> lost
  */
 import { latin1FromBytes } from "@quorate/base";
 import type { RangeOutcome } from "@quorate/machine";
@@ -18,23 +18,23 @@ import type { PumpedStream, WatchPump } from "../watch/pump.ts";
 import type { CreationReads } from "./creation-reads.ts";
 import { openWatches } from "./open-watches.ts";
 
-/** A key in line. */
+/** A key in a queue. */
 export type Place = {
-  /** What all keys of the line begin with. */
+  /** The prefix of all keys of the queue. */
   readonly prefix: Uint8Array;
   readonly key: Uint8Array;
   /** The revision that created it. */
   readonly created: number;
-  /** The store's when the key came in line, or was found there; for headers too. */
+  /** The store's revision when the key was created or found; also used in response headers. */
   readonly revision: number;
-  /** The youngest of the older keys at that revision, where it is known. */
+  /** Its predecessor at that revision, if known. */
   readonly older: Uint8Array | undefined;
 };
 
 export type Waited =
-  /** @param revision the store's, for the header. */
+  /** `revision` is the store's, for the response header. */
   | { readonly kind: "first"; readonly revision: number }
-  /** The own key is gone: its lease ended, or somebody deleted it. */
+  /** The waiter's key is gone: its lease ended, or it was deleted. */
   | { readonly kind: "lost" }
   | { readonly kind: "failed"; readonly code: ServiceErrorCode };
 
@@ -48,7 +48,7 @@ export class OlderKeysWait<Req, Res> implements PumpedStream {
   #stream: WatchStream | undefined = undefined;
   #isOver = false;
 
-  /** Begins at once. @param done is called once, and not at all after `close`. */
+  /** Starts at once. `done` is called once, and never after `close`. */
   constructor(place: Place, call: Call<Req, Res>, deps: WaitDeps, done: (waited: Waited) => void) {
     this.#place = place;
     this.#call = call;
@@ -59,13 +59,13 @@ export class OlderKeysWait<Req, Res> implements PumpedStream {
     else this.#watch(place.older, place.revision);
   }
 
-  /** Events of the watched keys. */
+  /** Handles the events of the watched keys. */
   drain(): void {
     const stream = this.#stream;
     if (stream === undefined) return;
-    let hasNews = false;
-    while (stream.queued > 0) hasNews = !stream.take()!.created || hasNews;
-    if (hasNews) this.#look();
+    let hasEvents = false;
+    while (stream.queued > 0) hasEvents = !stream.take()!.created || hasEvents;
+    if (hasEvents) this.#look();
   }
 
   /** The member stops. */
@@ -73,7 +73,7 @@ export class OlderKeysWait<Req, Res> implements PumpedStream {
     this.#finish({ kind: "failed", code: "Stopped" });
   }
 
-  /** Nobody waits any more. */
+  /** Cancels the wait. */
   close(): void {
     this.#isOver = true;
     this.#unwatch();
@@ -82,34 +82,34 @@ export class OlderKeysWait<Req, Res> implements PumpedStream {
 
   #look(): void {
     this.#unwatch();
-    this.#deps.reads.nextOlder(this.#place, this.#call, (outcome) => this.#judge(outcome));
+    this.#deps.reads.nextOlder(this.#place, this.#call, (outcome) => this.#onRead(outcome));
   }
 
-  #judge({ rows, revision }: RangeOutcome): void {
+  #onRead({ rows, revision }: RangeOutcome): void {
     if (this.#isOver) return;
     const older = rows[0];
-    if (!this.#isThere) this.#finish({ kind: "lost" });
+    if (!this.#keyExists) this.#finish({ kind: "lost" });
     else if (older === undefined) this.#confirm();
     else this.#watch(decodeKeyValue(older).key, revision);
   }
 
-  /** This member may be behind: then the own key could be gone by now, and another one's be first. */
+  /** This member may lag: the waiter's key could be gone by now, and another key be first. */
   #confirm(): void {
     const { server } = this.#deps;
     server.confirmRead((failure) => {
       if (this.#isOver) return;
       if (failure !== undefined) this.#finish({ kind: "failed", code: failure });
-      else if (!this.#isThere) this.#finish({ kind: "lost" });
+      else if (!this.#keyExists) this.#finish({ kind: "lost" });
       else this.#finish({ kind: "first", revision: server.machine.parts.store.currentRev });
     });
   }
 
-  get #isThere(): boolean {
+  get #keyExists(): boolean {
     const { key, created } = this.#place;
     return this.#deps.server.machine.parts.store.index.get(latin1FromBytes(key))?.created === created;
   }
 
-  /** @param seen the revision at which both keys were there. */
+  /** @param seen a revision at which both keys existed. */
   #watch(older: Uint8Array, seen: number): void {
     const deletions = { rangeEnd: undefined, startRevision: seen + 1, noPut: true, noDelete: false };
     const keys = [older, this.#place.key];

@@ -1,12 +1,12 @@
-/** Watches that a service has for itself, on a stream of their own. */
+/** Watches that a service creates for its own use, on a separate stream. */
 import { DEFAULT_WATCH_STREAM_OPTIONS, type WatchCreate, type WatchStream } from "@quorate/mvcc";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { PumpedStream, WatchPump } from "../watch/pump.ts";
 
-/** What the server watches for itself: the rest of a request is for clients. */
+/** The other fields of a create request matter only to clients. */
 export type InnerWatch = Pick<WatchCreate, "key" | "rangeEnd" | "startRevision" | "noPut" | "noDelete">;
 
-/** @param owner is drained when something happened, in a later turn. */
+/** @param owner is drained in a later turn when there are events. */
 export function openWatches(
   watches: readonly InnerWatch[],
   owner: PumpedStream,
@@ -16,7 +16,7 @@ export function openWatches(
   stream.onReady = () => pump.ready(owner);
   for (const watch of watches)
     stream.create({ ...watch, watchId: 0, prevKv: false, fragment: false, progressNotify: false });
-  // What was written since the revision that they begin with is history to them.
+  // Watchers that start in the past need the pump to catch up.
   if (server.watchable.isBehind) pump.wake();
   return stream;
 }

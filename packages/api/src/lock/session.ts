@@ -1,4 +1,4 @@
-/** The lease that a caller's key goes with: the one that the caller brings, or one of the server's, which nobody keeps alive. */
+/** The lease of a waiter's key: the caller's own, or one that the server grants and nobody keeps alive. */
 import type { Caller } from "@quorate/host";
 import type { ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
@@ -11,7 +11,9 @@ export type Session =
   | { readonly kind: "ok"; readonly lease: bigint }
   | { readonly kind: "failed"; readonly code: ServiceErrorCode };
 
-/** @param lease 0n for one of the server's. Whether it is there shows when it is used. */
+/**
+ * @param lease 0n to grant one. A given lease is not validated here: the put that uses it fails if it does not exist.
+ */
 export function openSession(
   { server, requests }: { readonly server: EtcdServer; readonly requests: InnerRequests },
   { caller, lease }: { readonly caller: Caller; readonly lease: bigint },

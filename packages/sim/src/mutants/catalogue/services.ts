@@ -39,8 +39,8 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     bug: "A waiter got the lock when the key before its own was deleted, although an older key still held it.",
     expects: "lock two holders; election two leaders",
     module: "api/dist/lock/older-keys-wait.js",
-    find: "if (hasNews) this.#look();",
-    replace: "if (hasNews) this.#confirm();",
+    find: "if (hasEvents) this.#look();",
+    replace: "if (hasEvents) this.#confirm();",
   },
   {
     name: "lock-waiter-misses-release",
