@@ -1,7 +1,4 @@
-/**
- * What a client may count on, of clusters of one and of three, in this process and in processes of their own: one body
- * for all.
- */
+/** The guarantees for clients, on clusters of one and of three, in-process and spawned. */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import {
@@ -117,7 +114,7 @@ function checkCluster(mode: LabMode, size: number): void {
     assert.deepEqual(new Set(kvs.map(({ modRevision }) => modRevision)), new Set([header?.revision]));
   });
 
-  it("tells watchers at every member of writes at any member, in order and once", async () => {
+  it("notifies watchers at every member of writes at any member, in order and once", async () => {
     const streams = cluster.members.map(({ client }) => client.stream(WatchService.watch));
     for (const { call } of streams) call.write(watchPrefix("watched/", { prevKv: true }));
     for (const stream of streams) assert.equal((await stream.until(1))[0]?.created, true);
@@ -135,7 +132,7 @@ function checkCluster(mode: LabMode, size: number): void {
     }
   });
 
-  it("compacts on every member, and tells those who watch from before", async () => {
+  it("compacts on every member, and cancels watchers of compacted revisions", async () => {
     const { header } = await at(0).client.ok(KVService.put, put("compacted", "1"));
     const revision = header?.revision ?? 0;
     await at(1).client.ok(KVService.put, put("compacted", "2"));
@@ -156,7 +153,7 @@ function checkCluster(mode: LabMode, size: number): void {
     }
   });
 
-  it("keeps leases alive through any member, and revokes them when their time is over", async () => {
+  it("keeps leases alive through any member, and revokes them when they expire", async () => {
     const { ID, TTL } = await at(0).client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL: 2 }));
     assert.equal(TTL, 2);
     const granted = performance.now();
@@ -201,7 +198,7 @@ function checkCluster(mode: LabMode, size: number): void {
       );
       return (await Promise.all(asked)).map(({ members }) => members);
     };
-    // Each tells its name when there is a leader, and may be served before.
+    // A member publishes its name once there is a leader, and may be listed before that.
     const [first, ...others] = await cluster.wait("every member has told its name", async () => {
       const lists = await list();
       return lists.flat().every(({ name }) => name !== "") ? lists : undefined;
@@ -213,7 +210,7 @@ function checkCluster(mode: LabMode, size: number): void {
     for (const { clientURLs, isLearner } of first ?? []) assert.deepEqual([clientURLs.length, isLearner], [1, false]);
   });
 
-  it("says how it is: one leader, one term, a version, a size", async () => {
+  it("reports its status: one leader, one term, a version, a size", async () => {
     await cluster.settled();
     const found = await Promise.all(cluster.members.map((member) => member.ready()));
     assert.equal(new Set(found.map(({ leader }) => leader)).size, 1);
@@ -236,7 +233,7 @@ function checkCluster(mode: LabMode, size: number): void {
     assert.equal(new Set(hashes.map(({ hash, compactRevision }) => `${hash} ${compactRevision}`)).size, 1);
   });
 
-  it("has no alarms, and says that it is well over HTTP", async () => {
+  it("has no alarms, and reports itself healthy over HTTP", async () => {
     const { alarms } = await at(0).client.ok(MaintenanceService.alarm, newAlarmRequest({ action: AlarmAction.GET }));
     assert.deepEqual(alarms, []);
     for (const { place } of cluster.members) {

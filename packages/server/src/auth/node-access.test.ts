@@ -30,7 +30,7 @@ async function logIn(client, name) {
 }
 
 describe("server/auth/access", () => {
-  it("ends the logins, and only those, whose withdrawal a follower skipped by a snapshot", async (t) => {
+  it("invalidates exactly the tokens whose revocation a follower skipped through a snapshot", async (t) => {
     const flags = ["--snapshot-count=20", "--experimental-snapshot-catchup-entries=5"];
     const { leader, followers } = await start(t, { mode: "spawned", size: 3, flags });
     const [follower, successor] = followers;
@@ -68,7 +68,7 @@ describe("server/auth/access", () => {
     assert.deepEqual(await Promise.all(names.map(byBasic)), [200, 401, 401, 401]);
   });
 
-  it("answers 300 logins at once, each by its password", async (t) => {
+  it("checks the passwords of 300 concurrent logins", async (t) => {
     const { leader } = await start(t, { mode: "inside", size: 1 });
     await enableAuth(leader.client, ["root"]);
     const passwords = Array.from({ length: 300 }, (_, i) => (i % 2 === 0 ? `guess ${i}` : "old"));

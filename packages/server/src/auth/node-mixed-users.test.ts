@@ -1,7 +1,5 @@
 // @ts-nocheck: a test needs no annotations.
-/**
- * Users of a cluster that has a member of etcd too: who logs in at one may go to the other, and both come to the same.
- */
+/** Auth in a mixed cluster: a token from one member works at the other, and both end with the same data. */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,7 +15,7 @@ const { AuthService, KVService, MaintenanceService } = proto;
 const DENIED = "etcdserver: permission denied";
 
 describe("server/auth, in one cluster with an etcd", { skip: skipWithoutEtcd() }, () => {
-  it("takes the logins of the other, and keeps the same data", async (t) => {
+  it("accepts the other's tokens, and keeps the same data", async (t) => {
     const root = mkdtempSync(join(tmpdir(), "quorate-mixed-users-"));
     const ports = { clientPort: await freePort(), peerPort: await freePort() };
     const ours = new LabMember({ name: "ours", ...ports, dataDir: join(root, "ours") }, "inside");
@@ -37,7 +35,7 @@ describe("server/auth, in one cluster with an etcd", { skip: skipWithoutEtcd() }
     await ours.ready();
     const other = new LabClient(etcd.clientPort);
     t.after(() => other.close());
-    // What is registered first is done first: the folder goes when nobody writes there any more.
+    // Hooks run in order: the directory is removed after the members have stopped.
     t.after(() => rmSync(root, { recursive: true, force: true }));
     const clients = [ours.client, other];
 
@@ -68,7 +66,7 @@ describe("server/auth, in one cluster with an etcd", { skip: skipWithoutEtcd() }
     const metadata = await logIn(ours.client, "root", "r");
     const hashes = [];
     for (const client of clients) {
-      // A read that is up to date: both have applied everything then.
+      // After a linearizable read, both have applied everything.
       await client.call(KVService.range, proto.newRangeRequest({ key: ascii("k") }), { metadata });
       const { response } = await client.call(MaintenanceService.hashKV, proto.newHashKVRequest(), { metadata });
       hashes.push(response?.hash);

@@ -6,7 +6,7 @@ import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import { NodePasswords } from "./node-passwords.ts";
 
 const LEAST_COST = 4;
-/** Of "allmine", as Go's bcrypt writes it, which etcd has. */
+/** The hash of "allmine" from Go's bcrypt, which etcd uses. */
 const OF_GO = bytesFromLatin1("$2a$10$XajjQvNhvvRt5GSeFk1xFeyqRrsxkhBkUiQeg0dt.wU1qD4aFDcga");
 
 describe("server/auth/node-passwords", () => {
@@ -15,7 +15,7 @@ describe("server/auth/node-passwords", () => {
   const hash = (password) => new Promise((done) => passwords.hash(password, done));
   const verify = (password, hashed) => new Promise((done) => passwords.verify(password, hashed, done));
 
-  it("knows a password by its hash, and no other", async () => {
+  it("verifies only the right password against a hash", async () => {
     const [one, two] = await Promise.all([hash("secret"), hash("secret")]);
     assert.match(latin1FromBytes(one), /^\$2a\$04\$.{53}$/);
     assert.notDeepEqual(one, two);
@@ -26,12 +26,12 @@ describe("server/auth/node-passwords", () => {
     ]);
   });
 
-  it("finds nobody right who is not there, nor a hash that is none", async () => {
+  it("rejects an unknown user and an invalid hash", async () => {
     assert.equal(await verify("", undefined), false);
     assert.equal(await verify("secret", bytesFromLatin1("no hash")), false);
   });
 
-  it("takes the passwords of users that etcd has stored", async () => {
+  it("verifies password hashes that etcd has stored", async () => {
     assert.deepEqual(await Promise.all([verify("allmine", OF_GO), verify("allyours", OF_GO)]), [true, false]);
   });
 

@@ -36,7 +36,7 @@ describe("server/auth/node-signed-tokens", () => {
     ["EdDSA", ed],
     ["HS256", { privateKey: "\xff a secret of any bytes, and long enough for its hash \x00" }],
   ]) {
-    it(`signs with ${method}, and takes what it signed, now and again`, async () => {
+    it(`signs with ${method}, and verifies its own tokens repeatedly`, async () => {
       const tokens = tokensOf(method, keys);
       const token = await sign(tokens);
       assert.deepEqual(await verify(tokens, token), ALICE);
@@ -62,7 +62,7 @@ describe("server/auth/node-signed-tokens", () => {
     assert.deepEqual([await revisionOf(7.5), await revisionOf(2 ** 64)], [7, Number.MAX_SAFE_INTEGER]);
   });
 
-  it("takes no token that has ended, was signed otherwise, or does not say who it is", async () => {
+  it("rejects tokens that are expired, wrongly signed, or without a user", async () => {
     const tokens = tokensOf("HS256", { privateKey: "k".repeat(32) });
     const none = `${Buffer.from('{"alg":"none"}').toString("base64url")}.${Buffer.from('{"username":"root","revision":1}').toString("base64url")}.`;
     const wrong = [

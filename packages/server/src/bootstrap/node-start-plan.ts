@@ -32,7 +32,9 @@ import { askMembers, askSpokenVersion } from "./node-join.ts";
 import { verifyFirstStart } from "./node-lost-disk.ts";
 import { type ClusterPlan, planNewCluster } from "./plan.ts";
 
-/** For the threads of the log, the backend and one image. V8 aborts the process if it cannot reserve a thread's share. */
+/**
+ * For the threads of the log, the backend and one image. V8 aborts the process if it cannot reserve a thread's share.
+ */
 const THREADS_ADDRESS_BYTES = 2 * 1024 ** 3;
 
 export type StartPlan = {

@@ -8,7 +8,7 @@ import { type ClusterFlags, checkOwnUrls, planJoin, planNewCluster } from "./pla
 const THREE = "a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://10.0.0.3:2380";
 
 describe("server/bootstrap/plan", () => {
-  it("gives every member of a new cluster the same ids, whoever of them works them out", () => {
+  it("computes the same ids on every member of a new cluster", () => {
     const plans = ["a", "b", "c"].map((name, i) =>
       planNewCluster(flags({ name, cluster: THREE, own: `http://10.0.0.${i + 1}:2380` }), sha1),
     );
@@ -24,7 +24,7 @@ describe("server/bootstrap/plan", () => {
     );
   });
 
-  it("derives ids as etcd does: a member's of its URLs and the token, the cluster's of the members'", () => {
+  it("derives ids as etcd does: a member's from its URLs and the token, the cluster's from the member ids", () => {
     const { id, clusterId } = planNewCluster(flags({ name: "a", cluster: THREE, own: "http://10.0.0.1:2380" }), sha1);
     assert.equal(id, first8("http://10.0.0.1:2380etcd-cluster"));
     const ids = [1, 2, 3].map((n) => first8(`http://10.0.0.${n}:2380etcd-cluster`)).sort((x, y) => (x < y ? -1 : 1));
@@ -33,7 +33,7 @@ describe("server/bootstrap/plan", () => {
     assert.equal(clusterId, createHash("sha1").update(bytes).digest().readBigUInt64BE());
   });
 
-  it("takes another token for another cluster", () => {
+  it("derives another cluster from another token", () => {
     const own = "http://10.0.0.1:2380";
     const one = planNewCluster(flags({ name: "a", cluster: THREE, own }), sha1);
     const other = planNewCluster(flags({ name: "a", cluster: THREE, own, token: "other" }), sha1);
@@ -54,7 +54,7 @@ describe("server/bootstrap/plan", () => {
     refused({ name: "a", cluster: both, own }, /has duplicate urls: http:\/\/10\.0\.0\.1:2380/);
   });
 
-  it("takes the ids of a running cluster, whatever the token says", () => {
+  it("uses the ids of a running cluster, whatever the token is", () => {
     const running = {
       clusterId: 9n,
       members: [
@@ -76,7 +76,7 @@ describe("server/bootstrap/plan", () => {
     });
   });
 
-  it("takes URLs for the same whose hosts have the same address", () => {
+  it("treats URLs as equal if their hosts have the same address", () => {
     const standIn = (url: string): string => url.replace("one.example", "10.0.0.1").replace("two.example", "10.0.0.2");
     const named = "a=http://one.example:2380,b=http://two.example:2380";
     const own = flags({ name: "b", cluster: named, own: "http://10.0.0.2:2380" });
@@ -85,7 +85,7 @@ describe("server/bootstrap/plan", () => {
     const members = [1, 2].map((n) => newMember({ id: BigInt(n), peerUrls: [`http://10.0.0.${n}:2380`] }));
     assert.equal(planJoin(own, { clusterId: 9n, members }, standIn).id, 2n);
     assert.throws(() => planJoin(own, { clusterId: 9n, members }), { code: "JoinFailed" });
-    // Whoever stands for two would be taken for the wrong one.
+    // One address for two members would be ambiguous.
     assert.throws(() => planJoin(own, { clusterId: 9n, members }, () => "http://10.0.0.1:2380"), {
       code: "JoinFailed",
       message: /two members lead to the same address/,
@@ -100,7 +100,7 @@ describe("server/bootstrap/plan", () => {
     assert.deepEqual([member.name, member.peerUrls, member.isLearner], ["x", ["http://a:1"], true]);
   });
 
-  it("takes nothing else for a list of members", () => {
+  it("rejects anything that is not a member list", () => {
     for (const json of ["", "{}", "null", "[1]", '[{"id":"x"}]', '[{"id":-1}]', '[{"name":"a"}]', "<html>"]) {
       assert.equal(parseMembers(json), undefined, json);
     }

@@ -37,13 +37,13 @@ function join(client) {
 }
 
 describe("server/discovery/join", () => {
-  it("registers once, waits for the others, and takes the list", async () => {
+  it("registers once, waits for the others, and returns the list", async () => {
     const { client, asked } = service();
     assert.equal(await join(client).cluster, `${own.text},${other.text}`);
     assert.deepEqual(asked, ["read", "register", "read", "changedAfter 1", "read"]);
   });
 
-  it("asks again for as long as nobody answers, less and less often, and says why", async () => {
+  it("retries with backoff while the service is unreachable, and logs why", async () => {
     const failures = Array.from({ length: 6 }, () => new RetryableError("http://s:1: connection refused"));
     const { lines, pauses, cluster } = join(service({ size: "1", failures }).client);
     assert.equal(await cluster, own.text);
@@ -51,7 +51,7 @@ describe("server/discovery/join", () => {
     assert.match(lines[0], /retry connecting to discovery service.*http:\/\/s:1: connection refused/);
   });
 
-  it("asks no more once it is refused", async () => {
+  it("stops retrying once it is refused", async () => {
     const failures = [refusal("etcdserver: permission denied")];
     const { client, asked } = service({ failures });
     await assert.rejects(join(client).cluster, /\(etcdserver: permission denied\)$/);

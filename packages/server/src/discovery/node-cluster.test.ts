@@ -43,7 +43,7 @@ describe("server/discovery/node-cluster", () => {
     ]);
   });
 
-  it("gives nobody else the own name", async () => {
+  it("gives no other member its own name", async () => {
     const cluster = await discover("0", "http://localhost:1");
     assert.deepEqual(cluster, ["0=http://localhost:1", "1=http://localhost:2", "2=http://localhost:3"]);
   });
@@ -53,7 +53,7 @@ describe("server/discovery/node-cluster", () => {
     assert.deepEqual(cluster, ["m7=https://localhost:7", "0=https://localhost:8"]);
   });
 
-  it("says that it is not listed, or that nobody is", async () => {
+  it("fails if it is not listed, or if no member is", async () => {
     await assert.rejects(discover("m9", "http://localhost:9"), /cannot find local etcd member "m9" in SRV records/);
     await assert.rejects(
       discover("m1", "http://localhost:1", { domain: "example.org" }),

@@ -21,7 +21,7 @@ import { withDiscoveredMembers } from "./node-found-members.ts";
 
 const logger = createLogger({ level: "info", format: "json" }, { sink: { write: () => {} }, wallMs: Date.now });
 
-/** The members that one finds who is given these flags, as name=url. */
+/** The members that are discovered with these flags, as name=url. */
 async function find(name, ...flags) {
   const url = `http://127.0.0.1:${name.charCodeAt(0)}`;
   const own = [`--name=${name}`, `--initial-advertise-peer-urls=${url}`, ...flags];
@@ -75,7 +75,7 @@ describe("server/discovery/node-found-members", () => {
     }
   });
 
-  it("asks the next endpoint where one does not answer", async () => {
+  it("fails over to the next endpoint", async () => {
     await declare(port, "next", "1");
     const endpoints = `--discovery-endpoints=http://127.0.0.1:${await freePort()},http://127.0.0.1:${port}`;
     assert.deepEqual(await find("a", "--discovery-token=next", endpoints), ["a=http://127.0.0.1:97"]);
@@ -91,7 +91,7 @@ describe("server/discovery/node-found-members", () => {
     await assert.rejects(join, { code: "BadTls", message: /^--discovery-cacert cannot be read: ENOENT/ });
   });
 
-  it("asks with TLS, and shows a certificate", async () => {
+  it("connects with TLS and a client certificate", async () => {
     const authority = createCertificateAuthority("one");
     const path = (name) => join(cluster.root, name);
     const { cert, key } = authority.issue("any");
@@ -121,8 +121,8 @@ describe("server/discovery/node-found-members", () => {
     await member.stop();
   });
 
-  // The last one: from here on the service asks who calls.
-  it("logs in, and is told at once that it may not", async () => {
+  // Must come last: it enables auth on the service.
+  it("logs in, and fails at once if permission is denied", async () => {
     await declare(port, "users", "1");
     const client = new LabClient(port);
     await client.ok(AuthService.userAdd, newAuthUserAddRequest({ name: "root", password: "secret" }));

@@ -5,7 +5,7 @@ import { discoveryStateOf, registrationOf } from "./registry.ts";
 
 const own = registrationOf("t", 0xabn, "m1", ["http://a:1", "http://a:2"]);
 
-/** Members in the order in which they came; listed as a range lists them, by key. */
+/** Takes members in the order of registration, and lists them by key as a range does. */
 function registry(size, ...members) {
   const rows = members.map((member, i) => ({ ...member, createRevision: i + 2 }));
   return { size, members: rows.sort((a, b) => (a.key < b.key ? -1 : 1)) };
@@ -20,14 +20,14 @@ describe("server/discovery/registry", () => {
     assert.deepEqual(own, { key: "/_etcd/registry/t/members/ab", text: "m1=http://a:1,m1=http://a:2" });
   });
 
-  it("knows a cluster that is open, one that waits, and one that is complete", () => {
+  it("distinguishes an open, a waiting and a complete cluster", () => {
     assert.deepEqual(discoveryStateOf(registry("2"), own), { kind: "open" });
     assert.deepEqual(discoveryStateOf(registry("2", own), own), { kind: "waiting", size: 2, found: 1 });
     const cluster = `m2=http://m2:1,${own.text}`;
     assert.deepEqual(discoveryStateOf(registry("2", member(0xffn, "m2"), own), own), { kind: "complete", cluster });
   });
 
-  it("takes those who came first", () => {
+  it("accepts the earliest registrations", () => {
     const found = registry("2", member(3n, "m3"), own, member(1n, "m2"));
     assert.equal(discoveryStateOf(found, own).cluster, `m3=http://m3:1,${own.text}`);
     assert.throws(() => discoveryStateOf(found, member(1n, "m2")), /^StartError: .*\(discovery: cluster is full\)$/);

@@ -1,4 +1,4 @@
-/** Members inside a program, as the tests of somebody's service would have them. */
+/** Embedded members, used as an application's tests would use them. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -49,7 +49,7 @@ describe("server/embed", () => {
     await member.close();
   });
 
-  it("keeps its data over a stop, and in a folder that it was given", async () => {
+  it("keeps its data across a restart, and in a given directory", async () => {
     const folder = mkdtempSync(join(tmpdir(), "quorate-embed-"));
     try {
       const first = await startMember({ dataDir: join(folder, "data") });
@@ -100,7 +100,7 @@ describe("server/embed", () => {
     for (const { dataDir } of cluster.members) assert.equal(existsSync(dataDir), false);
   });
 
-  it("takes flags, and says what is wrong with options", async () => {
+  it("accepts flags, and reports invalid options", async () => {
     await assert.rejects(
       startMember({ flags: { "data-dir": "x" } }),
       /the flag data-dir is given by the option dataDir/,
@@ -115,7 +115,7 @@ describe("server/embed", () => {
     }
   });
 
-  it("says that a port is taken which it was told to use", async () => {
+  it("fails if a given port is in use", async () => {
     const other = createServer().listen(0, "127.0.0.1");
     await once(other, "listening");
     const { port } = other.address() as AddressInfo;
@@ -123,7 +123,7 @@ describe("server/embed", () => {
     await new Promise((done) => other.close(done));
   });
 
-  it("hands its log over, prints nothing, and lets the process end with its folder removed", () => {
+  it("logs to the callback, prints nothing, and lets the process exit with its directory removed", () => {
     const program = `
       import { startMember } from ${JSON.stringify(new URL("../embed.js", import.meta.url).href)};
       const lines = [];

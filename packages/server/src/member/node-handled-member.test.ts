@@ -1,7 +1,4 @@
-/**
- * What /metrics of a running cluster says of work that was done, figure by figure: what is counted where it happens
- * gets there.
- */
+/** Each kind of work shows up in /metrics of a running cluster. */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { get, LabCluster, type LabMember, put, putOp, watchPrefix } from "@quorate/harness";
@@ -23,7 +20,7 @@ import {
 } from "@quorate/proto";
 import { request } from "@quorate/testkit";
 
-/** Values by the whole text in front of them: name and labels. */
+/** Sample values, by name and labels. */
 type Scrape = ReadonlyMap<string, number>;
 
 async function scrape({ place }: LabMember): Promise<Scrape> {
@@ -36,7 +33,7 @@ async function scrape({ place }: LabMember): Promise<Scrape> {
   return samples;
 }
 
-/** How much one figure of a member rises with some work. */
+/** How much a metric increases during some work. */
 async function rise(member: LabMember, work: () => Promise<unknown>): Promise<(name: string) => number> {
   const first = await scrape(member);
   await work();
@@ -93,7 +90,7 @@ describe("server/node-member-handlers", () => {
     assert.ok(Math.abs(by("etcd_debugging_mvcc_db_compaction_last") - Date.now() / 1_000) < 60);
   });
 
-  it("counts leases by what became of them", async () => {
+  it("counts leases by outcome", async () => {
     const { client } = member;
     const by = await rise(member, async () => {
       const { ID } = await client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL: 300 }));

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { warmUp } from "./warm-up.ts";
 
 describe("server/member/warm-up", () => {
-  it("serves every request: three of four change something, twice", () => {
+  it("applies every request twice; three of the four raise the revision", () => {
     const work = warmUp();
     let steps = 0;
     let step = work.next();

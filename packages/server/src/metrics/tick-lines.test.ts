@@ -17,7 +17,7 @@ function lab() {
 }
 
 describe("server/metrics/tick-lines", () => {
-  it("tells of heartbeats that a leader sends late, and counts each", () => {
+  it("logs and counts a leader's late heartbeats", () => {
     const { tick, written } = lab();
     assert.deepEqual([tick(0), tick(200), tick(500)], [false, false, true]);
     assert.equal(
@@ -31,7 +31,7 @@ describe("server/metrics/tick-lines", () => {
     assert.equal(tick(9_000), false, "it did not lead all that time");
   });
 
-  it("tells of read indexes that had to be asked for again, and of alarms that come and go", () => {
+  it("logs retried read indexes, and raised and disarmed alarms", () => {
     const { tick, messages, written } = lab();
     const alarms = [{ memberID: 0xabcn, alarm: AlarmType.NOSPACE }];
     tick(0);

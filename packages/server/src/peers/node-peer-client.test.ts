@@ -17,7 +17,7 @@ import { PeerClient } from "./node-peer-client.ts";
 const SILENT = createLogger({ level: "fatal", format: "json" }, { sink: { write: () => {} }, wallMs: () => 0 });
 
 describe("server/peers/node-peer-client", () => {
-  it("trusts the list it is given, also without a pair of its own, or else the system's authorities", async (t) => {
+  it("trusts the given CAs, also without a key pair, or else the system's CAs", async (t) => {
     const authority = createCertificateAuthority("ca");
     const pair = authority.issue("peer", { hosts: ["example.com"], ipv4: ["127.0.0.1"] });
     const server = https.createServer(pair, (_request, response) => response.end("fine"));
@@ -57,7 +57,7 @@ describe("server/peers/node-peer-client", () => {
     assert.equal(await ask(...foreign), 200);
   });
 
-  it("shows a certificate of its own for dialling, where it has one", async (t) => {
+  it("presents its client certificate if it has one", async (t) => {
     const authority = createCertificateAuthority("ca");
     const options = { ...authority.issue("peer"), ca: authority.ca, requestCert: true };
     const server = https.createServer(options, ({ socket }, response) => {

@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { headerPrinter } from "./node-header-printer.ts";
 
 describe("server/ports/node-header-printer", () => {
-  it("prints fields in Go's words, and no secrets", () => {
+  it("prints fields in Go's format, without secrets", () => {
     const lines = [];
     const print = headerPrinter({ GODEBUG: "gctrace=0,http2debug=2" }, (line) => lines.push(line));
     print([
@@ -17,7 +17,7 @@ describe("server/ports/node-header-printer", () => {
     ]);
   });
 
-  it("is there for who asks only", () => {
+  it("is off unless GODEBUG enables it", () => {
     assert.equal(headerPrinter({}), undefined);
     assert.equal(headerPrinter({ GODEBUG: "http2debug=1" }), undefined);
   });

@@ -1,6 +1,6 @@
 /**
- * Google's client with the addresses of all members, as operators configure theirs: calls go to whoever takes them. Every failure of a write is
- * kept.
+ * Google's client with the addresses of all members, as operators configure theirs: calls go to whoever takes them.
+ * Every failure of a write is kept.
  */
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,5 +1,5 @@
 // @ts-nocheck: a test needs no annotations.
-/** What etcd's dashboards and alerts ask of three running members: each metric is there, of its type, with its labels, and says what happens. */
+/** The metrics that etcd's dashboards and alerts use: each exists with its type and labels, and tracks events. */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { LabCluster, put, watchPrefix } from "@quorate/harness";

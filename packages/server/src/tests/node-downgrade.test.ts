@@ -1,5 +1,5 @@
 // @ts-nocheck: a test needs no annotations.
-/** A cluster that says 3.6 goes back to 3.5, member by member, as the operator of an etcd would do it. */
+/** Downgrades a cluster from 3.6 to 3.5, member by member, following etcd's procedure. */
 import assert from "node:assert/strict";
 import { it } from "node:test";
 import { LabCluster, put } from "@quorate/harness";
@@ -9,7 +9,7 @@ import { request } from "@quorate/testkit";
 const NEWER = "--advertise-version=3.6.4";
 const OLDER = "--advertise-version=3.5.30";
 
-it("server: a downgrade lowers the cluster's version, lets members of the target in, and ends by itself", async (t) => {
+it("server: a downgrade lowers the cluster's version, admits members of the target version, and completes by itself", async (t) => {
   const cluster = await LabCluster.start({ mode: "inside", size: 3, flags: [] });
   t.after(() => cluster.stop());
   for (const member of cluster.members) {

@@ -1,4 +1,4 @@
-/** Flags that change what a running server does, one member at a time: each is seen to be obeyed. */
+/** Each flag that changes a running server's behaviour takes effect. */
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
 import { LabCluster, type LabMember, put } from "@quorate/harness";
@@ -21,7 +21,7 @@ function fieldsOf({ log }: LabMember, message: string): Record<string, unknown> 
 }
 
 describe("server/node-flags", () => {
-  it("serves HTTP at a port of its own, where the other then speaks gRPC alone, and metrics at a third", async (t) => {
+  it("serves HTTP, gRPC and metrics on three separate ports", async (t) => {
     const [http, metrics] = [await freePort(), await freePort()];
     const { member } = await startOne(t, [
       `--listen-client-http-urls=http://127.0.0.1:${http}`,
@@ -45,7 +45,7 @@ describe("server/node-flags", () => {
     assert.equal((await ask({ origin: "http://other.example:80" })).headers["access-control-allow-origin"], undefined);
   });
 
-  it("serves keys by path and by JSON unless it is told not to, and profiles only if it is", async (t) => {
+  it("serves REST and JSON unless disabled, and profiles only if enabled", async (t) => {
     const ask = async ({ place }: LabMember): Promise<readonly number[]> => {
       const put = await request(place.clientPort, "POST", "/v3/kv/put", { body: '{"key":"YQ=="}' });
       const got = await request(place.clientPort, "GET", "/kv/a");
@@ -59,7 +59,7 @@ describe("server/node-flags", () => {
     assert.deepEqual(await ask((await startOne(t, flags)).member), [404, 404, 200, 0]);
   });
 
-  it("tells by HTTP what went on lately, but only while the log has everything", async (t) => {
+  it("serves recent requests and events over HTTP only at log level debug", async (t) => {
     const pages = async ({ place }: LabMember): Promise<readonly Reply[]> => {
       const paths = ["/debug/requests", "/debug/events"];
       return Promise.all(paths.map((path) => request(place.clientPort, "GET", path)));
@@ -79,7 +79,7 @@ describe("server/node-flags", () => {
     }
   });
 
-  it("logs slow applies and slow calls in etcd's words, and counts the applies", async (t) => {
+  it("logs slow applies and slow calls with etcd's messages, and counts the applies", async (t) => {
     const flags = ["--warning-apply-duration=1ns", "--warning-unary-request-duration=1ns"];
     const { member } = await startOne(t, flags);
     await member.client.ok(KVService.put, put("a", "1"));
@@ -91,7 +91,7 @@ describe("server/node-flags", () => {
     assert.ok(Number(count) > 0);
   });
 
-  it("looks on boot whether defragmentation is worth it", async (t) => {
+  it("checks at start-up whether to defragment", async (t) => {
     const { cluster, member } = await startOne(t, []);
     await member.stop();
     await cluster.boot(member, ["--bootstrap-defrag-threshold-megabytes=100"]);

@@ -1,4 +1,7 @@
-/** What clients of the JSON gateway rely on, on a whole member. Errors are those of etcd's own builds of 3.5.30 and 3.7.1. */
+/**
+ * What clients of the JSON gateway rely on, on a whole member. Errors are those of etcd's own builds of 3.5.30 and
+ * 3.7.1.
+ */
 import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { describe, it, type TestContext } from "node:test";

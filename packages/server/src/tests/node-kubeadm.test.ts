@@ -1,7 +1,8 @@
 // @ts-nocheck: a test needs no annotations.
 /**
- * A member as kubeadm runs it, from its static pod: flags, certificates of the kinds that it makes, the kubelet's probes, and the steps of
- * `kubeadm join` for a second control plane. The flags have one set of names up to Kubernetes 1.33 and another one since; the probes changed too.
+ * A member as kubeadm runs it, from its static pod: flags, certificates of the kinds that it makes, the kubelet's
+ * probes, and the steps of `kubeadm join` for a second control plane. The flags have one set of names up to Kubernetes
+ * 1.33 and another one since; the probes changed too.
  */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

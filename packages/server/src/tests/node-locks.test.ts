@@ -20,7 +20,7 @@ const NAME = encodeUtf8("job");
 /** Only the leader that stops should be missed, however busy the machine is. */
 const PATIENT = ["--heartbeat-interval=300", "--election-timeout=3000"];
 
-/** Waits until a key is there: its owner has it, or waits. */
+/** Waits until a key exists: its owner then holds the lock or is queued. */
 function appears(client: LabClient, key: string): Promise<true> {
   return waitUntil(`${key} is in line`, WITHIN_MS, async () => {
     const { kvs } = await client.ok(KVService.range, get(key));
@@ -41,7 +41,7 @@ describe("server/node-locks", () => {
 
   after(() => cluster.stop());
 
-  it("keeps who waits in line while the leader changes", async () => {
+  it("keeps the order of waiters across a leader change", async () => {
     const leader = await cluster.leader();
     const [one, other] = await cluster.followers();
     assert.ok(one !== undefined && other !== undefined);
@@ -62,7 +62,7 @@ describe("server/node-locks", () => {
     await cluster.leader();
   });
 
-  it("gives the lock to the next when the lease of its holder runs out", async () => {
+  it("passes the lock to the next waiter when the holder's lease expires", async () => {
     const { client } = await cluster.leader();
     await grant(client, 4n, 1);
     await grant(client, 5n);
@@ -109,7 +109,7 @@ async function refusedLines(client: LabClient): Promise<string[]> {
 
 type WithHeader = { readonly header: ResponseHeader | undefined };
 
-/** An answer in a line: what clients see, but for the ids of cluster and member. */
+/** A response as one line, without the cluster and member ids. */
 function lineOf<Res extends WithHeader>(what: string, { status, response }: Answered<Res>): string {
   if (response === undefined) return `${what}: ${status.code} ${status.message}`;
   const { header, ...rest } = response;
@@ -136,7 +136,7 @@ async function lockLines(client: LabClient): Promise<string[]> {
   await lock("lock again", 0x10n);
   const waiting = lock("after a wait", 0x11n);
   await appears(client, "job/11");
-  // etcd says so when it is this one's turn, and we at once.
+  // etcd reports this when the waiter's turn comes; we report it at once.
   const expiring = ask("with a lease that ends in line", 0x12n);
   await appears(client, "job/12");
   await unlock("job/10");

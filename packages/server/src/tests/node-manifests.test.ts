@@ -1,4 +1,7 @@
-/** The settings with which installers start a member, each of them started: a manifest that was written for etcd must work unchanged. Those of kubeadm are in node-kubeadm.test.ts. */
+/**
+ * Starts a member with each installer's settings: a manifest written for etcd must work unchanged. kubeadm's are in
+ * node-kubeadm.test.ts.
+ */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -23,7 +26,7 @@ type Manifest = {
   readonly flags?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   readonly file?: string;
-  /** What its settings make the member say. */
+  /** What the member logs for these settings. */
   readonly told?: readonly string[];
   /** What else the installer does once the member runs. */
   readonly afterwards?: () => Promise<void>;
@@ -125,7 +128,7 @@ socket-options:
       ...["--data-dir", data],
       ...["--listen-client-urls", `http://127.0.0.1:${client}`],
       "--log-level=warn",
-      // The script leaves the port of the default, which somebody may have here.
+      // The script uses the default port, which may be taken here.
       `--listen-peer-urls=http://127.0.0.1:${peer}`,
     ],
     // The script's last steps, with what curl says of a body.

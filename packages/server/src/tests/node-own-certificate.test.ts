@@ -1,4 +1,4 @@
-/** Members that make their certificates themselves: the files, clients and each other, and members of etcd that do the same. */
+/** Self-signed certificates: the files, clients, peers, and etcd members that do the same. */
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -34,7 +34,7 @@ describe("server/node-own-certificate", () => {
     validYears,
   });
 
-  it("keeps what it made while that is good, and makes another otherwise", () => {
+  it("reuses a generated certificate while it is valid, and replaces it otherwise", () => {
     const terms = own("kept/fixtures/peer", 3);
     const made = ownCertificate(terms, logger);
     const paths = { cert: join(terms.folder, "cert.pem"), key: join(terms.folder, "key.pem") };
@@ -62,7 +62,7 @@ describe("server/node-own-certificate", () => {
     }
   });
 
-  it("makes none that X.509 has no time for", () => {
+  it("refuses a validity that X.509 cannot represent", () => {
     const { cert } = ownCertificate(own("long", Number.MAX_SAFE_INTEGER), logger);
     assert.equal(new X509Certificate(cert).validTo, "Dec 31 00:00:00 9999 GMT");
   });
@@ -78,7 +78,7 @@ describe("server/node-own-certificate", () => {
     `--initial-advertise-peer-urls=https://${HOST}:${peerPort}`,
   ];
 
-  it("serves clients that trust the certificate or look at none, and members among themselves", async (t) => {
+  it("serves peers, and clients that trust the certificate or skip verification", async (t) => {
     const members = [await place("m1"), await place("m2")] as const;
     const cluster = members.map(({ place: { name, peerPort } }) => `${name}=https://${HOST}:${peerPort}`).join(",");
     for (const member of members) {
@@ -110,7 +110,7 @@ describe("server/node-own-certificate", () => {
     assert.ok(!members[0].log.includes("found invalid file"), members[0].log);
   });
 
-  it("leaves certificates alone that are given, and makes none for http", async (t) => {
+  it("keeps given certificates, and generates none for http", async (t) => {
     const member = await place("plain");
     t.after(() => member.stop());
     await member.start([`--initial-cluster=plain=${member.peerUrl}`, "--auto-tls", "--peer-auto-tls"]);
@@ -118,7 +118,7 @@ describe("server/node-own-certificate", () => {
     assert.equal(existsSync(join(member.place.dataDir, "fixtures")), false);
   });
 
-  it("is one of a cluster with an etcd that does the same", { skip: skipWithoutEtcd() }, async (t) => {
+  it("forms a cluster with an etcd that also generates its certificates", { skip: skipWithoutEtcd() }, async (t) => {
     const ours = await place("ours");
     const theirs = `https://${HOST}:${await freePort()}`;
     const cluster = `--initial-cluster=ours=https://${HOST}:${ours.place.peerPort},theirs=${theirs}`;

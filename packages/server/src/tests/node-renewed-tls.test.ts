@@ -1,4 +1,4 @@
-/** Certificates, keys and authorities that are renewed in place while members run, in the ways in which people do it. */
+/** Certificates, keys and CAs are renewed in place while members run, in each of the usual ways. */
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -44,7 +44,7 @@ describe("server/node-renewed-tls", () => {
       "inside",
     );
 
-  it("shows clients the new certificate from the next handshake on, and leaves those alone that are there", async (t) => {
+  it("presents a new certificate from the next handshake on, and keeps open connections", async (t) => {
     const member = await place("one");
     const { clientPort: port } = member.place;
     const first = { ...ours.issue("first"), ca: ours.ca };
@@ -97,7 +97,7 @@ describe("server/node-renewed-tls", () => {
     assert.equal(await read(), 0);
   });
 
-  it("moves a cluster to another authority without an end of service", async (t) => {
+  it("moves a cluster to another CA without downtime", async (t) => {
     const members = [await place("a"), await place("b")];
     const urls = members.map(({ place: { peerPort } }) => `https://${HOST}:${peerPort}`);
     const pairs = members.map(({ place: { name } }) => ours.issue(name));
@@ -128,7 +128,7 @@ describe("server/node-renewed-tls", () => {
     await renewAll((i) => ({ ...pairs[i]!, ca: both }));
     await renewAll((i) => ({ ...renewed[i]!, ca: both }));
     await renewAll((i) => ({ ...renewed[i]!, ca: next.ca }));
-    // All its connections begin anew, and the other end has to take them with what it has learned meanwhile.
+    // All its connections are reopened, and the peer must accept them with its reloaded files.
     await members[1]!.stop();
     await start(1, flags[1]!);
     for (const member of members) {

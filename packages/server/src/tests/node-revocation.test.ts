@@ -38,14 +38,14 @@ describe("server/node-revocation", () => {
       { name, clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, name) },
       "inside",
     );
-  /** A connection that has asked something, and stays. */
+  /** A connection that stays open after a request. */
   const dial = (t: TestContext, port: number, pair: Certificate): TLSSocket => {
     const socket = connect({ host: HOST, port, ca: authority.ca, ALPNProtocols: ["http/1.1"], ...pair });
     t.after(() => socket.destroy());
     socket.write("GET /version HTTP/1.1\r\nHost: x\r\n\r\n");
     return socket;
   };
-  /** What HTTP answers; the alert where the handshake ends with one. */
+  /** The HTTP response, or the TLS alert if the handshake fails. */
   const ask = (t: TestContext, port: number, pair: Certificate): Promise<string> =>
     new Promise((resolve) => {
       const socket = dial(t, port, pair);
@@ -83,7 +83,7 @@ describe("server/node-revocation", () => {
     assert.match(member.log, /closed a connection whose certificate was revoked/);
   });
 
-  it("leaves a revoked member alone, and takes it back", async (t) => {
+  it("disconnects a revoked member, and readmits it", async (t) => {
     const members = [await place("m1"), await place("m2")] as const;
     const pairs = [authority.issue("m1"), authority.issue("m2")] as const;
     const urls = members.map(({ place: { peerPort } }) => `https://${HOST}:${peerPort}`);
@@ -95,7 +95,7 @@ describe("server/node-revocation", () => {
         `--listen-peer-urls=${urls[i]}`,
         `--initial-advertise-peer-urls=${urls[i]}`,
         ...files("peer-", `peer-${i}`, pairs[i]!),
-        // The second one looks at no list: it is the one that is on it.
+        // The second member has no CRL; it is the revoked one.
         ...(i === 0 ? [`--peer-crl-file=${crl}`, "--peer-cert-allowed-cn=m1,m2"] : []),
       ]);
     }

@@ -1,4 +1,4 @@
-/** Who gets into a running member, and who does not, with certificates made here: each port, in both directions. */
+/** Which connections a running member accepts, on each port and in both directions. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -57,7 +57,7 @@ describe("server/node-tls", () => {
   after(() => rmSync(root, { recursive: true, force: true }));
 
   let made = 0;
-  /** The flags of a pair and of whom to trust. */
+  /** The flags for a key pair and a trusted CA. */
   const files = (prefix: string, { cert, key }: Certificate): string[] => {
     const name = join(root, `pair-${++made}`);
     writeFileSync(`${name}.pem`, cert);
@@ -79,7 +79,7 @@ describe("server/node-tls", () => {
     return member;
   };
 
-  it("takes the name in a client's certificate for its user, unless the client has logged in", async (t) => {
+  it("uses the common name of a client's certificate as its user, unless the client has logged in", async (t) => {
     const member = await place("users");
     const { clientPort: port } = member.place;
     const urls = `--listen-client-urls=http://${HOST}:${port},https://${HOST}:${port}`;
@@ -117,11 +117,11 @@ describe("server/node-tls", () => {
       ["", denied, denied],
     );
     assert.equal(await read("alice", "b", [["token", token]]), "");
-    // Who passes on what others ask for speaks for nobody.
+    // A proxy's certificate does not identify a user.
     const proxied = await read("alice", "a", [["grpcgateway-accept", "application/json"]]);
     const nobody = "etcdserver: user name is empty";
     assert.equal(proxied, nobody);
-    // Keys by path know the name too. The JSON gateway does not, and says so.
+    // REST uses the common name too. The JSON gateway refuses it.
     const owner = { host: HOST, port, ca: authority.ca, ...authority.issue("alice") };
     const ignored = "CommonName of client sending a request against gateway will be ignored and not used as expected\n";
     for (const ask of [askHttp1, askHttp2]) {
@@ -129,7 +129,7 @@ describe("server/node-tls", () => {
       assert.equal((await ask(owner, "GET", "/kv/b")).status, 403);
       assert.deepEqual(await ask(owner, "POST", "/v3/kv/range"), { status: 400, body: ignored });
     }
-    // An authority alone asks for certificates, and takes none for a user.
+    // A CA file alone requires certificates, but does not map them to users.
     await member.stop();
     await member.start(flags);
     await member.wait(
@@ -138,7 +138,7 @@ describe("server/node-tls", () => {
     );
   });
 
-  it("serves http and https on one port, and asks certificates of the second", async (t) => {
+  it("serves http and https on one port, and requires certificates for https", async (t) => {
     const member = await place("both");
     const { clientPort: port } = member.place;
     await member.start([
@@ -168,7 +168,7 @@ describe("server/node-tls", () => {
     }
   });
 
-  it("serves pages over http and https on a port of their own", async (t) => {
+  it("serves HTTP endpoints over http and https on a separate port", async (t) => {
     const port = await freePort();
     const urls = `--listen-client-http-urls=http://${HOST}:${port},https://${HOST}:${port}`;
     await start(t, "pages", [urls, ...files("", authority.issue("server"))]);
@@ -177,7 +177,7 @@ describe("server/node-tls", () => {
     assert.equal(await page(port, stranger.issue("client")), "refused");
   });
 
-  it("shows metrics over https only to those whose certificate belongs where they are", async (t) => {
+  it("serves metrics over https only to clients whose certificate matches their address", async (t) => {
     const port = await freePort();
     const pair = files("", authority.issue("server"));
     await start(t, "metrics", [`--listen-metrics-urls=https://${HOST}:${port}`, ...pair]);
@@ -204,7 +204,7 @@ describe("server/node-tls", () => {
     assert.equal(await talk({ maxVersion: "TLSv1.2" }), "TLSv1.2 ECDHE-ECDSA-AES128-GCM-SHA256");
   });
 
-  it("says once on both sides why members cannot reach each other", async (t) => {
+  it("logs once on both sides why members cannot reach each other", async (t) => {
     const members = [await place("a"), await place("b")];
     const urls = members.map(({ place: { peerPort } }) => `https://${HOST}:${peerPort}`);
     const pairs = [authority.issue("a"), stranger.issue("b")];
@@ -240,7 +240,7 @@ describe("server/node-tls", () => {
   });
 });
 
-/** The status of a page over https, or "refused". */
+/** The status of an https request, or "refused". */
 function page(port: number, pair: Certificate, path = "/version"): Promise<number | "refused"> {
   return new Promise((resolve) => {
     const asked = https.get({ host: HOST, port, path, ca: authority.ca, ...pair, agent: false }, (response) => {

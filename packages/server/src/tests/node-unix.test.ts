@@ -1,4 +1,4 @@
-/** Members behind sockets of this machine: for clients, and among themselves, plain and with TLS. */
+/** Unix sockets for clients and peers, plain and with TLS. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,7 @@
-/** A member behaves as the version that it claims: the same requests go to ours and, where its binary is at hand, to that release of etcd. */
+/**
+ * A member behaves as the version that it claims: the same requests go to ours and, where its binary is at hand, to
+ * that release of etcd.
+ */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";

@@ -23,7 +23,9 @@ const CONNECTIONS = 300;
 const LIMITED = ["sh", "-c", `ulimit -n ${LIMIT} && exec "$@"`, "sh", process.execPath, SERVER_MAIN];
 const REQUEST = "GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n";
 
-/** Opens connections one after the other, and leaves them open. With a greeting, each waits for its answer or its end. */
+/**
+ * Opens connections one after the other, and leaves them open. With a greeting, each waits for its answer or its end.
+ */
 async function flood(t: TestContext, place: NetConnectOpts, greeting?: string): Promise<Socket[]> {
   const sockets: Socket[] = [];
   t.after(() => {
@@ -70,7 +72,7 @@ describe("server/process-descriptors", { skip: skipWithoutLinux("/proc and ulimi
 
   after(() => cluster.stop());
 
-  it("closes silent connections on every port for clients that speak", async (t) => {
+  it("closes silent connections on every port to admit active clients", async (t) => {
     const { clientPort, peerPort } = member.place;
     for (const place of [at(clientPort), at(metricsPort), at(peerPort), { path }]) {
       await flood(t, place);

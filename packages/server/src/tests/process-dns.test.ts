@@ -1,4 +1,7 @@
-/** Members, gateway and proxy that know each other by name. The file runs itself again in namespaces with a name server and /etc files of its own. */
+/**
+ * Members, gateway and proxy that know each other by name. The file runs itself again in namespaces with a name server
+ * and /etc files of its own.
+ */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,5 +1,8 @@
 // @ts-nocheck: a test needs no annotations.
-/** `member/snap/db` is only a copy: whatever its state, a start and a restore end up with the member's data, or say what is missing. */
+/**
+ * `member/snap/db` is only a copy: whatever its state, a start and a restore end up with the member's data, or say what
+ * is missing.
+ */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** Processes that are killed, stopped and started again: what was acknowledged stays, and service is back soon. */
+/** Processes are killed, stopped and restarted: acknowledged writes survive, and service resumes soon. */
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -51,21 +51,21 @@ describe("server/process-failures", () => {
     await sameHash(cluster);
   });
 
-  it("hands leadership over before it stops, and tells the supervisor by which signal it ended", async (t) => {
+  it("transfers leadership before it stops, and exits by the signal that it received", async (t) => {
     const cluster = await startCluster(t, 3);
     const leader = await cluster.leader();
     const { raftTerm } = await leader.ready();
     assert.deepEqual(await leader.stop(), { code: null, signal: "SIGTERM" });
     assert.match(leader.log, /leadership transfer finished/);
     const next = await (await cluster.leader()).ready();
-    // One campaign, of the one that was told to: nobody waited for an election.
+    // Only the chosen successor campaigned: no member waited for an election timeout.
     assert.equal(next.raftTerm, raftTerm + 1);
     await cluster.boot(leader);
     await leader.ready();
     assert.deepEqual(pairs((await leader.client.ok(KVService.range, get("none"))).kvs), []);
   });
 
-  it("moves leadership to whom it is asked to", async (t) => {
+  it("moves leadership to the requested member", async (t) => {
     const cluster = await startCluster(t, 3);
     const leader = await cluster.leader();
     const [follower] = await cluster.followers();
@@ -93,13 +93,13 @@ describe("server/process-failures", () => {
     assert.deepEqual(await member.stop(), { code: null, signal: "SIGTERM" });
   });
 
-  it("goes on alone with everything that was acknowledged after two of three are lost for good", async (t) => {
+  it("continues alone with everything that was acknowledged after two of three are lost for good", async (t) => {
     const cluster = await startCluster(t, 3);
     const [survivor] = await cluster.followers();
     assert.ok(survivor !== undefined);
     for (let n = 0; n < 20; n++) await survivor.client.ok(KVService.put, put(`kept/${n}`, `${n}`));
     await Promise.all(cluster.members.filter((member) => member !== survivor).map((member) => member.kill()));
-    // What it knows to be committed is kept; it writes that down as it goes, and at the latest when it stops.
+    // It keeps what it knows to be committed, which it persists at the latest when it stops.
     await survivor.stop();
     await cluster.boot(survivor, ["--force-new-cluster"]);
     await survivor.ready();

@@ -1,4 +1,7 @@
-/** Members whose disk forgot what they promised: none takes part again, and every honest one does. One cluster goes through all of it. */
+/**
+ * A member whose disk lost acknowledged entries is refused, and every intact one is accepted. The tests share one
+ * cluster.
+ */
 import assert from "node:assert/strict";
 import { cpSync, existsSync, rmSync } from "node:fs";
 import { after, before, describe, it } from "node:test";
@@ -25,14 +28,14 @@ describe("server/process-forgetful", () => {
     await cluster.settled();
   };
 
-  it("takes a member that starts for the first time when the others have a leader", async () => {
+  it("accepts a member that starts for the first time when the others have a leader", async () => {
     await write("1");
     await cluster.boot(member);
     await member.logged("published local member");
     assert.deepEqual(pairs((await member.client.ok(KVService.range, get("a"))).kvs), ["a=1"]);
   });
 
-  it("refuses an old copy of a directory, and takes the newest state", async () => {
+  it("refuses an old copy of a directory, and accepts the newest state", async () => {
     const { dataDir } = member.place;
     const [copy, newest] = [`${dataDir}.copy`, `${dataDir}.newest`];
     await member.stop();
@@ -60,10 +63,10 @@ describe("server/process-forgetful", () => {
     assert.ok(!existsSync(member.place.dataDir));
   });
 
-  it("refuses it too where all come up at once, and nobody could be asked before", async () => {
+  it("refuses it too if all members start at once, so that no peer can be asked first", async () => {
     await write("3");
     await Promise.all(others.map((other) => other.kill()));
-    // A second time, too: what it made by itself is no past.
+    // Also the second time: the data of the refused start does not count as history.
     for (let time = 1; time <= 2; time++) {
       if (member.isRunning) await member.kill();
       const { length } = member.log;
@@ -84,7 +87,7 @@ function putBack(copy: string, dataDir: string): void {
   cpSync(copy, dataDir, { recursive: true });
 }
 
-/** It ends, and its last line says why. */
+/** The member exits, and its last log line gives the reason. */
 async function refused(member: LabMember, pattern: RegExp): Promise<void> {
   const { code } = (await member.ended()) as Exit;
   assert.equal(code, FAILED, member.lastLines());

@@ -1,4 +1,4 @@
-/** Members whose disk runs full, on a small file system of their own: that takes root, and a system that has tmpfs. */
+/** Members whose disk fills up, on a small file system of their own. Needs root and tmpfs. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { closeSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs";
@@ -16,7 +16,7 @@ const NO_SPACE = "8 etcdserver: mvcc: database space exceeded";
 describe("server/process-full-disk", {
   skip: canMount() ? false : "needs Linux with the right to mount a tmpfs",
 }, () => {
-  it("refuses writes and serves reads alone on a full disk, and takes writes again once there is room", async (t) => {
+  it("refuses writes and serves reads alone on a full disk, and accepts writes again once there is space", async (t) => {
     const cluster = await startOnSmallDisk(t, 1);
     const [member] = cluster.members;
     assert.ok(member !== undefined);
@@ -38,7 +38,7 @@ describe("server/process-full-disk", {
     }
   });
 
-  it("fails no write of a cluster whose leader's disk runs full, and brings that member up once there is room", async (t) => {
+  it("fails no write of a cluster whose leader's disk runs full, and catches that member up once there is space", async (t) => {
     const cluster = await startOnSmallDisk(t, 3);
     const [small] = cluster.members;
     assert.ok(small !== undefined);
@@ -83,7 +83,7 @@ async function startOnSmallDisk(t: TestContext, size: number): Promise<LabCluste
   return cluster;
 }
 
-/** Takes all that is left. @returns gives it back */
+/** Fills the disk. Returns a function that frees the space again. */
 function fill({ place }: LabMember): () => void {
   const path = join(place.dataDir, "ballast");
   const file = openSync(path, "w");

@@ -1,5 +1,5 @@
 // @ts-nocheck: a test needs no annotations.
-/** A member's directory is etcd's, too: either goes on where the other stopped. */
+/** Quorate and etcd can each continue in the other's data directory. */
 import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -50,14 +50,14 @@ describe("server, in place of etcd", () => {
       keysIn(),
       Array.from({ length: 20 }, (_, i) => `/k/${i}`),
     );
-    // Nobody else was here: its own backend counts.
+    // No etcd has run here, so its own backend is used.
     await member.start(flags);
     await member.ready();
     await member.stop();
     assert.doesNotMatch(member.log, /importing the backend of an etcd/);
   });
 
-  it("does not go on from what a later etcd has made of the directory", async () => {
+  it("refuses a directory that a newer etcd has upgraded", async () => {
     const { member, place, flags, copy } = await lone();
     await member.start([...flags, "--advertise-version=3.6.0"]);
     await member.ready();
@@ -74,7 +74,7 @@ describe("server, in place of etcd", () => {
   for (const { minor, claim, program, skip } of ETCD_RELEASES) {
     // With few entries there is no snapshot yet; with one, the log begins at it.
     for (const count of ["10", "10000"]) {
-      it(`changes places with etcd ${minor}, also a killed one, with --snapshot-count=${count}`, {
+      it(`alternates with etcd ${minor}, also a killed one, with --snapshot-count=${count}`, {
         skip,
       }, async (t) => {
         const { member: ours, place, flags } = await lone();
@@ -88,7 +88,7 @@ describe("server, in place of etcd", () => {
           if (turn > 0) assert.deepEqual(await stateOf(member.client), before);
           await writeSome(member.client, turn);
           before = await stateOf(member.client);
-          // What a member of ours that was killed leaves for etcd may begin before the log: then it takes an export.
+          // The copy that a killed member leaves for etcd may be older than the log; then an export is needed.
           if (member === ours || turn === 0) await member.stop();
           else await member.kill();
         }
@@ -128,7 +128,7 @@ describe("server, in place of etcd", () => {
       assert.deepEqual(filesIn(place.dataDir), before);
     }
 
-    it("goes on from a log alone, and from one without its snapshots", async (t) => {
+    it("starts from a log alone, and from one without its snapshots", async (t) => {
       const begun = await etcds(t);
       writeFileSync(begun.db, "");
       await goesOn(begun);
@@ -141,7 +141,7 @@ describe("server, in place of etcd", () => {
       const data = await etcds(t);
       const bytes = readFileSync(data.db).subarray(0, -STAMP_BYTES);
       const whole = new Uint8Array(bytes);
-      // The id of a page behind the two that say where the others are.
+      // The id of a page after the two meta pages.
       bytes[2 * 4096] ^= 1;
       writeFileSync(data.db, bytes);
       await refuses(data, /member\/snap\/db cannot be imported: page 2: says it is page 3/);

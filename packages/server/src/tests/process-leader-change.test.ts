@@ -1,4 +1,7 @@
-/** Clients that require a leader, as kube-apiserver does, while the leader is killed or stopped and while a member restarts. */
+/**
+ * Clients that require a leader, as kube-apiserver does, while the leader is killed or stopped and while a member
+ * restarts.
+ */
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
 import { Metadata, StatusCode } from "@quorate/grpc";

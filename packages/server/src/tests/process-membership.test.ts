@@ -1,4 +1,4 @@
-/** Members that come, go, change and fall behind, in processes of their own. */
+/** Spawned members are added, removed, updated, and fall behind. */
 import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -20,13 +20,13 @@ import { freePort } from "@quorate/testkit";
 
 /** Members of a test have been connected for less time than the strict check wants. */
 const LOOSE = "--strict-reconfig-check=false";
-/** Entries between two snapshots, and how many are kept behind one: so few that a member that was away needs an image. */
+/** The snapshot count and the entries kept after a snapshot: so few that a member that was down needs a snapshot. */
 const SNAPSHOT_COUNT = 200;
 const FEW_ENTRIES = [`--snapshot-count=${SNAPSHOT_COUNT}`, "--snapshot-catchup-entries=50"];
 const VALUE = "v".repeat(4_096);
 
 describe("server/process-membership", () => {
-  it("takes a fourth member, serves through it, and lets it go: it ends by itself, for good", async (t) => {
+  it("adds a fourth member, serves through it, and removes it: it exits and cannot restart", async (t) => {
     const cluster = await startCluster(t, 3, [LOOSE]);
     const [first] = cluster.members;
     assert.ok(first !== undefined);
@@ -40,21 +40,21 @@ describe("server/process-membership", () => {
     await fourth.client.ok(KVService.put, put("after", "1"));
     await published(fourth, "m4");
     await sameHash(cluster);
-    // It goes by itself as soon as it knows.
+    // It exits as soon as it learns of its removal.
     await first.client.ok(ClusterService.memberRemove, newMemberRemoveRequest({ ID: added.ID }));
     assert.deepEqual(await fourth.ended(), { code: 0, signal: null });
     assert.match(fourth.log, /the member has been permanently removed from the cluster/);
     const left = await first.client.ok(ClusterService.memberList, newMemberListRequest());
     assert.deepEqual(left.members.map(({ name }) => name).sort(), ["m1", "m2", "m3"]);
     await first.client.ok(KVService.put, put("after", "2"));
-    // Started again, it is told once more.
+    // After a restart it is refused again.
     await cluster.join(fourth, cluster.members.slice(0, 3));
     const again = await fourth.ended();
     assert.equal("code" in again && again.signal, null);
     assert.deepEqual(pairs((await first.client.ok(KVService.range, get("after"))).kvs), ["after=2"]);
   });
 
-  it("goes on when its leader removes itself", async (t) => {
+  it("continues when its leader removes itself", async (t) => {
     const cluster = await startCluster(t, 3, [LOOSE]);
     const leader = await cluster.leader();
     const ID = (await leader.ready()).header?.memberId ?? 0n;
@@ -107,7 +107,7 @@ describe("server/process-membership", () => {
     const again = new LabMember(place, "spawned");
     t.after(() => (again.isRunning ? again.kill() : undefined));
     await stays.client.ok(KVService.put, put("moved", "1"));
-    // Where it has started before, the list of the first members does not count.
+    // On a restart, --initial-cluster is ignored.
     await cluster.boot(again);
     await again.ready();
     assert.deepEqual(pairs((await again.client.ok(KVService.range, get("moved"))).kvs), ["moved=1"]);
@@ -115,7 +115,7 @@ describe("server/process-membership", () => {
     assert.deepEqual(members.find((member) => member.ID === ID)?.peerURLs, peerURLs);
   });
 
-  it("brings a member that was away too long back with an image, even if it is killed while it takes it", async (t) => {
+  it("catches a member up with a snapshot, even if it is killed while receiving it", async (t) => {
     const cluster = await startCluster(t, 3, FEW_ENTRIES);
     const [away] = await cluster.followers();
     const leader = await cluster.leader();
@@ -125,7 +125,7 @@ describe("server/process-membership", () => {
     await leader.logged("saved snapshot to disk");
     await cluster.boot(away);
     await away.logged("Running: ");
-    // In the middle of it, or right before, or right after: all the same.
+    // The kill may come before, during or after the transfer.
     await away.wait("it has begun to take the image, or has it", () =>
       hasImage(away) || away.log.includes("applying snapshot") ? true : undefined,
     );
@@ -138,14 +138,14 @@ describe("server/process-membership", () => {
     // The images are in the backend; none is left over, and there is one backend.
     await away.wait("nothing is left over", () => (hasImage(away) ? undefined : true));
     assert.equal(readdirSync(join(away.place.dataDir, "member/backend")).length, 1);
-    // What it took is on its disk.
+    // The snapshot is durable.
     await away.kill();
     await cluster.boot(away);
     await away.ready();
     await sameHash(cluster);
   });
 
-  it("starts a new member out of an image when the log does not go back to its beginning", async (t) => {
+  it("starts a new member from a snapshot if the log is compacted", async (t) => {
     const cluster = await startCluster(t, 1, [...FEW_ENTRIES, LOOSE]);
     const [first] = cluster.members;
     assert.ok(first !== undefined);
@@ -190,7 +190,7 @@ async function fill(member: LabMember, count: number): Promise<void> {
   await Promise.all(writes);
 }
 
-/** One that is received: the member's own copy for etcd is always there. */
+/** Received images only: the copy for etcd always exists. */
 function hasImage({ place }: LabMember): boolean {
   const snap = join(place.dataDir, "member/snap");
   return existsSync(snap) && readdirSync(snap).some((name) => name.endsWith(".snap.lmdb"));

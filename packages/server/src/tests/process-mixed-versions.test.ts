@@ -1,5 +1,8 @@
 // @ts-nocheck: a test needs no annotations.
-/** A member of ours among three of etcd, for each version that is there: it claims what they speak, and takes part in everything. */
+/**
+ * One of our members joins three of etcd, for each available version. It advertises their version and takes part in
+ * everything.
+ */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii } from "@quorate/base";
@@ -12,7 +15,7 @@ const { AuthService, ClusterService, KVService, LeaseService, MaintenanceService
 describe("server/process-mixed-versions", () => {
   for (const { minor, claim, program, skip } of ETCD_RELEASES) {
     it(`is a full member beside those of etcd ${minor}`, { skip }, async (t) => {
-      // Members of etcd take nobody in before they have known each other for five seconds, unless they are told.
+      // By default etcd adds no member until its peers have been connected for five seconds.
       const flags = ["--strict-reconfig-check=false"];
       const cluster = await LabCluster.start({ mode: "spawned", size: 3, flags, program });
       t.after(() => cluster.stop());
@@ -58,7 +61,7 @@ describe("server/process-mixed-versions", () => {
         const revision = (await ours.client.ok(KVService.range, get("a"))).header.revision;
         const hashes = await Promise.all(
           cluster.members.map(async ({ client }) => {
-            // A read that is up to date: the member has applied everything then.
+            // After a linearizable read, the member has applied everything.
             await client.ok(KVService.range, get("a"));
             return (await client.ok(MaintenanceService.hashKV, proto.newHashKVRequest({ revision }))).hash;
           }),

@@ -1,5 +1,8 @@
 // @ts-nocheck: a test needs no annotations.
-/** Requests that decode but make no sense, for every method that leaves the cluster as it is: a member answers them and keeps running. */
+/**
+ * Requests that decode but make no sense, for every method that leaves the cluster as it is: a member answers them and
+ * keeps running.
+ */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Prng } from "@quorate/base";
@@ -44,7 +47,7 @@ function drawMessage(prng, fits, depth) {
 }
 
 describe("server/odd-requests", () => {
-  it("ends no member", async (t) => {
+  it("crashes no member", async (t) => {
     const seed = drawSeed();
     const prng = new Prng(seed);
     const cluster = await LabCluster.start({ mode: "spawned", size: 1, flags: ["--bcrypt-cost=4"] });

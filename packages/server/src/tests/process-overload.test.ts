@@ -1,5 +1,5 @@
 // @ts-nocheck: a test needs no annotations.
-/** More than a member can do at once: everybody is served in the end, and who asks for little does not wait for those who ask for much. */
+/** Under overload every request is eventually served, and small ones do not wait for large ones. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { get, LabClient, LabCluster, put } from "@quorate/harness";

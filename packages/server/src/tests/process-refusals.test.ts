@@ -1,4 +1,4 @@
-/** What keeps a member from starting: one clear line, an exit code that is not zero, and nothing written that was not there. */
+/** A member that cannot start logs one clear line, exits with a non-zero code, and writes nothing. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import {
@@ -24,7 +24,7 @@ import { UNFINISHED_RESTORE } from "../bootstrap/node-data-checks.ts";
 
 const FAILED = 1;
 const BAD_FLAG = 2;
-/** What starts a process in a network of its own, with a loopback. */
+/** The command that starts a process in its own network namespace, with a loopback. */
 const ELSEWHERE = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
 const NEEDS_NETNS = { skip: skipWithoutLinux("network namespaces", [...ELSEWHERE, "true"]) };
 const NEEDS_ROOT = { skip: skipWithoutLinux("root", ["sh", "-c", "test $(id -u) = 0"]) };
@@ -57,7 +57,7 @@ describe("server/process-refusals", () => {
     `--initial-cluster=m1=${urlOf(ports.peerPort)}`,
   ];
   let runs = 0;
-  /** Runs until it ends; everything that it said at level error and above. */
+  /** Runs the member until it exits. Returns its log lines at level error and above. */
   const run = async (
     flags: readonly string[],
     program?: readonly string[],
@@ -85,7 +85,7 @@ describe("server/process-refusals", () => {
     return dir;
   };
 
-  it("refuses a flag that there is not, with Go's exit code and without a log line", async () => {
+  it("refuses an unknown flag, with Go's exit code and without a log line", async () => {
     const dataDir = join(root, "flag");
     const { code, text } = await run([...flagsFor(dataDir), "--no-such-flag=1"]);
     assert.equal(code, BAD_FLAG);
@@ -108,7 +108,7 @@ describe("server/process-refusals", () => {
     assert.ok(!existsSync(dataDir));
   });
 
-  it("refuses peer URLs that the initial cluster has otherwise", async () => {
+  it("refuses peer URLs that differ from the initial cluster's", async () => {
     const dataDir = join(root, "otherwise");
     await refuses([...flagsFor(dataDir), "--initial-advertise-peer-urls=http://127.0.0.1:1"], /--initial-cluster has/);
     assert.ok(!existsSync(dataDir));
@@ -132,7 +132,7 @@ describe("server/process-refusals", () => {
     assert.equal(readFileSync(dataDir, "utf8"), "mine");
   });
 
-  it("refuses a data directory below what is no directory", async () => {
+  it("refuses a data directory below a file", async () => {
     await refuses(flagsFor("/dev/null/data"), /\/dev\/null\/data/);
   });
 
@@ -146,7 +146,7 @@ describe("server/process-refusals", () => {
     assert.deepEqual(contentOf(dataDir), before);
   });
 
-  it("refuses what a restore that was killed has left: nobody wants an empty member instead", async () => {
+  it("refuses the remains of a killed restore instead of starting empty", async () => {
     const dataDir = join(root, "half-restored");
     mkdirSync(join(dataDir, UNFINISHED_RESTORE, "member/wal"), { recursive: true });
     const before = contentOf(dataDir);
@@ -154,7 +154,7 @@ describe("server/process-refusals", () => {
     assert.deepEqual(contentOf(dataDir), before);
   });
 
-  it("refuses a data directory with a log that is none", async () => {
+  it("refuses a data directory with an invalid log", async () => {
     const dataDir = join(root, "no-log");
     mkdirSync(join(dataDir, "member/wal"), { recursive: true });
     mkdirSync(join(dataDir, "member/snap"));
@@ -164,11 +164,11 @@ describe("server/process-refusals", () => {
     assert.deepEqual(contentOf(dataDir), before);
   });
 
-  it("refuses a log with a bit that has changed, and says where", async () => {
+  it("refuses a log with a flipped bit, and reports where", async () => {
     const dataDir = copyOfUsed("damaged-log");
     const [wal] = segmentsOf(dataDir);
     const bytes = readFileSync(wal);
-    // In the middle of the first records, and never at the end, where a torn write would be mended.
+    // Within the first records, and not at the end, where a torn write would be repaired.
     bytes[200]! ^= 0x10;
     writeFileSync(wal, bytes);
     const before = contentOf(dataDir);
@@ -176,7 +176,7 @@ describe("server/process-refusals", () => {
     assert.deepEqual(contentOf(dataDir), before);
   });
 
-  it("builds a backend that is missing out of a whole log", async () => {
+  it("rebuilds a missing backend from a complete log", async () => {
     const dataDir = copyOfUsed("no-backend");
     rmSync(join(dataDir, "member/backend"), { recursive: true });
     const member = new LabMember({ name: "m1", ...ports, dataDir }, "spawned");
@@ -186,7 +186,7 @@ describe("server/process-refusals", () => {
     await member.stop();
   });
 
-  it("refuses a backend without a log, and does not begin anew beside it", async () => {
+  it("refuses a backend without a log, and does not bootstrap next to it", async () => {
     const dataDir = copyOfUsed("lost-log");
     for (const path of segmentsOf(dataDir)) rmSync(path);
     const before = contentOf(dataDir);
@@ -281,7 +281,7 @@ describe("server/process-refusals", () => {
     assert.deepEqual(pairs((await member.client.ok(KVService.range, get("a"))).kvs), ["a=4"]);
   });
 
-  it("takes a volume with what its file system, or somebody else, put there", async () => {
+  it("accepts a volume with foreign files", async () => {
     const dataDir = join(root, "volume");
     mkdirSync(join(dataDir, "lost+found"), { recursive: true });
     chmodSync(dataDir, 0o755);
@@ -306,12 +306,12 @@ describe("server/process-refusals", () => {
     assert.deepEqual(contentOf(dataDir), before);
   });
 
-  it("refuses a disk that is full, and starts once there is room", NEEDS_ROOT, async (t) => {
+  it("refuses a disk that is full, and starts once there is space", NEEDS_ROOT, async (t) => {
     const folder = mountSmall(t, root, "full", 512 * 1024);
     const dataDir = join(folder, "data");
     await refuses(flagsFor(dataDir), /no space left for/);
     assert.ok(!existsSync(dataDir));
-    // A log that was begun elsewhere: little room is enough for the backend beside it, none is not.
+    // With a WAL that was created elsewhere, the backend needs only a little space, but more than none.
     const walDir = join(copyOfUsed("full-wal"), "member/wal");
     await refuses([...flagsFor(dataDir), `--wal-dir=${walDir}`], /no space left for/);
     assert.ok(!existsSync(dataDir));
@@ -339,7 +339,7 @@ describe("server/process-refusals", () => {
       assert.ok(!existsSync(member.place.dataDir));
     };
 
-    it("refuses to join where nobody answers", async () => {
+    it("refuses to join if no member responds", async () => {
       const [clientPort, peerPort] = [await freePort(), await freePort()];
       const dataDir = join(root, "lonely");
       const flags = [...flagsFor(dataDir), "--initial-cluster-state=existing"];
@@ -355,7 +355,7 @@ describe("server/process-refusals", () => {
       await refusesJoin(member, [], /member count is unequal/);
     });
 
-    it("refuses to join a cluster that was promised another member", async () => {
+    it("refuses to join a cluster that expects another member", async () => {
       const [other, member] = [await cluster.place(), await cluster.place()];
       const [first] = cluster.members;
       const { member: added } = (await first?.client.ok(

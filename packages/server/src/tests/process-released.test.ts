@@ -1,4 +1,7 @@
-/** What released versions stored opens in this one, whole: the keys, their history, the leases, and the cluster that they belong to. */
+/**
+ * What released versions stored opens in this one, whole: the keys, their history, the leases, and the cluster that
+ * they belong to.
+ */
 import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -36,7 +39,7 @@ describe("server/released data", { skip: skipWithoutReleased() }, () => {
       await holdsAll(member, folder, "one");
     });
 
-    it(`opens a cluster of three of ${version}, which goes on writing`, async (t) => {
+    it(`opens a cluster of three of ${version}, which continues writing`, async (t) => {
       const folder = unpack(version);
       // Members find each other where they were: under the addresses that the cluster has stored.
       const cluster = readFileSync(join(folder, "three.cluster"), "utf8").trim();
@@ -70,7 +73,10 @@ function unpack(version: string): string {
   return unpackReleased("data", version, root);
 }
 
-/** What etcdctl printed of the member before it was stopped: NAME.keys.json, NAME.rev100.json, NAME.hash.json and NAME.lease. */
+/**
+ * What etcdctl printed of the member before it was stopped: NAME.keys.json, NAME.rev100.json, NAME.hash.json and
+ * NAME.lease.
+ */
 async function holdsAll({ client }: LabMember, folder: string, name: string): Promise<void> {
   const read = (file: string): string => readFileSync(join(folder, `${name}.${file}`), "utf8");
   const now = await client.ok(KVService.range, getPrefix("/"));

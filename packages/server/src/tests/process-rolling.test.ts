@@ -1,4 +1,4 @@
-/** Members that are stopped and started again one after the other, as an upgrade does it, under the load of a client that knows all of them. */
+/** Rolling restarts, as in an upgrade, under load from a client that knows all members. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { getPrefix, LabClient, LabCluster, pairs } from "@quorate/harness";
@@ -28,7 +28,7 @@ describe("server/process-rolling", () => {
       assert.deepEqual(await member.stop(), { code: null, signal: "SIGTERM" });
       await cluster.boot(member);
       await member.ready();
-      // Clients come back after a second or two. Who restarts the next member before leaves them none.
+      // Clients reconnect after a second or two. Restarting the next member sooner would leave them without one.
       await cluster.wait("its clients are back", async () => {
         const { body } = await request(member.place.clientPort, "GET", "/metrics");
         return /^grpc_server_handled_total\{[^}]*"Put"[^}]*\} [1-9]/m.test(body) ? true : undefined;
@@ -46,7 +46,7 @@ describe("server/process-rolling", () => {
     }
   });
 
-  it("tells streams that it stops, and does not wait for them to end", async (t) => {
+  it("notifies streams that it stops, and does not wait for them to end", async (t) => {
     const cluster = await LabCluster.start({ mode: "spawned", size: 1 });
     t.after(() => cluster.stop());
     const [member] = cluster.members;

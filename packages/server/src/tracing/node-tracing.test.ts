@@ -84,7 +84,7 @@ describe("server/tracing/node-tracing", () => {
     }
   });
 
-  it("traces calls by itself at the given rate, and counts what a collector that is gone did not get", async () => {
+  it("traces calls by itself at the given rate, and counts the spans lost while the collector is down", async () => {
     const all = flags(await freePort(), "--distributed-tracing-sampling-rate=1000000");
     const cluster = await LabCluster.start({ mode: "inside", size: 1, flags: all });
     const [member] = cluster.members;
