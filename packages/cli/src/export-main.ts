@@ -1,38 +1,11 @@
-/** `quorate export ...`: the way back to etcd for a member that is stopped. A program of its own: no start of a member loads it. */
-import { messageOf, unreachable } from "@quorate/base";
-import { errorText } from "@quorate/flags";
-import { Progress } from "@quorate/telemetry";
+/** `quorate export`: converts a stopped member's data for etcd. A separate program, which a member never loads. */
 import { readExportCommand } from "./export/command.ts";
 import { exportMember } from "./export/node-export.ts";
 import { formatSummary } from "./export/summary.ts";
+import { runCommand } from "./node-command.ts";
 
-const EXIT_FAILED = 1;
-
-/** The words behind `quorate export`. */
-async function main(argv: readonly string[]): Promise<void> {
+await runCommand(async (argv, progress) => {
   const command = readExportCommand(argv);
-  switch (command.kind) {
-    case "print":
-      process.stdout.write(command.text);
-      return;
-    case "refuse":
-      fail(command.problem, command.exitCode);
-      return;
-    case "export": {
-      const { stderr } = process;
-      const progress = new Progress({ isTerminal: stderr.isTTY, write: (text) => void stderr.write(text) });
-      const exported = await exportMember(command.request, progress);
-      process.stdout.write(formatSummary(command.request, exported));
-      return;
-    }
-    default:
-      unreachable(command);
-  }
-}
-
-function fail(problem: string, exitCode: number): void {
-  process.stderr.write(errorText(problem));
-  process.exitCode = exitCode;
-}
-
-await main(process.argv.slice(3)).catch((error: unknown) => fail(messageOf(error), EXIT_FAILED));
+  if (command.kind !== "export") return command;
+  return { kind: "print", text: formatSummary(command.request, await exportMember(command.request, progress)) };
+});

@@ -1,4 +1,4 @@
-/** `quorate gateway start`: a TCP proxy in front of a cluster. A program of its own: no start of a member loads it. */
+/** `quorate gateway start`: a TCP proxy in front of a cluster. A separate program, which a member never loads. */
 
 import {
   discoverEndpoints,
@@ -6,15 +6,15 @@ import {
   findOwnAddress,
   formatEndpoint,
   type GatewayRequest,
-  type RunningFront,
+  type RunningProxy,
   readGatewayCommand,
-  runFront,
+  runProxy,
   TcpProxy,
 } from "@quorate/proxy";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { newSrvLookup } from "@quorate/tls";
 
-async function start(request: GatewayRequest, logger: StructuredLogger): Promise<RunningFront> {
+async function start(request: GatewayRequest, logger: StructuredLogger): Promise<RunningProxy> {
   const endpoints = await endpointsFor(request, logger);
   const own = await findOwnAddress(endpoints, request.listen);
   if (own !== undefined)
@@ -26,7 +26,7 @@ async function start(request: GatewayRequest, logger: StructuredLogger): Promise
   return { ready: Promise.resolve() };
 }
 
-/** DNS goes first; what --endpoints names serves where that comes to nothing. */
+/** Prefers DNS, and falls back to --endpoints if that finds nothing. */
 async function endpointsFor(
   { discovery, endpoints = [] }: GatewayRequest,
   logger: StructuredLogger,
@@ -38,7 +38,7 @@ async function endpointsFor(
   return found;
 }
 
-await runFront(readGatewayCommand(process.argv.slice(3)), {
+await runProxy(readGatewayCommand(process.argv.slice(3)), {
   caller: "server/gateway-main.ts",
   start,
   exit: (code) => process.exit(code),

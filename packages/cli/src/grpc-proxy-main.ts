@@ -1,10 +1,10 @@
-/** `quorate grpc-proxy start`: a gRPC proxy in front of a cluster. A program of its own: no start of a member loads it. */
+/** `quorate grpc-proxy start`: a gRPC proxy in front of a cluster. A separate program, which a member never loads. */
 
 import { nodeTlsHost } from "@quorate/flags";
-import { readProxyCommand, runFront, startProxy } from "@quorate/proxy";
+import { readProxyCommand, runProxy, startProxy } from "@quorate/proxy";
 
 const words = process.argv.slice(3);
-await runFront(readProxyCommand(words, nodeTlsHost), {
+await runProxy(readProxyCommand(words, nodeTlsHost), {
   caller: "server/grpc-proxy-main.ts",
   start: startProxy,
   exit: (code) => process.exit(code),

@@ -1,4 +1,4 @@
-/** Makes the process show in `ps` and `pgrep` like a native program: under the name of its command, such as a link called etcd, with its arguments. */
+/** Makes `ps` and `pgrep` show the process like a native program: its command name, such as etcd, and arguments. */
 import { writeFileSync } from "node:fs";
 import { basename } from "node:path";
 

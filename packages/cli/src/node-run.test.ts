@@ -51,7 +51,7 @@ describe("cli/node-run", { concurrency: 2 }, () => {
     ["SIGTERM", "terminated"],
     ["SIGINT", "interrupt"],
   ] as const) {
-    it(`stops gracefully on ${signal} and then ends by it`, async () => {
+    it(`stops gracefully on ${signal} and then dies from it`, async () => {
       const { child, ended } = start(`stop = () => { log.logger.info("drained"); end({ kind: "stopped" }); };`);
       await printed(child);
       child.kill(signal);
@@ -62,7 +62,7 @@ describe("cli/node-run", { concurrency: 2 }, () => {
     });
   }
 
-  it("ends at once on a second signal", async () => {
+  it("exits at once on a second signal", async () => {
     const { child, ended } = start(`stop = () => process.stdout.write("stopping");`);
     await printed(child);
     child.kill("SIGINT");

@@ -1,4 +1,4 @@
-/** A running member and its process: signals, errors that nobody caught, and the exit code in the end. */
+/** The process around a running member: signals, uncaught errors and the exit code. */
 import { messageOf } from "@quorate/base";
 import type { RunningServer } from "@quorate/server";
 import { endBySignal, type NodeLog } from "@quorate/telemetry";
@@ -6,15 +6,15 @@ import { endBySignal, type NodeLog } from "@quorate/telemetry";
 const EXIT_FAILED = 1;
 const CALLER = "server/node-run.ts";
 
-/** The process around a member: its log, and its end, which is the main file's to bring about. */
+/** The process's log, and `exit`, which only a main file may implement. */
 export type ProcessHost = { readonly log: NodeLog; readonly exit: (code: number) => never };
 
 /** As Go prints them. */
 const SIGNAL_WORDS = { SIGINT: "interrupt", SIGTERM: "terminated" } as const;
 
 /**
- * Waits for the member's end and ends the process: 1 where it failed, 0 where it was removed, and where a signal asked for it, by
- * that signal, so that a supervisor sees 128 + its number.
+ * Waits for the member to stop, then exits: with 1 if it failed and 0 if it was removed. If a signal stopped it, the
+ * process dies from that signal, so that a supervisor sees 128 + its number.
  */
 export async function runToEnd(server: RunningServer, host: ProcessHost): Promise<void> {
   const { log, exit } = host;
@@ -33,7 +33,7 @@ export async function runToEnd(server: RunningServer, host: ProcessHost): Promis
   else endBySignal(signal, exit);
 }
 
-/** An error that nobody caught leaves a state that nobody knows: the process ends, the log on disk rebuilds it. */
+/** An uncaught error leaves an unknown state, so the process exits; the next start recovers from the WAL. */
 export function failOnUncaught({ log: { logger }, exit }: ProcessHost): void {
   process.on("uncaughtException", (error, origin) => {
     const stacktrace = error instanceof Error ? (error.stack ?? "") : "";
@@ -42,7 +42,7 @@ export function failOnUncaught({ log: { logger }, exit }: ProcessHost): void {
   });
 }
 
-/** The first signal stops gracefully, a second one at once. The returned function tells which one came first. */
+/** The first signal stops gracefully, a second one at once. The returned function returns the first signal. */
 function stopOnSignals(server: RunningServer, { log, exit }: ProcessHost): () => NodeJS.Signals | undefined {
   let received: NodeJS.Signals | undefined;
   for (const signal of ["SIGINT", "SIGTERM"] as const) {

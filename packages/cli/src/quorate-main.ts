@@ -1,7 +1,7 @@
-/** `bin/quorate`: one of its programs. Each is found beside this file, whether or not that is a bundle, and loads none of the others. */
+/** `bin/quorate`: loads only the requested program, which is next to this file whether or not it is bundled. */
 import { nameProcess } from "./node-process-name.ts";
 
-/** `quorate snapshot` is snapshot-main.ts, and so on; all else starts a member. */
+/** `quorate snapshot` is snapshot-main.ts, and so on; anything else starts a member. */
 const COMMANDS: readonly string[] = ["snapshot", "gateway", "grpc-proxy", "migrate", "export"];
 
 nameProcess();

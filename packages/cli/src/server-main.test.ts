@@ -48,7 +48,7 @@ describe("cli/server-main", { concurrency: 2 }, () => {
     assert.match(outcome.out, /^Usage:\n/);
   });
 
-  it("leaves a first word of `snapshot` to a program of its own, with its output and exit codes", () => {
+  it("runs `snapshot` as a separate program, with its output and exit codes", () => {
     const help = run(BIN, ["snapshot", "--help"]);
     assert.deepEqual([help.code, help.err], [0, ""]);
     assert.match(help.out, /quorate snapshot restore FILE/);
@@ -63,7 +63,7 @@ describe("cli/server-main", { concurrency: 2 }, () => {
     assert.equal(existsSync(join(dir, "restored")), false);
   });
 
-  it("starts its threads, whatever flags of Node it is started with", { skip: skipWithoutFixtures() }, () => {
+  it("starts its threads, with any Node flags", { skip: skipWithoutFixtures() }, () => {
     const backup = join(fixturesFolder() ?? "", "snapshot-save-3.5.30.db");
     const restored = run(BIN, ["snapshot", "restore", backup, "--data-dir", "threads"]);
     assert.deepEqual([restored.code, restored.out], [0, ""], restored.err);
@@ -138,7 +138,7 @@ describe("cli/server-main", { concurrency: 2 }, () => {
     ["--logger", "foo"],
     ["--enable-log-rotation"],
   ];
-  it("refuses what etcd refuses, with its code and its sentence", { skip: NO_ETCD }, () => {
+  it("refuses what etcd refuses, with its code and its message", { skip: NO_ETCD }, () => {
     const errorOf = ({ err }: Outcome): unknown => {
       const lines = err.trim().split("\n");
       const line = lines.find((one) => one.includes('"failed to verify flags"')) ?? "{}";

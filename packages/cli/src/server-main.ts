@@ -1,11 +1,11 @@
-/** `quorate` without a command: reads the configuration, runs one member, stops on a signal, and says in one line why it cannot. */
+/** `quorate` without a command: reads the configuration and runs one member, or logs in one line why it cannot. */
 import { messageOf } from "@quorate/base";
 import { printableLines, redactCommandLine, redactText } from "@quorate/flags";
 import { createConfigHost, type Notice, type RunningServer, readConfig, startServer } from "@quorate/server";
 import { type NodeLog, openLog, tellSystemd } from "@quorate/telemetry";
 import { failOnUncaught, type ProcessHost, runToEnd } from "./node-run.ts";
 
-/** Of the package; a test compares. */
+/** The package's version; a test checks that they match. */
 const VERSION = "0.1.0";
 
 const EXIT_FAILED = 1;
@@ -19,7 +19,7 @@ async function main(): Promise<void> {
   }
   if (reading.kind === "refuse") {
     process.exitCode = reading.exitCode;
-    // What Go's flag package says is plain text; all else is a log line, as with etcd.
+    // As in etcd, parse errors are plain text and all other errors are log lines.
     if (reading.exitCode === 2) process.stderr.write(`${printableLines(redactText(reading.message))}\n`);
     else logRefusal(reading.message);
     return;
@@ -38,28 +38,28 @@ async function main(): Promise<void> {
   failOnUncaught(host);
   // A listener keeps Node from opening its inspector for anyone who may send signals.
   process.on("SIGUSR1", () => {});
-  const tell = ({ level, line, fields }: Notice): void => logger[level](line, fields);
-  warnings.forEach(tell);
+  const logNotice = ({ level, line, fields }: Notice): void => logger[level](line, fields);
+  warnings.forEach(logNotice);
   logger.info("Running: ", { args: redactCommandLine(process.argv.slice(1)) });
   let server: RunningServer;
-  let isTold = false;
+  let isLogged = false;
   const claimed = (version: string): void => {
-    isTold = true;
-    tell(startLine(version));
+    isLogged = true;
+    logNotice(startLine(version));
   };
   try {
     const starting = startServer(config, { logger: log.logger, claimed });
     server = await tellSystemd(starting, { logger, env: process.env });
   } catch (error) {
-    // Whoever looks for the reason wants to see the configuration, too.
-    if (!isTold) claimed("not_decided");
+    // The configuration helps to diagnose the failure.
+    if (!isLogged) claimed("not_decided");
     logger.fatal("failed to start quorate", { error: messageOf(error) });
     process.exit(EXIT_FAILED);
   }
   await runToEnd(server, host);
 }
 
-/** A refusal before the log is open: on standard error, in the form that lines will have. */
+/** Logs an error to standard error, in the default format, before the configured log is open. */
 function logRefusal(message: string): void {
   const log = openLog({ level: "info", format: "json", outputs: ["stderr"] });
   log.logger.from(CALLER).error("failed to verify flags", { error: message });

@@ -14,7 +14,7 @@ describe("flags/go-values", () => {
     ['"', '"'],
     ['""', ""],
   ] as const) {
-    it(`takes away what is around ${JSON.stringify(text)}`, () => {
+    it(`strips what surrounds ${JSON.stringify(text)}`, () => {
       assert.equal(bareText(text), bare);
     });
   }
@@ -71,7 +71,7 @@ describe("flags/go-values", () => {
     });
   }
 
-  it("takes no sign where a number must not be negative", () => {
+  it("rejects a sign in an unsigned number", () => {
     const bounds = { min: 0, max: 10 };
     assert.deepEqual(parseGoInt("-1", bounds), { problem: "parse error" });
     assert.deepEqual(parseGoInt("+1", bounds), { problem: "parse error" });

@@ -1,15 +1,12 @@
 /**
- * Values as Go's flag package writes them, because unit files and scripts are full of them: booleans, whole numbers with a base,
- * durations. Only text to value and back; which flag takes what stands in the table.
+ * Parses and formats values in the syntax of Go's flag package, which existing unit files and scripts use: booleans,
+ * integers with a base prefix, and durations.
  */
 
-/** A value, or what Go's flag package says is wrong with its text. */
+/** A value, or an error message. */
 export type Parsed<T> = { readonly value: T } | { readonly problem: string };
 
-/**
- * A value without what the programs that hand it on leave around it: spaces, the carriage return of a file from Windows, quotes that an
- * env file or a manifest keeps.
- */
+/** Strips what env files and manifests leave around a value: spaces, a Windows carriage return, and quotes. */
 export function bareText(text: string): string {
   const trimmed = text.trim();
   const [, , inner] = /^(["'])(.*)\1$/s.exec(trimmed) ?? [];
@@ -29,7 +26,7 @@ export function parseGoBool(text: string): Parsed<boolean> {
   return value === undefined ? { problem: PARSE_ERROR } : { value };
 }
 
-/** A whole number: decimal, 0x, 0o, 0b or a leading 0 for octal, underscores between digits. */
+/** An integer: decimal, 0x, 0o, 0b or a leading 0 for octal, with optional underscores between digits. */
 export function parseGoInt(text: string, bounds: { readonly min: number; readonly max: number }): Parsed<number> {
   const match = /^([+-]?)(0[xX]|0[oO]|0[bB]|0(?=[0-7_]))?(_?[0-9a-fA-F](?:_?[0-9a-fA-F])*)$/.exec(text);
   const digits = match?.[3];
@@ -99,7 +96,7 @@ export function formatGoDuration(ms: number): string {
   return hours === 0 ? `${minutes}m${seconds}s` : `${hours}h${minutes - hours * 60}m${seconds}s`;
 }
 
-/** At most nine digits behind the point, none of them a trailing zero. */
+/** At most nine decimal places, without trailing zeros. */
 function trim(value: number): string {
   return `${Number(value.toFixed(9))}`;
 }

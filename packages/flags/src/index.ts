@@ -1,7 +1,16 @@
 /** Public surface of flags: etcd-style flags, their values, URLs and TLS settings, and redaction of secrets. */
-export { parseEndpoints } from "./endpoints.ts";
-export { FlagReader } from "./flag-reader.ts";
-export { type SnapshotFlag, tableOf } from "./flag-table.ts";
+
+export {
+  type Command,
+  type EarlyExit,
+  printHelp,
+  readCommand,
+  readGroup,
+  refuse,
+  unknownCommand,
+  usageError,
+} from "./command.ts";
+export { type Environment, environmentName, type Flag, type FlagValue, FlagValues, flag } from "./flag.ts";
 export {
   bareText,
   formatGoDuration,
@@ -11,8 +20,9 @@ export {
   parseGoInt,
   quote,
 } from "./go-values.ts";
-export { findTlsFault } from "./node-certificate-check.ts";
-export { nodeTlsHost } from "./node-tls-host.ts";
+export { formatHelp } from "./help.ts";
+export { findTlsFault, nodeTlsHost } from "./node-tls-host.ts";
+export { type CommandLine, type ParsedFlags, parseFlags } from "./parse.ts";
 export { isCredentialFlag, redactCommandLine, redactFlagValue, redactText } from "./secrets.ts";
 export { errorText, printable, printableLines, shellWord } from "./terminal-text.ts";
 export {
@@ -30,5 +40,13 @@ export {
   tlsRules,
 } from "./tls.ts";
 export { clientTlsOf, dialTlsOf, memberTlsOf, type ProxyTlsHost } from "./tls-flags.ts";
-export { addressOfUrl, isIp, type MemberUrl, parseInitialCluster, parseOrigins, parseUrls, textsOf } from "./urls.ts";
-export { readWords, type Words } from "./words.ts";
+export {
+  addressOfUrl,
+  isIp,
+  type MemberUrl,
+  parseEndpoints,
+  parseInitialCluster,
+  parseOrigins,
+  parseUrls,
+  textsOf,
+} from "./urls.ts";

@@ -1,8 +1,10 @@
-/** The files of TLS that a proxy is started with. */
+/** Reads TLS files and validates them before use, at start and on renewal, so that each error names its file. */
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { certificatesIn, commonNameOf } from "@quorate/tls";
-import { findTlsFault } from "./node-certificate-check.ts";
+import { createSecureContext } from "node:tls";
+import { messageOf } from "@quorate/base";
+import { certificatesFault, certificatesIn, commonNameOf, readKeyPair, revokedSerials, tlsReason } from "@quorate/tls";
+import type { TlsFault, TlsTexts } from "./tls.ts";
 import type { ProxyTlsHost } from "./tls-flags.ts";
 
 export const nodeTlsHost: ProxyTlsHost = {
@@ -13,3 +15,37 @@ export const nodeTlsHost: ProxyTlsHost = {
     return first === undefined ? "" : (commonNameOf(new X509Certificate(first).toLegacyObject().subject) ?? "");
   },
 };
+
+/** Returns the first error. */
+export function findTlsFault({ cert, key, ca, clientCert, clientKey, crl }: TlsTexts): TlsFault | undefined {
+  const own = pairFault(cert, key);
+  if (own !== undefined) return own;
+  const dialing = pairFault(clientCert, clientKey);
+  if (dialing !== undefined) return { ...dialing, in: dialing.in === "cert" ? "clientCert" : "clientKey" };
+  const what = ca === undefined ? undefined : caFault(ca);
+  if (what !== undefined) return { in: "ca", what };
+  if (crl === undefined) return undefined;
+  try {
+    revokedSerials(crl);
+    return undefined;
+  } catch (error) {
+    return { in: "crl", what: messageOf(error) };
+  }
+}
+
+function caFault(ca: string): string | undefined {
+  return certificatesIn(ca).length === 0 ? "contains no certificate" : certificatesFault(ca);
+}
+
+function pairFault(cert: string | undefined, key: string | undefined): TlsFault | undefined {
+  if (cert === undefined || key === undefined) return undefined;
+  const pair = readKeyPair(cert, key);
+  if ("fault" in pair) return { in: pair.in, what: pair.fault };
+  try {
+    createSecureContext(pair);
+  } catch (error) {
+    // For example a key that is too short, or a weak digest.
+    return { in: "cert", what: `cannot be used: ${tlsReason(error as Error)}` };
+  }
+  return undefined;
+}

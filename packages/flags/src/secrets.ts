@@ -1,4 +1,4 @@
-/** Removes passwords from what is logged, served or printed: from flags, from their environment variables, and from URLs. */
+/** Redacts passwords in flags, environment variables and URLs before they are logged, served or printed. */
 
 /** As Go's URL.Redacted writes it. */
 const REDACTED = "xxxxx";

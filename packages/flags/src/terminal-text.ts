@@ -1,11 +1,11 @@
-/** Text from users and peers (names, URLs, paths, errors) in terminals and shell commands: it stays text there, whatever it contains. */
+/** Escapes untrusted text (names, URLs, paths, errors), so that terminals and shells cannot interpret it. */
 import { encodeUtf8 } from "@quorate/proto";
 import { redactText } from "./secrets.ts";
 
 /** Needs no quotes in a shell. */
 const PLAIN = /^[\w@%+=:,./-]+$/;
 const NOT_PLAIN_ASCII = /[^\x20-\x7e]/;
-/** What a terminal might obey, or a reader not see: control characters, line breaks, marks that change the direction. */
+/** Characters that a terminal interprets or hides: control characters, line breaks and direction marks. */
 const HIDDEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 
 /** One line, with hidden characters escaped as in JSON. So JSON text without line breaks keeps its meaning. */
@@ -23,10 +23,10 @@ export function errorText(problem: string): string {
   return `Error: ${printableLines(redactText(problem))}\n`;
 }
 
-/** One word of a command for any POSIX shell. Hidden characters are produced by printf, because dash has no `$'...'`. */
+/** Quotes a word for any POSIX shell. Hidden characters are produced by printf, because dash has no `$'...'`. */
 export function shellWord(text: string): string {
   if (PLAIN.test(text)) return text;
-  // Command substitution drops trailing newlines, so those stand in quotes as they are.
+  // Command substitution drops trailing newlines, so those are quoted literally.
   let end = text.length;
   while (text[end - 1] === "\n") end--;
   const body = text.slice(0, end);

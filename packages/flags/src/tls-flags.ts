@@ -1,15 +1,15 @@
-/** What the flags of the proxy say of TLS, in a member's terms: towards clients it is a server as a member is, towards members a client. */
+/** The TLS flags of the proxy and of clients, mapped to a member's flags so that tls.ts can load them. */
 
-import type { FlagReader } from "./flag-reader.ts";
+import type { FlagValues } from "./flag.ts";
 import type { Parsed } from "./go-values.ts";
 import { loadTls, OWN_CERTIFICATES, ownTls, type TlsConfig, type TlsFlags, type TlsHost, tlsRules } from "./tls.ts";
 
 export type ProxyTlsHost = TlsHost & {
-  /** Of the first certificate in a text of PEM; "" where it has none. */
+  /** The common name of the first certificate in a PEM text; "" if it has none. */
   readonly commonNameIn: (cert: string) => string;
 };
 
-/** A member's flags by those of the proxy. What is not here is at its default. */
+/** Maps a member's flag names to the proxy's. Other flags keep their defaults. */
 const TOWARDS_CLIENTS: Readonly<Record<string, string>> = {
   "cert-file": "cert-file",
   "key-file": "key-file",
@@ -25,8 +25,8 @@ const TOWARDS_MEMBERS: Readonly<Record<string, string>> = {
   "trusted-ca-file": "cacert",
 };
 
-/** How clients connect; undefined where they do so without TLS. */
-export function clientTlsOf(flags: FlagReader, host: TlsHost, listenHost: string): Parsed<TlsConfig | undefined> {
+/** The TLS settings for clients; undefined without TLS. */
+export function clientTlsOf(flags: FlagValues, host: TlsHost, listenHost: string): Parsed<TlsConfig | undefined> {
   const values = translated(TOWARDS_CLIENTS, flags);
   const rules = tlsRules(values);
   if ("problem" in rules) return rules;
@@ -43,18 +43,18 @@ export function clientTlsOf(flags: FlagReader, host: TlsHost, listenHost: string
 }
 
 /**
- * How members are dialled; undefined where no flag speaks of it. The certificate may have no common name: a member would take it for the name of a
- * user, and every client of the proxy for that one.
+ * The TLS settings for members; undefined if no flag is set. The certificate must have no common name: a member would
+ * treat it as a user name, and every client of the proxy as that user.
  */
-export function memberTlsOf(flags: FlagReader, host: ProxyTlsHost): Parsed<TlsConfig | undefined> {
+export function memberTlsOf(flags: FlagValues, host: ProxyTlsHost): Parsed<TlsConfig | undefined> {
   const tls = dialTlsOf(flags, host);
   if ("problem" in tls || tls.value?.cert === undefined) return tls;
   const name = host.commonNameIn(tls.value.cert);
   return name === "" ? tls : { problem: `cert has non empty Common Name (${name}): ${tls.value.files.cert}` };
 }
 
-/** What --cacert, --cert and --key say, as etcdctl has them too; undefined where none is given. */
-export function dialTlsOf(flags: FlagReader, host: TlsHost): Parsed<TlsConfig | undefined> {
+/** Loads --cacert, --cert and --key, which etcdctl has too; undefined if none is given. */
+export function dialTlsOf(flags: FlagValues, host: TlsHost): Parsed<TlsConfig | undefined> {
   if (Object.values(TOWARDS_MEMBERS).every((flag) => flags.text(flag) === "")) return { value: undefined };
   const values = translated(TOWARDS_MEMBERS, flags);
   const rules = tlsRules(values);
@@ -62,7 +62,7 @@ export function dialTlsOf(flags: FlagReader, host: TlsHost): Parsed<TlsConfig | 
   return loadTls(values, "", { ...rules.value, ...host, needsPair: false });
 }
 
-function translated(names: Readonly<Record<string, string>>, flags: FlagReader): TlsFlags {
+function translated(names: Readonly<Record<string, string>>, flags: FlagValues): TlsFlags {
   const read = <T>(name: string, get: (own: string) => T, none: T): T => {
     const own = names[name];
     return own === undefined ? none : get(own);

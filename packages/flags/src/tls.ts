@@ -1,42 +1,45 @@
-/** The TLS flags of one side, clients or peers: files to PEM texts, and Go's names of versions and suites to those of node:tls. */
+/**
+ * Loads the TLS flags of one side, clients or peers: reads the PEM files, and converts Go's names of versions and
+ * cipher suites to those of node:tls.
+ */
 import { messageOf } from "@quorate/base";
 import { type Parsed, quote } from "./go-values.ts";
 
 export type TlsVersion = "TLSv1.2" | "TLSv1.3";
 
-/** What the files of one side hold, in PEM. */
+/** The contents of one side's files, in PEM. */
 export type TlsTexts = {
-  /** Undefined, both: peers are dialled without a certificate of one's own. */
+  /** If both are undefined, peers are dialed without a certificate. */
   readonly cert: string | undefined;
   readonly key: string | undefined;
-  /** Undefined: the system's authorities. */
+  /** Undefined: the system's CAs. */
   readonly ca: string | undefined;
-  /** For connections that the member begins itself. Undefined, both: the pair above. */
+  /** For outgoing connections. If both are undefined, `cert` and `key` are used. */
   readonly clientCert: string | undefined;
   readonly clientKey: string | undefined;
   /** Revoked certificates. Undefined: none. */
   readonly crl: string | undefined;
 };
 
-/** Where in a data directory certificates are that the member made itself. */
+/** The subdirectory of a data directory that holds self-signed certificates. */
 export const OWN_CERTIFICATES = "fixtures";
 
-/** A certificate that the member makes itself, in etcd's place for it. */
+/** A self-signed certificate, stored where etcd stores it. */
 export type OwnCertificate = {
   readonly folder: string;
-  /** Host names and IP addresses that it is for. */
+  /** Its host names and IP addresses. */
   readonly names: readonly string[];
   readonly validYears: number;
 };
 
 export type TlsConfig = TlsTexts & {
-  /** Where the texts come from, and may be renewed; "" where nothing was given. */
+  /** The paths of the files, for reloading; "" if not set. */
   readonly files: Readonly<Record<keyof TlsTexts, string>>;
-  /** In the place of files. Whoever has one verifies nobody, since nobody could verify it. */
+  /** Replaces the files. No certificate is verified then, because the other side could not verify this one. */
   readonly own: OwnCertificate | undefined;
-  /** Refuse whoever has no certificate of this authority. As with etcd a CA alone asks for that too. */
+  /** Requires a certificate signed by the CA. As in etcd, setting a CA implies this. */
   readonly clientCertAuth: boolean;
-  /** One of these common names, or of these hosts and addresses, a certificate has to carry. Empty, both: any. */
+  /** A certificate must have one of these common names, or one of these hosts. If both are empty, any is allowed. */
   readonly allowedNames: readonly string[];
   readonly allowedHostnames: readonly string[];
   readonly minVersion: TlsVersion;
@@ -45,15 +48,15 @@ export type TlsConfig = TlsTexts & {
   readonly ciphers: string | undefined;
 };
 
-/** Reads a whole file, a character for each byte (latin1): PEM is text, other forms are not. Throws with a reason. */
+/** Reads a whole file as latin1, which also preserves binary formats such as DER, or throws. */
 export type ReadFile = (path: string) => string;
 
-/** What is wrong with which file, in words that follow its name. */
+/** An error in one of the files; `what` is worded to follow the file name. */
 export type TlsFault = { readonly in: keyof TlsTexts; readonly what: string };
 
 export type TlsHost = {
   readonly readFile: ReadFile;
-  /** Reads certificates and keys as TLS would; without it they are taken as they are. */
+  /** Validates certificates and keys. If absent, they are not validated. */
   readonly findTlsFault?: ((texts: TlsTexts) => TlsFault | undefined) | undefined;
 };
 
@@ -62,7 +65,7 @@ const VERSIONS: ReadonlyMap<string, TlsVersion> = new Map([
   ["TLS1.3", "TLSv1.3"],
 ]);
 
-/** Go's names of suites. Those of TLS 1.3 are always offered. What Go calls insecure (RC4, 3DES, CBC with SHA-256) is not taken. */
+/** Go's suite names. TLS 1.3 suites are always offered; insecure ones (RC4, 3DES, CBC with SHA-256) never. */
 const SUITES: ReadonlyMap<string, string> = new Map([
   ["TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256", "ECDHE-ECDSA-AES128-GCM-SHA256"],
   ["TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384", "ECDHE-ECDSA-AES256-GCM-SHA384"],
@@ -85,26 +88,26 @@ const SUITES: ReadonlyMap<string, string> = new Map([
   ["TLS_CHACHA20_POLY1305_SHA256", "TLS_CHACHA20_POLY1305_SHA256"],
 ]);
 
-/** The flags of TLS, by the names that a member has for them. */
+/** The TLS flags, by the names that a member uses. */
 export type TlsFlags = {
   readonly text: (name: string) => string;
   readonly texts: (name: string) => readonly string[];
   readonly isOn: (name: string) => boolean;
-  /** What another program calls a flag; without it the name is the member's. */
+  /** The name of a flag in another program, for error messages. */
   readonly nameOf?: (name: string) => string;
 };
 
-/** What RFC 9113 leaves of TLS 1.2's suites for HTTP/2: an ephemeral key, and a cipher that authenticates. */
+/** The suites that RFC 9113 allows for HTTP/2: ephemeral key exchange and an AEAD cipher. */
 const HTTP2_SUITE = /^TLS_AES|^TLS_CHACHA20|^TLS_ECDHE_.*(?:GCM|CHACHA20)/;
 
-/** Suites that clients could agree on, only to be refused by HTTP/2. */
+/** The configured suites that a client could negotiate, but HTTP/2 would then reject. */
 export function suitesWithoutHttp2(values: TlsFlags): string[] {
   return values.texts("cipher-suites").filter((suite) => !HTTP2_SUITE.test(suite));
 }
 
 export type TlsRules = Pick<TlsConfig, "minVersion" | "maxVersion" | "ciphers">;
 
-/** Versions and suites, which hold for both sides. */
+/** Versions and cipher suites, which apply to both sides. */
 export function tlsRules(values: TlsFlags): Parsed<TlsRules> {
   const minText = values.text("tls-min-version");
   const maxText = values.text("tls-max-version");
@@ -131,7 +134,7 @@ export function tlsRules(values: TlsFlags): Parsed<TlsRules> {
   return { value: { minVersion, maxVersion, ciphers: names.length === 0 ? undefined : names.join(":") } };
 }
 
-/** One side: `prefix` is "" for clients and "peer-" for peers. Only called where there is something to protect, or somebody to trust. */
+/** Loads a side that uses TLS. `prefix` is "" for clients and "peer-" for peers. */
 export function loadTls(
   values: TlsFlags,
   prefix: "" | "peer-",
@@ -178,7 +181,7 @@ export function loadTls(
   return { value: { ...found, ...allowed, files, own: undefined, clientCertAuth, minVersion, maxVersion, ciphers } };
 }
 
-/** One side whose certificate the member makes itself. */
+/** The settings of a side with a self-signed certificate. */
 export function ownTls(own: OwnCertificate, rules: TlsRules): TlsConfig {
   const { minVersion, maxVersion, ciphers } = rules;
   const files = { cert: "", key: "", ca: "", clientCert: "", clientKey: "", crl: "" };
@@ -186,7 +189,7 @@ export function ownTls(own: OwnCertificate, rules: TlsRules): TlsConfig {
   return { ...NO_TEXTS, ...verifying, files, own, minVersion, maxVersion, ciphers };
 }
 
-/** Flags by what their files hold, without the prefix of the side, in the order in which they are looked at. */
+/** The flag of each file, without the side's prefix. */
 const FLAGS: Readonly<Record<keyof TlsTexts, string>> = {
   cert: "cert-file",
   key: "key-file",
@@ -196,7 +199,7 @@ const FLAGS: Readonly<Record<keyof TlsTexts, string>> = {
   crl: "crl-file",
 };
 
-/** Only the list of revoked clients has "client-" in its name. */
+/** On the client side only the CRL flag has a "client-" prefix. */
 function flagOf(prefix: "" | "peer-", name: keyof TlsTexts): string {
   return name === "crl" && prefix === "" ? "client-crl-file" : `${prefix}${FLAGS[name]}`;
 }

@@ -1,17 +1,17 @@
-/** The URLs in flags: lists of member URLs, `--initial-cluster`, and the origins of `--cors`. */
+/** Parses the URLs in flags: member URLs, client endpoints, `--initial-cluster` and the origins of `--cors`. */
 import { isIpv4, isIpv6, type MemberUrl, parseMemberUrl } from "@quorate/base";
 import { type Parsed, quote } from "./go-values.ts";
 
 export type { MemberUrl };
 
-/** What the operating systems have room for. */
+/** The longest socket path that all supported systems allow. */
 const MAX_SOCKET_BYTES = 103;
-/** A scheme, a host and perhaps a port. Browser extensions and apps have schemes of their own. */
+/** A scheme, a host and an optional port. Browser extensions and apps have their own schemes. */
 const ORIGIN = /^([a-z][a-z\d+.-]*:\/\/(?:\[[\da-f:.]+\]|[\w.-]+)(?::\d{1,5})?)\/?$/i;
 
 /**
- * A comma separated list, sorted by text as etcd sorts every set of URLs. Spaces around a URL go, and so does an empty place, which a
- * comma at the end leaves. The problem is etcd's sentence.
+ * Parses a comma-separated list and sorts it by text, as etcd does. Spaces around a URL and empty items, as after a
+ * trailing comma, are ignored. Errors have etcd's wording.
  */
 export function parseUrls(list: string): Parsed<readonly MemberUrl[]> {
   const urls: MemberUrl[] = [];
@@ -33,7 +33,7 @@ function parseUrl(text: string): Parsed<MemberUrl> {
   return url;
 }
 
-/** `--cors`, sorted. etcd takes only URLs with a port, although a browser leaves a default port out of the origin. */
+/** Parses and sorts `--cors`. The port is optional, unlike in etcd, because browsers omit a default port. */
 export function parseOrigins(list: string): Parsed<readonly string[]> {
   const origins: string[] = [];
   for (const part of list.split(",").map((one) => one.trim())) {
@@ -46,24 +46,24 @@ export function parseOrigins(list: string): Parsed<readonly string[]> {
   return { value: origins.sort() };
 }
 
-/** True for an IPv4 or IPv6 address, as Go's net.ParseIP has it. */
+/** True for an IPv4 or IPv6 address, like Go's net.ParseIP. */
 export function isIp(host: string): boolean {
   return isIpv4(host) || isIpv6(host);
 }
 
-/** Where a URL listens, the same for all schemes. @param port another than in the URL, where that has 0. */
+/** The listen address of a URL, without the scheme. `at` is the actual port if the URL has port 0. */
 export function addressOfUrl({ host, port, socket }: MemberUrl, at: number = port): string {
   return socket ?? `${host}:${at}`;
 }
 
-/** Texts of a list, as flags and member lists hold them. */
+/** The URLs as strings, as they appear in flags and member lists. */
 export function textsOf(urls: readonly MemberUrl[]): string[] {
   return urls.map(({ text }) => text);
 }
 
 /**
- * `--initial-cluster`: name=url,name=url; a name may come several times. URLs of a name are sorted. An empty text is an empty map:
- * a member that has started before needs none.
+ * Parses `--initial-cluster`: name=url,name=url. A name may be repeated, and its URLs are sorted. An empty value is
+ * allowed, because a member that has started before does not need it.
  */
 export function parseInitialCluster(text: string): Parsed<ReadonlyMap<string, readonly MemberUrl[]>> {
   const listed = new Map<string, string[]>();
@@ -83,4 +83,18 @@ export function parseInitialCluster(text: string): Parsed<ReadonlyMap<string, re
     cluster.set(name, parsed.value);
   }
   return { value: cluster };
+}
+
+/** Each item is a URL or host:port; `isSecure` chooses the scheme for the latter. */
+export function parseEndpoints(texts: readonly string[], isSecure: boolean): Parsed<readonly MemberUrl[]> {
+  const endpoints: MemberUrl[] = [];
+  for (const text of texts.map((part) => part.trim())) {
+    if (text === "") continue;
+    const full = text.includes("://") ? text.replace(/\/$/, "") : `${isSecure ? "https" : "http"}://${text}`;
+    const urls = parseUrls(full);
+    const url = "value" in urls ? urls.value[0] : undefined;
+    if (url === undefined || url.host === "") return { problem: `error parsing endpoint ${quote(text)}` };
+    endpoints.push(url);
+  }
+  return endpoints.length === 0 ? { problem: "no endpoints found" } : { value: endpoints };
 }

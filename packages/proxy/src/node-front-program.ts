@@ -1,30 +1,26 @@
-/** A program that stands in front of a cluster, from what its command line asks for to the signal that ends it. */
+/** Runs the gateway or the gRPC proxy, from its parsed command line to the signal that stops it. */
 import { messageOf, unreachable } from "@quorate/base";
 import { errorText, redactCommandLine } from "@quorate/flags";
-import { endBySignal, type LogLevel, openLog, type StructuredLogger, tellSystemd } from "@quorate/telemetry";
+import { endBySignal, openLog, type StructuredLogger, tellSystemd } from "@quorate/telemetry";
+import type { StartCommand } from "./start-command.ts";
 
-export type FrontCommand<R> =
-  | { readonly kind: "print"; readonly text: string }
-  | { readonly kind: "refuse"; readonly problem: string }
-  | { readonly kind: "start"; readonly request: R; readonly logLevel?: LogLevel };
-
-export type RunningFront = {
+export type RunningProxy = {
   readonly ready: Promise<void>;
-  /** Lets what is open come to its end. */
+  /** Stops gracefully. */
   readonly stop?: () => Promise<void>;
 };
 
-export type FrontProgram<R> = {
-  /** The file that speaks in the log. */
+export type ProxyProgram<R> = {
+  /** The `caller` field of log lines. */
   readonly caller: string;
-  readonly start: (request: R, logger: StructuredLogger) => Promise<RunningFront>;
-  /** Ends the process, which is the main file's to do. */
+  readonly start: (request: R, logger: StructuredLogger) => Promise<RunningProxy>;
+  /** Exits the process; only a main file may do that. */
   readonly exit: (code: number) => never;
 };
 
 const EXIT_FAILED = 1;
 
-export async function runFront<R>(command: FrontCommand<R>, { caller, start, exit }: FrontProgram<R>): Promise<void> {
+export async function runProxy<R>(command: StartCommand<R>, { caller, start, exit }: ProxyProgram<R>): Promise<void> {
   switch (command.kind) {
     case "print":
       process.stdout.write(command.text);
@@ -50,7 +46,7 @@ export async function runFront<R>(command: FrontCommand<R>, { caller, start, exi
 }
 
 /** The first signal stops gracefully, a second one at once. */
-function endOnSignals({ stop = () => Promise.resolve() }: RunningFront, exit: (code: number) => never): void {
+function endOnSignals({ stop = () => Promise.resolve() }: RunningProxy, exit: (code: number) => never): void {
   let isStopping = false;
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     const end = (): void => endBySignal(signal, exit);

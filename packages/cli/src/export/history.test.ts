@@ -14,7 +14,7 @@ function rowsOf(backend) {
 }
 
 describe("cli/export/history", () => {
-  it("counts what a store holds, whatever was put, deleted and compacted", () => {
+  it("counts the live keys after any puts, deletes and compactions", () => {
     withSeed("export/history", ({ prng }) => {
       for (let round = 0; round < 40; round++) {
         const backend = new MemoryBackend();
@@ -41,7 +41,7 @@ describe("cli/export/history", () => {
     });
   });
 
-  it("knows the first revision, and one that was raised", () => {
+  it("handles the initial revision and a bumped one", () => {
     assert.deepEqual(historyOf([], 0), { revision: 1, keys: 0 });
     const raised = { key: encodeRevision({ main: 1_000, sub: 0 }), value: new Uint8Array(0) };
     assert.deepEqual(historyOf([raised], 1_000), { revision: 1_000, keys: 0 });

@@ -1,4 +1,4 @@
-/** What the rows of a keyspace's history come to: its revision, and how many keys exist. */
+/** Computes the current revision and the number of live keys from the rows of the key bucket. */
 import { latin1FromBytes } from "@quorate/base";
 import { decodeRevision, isTombstone } from "@quorate/mvcc";
 import { decodeKeyValue } from "@quorate/proto";
@@ -7,19 +7,20 @@ import type { Pair } from "@quorate/storage";
 type History = { readonly revision: number; readonly keys: number };
 
 /**
- * Remembers no key of more than one revision, however many there are. Behind the last compaction every row is there: a put of version 1 begins a
- * key, and a tombstone ends one. Of the time before it one row is left for each key that existed then, and of its own revision what changed in that.
- * @param compactedAt the revision of a compaction that was finished, or 0
+ * Holds the keys of at most one revision in memory. After the last compaction all rows exist: a put with version 1
+ * creates a key, and a tombstone deletes one. Before it, one row remains for each key that existed then. The compacted
+ * revision itself keeps all its changes.
+ * @param compactedAt the revision of a finished compaction, or 0
  */
 export function historyOf(rows: Iterable<Pair>, compactedAt: number): History {
-  // What an empty store begins with.
+  // An empty store is at revision 1.
   let revision = Math.max(1, compactedAt);
   let keys = 0;
   const changed = new Set<string>();
   for (const { key, value } of rows) {
     const { main } = decodeRevision(key);
     revision = Math.max(revision, main);
-    // A revision that was raised has an empty row.
+    // A bumped revision has an empty row.
     if (value.length === 0) continue;
     if (main < compactedAt) {
       keys++;

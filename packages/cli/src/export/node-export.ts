@@ -1,10 +1,11 @@
 /**
- * Makes etcd's data directory out of that of a member that does not run. The log is in etcd's format already, and is copied from the newest
- * snapshot on; the backend becomes a bbolt file. What the backend lacks after a crash is in the log, and etcd applies it at its start.
+ * Creates an etcd data directory from that of a stopped member. The WAL already has etcd's format and is copied from
+ * the newest snapshot on; the backend becomes a bbolt file. Whatever the backend lacks after a crash is in the WAL, and
+ * etcd applies it on start.
  *
- *     DIR/export.tmp/member/wal,snap/*.snap   the log, and the snapshot that it begins with
+ *     DIR/export.tmp/member/wal,snap/*.snap   the WAL, and the snapshot that it starts with
  *     DIR/export.tmp/member/snap/db           the backend
- *     DIR/member                              renamed when all of it is on the disk
+ *     DIR/member                              renamed when everything is on disk
  */
 import { createReadStream, existsSync } from "node:fs";
 import { relative, sep } from "node:path";
@@ -34,7 +35,7 @@ import {
   type Pair,
 } from "@quorate/storage";
 import type { Progress } from "@quorate/telemetry";
-import { isFreePlace, makeMember } from "../snapshot/node-staged-member.ts";
+import { createMemberDir, isUnusedDir } from "../snapshot/node-staged-member.ts";
 import type { ExportRequest } from "./command.ts";
 import { historyOf } from "./history.ts";
 
@@ -42,57 +43,56 @@ export type Exported = {
   readonly member: ClusterMember;
   readonly memberCount: number;
   readonly clusterId: bigint;
-  /** That the members have agreed on, if they have. */
+  /** The cluster version, if it has been decided. */
   readonly version: string | undefined;
-  /** Of the backend. Keys can be counted where no compaction was cut short. */
+  /** The backend's revision and live keys. Keys cannot be counted after an interrupted compaction. */
   readonly revision: number;
   readonly keys: number | undefined;
   /** Entries of the log that are not in the backend yet. */
   readonly behind: number;
 };
 
-/** @throws StartError, StorageError: then nothing is left behind */
+/** @throws StartError or StorageError, and then leaves nothing behind. */
 export async function exportMember(request: ExportRequest, progress: Progress): Promise<Exported> {
   const { to, walDir } = request;
   const own = dataDir(request.dataDir);
   const source = walDir === undefined ? own : { ...own, wal: walDir };
-  checkPlaces(source, to);
-  const holds: DataDirLock[] = [];
+  checkDirs(source, to);
+  const locks: DataDirLock[] = [];
   try {
-    for (const place of walDir === undefined ? [own.root] : [own.root, walDir]) holds.push(await hold(place));
+    for (const dir of walDir === undefined ? [own.root] : [own.root, walDir]) locks.push(await lock(dir));
     const log = openLogSource(source);
-    return await makeMember({ root: to, unfinished: UNFINISHED_EXPORT, walDir: undefined }, async (dir) => {
+    return await createMemberDir({ root: to, unfinished: UNFINISHED_EXPORT, walDir: undefined }, async (dir) => {
       await log.copyTo(dir);
       await copyBackend(source, dir, { log, progress });
       return describe(dir, log, progress);
     });
   } finally {
-    for (const { release } of holds) await release();
+    for (const { release } of locks) await release();
   }
 }
 
-function checkPlaces(source: DataDir, to: string): void {
-  if (!existsSync(source.root)) throw bad(`data-dir ${quote(source.root)} does not exist`);
+function checkDirs(source: DataDir, to: string): void {
+  if (!existsSync(source.root)) throw badData(`data-dir ${quote(source.root)} does not exist`);
   if (!hasWal(createNodeDisk(), source)) {
-    throw bad(
-      `data-dir ${quote(source.root)} holds no member: there is no log in ${source.wal}; if the log is elsewhere, say so with --wal-dir`,
-    );
+    const advice = "if it is elsewhere, set --wal-dir";
+    throw badData(`data-dir ${quote(source.root)} has no member: there is no WAL in ${source.wal}; ${advice}`);
   }
-  if (!isFreePlace(to, UNFINISHED_EXPORT)) throw bad(`--to ${quote(to)} is not an empty directory`);
-  for (const place of [source.root, source.wal]) {
-    const way = relative(place, to);
-    if (way !== ".." && !way.startsWith(`..${sep}`))
-      throw bad(`--to ${quote(to)} lies in ${place}, which stays as it is`);
+  if (!isUnusedDir(to, UNFINISHED_EXPORT)) throw badData(`--to ${quote(to)} is not an empty directory`);
+  for (const dir of [source.root, source.wal]) {
+    const path = relative(dir, to);
+    if (path !== ".." && !path.startsWith(`..${sep}`))
+      throw badData(`--to ${quote(to)} is inside ${dir}, which must not be modified`);
   }
 }
 
-async function hold(place: string): Promise<DataDirLock> {
+async function lock(dir: string): Promise<DataDirLock> {
   try {
-    return await lockDataDir(place);
+    return await lockDataDir(dir);
   } catch (error) {
     if (!hasCode(error, "Locked")) throw error;
-    throw bad(
-      `${messageOf(error)}: stop the member first; a copy of one that runs is made by \`etcdctl snapshot save\``,
+    throw badData(
+      `${messageOf(error)}: stop the member first; to back up a running member, use \`etcdctl snapshot save\``,
     );
   }
 }
@@ -112,7 +112,7 @@ async function copyBackend(source: DataDir, to: DataDir, { log, progress }: Work
 
 type Image = Pick<ImageExport, "byteLength" | "chunks" | "close">;
 
-/** The state that the log goes on from: in the backend, or in a received image that was not put in its place yet. */
+/** The state that the WAL continues from: the backend, or a received snapshot that is not installed yet. */
 async function findImage(source: DataDir, { snapshot, lastIndex }: LogSource): Promise<Image> {
   const file = findBackend(source);
   const etcd = findEtcdBackend(source);
@@ -120,9 +120,9 @@ async function findImage(source: DataDir, { snapshot, lastIndex }: LogSource): P
   const index = image?.applied.index ?? -1;
   try {
     if (etcd !== undefined && etcd.applied.index > index)
-      throw bad(`${source.root} was last used by an etcd, which can go on from it as it is`);
+      throw badData(`${source.root} was last used by etcd, which can start from it as it is`);
     if (index > lastIndex)
-      throw bad(`${source.root} is damaged: the backend holds entry ${index}, the log ends at ${lastIndex}`);
+      throw badData(`${source.root} is damaged: the backend holds entry ${index}, the log ends at ${lastIndex}`);
     if (image !== undefined && index >= (snapshot?.index ?? 0)) return image;
   } catch (error) {
     await image?.close();
@@ -133,10 +133,10 @@ async function findImage(source: DataDir, { snapshot, lastIndex }: LogSource): P
   if (native !== undefined) return exportClosedBackend(native);
   const received = snapshot === undefined ? "" : imageFile(source, snapshot);
   if (existsSync(received)) return receivedImage(received);
-  throw bad(
+  throw badData(
     image === undefined
       ? `${source.root} has a log, but no backend: start the member once, and stop it`
-      : `${source.root} is damaged: its log begins behind entry ${snapshot?.index}, the backend ends at ${index}`,
+      : `${source.root} is damaged: its log starts after entry ${snapshot?.index}, the backend ends at ${index}`,
   );
 }
 
@@ -148,14 +148,14 @@ function receivedImage(path: string): Image {
   return { byteLength, chunks: stream, close: async () => void stream.destroy() };
 }
 
-/** Reads what was written: so it is known to be whole before it counts. */
+/** Reads the result back, which verifies it before it is renamed. */
 function describe(dir: DataDir, log: LogSource, progress: Progress): Exported {
   const { nodeId, clusterId } = decodeWalMetadata(log.metadata);
   const backend = readEtcdBackend(dir);
   const member = backend?.members.find(({ id }) => id === nodeId);
   if (backend === undefined || member === undefined) {
-    throw bad(
-      `member ${nodeId.toString(16)} is not in its cluster, or was removed from it: no etcd can go on as this member`,
+    throw badData(
+      `member ${nodeId.toString(16)} is not in its cluster, or was removed from it: etcd cannot start as this member`,
     );
   }
   const { members, version, applied, path } = backend;
@@ -189,16 +189,16 @@ function readHistory(path: string, progress: Progress): Pick<Exported, "revision
   }
 }
 
-/** The same pairs, while `tell` hears how many bytes they have come to. */
-function* reported(pairs: Iterable<Pair>, tell: (bytes: number) => void): Generator<Pair, void, void> {
+/** Yields the same pairs, and reports the bytes read so far. */
+function* reported(pairs: Iterable<Pair>, onRead: (bytes: number) => void): Generator<Pair, void, void> {
   let bytes = 0;
   for (const pair of pairs) {
     yield pair;
     bytes += pair.key.length + pair.value.length;
-    tell(bytes);
+    onRead(bytes);
   }
 }
 
-function bad(problem: string): StartError {
+function badData(problem: string): StartError {
   return new StartError("BadData", problem);
 }

@@ -21,7 +21,7 @@ describe("cli/export/summary", () => {
     behind: 0,
   };
 
-  it("tells who it is, what it holds, and how to go on", () => {
+  it("prints the member, its data and the command that starts etcd", () => {
     assert.equal(
       formatSummary(request, exported),
       `exported data/n1 to /var/lib/my etcd
@@ -30,7 +30,7 @@ describe("cli/export/summary", () => {
   revision  12
   keys      5
 
-Only one of the two may run from now on. To go on with etcd 3.6:
+Only one of the two may run from now on. To start etcd 3.6:
 
 etcd --name n1 \\
   --data-dir '/var/lib/my etcd' \\
@@ -41,15 +41,15 @@ etcd --name n1 \\
     );
   });
 
-  it("listens on all addresses for a name, quotes what a shell would read, and says what it cannot know", () => {
+  it("listens on 0.0.0.0 for a host name, quotes for the shell, and omits unknown values", () => {
     const urls = { peerUrls: ["https://db-1.internal:2380"], clientUrls: ["https://[::1]:2379", "unix:///run/e.sock"] };
     const member = newMember({ id: 1n, name: "it's; $x", ...urls });
     const text = formatSummary(request, { ...exported, member, version: undefined, keys: undefined, behind: 7 });
     assert.match(
       text,
-      /which has not agreed on a version yet\n {2}revision {2}12\n {2}log {7}7 entries more, which etcd applies/,
+      /which has not agreed on a version yet\n {2}revision {2}12\n {2}log {7}7 more entries, which etcd applies/,
     );
-    assert.match(text, /To go on with etcd, with the flags of its certificates besides:/);
+    assert.match(text, /To start etcd \(add the TLS flags\):/);
     assert.match(text, /--name 'it'\\''s; \$x'/);
     assert.match(text, /--listen-peer-urls https:\/\/0\.0\.0\.0:2380 /);
     assert.match(text, /--listen-client-urls 'https:\/\/\[::1\]:2379,unix:\/\/\/run\/e\.sock'/);

@@ -1,10 +1,9 @@
-/** What an operator is told at the end of an export. */
+/** The summary printed after an export, with the command that starts etcd in the new directory. */
 import { idToHex } from "@quorate/base";
-import { printable } from "@quorate/flags";
-import { parseVersion } from "@quorate/machine";
+import { isIp, parseUrls, printable, shellWord } from "@quorate/flags";
+import { type ClusterMember, parseVersion } from "@quorate/machine";
 import type { ExportRequest } from "./command.ts";
 import type { Exported } from "./node-export.ts";
-import { startCommand } from "./start-command.ts";
 
 /** Ends in a newline. */
 export function formatSummary({ dataDir, to }: ExportRequest, exported: Exported): string {
@@ -15,22 +14,48 @@ export function formatSummary({ dataDir, to }: ExportRequest, exported: Exported
     ["cluster", `${idToHex(clusterId)}, ${agreed}`],
     ["revision", `${revision}`],
     ["keys", keys?.toString()],
-    ["log", behind > 0 ? `${behind} entries more, which etcd applies at its start` : undefined],
+    ["log", behind > 0 ? `${behind} more entries, which etcd applies on start` : undefined],
   ];
   const lines = figures.flatMap(([name, value]) => (value === undefined ? [] : [`  ${name.padEnd(10)}${value}`]));
   const isSecure = [...member.peerUrls, ...member.clientUrls].some((url) => /^(https|unixs):/.test(url));
   return [
     ...[`exported ${dataDir} to ${to}`, ...lines].map(printable),
     "",
-    `Only one of the two may run from now on. To go on with ${etcdOf(version)}${isSecure ? ", with the flags of its certificates besides" : ""}:`,
+    `Only one of the two may run from now on. To start ${etcdOf(version)}${isSecure ? " (add the TLS flags)" : ""}:`,
     "",
     startCommand(to, member),
     "",
   ].join("\n");
 }
 
-/** The release that may join such a cluster. */
+/** The etcd release that can join a cluster of this version. */
 function etcdOf(version: string | undefined): string {
   const parsed = parseVersion(version ?? "");
   return parsed === undefined ? "etcd" : `etcd ${parsed.major}.${parsed.minor}`;
+}
+
+/** One command on several lines. The data has only advertised URLs, so the listen URLs are derived from them. */
+function startCommand(dataDir: string, { name, peerUrls, clientUrls }: ClusterMember): string {
+  const flags: readonly (readonly [flag: string, value: string])[] = [
+    ["--name", name],
+    ["--data-dir", dataDir],
+    ["--listen-peer-urls", listenUrls(peerUrls)],
+    ["--listen-client-urls", listenUrls(clientUrls)],
+    ["--advertise-client-urls", clientUrls.join(",")],
+  ];
+  const given = flags.filter(([, value]) => value !== "");
+  return `etcd ${given.map(([flag, value]) => `${flag} ${shellWord(value)}`).join(" \\\n  ")}`;
+}
+
+/** etcd binds only to IP addresses, so a host name becomes 0.0.0.0. */
+function listenUrls(urls: readonly string[]): string {
+  const parsed = parseUrls(urls.join(","));
+  if ("problem" in parsed) return urls.join(",");
+  return parsed.value
+    .map(({ text, host, port, secure, socket }) =>
+      socket !== undefined || host === "localhost" || isIp(host)
+        ? text
+        : `${secure ? "https" : "http"}://0.0.0.0:${port}`,
+    )
+    .join(",");
 }

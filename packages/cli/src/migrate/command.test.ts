@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { textsOf } from "@quorate/flags";
 import { readMigrateCommand } from "./command.ts";
-import { CHECK_FLAGS, CHECK_HELP, MIGRATE_HELP } from "./help.ts";
 
 const HOST = {
   readFile: (path) => {
@@ -32,12 +31,12 @@ describe("cli/migrate/command", () => {
       tls: undefined,
       skipsVerification: false,
       dialTimeoutMs: 2_000,
-      answerTimeoutMs: 5_000,
+      commandTimeoutMs: 5_000,
     });
     assert.deepEqual([user, format, isBack, variables.size], [undefined, "simple", false, 0]);
   });
 
-  it("takes etcdctl's variables, and flags before them", () => {
+  it("reads etcdctl's variables, and prefers flags", () => {
     const env = {
       ETCDCTL_ENDPOINTS: "a:1,b:2",
       ETCDCTL_COMMAND_TIMEOUT: "1m",
@@ -46,7 +45,7 @@ describe("cli/migrate/command", () => {
     };
     const { endpoints, connection, user, variables } = requestOf([], env);
     assert.deepEqual(textsOf(endpoints), ["http://a:1", "http://b:2"]);
-    assert.equal(connection.answerTimeoutMs, 60_000);
+    assert.equal(connection.commandTimeoutMs, 60_000);
     assert.deepEqual(user, { name: "root", password: "a:b" });
     assert.equal(variables.size, 0);
     assert.deepEqual(textsOf(requestOf(["--endpoints=c:3"], env).endpoints), ["http://c:3"]);
@@ -61,7 +60,7 @@ describe("cli/migrate/command", () => {
     assert.equal(requestOf(["--cacert=ca.crt"]).connection.tls.ca, "text of ca.crt");
   });
 
-  it("tells etcdctl what it does not know yet, but no password", () => {
+  it("exports the variables that etcdctl lacks, but no password", () => {
     const flags = ["--cacert=ca.crt", "--user=root:secret", "--dial-timeout=1s", "--endpoints=a:1"];
     assert.deepEqual(
       [...requestOf(flags).variables],
@@ -73,23 +72,24 @@ describe("cli/migrate/command", () => {
     assert.equal(requestOf(["--cacert=ca.crt"], { ETCDCTL_CACERT: "ca.crt" }).variables.size, 0);
   });
 
-  it("says what it cannot do", () => {
+  it("rejects invalid command lines", () => {
     assert.match(problemOf(["stop"]), /^unknown command "stop" for "quorate migrate"/);
     assert.match(problemOf(["--x"]), /^unknown flag: --x/);
     assert.match(problemOf(["check", "--x"]), /^unknown flag: --x/);
-    assert.match(problemOf(["check", "m1:2379"]), /^"m1:2379" is no flag; endpoints come with --endpoints/);
+    assert.match(problemOf(["check", "m1:2379"]), /^"m1:2379" is not a flag; pass endpoints with --endpoints/);
     assert.match(problemOf(["check", "-w", "table"]), /^--write-out must be simple or json, not "table"/);
     assert.match(problemOf(["check", "--user=root"]), /^the password of "root" is missing/);
     assert.match(problemOf(["check", "--cacert=/none/ca"]), /^--cacert cannot be read: no \/none\/ca/);
-    assert.match(problemOf(["check", "--cert=a"]), /must both be present/);
+    assert.match(problemOf(["check", "--cert=a"]), /must both be reachable/);
     assert.match(problemOf(["check", "--endpoints=a"]), /^error parsing endpoint "a"/);
     assert.match(problemOf(["check"], { ETCDCTL_DIAL_TIMEOUT: "5" }), /^invalid argument "5" for "--dial-timeout"/);
     assert.match(problemOf(["check", "--dial-timeout=0s"]), /^timeouts must be >0/);
   });
 
-  it("explains itself", () => {
-    assert.deepEqual(read([]), { kind: "print", text: MIGRATE_HELP });
-    assert.deepEqual(read(["check", "-h"]), { kind: "print", text: CHECK_HELP });
-    for (const { name } of CHECK_FLAGS) assert.ok(CHECK_HELP.includes(`--${name}`));
+  it("prints help, with flags only for the command itself", () => {
+    const [group, command] = [read([]), read(["check", "-h"])];
+    assert.ok(group.kind === "print" && command.kind === "print");
+    assert.match(group.text, /See "quorate migrate check --help"\.\n$/);
+    assert.match(command.text, /^ {2}-w, --write-out TEXT$/m);
   });
 });

@@ -1,27 +1,26 @@
-/** Whether a cluster's data can be taken over as it is, and what that needs. Observations in, findings out. */
+/** Checks whether a cluster's data can be migrated as it is, and what that requires. Does no I/O. */
 import { AlarmType, alarmTypeName } from "@quorate/proto";
-import { formatBytes } from "../snapshot/format-status.ts";
-import { bytesInUse, roomFor } from "./costs.ts";
-import { about, type Finding } from "./finding.ts";
-import { type ClusterView, presentIn, type UsersView } from "./observations.ts";
-import { listed, nameOf, shown } from "./words.ts";
+import { formatBytes } from "../format-bytes.ts";
+import { bytesInUse, spaceNeeded } from "./costs.ts";
+import { about, type Finding, listed, nameOf, sanitize } from "./finding.ts";
+import { type AuthState, type ClusterView, reachableIn } from "./observations.ts";
 
-/** Of the quota. */
+/** A fraction of the quota. */
 const NEARLY_FULL = 0.8;
 
-export function judgeData(cluster: ClusterView): Finding[] {
+export function checkData(cluster: ClusterView): Finding[] {
   return [
-    ...judgeAlarms(cluster),
-    ...judgeEquality(cluster),
-    ...judgeSize(cluster),
-    judgeUsers(cluster.users),
-    ...judgeV2(cluster),
+    ...checkAlarms(cluster),
+    ...checkHashes(cluster),
+    ...checkSize(cluster),
+    checkAuth(cluster.users),
+    ...checkV2(cluster),
   ];
 }
 
-function judgeAlarms({ alarms, members }: ClusterView): Finding[] {
+function checkAlarms({ alarms, members }: ClusterView): Finding[] {
   const { ok, look, stop } = about("alarms");
-  if ("fault" in alarms) return [look(`not known (${shown(alarms.fault)}): run "etcdctl alarm list"`)];
+  if ("error" in alarms) return [look(`unknown (${sanitize(alarms.error)}): run "etcdctl alarm list"`)];
   if (alarms.value.length === 0) return [ok("none")];
   return alarms.value.map(({ alarm, memberID }) => {
     const member = members.find(({ member: { ID } }) => ID === memberID)?.member;
@@ -33,7 +32,7 @@ function judgeAlarms({ alarms, members }: ClusterView): Finding[] {
   });
 }
 
-function judgeEquality({ data, members }: ClusterView): Finding[] {
+function checkHashes({ data, members }: ClusterView): Finding[] {
   const { ok, look, stop } = about("data");
   switch (data.kind) {
     case "empty":
@@ -41,11 +40,12 @@ function judgeEquality({ data, members }: ClusterView): Finding[] {
     case "large":
       return [
         look(
-          `not compared, because reading so much slows etcd down. At a quiet hour: "etcdctl endpoint hashkv --rev ${data.revision}", which must print equal hashes`,
+          "not compared, to avoid slowing etcd down. When load is low, check that " +
+            `"etcdctl endpoint hashkv --rev ${data.revision}" prints equal hashes`,
         ),
       ];
     case "failed":
-      return [look(`not compared: ${shown(data.fault)}`)];
+      return [look(`not compared: ${sanitize(data.error)}`)];
     case "compared": {
       const groups = new Map<number, string[]>();
       for (const { member } of members) {
@@ -59,42 +59,42 @@ function judgeEquality({ data, members }: ClusterView): Finding[] {
   }
 }
 
-function judgeSize(cluster: ClusterView): Finding[] {
+function checkSize(cluster: ClusterView): Finding[] {
   const { ok, look } = about("size");
-  const findings = presentIn(cluster).flatMap(({ member, status, pages }) => {
-    const quota = pages.quotaBytes || status.dbSizeQuota;
+  const findings = reachableIn(cluster).flatMap(({ member, status, http }) => {
+    const quota = http.quotaBytes || status.dbSizeQuota;
     if (quota <= 0 || status.dbSize <= quota * NEARLY_FULL) return [];
     const [size, limit] = [formatBytes(status.dbSize), formatBytes(quota)];
-    return [look(`${nameOf(member)} has ${size} of its quota of ${limit}: compact and defragment first`)];
+    return [look(`${nameOf(member)} uses ${size} of its ${limit} quota: compact and defragment first`)];
   });
   return findings.length > 0 ? findings : [ok(`${formatBytes(bytesInUse(cluster))} in use`)];
 }
 
-/** Nobody can see from here how full a disk is. */
-export function judgeDisk(cluster: ClusterView): Finding {
-  const room = formatBytes(roomFor(bytesInUse(cluster)));
-  return about("disk").look(`each member needs ${room} free for its data directory: run df there`);
+/** A client cannot see how full a disk is. */
+export function checkDisk(cluster: ClusterView): Finding {
+  const space = formatBytes(spaceNeeded(bytesInUse(cluster)));
+  return about("disk").look(`each member needs ${space} free for its data directory: run df there`);
 }
 
-function judgeUsers(users: UsersView): Finding {
+function checkAuth(users: AuthState): Finding {
   const { ok, look } = about("users");
   switch (users.kind) {
     case "off":
-      return ok("none needed");
-    case "stranger":
-      return look("there are users. Run this again with --user root, so that all can be looked at");
+      return ok("auth is disabled");
+    case "anonymous":
+      return look("auth is enabled. Run this again with --user root to check everything");
     case "known":
       return users.tokens === "simple"
-        ? ok(`there are users; ${shown(users.name)} logged in. Clients log in again by themselves when a member stops`)
+        ? ok(`auth is enabled; logged in as ${sanitize(users.name)}. Clients log in again when a member stops`)
         : look("tokens are signed (JWT): Quorate needs the same --auth-token, and its key files");
   }
 }
 
-function judgeV2(cluster: ClusterView): Finding[] {
+function checkV2(cluster: ClusterView): Finding[] {
   const { look, stop } = about("v2 API");
-  return presentIn(cluster).flatMap(({ member, pages }) => {
-    if (pages.v2 === "keys")
-      return [stop(`${nameOf(member)} serves keys of the v2 API, which Quorate does not have: move them first`)];
-    return pages.v2 === "empty" ? [look(`${nameOf(member)} serves it, without keys; Quorate does not`)] : [];
+  return reachableIn(cluster).flatMap(({ member, http }) => {
+    if (http.v2 === "keys")
+      return [stop(`${nameOf(member)} has keys in the v2 API, which Quorate does not serve: move them first`)];
+    return http.v2 === "empty" ? [look(`${nameOf(member)} serves it but has no keys; Quorate does not serve it`)] : [];
   });
 }

@@ -1,14 +1,13 @@
-/** What Quorate would say to the flags that members of etcd were started with, as far as they show them. */
-import { FLAGS, FlagValues, parseCommandLine } from "@quorate/server";
-import { about, type Finding, type Mark } from "./finding.ts";
-import { type ClusterView, type Present, presentIn } from "./observations.ts";
-import { listed, nameOf, shown } from "./words.ts";
+/** Checks whether Quorate accepts the flags that the etcd members were started with, as far as they are visible. */
+import { FLAGS, parseCommandLine } from "@quorate/server";
+import { about, type Finding, listed, type Mark, nameOf, sanitize } from "./finding.ts";
+import { type ClusterView, type ReachableMember, reachableIn } from "./observations.ts";
 
 type Remark = { readonly mark: Mark; readonly text: string };
 
-/** What holds for several members is said once. */
-export function judgeFlags(cluster: ClusterView): Finding[] {
-  const members = presentIn(cluster).filter(({ pages }) => pages.isQuorate !== true);
+/** A finding that applies to several members is reported once. */
+export function checkFlags(cluster: ClusterView): Finding[] {
+  const members = reachableIn(cluster).filter(({ http }) => http.isQuorate !== true);
   const names = new Map<string, string[]>();
   const remarks = new Map<string, Remark>();
   for (const member of members) {
@@ -17,29 +16,30 @@ export function judgeFlags(cluster: ClusterView): Finding[] {
       names.set(remark.text, [...(names.get(remark.text) ?? []), nameOf(member.member)]);
     }
   }
-  const say = about("flags");
-  if (remarks.size === 0 && members.length > 0) return [say.ok("Quorate takes all that the members show")];
-  return [...remarks.values()].map(({ mark, text }) => say[mark](`${listed(names.get(text) ?? [])}: ${text}`));
+  const report = about("flags");
+  if (remarks.size === 0 && members.length > 0) return [report.ok("Quorate accepts all visible flags")];
+  return [...remarks.values()].map(({ mark, text }) => report[mark](`${listed(names.get(text) ?? [])}: ${text}`));
 }
 
-function remarksOn({ pages }: Present): Remark[] {
-  const { flags } = pages;
-  if (flags === undefined) return [{ mark: "look", text: "they cannot be seen from here" }];
+function remarksOn({ http }: ReachableMember): Remark[] {
+  const { flags } = http;
+  if (flags === undefined) return [{ mark: "look", text: "not visible to clients" }];
   if (flags.length === 0) return [{ mark: "look", text: "settings are in ETCD_ variables, which Quorate reads too" }];
   const line = parseCommandLine(flags);
-  if (line.kind === "problem") return [{ mark: "stop", text: shown(line.problem) }];
+  if (line.kind === "problem") return [{ mark: "stop", text: sanitize(line.problem) }];
   if (line.kind === "help") return [];
   const remarks: Remark[] = [];
-  if (line.configFile !== "") {
-    remarks.push({ mark: "look", text: `settings are in ${shown(line.configFile)}, which Quorate reads too` });
+  const { values } = line;
+  if (values.text("config-file") !== "") {
+    const file = sanitize(values.text("config-file"));
+    remarks.push({ mark: "look", text: `settings are in ${file}, which Quorate reads too` });
   }
-  const values = new FlagValues();
-  for (const { spec, value } of line.settings) values.set(spec, value);
   for (const spec of FLAGS) {
-    if (values.isDefault(spec)) continue;
-    if (spec.refused !== undefined) remarks.push({ mark: "stop", text: `without --${spec.name}: ${spec.refused}` });
-    else if (spec.idle !== undefined)
-      remarks.push({ mark: "look", text: `--${spec.name} has no effect: ${spec.idle}` });
+    if (values.isDefault(spec.name)) continue;
+    if (spec.unsupported !== undefined)
+      remarks.push({ mark: "stop", text: `remove --${spec.name}: ${spec.unsupported}` });
+    else if (spec.noEffect !== undefined)
+      remarks.push({ mark: "look", text: `--${spec.name} has no effect: ${spec.noEffect}` });
   }
   return remarks;
 }

@@ -26,9 +26,9 @@ function check(endpoints, ...flags) {
   });
 }
 
-/** Its report once nothing stops a change: new members need a while to agree on a version. */
-function soundReport(endpoints, ...flags) {
-  return waitUntil("the cluster can change", WITHIN_MS, async () => {
+/** The first report without errors: new members need a while to agree on a version. */
+function passingReport(endpoints, ...flags) {
+  return waitUntil("the cluster can migrate", WITHIN_MS, async () => {
     const { code, stdout } = await check(endpoints, "--write-out=json", ...flags);
     return code === 0 ? JSON.parse(stdout) : undefined;
   });
@@ -46,25 +46,25 @@ async function listen(t, server) {
 
 const textOf = ({ findings }, about) => findings.find((finding) => finding.about === about)?.text;
 
-describe("server/migrate", () => {
-  it("looks at an etcd", { skip: skipWithoutEtcd() }, async (t) => {
+describe("cli/migrate", () => {
+  it("checks an etcd", { skip: skipWithoutEtcd() }, async (t) => {
     const etcd = await startEtcd();
     t.after(() => etcd.stop());
-    const report = await soundReport(`127.0.0.1:${etcd.clientPort}`);
+    const report = await passingReport(`127.0.0.1:${etcd.clientPort}`);
     assert.equal(report.members, "1 member. etcd: default");
     assert.equal(textOf(report, "leader"), "default");
     assert.match(textOf(report, "versions"), /^etcd 3\.\d+\.\d+$/);
     assert.match(textOf(report, "quorum"), /^the only voter/);
     assert.match(textOf(report, "data"), /^equal on default at revision 1$/);
-    assert.equal(textOf(report, "flags"), "Quorate takes all that the members show");
+    assert.equal(textOf(report, "flags"), "Quorate accepts all visible flags");
     const commands = report.steps.flatMap((step) => step.commands);
     assert.ok(commands.some((line) => line.startsWith("quorate --data-dir=")));
   });
 
-  it("finds the other members, and leads back from Quorate to etcd", async (t) => {
+  it("finds the other members, and prints the steps back to etcd", async (t) => {
     const cluster = await LabCluster.start({ mode: "spawned", size: 3 });
     t.after(() => cluster.stop());
-    const report = await soundReport(`127.0.0.1:${cluster.members[0].place.clientPort}`);
+    const report = await passingReport(`127.0.0.1:${cluster.members[0].place.clientPort}`);
     assert.equal(report.members, "3 members. Quorate: m1, m2 and m3");
     assert.equal(report.direction, "to-etcd");
     const starts = report.steps.flatMap((step) => step.commands).filter((line) => line.startsWith("etcd "));
@@ -72,10 +72,10 @@ describe("server/migrate", () => {
     await cluster.members[2].kill();
     const { code, stdout } = await check(`127.0.0.1:${cluster.members[0].place.clientPort}`);
     assert.equal(code, 1);
-    assert.match(stdout, /^ {2}health: m3 does not answer: .*ECONNREFUSED/m);
+    assert.match(stdout, /^ {2}health: m3 is unreachable: .*ECONNREFUSED/m);
   });
 
-  it("says why nobody can be looked at, within the time that it has", async (t) => {
+  it("reports the error of each endpoint within the timeout", async (t) => {
     const silent = await listen(t, createServer());
     const web = await listen(
       t,
@@ -86,13 +86,13 @@ describe("server/migrate", () => {
     assert.equal(code, 2);
     assert.equal(stdout, "");
     const [first, ...lines] = stderr.trimEnd().split("\n");
-    assert.equal(first, "Error: nobody answers");
+    assert.equal(first, "Error: no endpoint responds");
     assert.equal(lines.length, 3);
-    assert.equal(lines[0], `http://${silent}: no answer within 500ms`);
+    assert.equal(lines[0], `http://${silent}: no response within 500ms`);
     assert.match(lines[2], /ECONNREFUSED/);
   });
 
-  it("shows a certificate, and says whose is not trusted", async (t) => {
+  it("presents a client certificate, and reports untrusted certificates", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), "quorate-migrate-"));
     t.after(() => rmSync(folder, { recursive: true, force: true }));
     const [ours, theirs] = [createCertificateAuthority("ours"), createCertificateAuthority("theirs")];
@@ -114,9 +114,9 @@ describe("server/migrate", () => {
     ]);
     t.after(() => member.stop());
     const pair = [`--cert=${fileOf("cert")}`, `--key=${fileOf("key")}`];
-    await soundReport(url, `--cacert=${fileOf("ours")}`, ...pair);
-    const faultOf = async (...flags) => (await check(url, ...flags)).stderr.split("\n")[1];
-    assert.match(await faultOf(`--cacert=${fileOf("theirs")}`, ...pair), /certificate/);
-    assert.match(await faultOf(`--cacert=${fileOf("ours")}`), /certificate/);
+    await passingReport(url, `--cacert=${fileOf("ours")}`, ...pair);
+    const errorOf = async (...flags) => (await check(url, ...flags)).stderr.split("\n")[1];
+    assert.match(await errorOf(`--cacert=${fileOf("theirs")}`, ...pair), /certificate/);
+    assert.match(await errorOf(`--cacert=${fileOf("ours")}`), /certificate/);
   });
 });

@@ -1,102 +1,212 @@
-/** Looks at a cluster as a client does: finds its members, asks all of them at once, and changes nothing. */
+/** Inspects a cluster as a client: finds its members and queries them concurrently. Changes nothing but for a login. */
 import { idToHex } from "@quorate/base";
 import { type MemberUrl, parseUrls } from "@quorate/flags";
 import { Metadata, NO_METADATA } from "@quorate/grpc";
-import { MaintenanceService, type Member, newStatusRequest } from "@quorate/proto";
+import {
+  AuthService,
+  ClusterService,
+  DowngradeAction,
+  encodeUtf8,
+  KVService,
+  MaintenanceService,
+  type Member,
+  newAlarmRequest,
+  newAuthenticateRequest,
+  newDowngradeRequest,
+  newMemberListRequest,
+  newRangeRequest,
+  newStatusRequest,
+  type StatusResponse,
+} from "@quorate/proto";
 import type { CheckRequest, Connection, User } from "./command.ts";
 import { compareData } from "./node-compare-data.ts";
-import { MemberCalls } from "./node-member-calls.ts";
-import { alarmsAt, downgradeAt, type Greeted, listMembers, login, NOT_ALLOWED, viewOf } from "./node-questions.ts";
-import type { Answer, ClusterView, MemberView, UsersView } from "./observations.ts";
+import { MemberClient } from "./node-member-calls.ts";
+import type { AuthState, ClusterView, HttpInfo, MemberState, MemberView, Result } from "./observations.ts";
+import { clusterVersionIn, flagsIn, hasV2Keys, isQuorate, quotaIn } from "./pages.ts";
 
-/** @throws where nothing can be found out, with a line for each endpoint. */
-export async function lookAtCluster({
+/** @throws if the cluster cannot be inspected, with a line for each endpoint. */
+export async function inspectCluster({
   endpoints,
   connection,
   user,
 }: Pick<CheckRequest, "endpoints" | "connection" | "user">): Promise<ClusterView> {
   const token = user === undefined ? undefined : await login(endpoints, connection, user);
-  const look = new Look(connection, token === undefined ? NO_METADATA : Metadata.of([["token", token]]));
+  const inspector = new Inspector(connection, token === undefined ? NO_METADATA : Metadata.of([["token", token]]));
   try {
-    const cluster = await look.at(endpoints);
-    return { ...cluster, users: usersOf(cluster.members, user, token) };
+    const cluster = await inspector.inspect(endpoints);
+    return { ...cluster, users: authStateOf(cluster.members, user, token) };
   } finally {
-    look.end();
+    inspector.close();
   }
 }
 
-class Look {
+class Inspector {
   readonly #connection: Connection;
   readonly #metadata: Metadata;
-  readonly #opened: MemberCalls[] = [];
+  readonly #opened: MemberClient[] = [];
 
   constructor(connection: Connection, metadata: Metadata) {
     this.#connection = connection;
     this.#metadata = metadata;
   }
 
-  end(): void {
+  close(): void {
     for (const calls of this.#opened) calls.close();
   }
 
-  async at(endpoints: readonly MemberUrl[]): Promise<Omit<ClusterView, "users">> {
-    const [first, ...others] = await this.#greetAll(endpoints);
+  async inspect(endpoints: readonly MemberUrl[]): Promise<Omit<ClusterView, "users">> {
+    const [first, ...others] = await this.#contactAll(endpoints);
     const members = await listMembers(first.calls);
     const found = await Promise.all(members.map((member) => this.#find(member, [first, ...others])));
     const views = await Promise.all(members.map((member, i) => viewOf(member, found[i]!)));
     const [alarms, downgrade] = await Promise.all([alarmsAt(first.calls), downgradeAt(first)]);
-    const present = found.flatMap((one) => ("value" in one ? [one.value.calls] : []));
-    return { members: views, alarms, downgrade, data: await compareData(present) };
+    const reachable = found.flatMap((one) => ("value" in one ? [one.value.calls] : []));
+    return { members: views, alarms, downgrade, data: await compareData(reachable) };
   }
 
-  /** Those that answer, which are of one cluster. @throws */
-  async #greetAll(endpoints: readonly MemberUrl[]): Promise<readonly [Greeted, ...Greeted[]]> {
-    const answers = await Promise.all(endpoints.map((url) => this.#greet(url)));
-    const [first, ...others] = answers.flatMap((answer) => ("value" in answer ? [answer.value] : []));
-    const faults = answers.flatMap((answer) => ("fault" in answer ? [answer.fault] : []));
+  /** Returns the endpoints that respond. @throws if none does, or if they belong to different clusters. */
+  async #contactAll(endpoints: readonly MemberUrl[]): Promise<readonly [Contacted, ...Contacted[]]> {
+    const results = await Promise.all(endpoints.map((url) => this.#contact(url)));
+    const [first, ...others] = results.flatMap((result) => ("value" in result ? [result.value] : []));
+    const errors = results.flatMap((result) => ("error" in result ? [result.error] : []));
     if (first === undefined) {
-      if (faults.some((fault) => NOT_ALLOWED.test(fault))) {
-        throw new Error("this cluster has users, and shows itself to root only: add --user root:PASSWORD");
+      if (errors.some((error) => NOT_ALLOWED.test(error))) {
+        throw new Error("auth is enabled, and only root may inspect this cluster: add --user root:PASSWORD");
       }
-      throw new Error(`nobody answers\n${faults.map((fault, i) => `${endpoints[i]?.text}: ${fault}`).join("\n")}`);
+      const lines = errors.map((error, i) => `${endpoints[i]?.text}: ${error}`);
+      throw new Error(`no endpoint responds\n${lines.join("\n")}`);
     }
     const clusters = new Set([first, ...others].map(({ status }) => status.header?.clusterId ?? 0n));
     if (clusters.size === 1) return [first, ...others];
     throw new Error(`the endpoints belong to different clusters: ${Array.from(clusters, idToHex).join(", ")}`);
   }
 
-  async #greet(url: MemberUrl): Promise<Answer<Greeted>> {
-    const calls = new MemberCalls(url, this.#connection, this.#metadata);
+  async #contact(url: MemberUrl): Promise<Result<Contacted>> {
+    const calls = new MemberClient(url, this.#connection, this.#metadata);
     this.#opened.push(calls);
-    const status = await calls.ask(MaintenanceService.status, newStatusRequest());
+    const status = await calls.call(MaintenanceService.status, newStatusRequest());
     return "value" in status ? { value: { calls, status: status.value } } : status;
   }
 
-  /** Where it was named, or else at the first of its own URLs that answers. */
-  async #find(member: Member, greeted: readonly Greeted[]): Promise<Answer<Greeted>> {
-    const known = greeted.find(({ status }) => status.header?.memberId === member.ID);
+  /** Uses the given endpoint of the member, or else the first of its client URLs that responds. */
+  async #find(member: Member, contacted: readonly Contacted[]): Promise<Result<Contacted>> {
+    const known = contacted.find(({ status }) => status.header?.memberId === member.ID);
     if (known !== undefined) return { value: known };
-    const faults: string[] = [];
+    const errors: string[] = [];
     for (const text of member.clientURLs) {
       const urls = parseUrls(text);
       const url = "value" in urls ? urls.value[0] : undefined;
       if (url === undefined || url.socket !== undefined) {
-        faults.push(`${text} leads nowhere from here`);
+        errors.push(`${text} is not reachable from here`);
         continue;
       }
-      const answer = await this.#greet(url);
-      if ("value" in answer && answer.value.status.header?.memberId === member.ID) return answer;
-      faults.push(`${text}: ${"fault" in answer ? answer.fault : "another member answers there"}`);
+      const result = await this.#contact(url);
+      if ("value" in result && result.value.status.header?.memberId === member.ID) return result;
+      errors.push(`${text}: ${"error" in result ? result.error : "another member responds there"}`);
     }
-    return { fault: faults.join("; ") || "it has no client URL" };
+    return { error: errors.join("; ") || "it has no client URL" };
   }
 }
 
-/** A signed token has three parts. */
-function usersOf(members: readonly MemberView[], user: User | undefined, token: string | undefined): UsersView {
+/** A JWT has three parts. */
+function authStateOf(members: readonly MemberView[], user: User | undefined, token: string | undefined): AuthState {
   if (user !== undefined && token !== undefined) {
     return { kind: "known", name: user.name, tokens: token.split(".").length === 3 ? "signed" : "simple" };
   }
   const reads = members.flatMap(({ seen }) => ("value" in seen ? [seen.value.read] : []));
-  return { kind: reads.some((read) => "value" in read && read.value === "refused") ? "stranger" : "off" };
+  return { kind: reads.some((read) => "value" in read && read.value === "refused") ? "anonymous" : "off" };
+}
+
+/** A member that responded to a status request. */
+type Contacted = { readonly calls: MemberClient; readonly status: StatusResponse };
+
+const NOT_ALLOWED: RegExp = /permission denied|user name is empty/;
+
+/** The key that `etcdctl endpoint health` reads. */
+const HEALTH_KEY: Uint8Array = encodeUtf8("health");
+const AUTH_DISABLED = /authentication is not enabled/;
+const WRONG_USER = /authentication failed/;
+const DOWNGRADE_IN_PROGRESS = /ongoing downgrade/;
+const LAST_WITH_V2 = /^3\.[0-5]\./;
+
+/** The token from the first member that issues one; undefined if auth is disabled. @throws */
+async function login(
+  endpoints: readonly MemberUrl[],
+  connection: Connection,
+  { name, password }: User,
+): Promise<string | undefined> {
+  const errors: string[] = [];
+  for (const url of endpoints) {
+    const calls = new MemberClient(url, connection);
+    const result = await calls.call(AuthService.authenticate, newAuthenticateRequest({ name, password }));
+    calls.close();
+    if ("value" in result) return result.value.token;
+    if (AUTH_DISABLED.test(result.error)) return undefined;
+    if (WRONG_USER.test(result.error)) throw new Error(`the password of ${name} is wrong, or there is no such user`);
+    errors.push(`${url.text}: ${result.error}`);
+  }
+  throw new Error(`no endpoint responds\n${errors.join("\n")}`);
+}
+
+/** Sorted by name. Without a leader, falls back to the member's local list. @throws */
+async function listMembers(calls: MemberClient): Promise<readonly Member[]> {
+  const call = (linearizable: boolean): Promise<Result<{ readonly members: readonly Member[] }>> =>
+    calls.call(ClusterService.memberList, newMemberListRequest({ linearizable }));
+  const current = await call(true);
+  const result = "value" in current ? current : await call(false);
+  if ("error" in result) throw new Error(`${calls.url.text} does not list the members: ${result.error}`);
+  const { members } = result.value;
+  if (members.length === 0 || members.some(({ ID }) => ID === 0n)) {
+    throw new Error(`${calls.url.text} is a proxy: use the members' own endpoints`);
+  }
+  return [...members].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+async function viewOf(member: Member, found: Result<Contacted>): Promise<MemberView> {
+  if ("error" in found) return { member, seen: found };
+  const { calls } = found.value;
+  const [status, read, http] = await Promise.all([
+    calls.call(MaintenanceService.status, newStatusRequest()),
+    readAt(calls),
+    httpInfoOf(calls, found.value.status),
+  ]);
+  if ("error" in status) return { member, seen: status };
+  return { member, seen: { value: { url: calls.url.text, status: status.value, read, http } } };
+}
+
+async function readAt(calls: MemberClient): Promise<MemberState["read"]> {
+  const result = await calls.call(KVService.range, newRangeRequest({ key: HEALTH_KEY }));
+  if ("value" in result) return { value: "done" };
+  return NOT_ALLOWED.test(result.error) ? { value: "refused" } : result;
+}
+
+async function alarmsAt(calls: MemberClient): Promise<ClusterView["alarms"]> {
+  const result = await calls.call(MaintenanceService.alarm, newAlarmRequest());
+  return "value" in result ? { value: result.value.alarms } : result;
+}
+
+/** etcd 3.5 does not report a downgrade in its status, but does when asked to validate another one. */
+async function downgradeAt({ calls, status }: Contacted): Promise<string | undefined> {
+  if (status.downgradeInfo?.enabled === true) return status.downgradeInfo.targetVersion;
+  const request = newDowngradeRequest({ action: DowngradeAction.VALIDATE, version: "3.4.0" });
+  const result = await calls.call(MaintenanceService.downgrade, request);
+  return "error" in result && DOWNGRADE_IN_PROGRESS.test(result.error) ? "3.4" : undefined;
+}
+
+async function httpInfoOf(calls: MemberClient, { version }: StatusResponse): Promise<HttpInfo> {
+  const [about, metrics, variables, keys] = await Promise.all([
+    calls.get("/version"),
+    calls.get("/metrics"),
+    calls.get("/debug/vars"),
+    LAST_WITH_V2.test(version) ? calls.get("/v2/keys") : undefined,
+  ]);
+  const isOurs = metrics?.status === 200 ? isQuorate(metrics.text) : undefined;
+  return {
+    clusterVersion: about === undefined ? undefined : clusterVersionIn(about.text),
+    clock: about?.clock,
+    isQuorate: isOurs,
+    quotaBytes: metrics === undefined ? undefined : quotaIn(metrics.text),
+    flags: variables === undefined ? undefined : flagsIn(variables.text, isOurs === true ? "quorate" : "etcd"),
+    v2: keys?.status !== 200 ? "off" : hasV2Keys(keys.text) ? "keys" : "empty",
+  };
 }

@@ -1,4 +1,4 @@
-/** One member as `quorate migrate check` asks it: calls and pages, each with an answer or a reason within a bounded time. */
+/** The client of `quorate migrate check` for one member: gRPC calls and HTTP requests, each with a timeout. */
 import { get as getPlain, type IncomingMessage } from "node:http";
 import { get as getSecure } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -7,20 +7,19 @@ import { formatGoDuration, type MemberUrl } from "@quorate/flags";
 import { GrpcClient, type Metadata, type MethodDescriptor, NO_METADATA, StatusCode } from "@quorate/grpc";
 import { clientOptions, lookup } from "@quorate/tls";
 import type { Connection } from "./command.ts";
-import { plainFault } from "./fault.ts";
-import type { Answer, ClockRange } from "./observations.ts";
+import type { ClockRange, Result } from "./observations.ts";
 
-export type Page = { readonly status: number; readonly text: string; readonly clock: ClockRange | undefined };
+export type HttpResponse = { readonly status: number; readonly text: string; readonly clock: ClockRange | undefined };
 
-const MAX_PAGE_BYTES = 16 * 1024 * 1024;
-/** A member knows a new login as soon as it has applied it, which may be a moment later than where the login was. */
+const MAX_BODY_BYTES = 16 * 1024 * 1024;
+/** A member accepts a new token once it has applied the login, which may be later than the member that issued it. */
 const TOKEN_UNKNOWN = /invalid auth token/;
 const TOKEN_TRIES = 20;
 const TOKEN_PAUSE_MS = 100;
-/** The Date header has whole seconds. */
+/** The resolution of the Date header. */
 const DATE_STEP_MS = 1_000;
 
-export class MemberCalls {
+export class MemberClient {
   readonly url: MemberUrl;
   readonly #connection: Connection;
   readonly #metadata: Metadata;
@@ -28,7 +27,7 @@ export class MemberCalls {
   readonly #client: GrpcClient;
   #lost = "";
 
-  /** @param metadata says who asks */
+  /** `metadata` carries the auth token. */
   constructor(url: MemberUrl, connection: Connection, metadata: Metadata = NO_METADATA) {
     const { host, port, secure } = url;
     this.url = url;
@@ -46,48 +45,48 @@ export class MemberCalls {
     });
   }
 
-  async ask<Req, Res>(
+  async call<Req, Res>(
     method: MethodDescriptor<Req, Res>,
     request: Req,
-    timeoutMs: number = this.#connection.answerTimeoutMs,
-  ): Promise<Answer<Res>> {
+    timeoutMs: number = this.#connection.commandTimeoutMs,
+  ): Promise<Result<Res>> {
     for (let tries = 1; ; tries++) {
-      const answer = await this.#askOnce(method, request, timeoutMs);
-      if ("value" in answer || !TOKEN_UNKNOWN.test(answer.fault) || tries === TOKEN_TRIES) return answer;
+      const result = await this.#callOnce(method, request, timeoutMs);
+      if ("value" in result || !TOKEN_UNKNOWN.test(result.error) || tries === TOKEN_TRIES) return result;
       await sleep(TOKEN_PAUSE_MS);
     }
   }
 
-  #askOnce<Req, Res>(method: MethodDescriptor<Req, Res>, request: Req, timeoutMs: number): Promise<Answer<Res>> {
+  #callOnce<Req, Res>(method: MethodDescriptor<Req, Res>, request: Req, timeoutMs: number): Promise<Result<Res>> {
     const options = { metadata: this.#metadata, timeoutMs };
     return new Promise((resolve) => {
       this.#client.unary(method, request, options, ({ code, message }, response) => {
         if (response !== undefined) resolve({ value: response });
         else if (code === StatusCode.DeadlineExceeded)
-          resolve({ fault: `no answer within ${formatGoDuration(timeoutMs)}` });
-        else resolve({ fault: plainFault(this.#lost || message || `gRPC status ${code}`) });
+          resolve({ error: `no response within ${formatGoDuration(timeoutMs)}` });
+        else resolve({ error: explainError(this.#lost || message || `gRPC status ${code}`) });
       });
     });
   }
 
-  /** Undefined where nobody serves pages to clients. */
-  async page(path: string): Promise<Page | undefined> {
+  /** Undefined if the request fails. */
+  async get(path: string): Promise<HttpResponse | undefined> {
     const { host, port } = this.url;
-    const signal = AbortSignal.timeout(this.#connection.answerTimeoutMs);
-    const place = { host, port, lookup, path, agent: false, signal };
+    const signal = AbortSignal.timeout(this.#connection.commandTimeoutMs);
+    const options = { host, port, lookup, path, agent: false, signal };
     const sentMs = Date.now();
     try {
-      const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+      const result = await new Promise<IncomingMessage>((resolve, reject) => {
         const request =
           this.#tls === undefined
-            ? getPlain(place, resolve)
-            : getSecure({ ...place, ...this.#tls, ...clientOptions(this.#tls) }, resolve);
+            ? getPlain(options, resolve)
+            : getSecure({ ...options, ...this.#tls, ...clientOptions(this.#tls) }, resolve);
         request.on("error", reject);
       });
-      const clock = clockOf(answer.headers.date, { sentMs, receivedMs: Date.now() });
-      return { status: answer.statusCode ?? 0, text: await textOf(answer), clock };
+      const clock = clockOf(result.headers.date, { sentMs, receivedMs: Date.now() });
+      return { status: result.statusCode ?? 0, text: await textOf(result), clock };
     } catch {
-      // Members may serve their pages elsewhere, or to nobody.
+      // A member may serve HTTP on another port, or not at all.
       return undefined;
     }
   }
@@ -102,7 +101,7 @@ function credentialsOf({ tls, skipsVerification }: Connection): ConnectionOption
   return tls === undefined ? { rejectUnauthorized } : { cert: tls.cert, key: tls.key, ca: tls.ca, rejectUnauthorized };
 }
 
-/** When the answer was on its way, the member's clock was somewhere within the second of its Date header. */
+/** At some time during the request, the member's clock was within the second of its Date header. */
 export function clockOf(
   date: string | undefined,
   { sentMs, receivedMs }: { readonly sentMs: number; readonly receivedMs: number },
@@ -111,13 +110,28 @@ export function clockOf(
   return Number.isNaN(dateMs) ? undefined : { leastMs: dateMs - receivedMs, mostMs: dateMs + DATE_STEP_MS - sentMs };
 }
 
-async function textOf(answer: AsyncIterable<Buffer>): Promise<string> {
+async function textOf(result: AsyncIterable<Buffer>): Promise<string> {
   const chunks: Buffer[] = [];
   let length = 0;
-  for await (const chunk of answer) {
+  for await (const chunk of result) {
     length += chunk.length;
-    if (length > MAX_PAGE_BYTES) throw new Error("the page is too long");
+    if (length > MAX_BODY_BYTES) throw new Error("the response is too large");
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString("utf8");
+}
+
+const CAUSES: readonly (readonly [pattern: RegExp, words: string])[] = [
+  [/^frame of /, "not an etcd endpoint: it does not speak gRPC"],
+  [/^the other end closed the connection$/, "it closed the connection: check whether it uses http or https"],
+  [/RST_STREAM with error code: CANCEL$/, "timed out"],
+  [/wrong version number/, "it does not use TLS: use http"],
+  [/alert certificate required|alert bad certificate/, "it requires a trusted certificate: see --cert and --key"],
+  [/issuer certificate|self-signed|verify the first/, "its certificate is not signed by a CA in --cacert"],
+];
+
+/** Rewords a connection error to report what to do. Other errors are returned unchanged. */
+function explainError(message: string): string {
+  const bare = message.replace(/^connection lost: /, "");
+  return CAUSES.find(([pattern]) => pattern.test(bare))?.[1] ?? bare;
 }

@@ -1,71 +1,71 @@
-/** What a running cluster shows to a client. node-look.ts fills it in; all judgement is about these values alone. */
+/** What a client can observe of a running cluster. node-inspect.ts collects it; the checks use nothing else. */
 import type { AlarmMember, HashKVResponse, Member, StatusResponse } from "@quorate/proto";
 
-/** What was asked for, or why there is no answer. */
-export type Answer<T> = { readonly value: T } | { readonly fault: string };
+/** A response, or the reason why there is none. */
+export type Result<T> = { readonly value: T } | { readonly error: string };
 
-/** How far a clock is ahead of ours, at least and at most. The Date header has whole seconds. */
+/** Bounds on how far a member's clock is ahead of ours. */
 export type ClockRange = { readonly leastMs: number; readonly mostMs: number };
 
-/** What a member's HTTP pages say. Each part is undefined where its page is not served to clients. */
-export type Pages = {
+/** What a member's HTTP endpoints report. A field is undefined if its endpoint is not served to clients. */
+export type HttpInfo = {
   /** "3.5.0", or "not_decided". */
   readonly clusterVersion: string | undefined;
   readonly clock: ClockRange | undefined;
   /** A member of Quorate, not of etcd. */
   readonly isQuorate: boolean | undefined;
   readonly quotaBytes: number | undefined;
-  /** Its flags, without the program. */
+  /** Its command line, without the program name. */
   readonly flags: readonly string[] | undefined;
-  /** The retired v2 API: what it serves. */
+  /** The state of the deprecated v2 API. */
   readonly v2: "off" | "empty" | "keys";
 };
 
-export type Seen = {
-  /** Where it answered. */
+export type MemberState = {
+  /** The URL at which it responded. */
   readonly url: string;
   readonly status: StatusResponse;
-  /** A read that needs a quorum. Refused: there was one, but this client may not read. */
-  readonly read: Answer<"done" | "refused">;
-  readonly pages: Pages;
+  /** A linearizable read. "refused": there is a quorum, but this client may not read. */
+  readonly read: Result<"done" | "refused">;
+  readonly http: HttpInfo;
 };
 
-export type MemberView = { readonly member: Member; readonly seen: Answer<Seen> };
+export type MemberView = { readonly member: Member; readonly seen: Result<MemberState> };
 
-/** The users of the cluster, as far as this client can tell. */
-export type UsersView =
+/** The cluster's auth state, as far as this client can tell. */
+export type AuthState =
   | { readonly kind: "off" }
-  /** There are users, and this client did not say who it is. */
-  | { readonly kind: "stranger" }
+  /** Auth is enabled, and this client did not log in. */
+  | { readonly kind: "anonymous" }
   | { readonly kind: "known"; readonly name: string; readonly tokens: "simple" | "signed" };
 
 export type Comparison =
-  /** By member id; all of them up to this revision. */
+  /** Hashes up to `revision`, by member ID. */
   | { readonly kind: "compared"; readonly revision: number; readonly hashes: ReadonlyMap<bigint, HashKVResponse> }
-  /** There is nothing whose hash would say anything. */
+  /** There are no keys, so hashes are meaningless. */
   | { readonly kind: "empty" }
   | { readonly kind: "large"; readonly revision: number }
-  | { readonly kind: "failed"; readonly fault: string };
+  | { readonly kind: "failed"; readonly error: string };
 
 export type ClusterView = {
   readonly members: readonly MemberView[];
-  readonly alarms: Answer<readonly AlarmMember[]>;
-  /** The version to which the cluster is being taken back. */
+  readonly alarms: Result<readonly AlarmMember[]>;
+  /** The target version of a downgrade in progress. */
   readonly downgrade: string | undefined;
-  readonly users: UsersView;
+  readonly users: AuthState;
   readonly data: Comparison;
 };
 
-/** A member that answered. */
-export type Present = Seen & { readonly member: Member };
+/** A member that responded. */
+export type ReachableMember = MemberState & { readonly member: Member };
 
-export function presentIn({ members }: ClusterView): Present[] {
+export function reachableIn({ members }: ClusterView): ReachableMember[] {
   return members.flatMap(({ member, seen }) => ("value" in seen ? [{ ...seen.value, member }] : []));
 }
 
-/** The id of the leader, if all who answered agree on one. */
+/** The leader's ID, if all reachable members agree on one. */
 export function leaderOf(cluster: ClusterView): bigint | undefined {
-  const leaders = new Set(presentIn(cluster).map(({ status }) => status.leader));
+  const leaders = new Set(reachableIn(cluster).map(({ status }) => status.leader));
   const [leader = 0n] = leaders;
   return leaders.size === 1 && leader !== 0n ? leader : undefined;
 }

@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { clusterVersionIn, flagsIn, hasV2Keys, isQuorate, quotaIn } from "./pages.ts";
 
 describe("cli/migrate/pages", () => {
-  it("reads what members say", () => {
+  it("reads what members report", () => {
     assert.equal(clusterVersionIn('{"etcdserver":"3.5.30","etcdcluster":"3.5.0"}'), "3.5.0");
     assert.equal(quotaIn("a 1\netcd_server_quota_backend_bytes 2.147483648e+09\nb 2\n"), 2 ** 31);
     assert.equal(isQuorate("etcd_x 1\nquorate_disk_free_bytes 5\n"), true);
@@ -15,7 +15,7 @@ describe("cli/migrate/pages", () => {
     assert.equal(hasV2Keys('{"action":"get","node":{"dir":true}}'), false);
   });
 
-  it("takes nothing from pages of others", () => {
+  it("ignores the responses of other programs", () => {
     for (const page of ["", "hello", "null", "[]", '{"cmdline": 1, "etcdcluster": 1}', '{"cmdline": [1]}']) {
       assert.deepEqual(
         [clusterVersionIn(page), quotaIn(page), flagsIn(page, "etcd")],

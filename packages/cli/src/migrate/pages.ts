@@ -1,18 +1,18 @@
-/** What the pages of a member say that no call does. Texts in, observations out. */
+/** Parses the responses of a member's HTTP endpoints, for facts that gRPC does not report. */
 import { redactCommandLine } from "@quorate/flags";
 
-/** Only Quorate has metrics that begin so. */
+/** Only Quorate has metrics with this prefix. */
 const OURS = /^quorate_/m;
 const QUOTA = /^etcd_server_quota_backend_bytes (\S+)$/m;
-/** In front of a member's flags: the program, and for Quorate Node's too. */
+/** The arguments before a member's flags: the program and, for Quorate, node. */
 const PROGRAM_WORDS = { etcd: 1, quorate: 2 } as const;
 
-export function clusterVersionIn(versionPage: string): string | undefined {
-  const version = fieldOf(versionPage, "etcdcluster");
+export function clusterVersionIn(versionBody: string): string | undefined {
+  const version = fieldOf(versionBody, "etcdcluster");
   return typeof version === "string" ? version : undefined;
 }
 
-/** @param metrics of /metrics */
+/** `metrics` is the body of /metrics. */
 export function isQuorate(metrics: string): boolean {
   return OURS.test(metrics);
 }
@@ -22,14 +22,14 @@ export function quotaIn(metrics: string): number | undefined {
   return Number.isFinite(bytes) ? bytes : undefined;
 }
 
-/** Without passwords, which etcd shows there. @param variables of /debug/vars */
+/** Reads the body of /debug/vars, and redacts the passwords that etcd shows there. */
 export function flagsIn(variables: string, program: keyof typeof PROGRAM_WORDS): readonly string[] | undefined {
   const words = fieldOf(variables, "cmdline");
   if (!Array.isArray(words) || !words.every((word) => typeof word === "string")) return undefined;
   return redactCommandLine(words.slice(PROGRAM_WORDS[program]));
 }
 
-/** @param keys the answer to /v2/keys: of a folder without keys it has no nodes. */
+/** Reads the body of /v2/keys, in which an empty directory has no `nodes`. */
 export function hasV2Keys(keys: string): boolean {
   const node = fieldOf(keys, "node");
   return typeof node === "object" && node !== null && "nodes" in node;
@@ -42,7 +42,7 @@ function fieldOf(json: string, name: string): unknown {
       ? Object.entries(value).find(([key]) => key === name)?.[1]
       : undefined;
   } catch {
-    // Somebody else answers there.
+    // Not JSON: another program is listening there.
     return undefined;
   }
 }

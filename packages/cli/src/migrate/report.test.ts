@@ -15,8 +15,8 @@ const MB = 1_000_000;
 const NAMES = ["m1", "m2", "m3"];
 const ASKED = { isBack: false, variables: new Map() };
 
-/** Answers, m1 leads. @param change of the status and the pages */
-function member(name, { status, pages, read, ...rest } = {}) {
+/** A healthy member of a cluster that m1 leads, with overrides. */
+function member(name, { status, http, read, ...rest } = {}) {
   const ID = BigInt(name.slice(1));
   const port = 2378 + Number(ID);
   const flags = ["--name", name, `--data-dir=/data/${name}`];
@@ -36,14 +36,14 @@ function member(name, { status, pages, read, ...rest } = {}) {
           dbSizeInUse: 10 * MB,
           ...status,
         }),
-        pages: {
+        http: {
           clusterVersion: "3.5.0",
           clock: { leastMs: -500, mostMs: 500 },
           isQuorate: false,
           quotaBytes: 2_000 * MB,
           flags,
           v2: "off",
-          ...pages,
+          ...http,
         },
       },
     },
@@ -69,10 +69,10 @@ function remarks(view) {
 }
 
 const FOUR = ["m1", "m2", "m3", "m4"].map((name) => member(name));
-const silent = (name, fault, rest = {}) => ({ ...member(name, rest), seen: { fault } });
+const silent = (name, error, rest = {}) => ({ ...member(name, rest), seen: { error } });
 
 describe("cli/migrate/report", () => {
-  it("finds nothing but the disk to look at in a sound cluster, and has commands for it", () => {
+  it("warns only about disk space in a healthy cluster, and prints its commands", () => {
     const report = reportOn(cluster(), ASKED);
     assert.deepEqual(remarks(cluster()), [
       `look disk: each member needs ${"291 MB"} free for its data directory: run df there`,
@@ -100,7 +100,7 @@ describe("cli/migrate/report", () => {
 
   const version = (text, clusterVersion = text.replace(/\d+$/, "0")) => ({
     status: { version: text },
-    pages: { clusterVersion },
+    http: { clusterVersion },
   });
   const DIFFERENT = new Map(
     NAMES.map((name, i) => [BigInt(i + 1), newHashKVResponse({ hash: name === "m3" ? 6 : 5 })]),
@@ -108,8 +108,8 @@ describe("cli/migrate/report", () => {
 
   for (const [what, view, expected] of [
     ["etcd 3.4", cluster({ all: version("3.4.45") }), /^stop versions: etcd 3\.4\.45: upgrade to 3\.5 first/],
-    ["a newer etcd", cluster({ all: version("3.8.0") }), /^stop versions: etcd 3\.8\.0: Quorate was tried with/],
-    ["no version", cluster({ m2: version("old") }), /^stop versions: 3\.5\.30 and old is no version/],
+    ["a newer etcd", cluster({ all: version("3.8.0") }), /^stop versions: etcd 3\.8\.0: Quorate was tested with/],
+    ["no version", cluster({ m2: version("old") }), /^stop versions: 3\.5\.30 and old is not an etcd version/],
     [
       "an upgrade half done",
       cluster({ m3: version("3.6.14", "3.5.0") }),
@@ -123,13 +123,13 @@ describe("cli/migrate/report", () => {
     [
       "a cluster version that lags",
       cluster({ all: version("3.6.14", "3.5.0") }),
-      /^stop versions: .* still speaks 3\.5\.0/,
+      /^stop versions: .* version is still 3\.5\.0/,
     ],
-    ["a downgrade", cluster({}, { downgrade: "3.5.0" }), /^stop downgrade: a downgrade to 3\.5\.0 is under way/],
+    ["a downgrade", cluster({}, { downgrade: "3.5.0" }), /^stop downgrade: a downgrade to 3\.5\.0 is in progress/],
     [
       "a member that is down",
       clusterOf([...FOUR, silent("m5", "connect ECONNREFUSED")]),
-      /^stop health: m5 does not answer: connect/,
+      /^stop health: m5 is unreachable: connect/,
     ],
     [
       "a member that never started",
@@ -138,23 +138,23 @@ describe("cli/migrate/report", () => {
     ],
     [
       "a member without a quorum",
-      cluster({ m2: { read: { fault: "timed out" } } }),
+      cluster({ m2: { read: { error: "timed out" } } }),
       /^stop health: m2 cannot read: timed out/,
     ],
     ["two leaders", cluster({ m2: { status: { leader: 2n } } }), /^stop leader: the members do not agree/],
     [
       "a cluster without a voter to spare",
       clusterOf([member("m1"), member("m2"), member("m3"), silent("m4", "down")]),
-      /^stop health: m4 does not answer: down\nstop quorum: only 2 of 4 voters would be left/,
+      /^stop health: m4 is unreachable: down\nstop quorum: only 2 of 4 voters would remain/,
     ],
     ["no leader", cluster({ all: { status: { leader: 0n } } }), /^stop leader: there is none/],
     ["one member", clusterOf([member("m1")]), /^look quorum: the only voter: clients wait/],
     [
       "two members",
       clusterOf([member("m1"), member("m2")]),
-      /^look quorum: two voters: clients wait while each of them changes, some 6 s/,
+      /^look quorum: two voters: clients wait about 6 s while each migrates/,
     ],
-    ["a learner", cluster({ m3: { isLearner: true } }), /^look learner: m3 has no vote.*\nlook quorum: two voters/],
+    ["a learner", cluster({ m3: { isLearner: true } }), /^look learner: m3 is a learner.*\nlook quorum: two voters/],
     [
       "a member far behind",
       cluster({ all: { status: { raftIndex: 90_000, raftAppliedIndex: 90_000 } }, m3: {} }),
@@ -162,7 +162,7 @@ describe("cli/migrate/report", () => {
     ],
     [
       "clocks apart",
-      cluster({ m3: { pages: { clock: { leastMs: 7_000, mostMs: 8_000 } } } }),
+      cluster({ m3: { http: { clock: { leastMs: 7_000, mostMs: 8_000 } } } }),
       /^look clocks: m3 is at least 6 s ahead of m1/,
     ],
     [
@@ -177,8 +177,8 @@ describe("cli/migrate/report", () => {
     ],
     [
       "unknown alarms",
-      cluster({}, { alarms: { fault: "permission denied" } }),
-      /^look alarms: not known \(permission denied\)/,
+      cluster({}, { alarms: { error: "permission denied" } }),
+      /^look alarms: unknown \(permission denied\)/,
     ],
     [
       "data that differs",
@@ -188,58 +188,58 @@ describe("cli/migrate/report", () => {
     ["much data", cluster({}, { data: { kind: "large", revision: 9 } }), /^look data: not compared, .*hashkv --rev 9/],
     [
       "data that nobody compared",
-      cluster({}, { data: { kind: "failed", fault: "no" } }),
+      cluster({}, { data: { kind: "failed", error: "no" } }),
       /^look data: not compared: no/,
     ],
     [
       "a quota nearly used up",
       cluster({ m1: { status: { dbSize: 1_900 * MB } } }),
-      /^look size: m1 has 1\.9 GB of its quota of 2\.0 GB/,
+      /^look size: m1 uses 1\.9 GB of its 2\.0 GB quota/,
     ],
-    ["users and a stranger", cluster({}, { users: { kind: "stranger" } }), /^look users: .* --user root/],
+    ["auth without a login", cluster({}, { users: { kind: "anonymous" } }), /^look users: .* --user root/],
     [
       "signed tokens",
       cluster({}, { users: { kind: "known", name: "root", tokens: "signed" } }),
       /^look users: tokens are signed/,
     ],
-    ["keys of the v2 API", cluster({ m1: { pages: { v2: "keys" } } }), /^stop v2 API: m1 serves keys/],
+    ["keys of the v2 API", cluster({ m1: { http: { v2: "keys" } } }), /^stop v2 API: m1 has keys/],
     [
       "the v2 API without keys",
-      cluster({ m1: { pages: { v2: "empty" } } }),
-      /^look v2 API: m1 serves it, without keys/,
+      cluster({ m1: { http: { v2: "empty" } } }),
+      /^look v2 API: m1 serves it but has no keys/,
     ],
     [
       "a flag that Quorate lacks",
-      cluster({ m2: { pages: { flags: ["--discovery=http://x"] } } }),
-      /^stop flags: m2: without --discovery: /,
+      cluster({ m2: { http: { flags: ["--discovery=http://x"] } } }),
+      /^stop flags: m2: remove --discovery: /,
     ],
     [
       "a flag without effect",
-      cluster({ all: { pages: { flags: ["--unsafe-no-fsync"] } } }),
+      cluster({ all: { http: { flags: ["--unsafe-no-fsync"] } } }),
       /^look flags: m1, m2 and m3: --unsafe-no-fsync has no effect/,
     ],
     [
       "an unknown flag",
-      cluster({ m2: { pages: { flags: ["--new-thing"] } } }),
+      cluster({ m2: { http: { flags: ["--new-thing"] } } }),
       /^stop flags: m2: flag provided but not defined: -new-thing/,
     ],
     [
       "a configuration file",
-      cluster({ m2: { pages: { flags: ["--config-file=/e.yml"] } } }),
+      cluster({ m2: { http: { flags: ["--config-file=/e.yml"] } } }),
       /^look flags: m2: settings are in \/e\.yml/,
     ],
     [
       "settings in the environment",
-      cluster({ m2: { pages: { flags: [] } } }),
+      cluster({ m2: { http: { flags: [] } } }),
       /^look flags: m2: settings are in ETCD_ variables/,
     ],
     [
       "flags that do not show",
-      cluster({ m2: { pages: { flags: undefined } } }),
-      /^look flags: m2: they cannot be seen/,
+      cluster({ m2: { http: { flags: undefined } } }),
+      /^look flags: m2: not visible to clients/,
     ],
   ]) {
-    it(`tells of ${what}`, () => {
+    it(`reports ${what}`, () => {
       const found = remarks(view).filter((remark) => !remark.startsWith("look disk"));
       assert.match(found.join("\n"), expected);
       assert.equal(found.length, expected.source.split("\\n").length);
@@ -249,17 +249,17 @@ describe("cli/migrate/report", () => {
     });
   }
 
-  it("says at the end what must be mended, and what to look at", () => {
-    const broken = cluster({ m2: { read: { fault: "timed out" } } });
+  it("ends with the errors to fix and the warnings", () => {
+    const broken = cluster({ m2: { read: { error: "timed out" } } });
     const text = formatReport(reportOn(broken, ASKED), "simple");
-    assert.match(text, /cannot change to Quorate yet\. Mend this first:\n {2}health: m2 cannot read: timed out\n$/);
-    assert.match(formatReport(reportOn(cluster(), ASKED), "simple"), /can change to Quorate\. Look at disk above\.\n$/);
+    assert.match(text, /cannot migrate to Quorate yet\. Fix this first:\n {2}health: m2 cannot read: timed out\n$/);
+    assert.match(formatReport(reportOn(cluster(), ASKED), "simple"), /can migrate to Quorate\. See disk above\.\n$/);
     assert.deepEqual(JSON.parse(formatReport(reportOn(broken, ASKED), "json")).canGo, false);
   });
 
-  const OURS = { pages: { isQuorate: true, flags: ["--data-dir", "/data/m", "--advertise-version", "3.5.30"] } };
+  const OURS = { http: { isQuorate: true, flags: ["--data-dir", "/data/m", "--advertise-version", "3.5.30"] } };
 
-  it("goes on where some members have changed, and back where that is asked for", () => {
+  it("continues a partial migration, or reverts it with --back", () => {
     const mixed = cluster({ m1: OURS });
     const programs = (options) =>
       reportOn(mixed, options).steps.flatMap(({ commands }) =>
@@ -273,15 +273,15 @@ describe("cli/migrate/report", () => {
     assert.deepEqual(programs({ ...ASKED, isBack: true }), ["etcd --data-dir /data/m"]);
   });
 
-  it("does not guess which program it is where a member has no pages for clients", () => {
-    const hidden = cluster({ m3: { pages: { isQuorate: undefined } } });
+  it("does not guess the program of a member that serves no HTTP to clients", () => {
+    const hidden = cluster({ m3: { http: { isQuorate: undefined } } });
     assert.equal(reportOn(hidden, ASKED).members, "3 members. etcd: m1 and m2; etcd or Quorate: m3");
   });
 
-  it("leads back to etcd where all members have changed, by an export where there is no copy", () => {
+  it("migrates back if all members run Quorate, with an export if there is no copy for etcd", () => {
     const report = reportOn(cluster({ all: OURS }), ASKED);
     assert.equal(report.direction, "to-etcd");
-    assert.match(formatReport(report, "simple"), /can change back to etcd/);
+    assert.match(formatReport(report, "simple"), /can migrate back to etcd/);
     assert.ok(!formatReport(report, "simple").includes("quorate export"));
     const large = { ...OURS, status: { dbSizeInUse: 300 * MB } };
     const commands = reportOn(cluster({ all: large }), ASKED).steps.flatMap((step) => step.commands);
@@ -292,11 +292,11 @@ describe("cli/migrate/report", () => {
     ]);
   });
 
-  it("keeps texts of others texts, in sentences and in commands", () => {
+  it("escapes text from the cluster in messages and commands", () => {
     const evil = "m2\nrm -rf ~; $(reboot) `halt` 'x' \u001b[2J";
     const view = clusterOf([
       member("m1"),
-      member("m2", { name: evil, pages: { flags: ["--name", evil, "--data-dir", "a b"] } }),
+      member("m2", { name: evil, http: { flags: ["--name", evil, "--data-dir", "a b"] } }),
       member("m3"),
     ]);
     const text = formatReport(

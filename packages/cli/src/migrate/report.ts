@@ -1,13 +1,12 @@
-/** What was found out about a cluster, put together: for people, and as JSON for programs. */
+/** Runs the checks, and formats the report as text or JSON. */
 import type { CheckRequest } from "./command.ts";
 import { bytesInUse, MAX_COPIED_BYTES } from "./costs.ts";
-import type { Finding, Mark } from "./finding.ts";
-import { judgeData, judgeDisk } from "./judge-data.ts";
-import { judgeFlags } from "./judge-flags.ts";
-import { judgeMembers } from "./judge-members.ts";
-import type { ClusterView, Seen } from "./observations.ts";
+import { counted, type Finding, listed, type Mark, nameOf, sanitize } from "./finding.ts";
+import { checkData, checkDisk } from "./judge-data.ts";
+import { checkFlags } from "./judge-flags.ts";
+import { checkMembers } from "./judge-members.ts";
+import type { ClusterView, MemberState } from "./observations.ts";
 import { type Direction, directionOf, type Step, stepsFor } from "./steps.ts";
-import { counted, listed, nameOf, shown } from "./words.ts";
 
 export type Report = {
   readonly canGo: boolean;
@@ -15,36 +14,36 @@ export type Report = {
   /** "3 members. etcd: m1 and m2; Quorate: m3" */
   readonly members: string;
   readonly findings: readonly Finding[];
-  /** None where something must be mended first. */
+  /** Empty if something must be fixed first. */
   readonly steps: readonly Step[];
 };
 
-type Wishes = Pick<CheckRequest, "isBack" | "variables">;
+type ReportOptions = Pick<CheckRequest, "isBack" | "variables">;
 
-export function reportOn(cluster: ClusterView, { isBack, variables }: Wishes): Report {
+export function reportOn(cluster: ClusterView, { isBack, variables }: ReportOptions): Report {
   const direction = directionOf(cluster, isBack);
-  const findings = [...judgeMembers(cluster), ...judgeData(cluster)];
+  const findings = [...checkMembers(cluster), ...checkData(cluster)];
   const isCopied = bytesInUse(cluster) <= MAX_COPIED_BYTES;
-  if (direction === "to-quorate" || !isCopied) findings.push(judgeDisk(cluster));
-  if (direction === "to-quorate") findings.push(...judgeFlags(cluster));
+  if (direction === "to-quorate" || !isCopied) findings.push(checkDisk(cluster));
+  if (direction === "to-quorate") findings.push(...checkFlags(cluster));
   const canGo = findings.every(({ mark }) => mark !== "stop");
   const steps = canGo ? stepsFor(cluster, direction, variables) : [];
-  const safeFindings = findings.map((finding) => ({ ...finding, text: shown(finding.text) }));
+  const safeFindings = findings.map((finding) => ({ ...finding, text: sanitize(finding.text) }));
   return { canGo, direction, members: describeMembers(cluster), findings: safeFindings, steps };
 }
 
 function describeMembers(cluster: ClusterView): string {
   const programs = new Map<string, string[]>();
   for (const { member, seen } of cluster.members) {
-    const program = "fault" in seen ? "no answer" : programOf(seen.value);
+    const program = "error" in seen ? "unreachable" : programOf(seen.value);
     programs.set(program, [...(programs.get(program) ?? []), nameOf(member)]);
   }
   const groups = Array.from(programs, ([program, names]) => `${program}: ${listed(names)}`);
   return `${counted(cluster.members.length, "member")}. ${groups.join("; ")}`;
 }
 
-/** Only their pages tell, and these may be served elsewhere. */
-function programOf({ pages: { isQuorate } }: Seen): string {
+/** Only the HTTP endpoints identify the program, and they may be served on another port. */
+function programOf({ http: { isQuorate } }: MemberState): string {
   if (isQuorate === undefined) return "etcd or Quorate";
   return isQuorate ? "Quorate" : "etcd";
 }
@@ -63,9 +62,9 @@ function textOf({ canGo, direction, members, findings, steps }: Report): string 
   const marked = (mark: Mark): Finding[] => findings.filter((finding) => finding.mark === mark);
   const stops = marked("stop").map(({ about, text }) => `  ${about}: ${text}\n`);
   const looks = [...new Set(marked("look").map(({ about }) => about))];
-  const look = looks.length === 0 ? "" : ` Look at ${listed(looks)} above.`;
+  const look = looks.length === 0 ? "" : ` See ${listed(looks)} above.`;
   const verdict = canGo
-    ? `This cluster can change ${way}.${look}\n`
-    : `This cluster cannot change ${way} yet. Mend this first:\n${stops.join("")}`;
+    ? `This cluster can migrate ${way}.${look}\n`
+    : `This cluster cannot migrate ${way} yet. Fix this first:\n${stops.join("")}`;
   return [`${members}\n`, lines.join(""), ...(canGo ? [how] : []), ...commands, verdict].join("\n");
 }

@@ -12,7 +12,7 @@ function requestOf(...argv: string[]): RestoreRequest {
 function refusalOf(...argv: string[]): string {
   const command = readSnapshotCommand(argv);
   assert.ok(command.kind === "refuse", command.kind);
-  return `${command.exitCode} ${command.problem.split("\n")[0]}`;
+  return `${command.exitCode ?? 1} ${command.problem.split("\n")[0]}`;
 }
 
 describe("cli/snapshot/command", () => {
@@ -30,7 +30,7 @@ describe("cli/snapshot/command", () => {
     assert.deepEqual(textsOf(cluster.initialCluster.get("default") ?? []), ["http://localhost:2380"]);
   });
 
-  it("takes flags in every form, before and behind the file", () => {
+  it("accepts flags in every form, before and after the file", () => {
     const request = requestOf(
       ...["--name", "m1", "--initial-cluster=m1=http://a:1,m2=http://b:1", "backup.db", "--skip-hash-check"],
       ...["--wal-dir", "w", "--bump-revision=1000", "--mark-compacted=true", "--initial-memory-map-size", "5"],
@@ -44,7 +44,7 @@ describe("cli/snapshot/command", () => {
     }
   });
 
-  it("refuses with etcdutl's sentences and exit codes", () => {
+  it("refuses with etcdutl's messages and exit codes", () => {
     assert.equal(refusalOf("restore"), "128 snapshot restore requires exactly one argument");
     assert.equal(refusalOf("status", "a", "b"), "128 snapshot status requires exactly one argument");
     assert.equal(refusalOf("status", "a", "-w", "protobuf"), "4 protobuf not supported as output format");
@@ -63,7 +63,7 @@ describe("cli/snapshot/command", () => {
     assert.equal(refusalOf("load"), '1 unknown command "load" for "quorate snapshot"');
   });
 
-  it("tells what there is", () => {
+  it("prints help", () => {
     for (const argv of [[], ["--help"], ["-h"], ["restore", "--help"], ["status", "-h"]]) {
       const command = readSnapshotCommand(argv);
       assert.ok(command.kind === "print", JSON.stringify(argv));

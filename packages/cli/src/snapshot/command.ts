@@ -1,57 +1,107 @@
-/** What `quorate snapshot ...` asks for, with etcdutl's errors and exit codes. Nothing is opened here. */
-import { assert } from "@quorate/base";
-import { parseGoBool, parseInitialCluster, parseUrls, readWords } from "@quorate/flags";
+/** The command line of `quorate snapshot`, with etcdutl's flags, defaults, errors and exit codes. Does no I/O. */
+import {
+  type Command,
+  type EarlyExit,
+  type Flag,
+  type FlagValues,
+  flag,
+  parseInitialCluster,
+  parseUrls,
+  printHelp,
+  readCommand,
+  refuse,
+  unknownCommand,
+  usageError,
+} from "@quorate/flags";
 import type { ClusterFlags } from "@quorate/server";
-import { STATUS_FORMATS, type StatusFormat } from "./format-status.ts";
-import { FLAGS_OF, helpOn, type Topic } from "./help.ts";
+import { STATUS_FORMATS, type StatusFormat } from "./status.ts";
 
 export type RestoreRequest = {
   readonly file: string;
   readonly dataDir: string;
-  /** Undefined: in the data directory. */
+  /** Undefined: inside the data directory. */
   readonly walDir: string | undefined;
   readonly cluster: ClusterFlags;
   readonly skipHashCheck: boolean;
-  /** By how much the revision is raised, with everything up to there compacted. 0: neither. */
+  /** Added to the revision; everything up to the result is marked as compacted. 0 does neither. */
   readonly bumpRevision: number;
 };
 
 export type SnapshotCommand =
-  | { readonly kind: "print"; readonly text: string }
-  | { readonly kind: "refuse"; readonly problem: string; readonly exitCode: number }
+  | EarlyExit
   | { readonly kind: "status"; readonly file: string; readonly format: StatusFormat }
   | { readonly kind: "restore"; readonly request: RestoreRequest };
 
-const EXIT_FAILED = 1;
 const EXIT_BAD_FORMAT = 4;
 const EXIT_BAD_ARGUMENTS = 128;
 
-/** @param argv the words behind `snapshot` */
+/** Global in etcdutl, so every command accepts it. */
+const WRITE_OUT: Flag = {
+  ...flag("string", "write-out", "simple", "output format: simple, fields, json or table"),
+  short: "w",
+};
+
+const RESTORE_FLAGS: readonly Flag[] = [
+  flag("string", "name", "default", "name of this member"),
+  flag("string", "data-dir", "", "directory to create; NAME.etcd if not set"),
+  flag("string", "wal-dir", "", "directory for the WAL; inside the data directory if not set"),
+  flag("string", "initial-cluster", "default=http://localhost:2380", "members of the new cluster: name=URL,name=URL"),
+  flag("string", "initial-cluster-token", "etcd-cluster", "distinguishes the new cluster from one with the same URLs"),
+  flag("string", "initial-advertise-peer-urls", "http://localhost:2380", "this member's URLs in --initial-cluster"),
+  flag("bool", "skip-hash-check", "false", "accept a missing or wrong SHA-256, as in a file from a data directory"),
+  flag("uint", "bump-revision", "0", "raise the revision by this much, to stay ahead of what clients have seen"),
+  flag("bool", "mark-compacted", "false", "with --bump-revision, mark all earlier revisions as compacted"),
+  flag("uint", "initial-memory-map-size", "0", "accepted for compatibility with etcdutl; has no effect"),
+];
+
+const SNAPSHOT: Command = {
+  name: "quorate snapshot",
+  about: ["Works with the files that `etcdctl snapshot save` writes, from etcd 3.4 to 3.7 and from Quorate."],
+  usage: [
+    ["quorate snapshot restore FILE [flags]", "Create a new member's data directory from a snapshot."],
+    ["quorate snapshot status FILE [flags]", "Print a snapshot's hash, revision, number of keys and size."],
+  ],
+  notes: ["Each command has its own --help. To save a snapshot, use `etcdctl snapshot save FILE`."],
+  hidden: [WRITE_OUT],
+};
+
+const RESTORE: Command = {
+  name: "quorate snapshot restore",
+  about: [
+    "Creates the data directory of a new cluster's member from a snapshot. Run it for every member with the same " +
+      "file and --initial-cluster, and that member's --name; then start the members with the same flags.",
+    "If FILE is member/snap/db in a stopped member's data directory, the newer backend and WAL there are used.",
+  ],
+  usage: [["quorate snapshot restore FILE [flags]"]],
+  sections: [["Flags", RESTORE_FLAGS]],
+  hidden: [WRITE_OUT],
+};
+
+const STATUS: Command = {
+  name: "quorate snapshot status",
+  about: ["Prints a snapshot's hash, revision, number of keys and size, and detects damaged pages."],
+  usage: [["quorate snapshot status FILE [flags]"]],
+  sections: [["Flags", [WRITE_OUT]]],
+};
+
+/** Reads the arguments after `snapshot`. */
 export function readSnapshotCommand(argv: readonly string[]): SnapshotCommand {
   const [first = "--help", ...rest] = argv;
-  if (first === "restore" || first === "status") return readTopic(first, rest);
+  if (first === "restore" || first === "status") {
+    const line = readCommand(first === "restore" ? RESTORE : STATUS, rest);
+    if (line.kind !== "flags") return line;
+    const [file, ...more] = line.args;
+    if (file === undefined || more.length > 0) {
+      return refuse(`snapshot ${first} requires exactly one argument`, EXIT_BAD_ARGUMENTS);
+    }
+    return first === "restore" ? readRestore(file, line.values) : readStatus(file, line.values.text("write-out"));
+  }
   if (first === "save") {
     return refuse("to save a snapshot of a running member, use `etcdctl snapshot save FILE`", EXIT_BAD_ARGUMENTS);
   }
-  if (!first.startsWith("-")) return refuse(`unknown command "${first}" for "quorate snapshot"${usageOf()}`);
-  const words = readWords(argv, FLAGS_OF.snapshot);
-  return words.kind === "problem" ? refuse(words.problem + usageOf()) : { kind: "print", text: helpOn("snapshot") };
-}
-
-function readTopic(topic: Exclude<Topic, "snapshot">, argv: readonly string[]): SnapshotCommand {
-  const words = readWords(argv, FLAGS_OF[topic]);
-  if (words.kind === "help") return { kind: "print", text: helpOn(topic) };
-  if (words.kind === "problem") return refuse(words.problem + usageOf(topic));
-  const [file, ...more] = words.files;
-  if (file === undefined || more.length > 0) {
-    return refuse(`snapshot ${topic} requires exactly one argument`, EXIT_BAD_ARGUMENTS);
-  }
-  const textOf = (name: string): string => {
-    const text = words.flags.get(name);
-    assert(text !== undefined, `--${name} is in the table`);
-    return text;
-  };
-  return topic === "status" ? readStatus(file, textOf("write-out")) : readRestore(file, textOf);
+  if (!first.startsWith("-")) return usageError(SNAPSHOT, unknownCommand(SNAPSHOT, first));
+  const line = readCommand(SNAPSHOT, argv);
+  return line.kind === "flags" ? printHelp(SNAPSHOT) : line;
 }
 
 function readStatus(file: string, text: string): SnapshotCommand {
@@ -61,36 +111,24 @@ function readStatus(file: string, text: string): SnapshotCommand {
   return refuse(problem, EXIT_BAD_FORMAT);
 }
 
-function readRestore(file: string, textOf: (flag: string) => string): SnapshotCommand {
-  const isOn = (name: string): boolean => {
-    const parsed = parseGoBool(textOf(name));
-    return "value" in parsed && parsed.value;
-  };
-  const bumpRevision = Number(textOf("bump-revision"));
-  if (bumpRevision > 0 !== isOn("mark-compacted")) {
-    return refuse("--mark-compacted required if --bump-revision > 0, and of no use without", EXIT_BAD_ARGUMENTS);
+function readRestore(file: string, flags: FlagValues): SnapshotCommand {
+  const bumpRevision = flags.number("bump-revision");
+  if (bumpRevision > 0 !== flags.isOn("mark-compacted")) {
+    return refuse("--mark-compacted required if --bump-revision > 0, and not allowed otherwise", EXIT_BAD_ARGUMENTS);
   }
-  const initialAdvertisePeerUrls = parseUrls(textOf("initial-advertise-peer-urls"));
+  const initialAdvertisePeerUrls = parseUrls(flags.text("initial-advertise-peer-urls"));
   if ("problem" in initialAdvertisePeerUrls) return refuse(initialAdvertisePeerUrls.problem);
-  const initialCluster = parseInitialCluster(textOf("initial-cluster"));
+  const initialCluster = parseInitialCluster(flags.text("initial-cluster"));
   if ("problem" in initialCluster) return refuse(initialCluster.problem);
-  const name = textOf("name");
-  const dataDir = textOf("data-dir") || `${name}.etcd`;
+  const name = flags.text("name");
+  const dataDir = flags.text("data-dir") || `${name}.etcd`;
   const cluster = {
     name,
     initialCluster: initialCluster.value,
-    initialClusterToken: textOf("initial-cluster-token"),
+    initialClusterToken: flags.text("initial-cluster-token"),
     initialAdvertisePeerUrls: initialAdvertisePeerUrls.value,
   };
-  const walDir = textOf("wal-dir") || undefined;
-  const request = { file, dataDir, walDir, cluster, skipHashCheck: isOn("skip-hash-check"), bumpRevision };
+  const walDir = flags.text("wal-dir") || undefined;
+  const request = { file, dataDir, walDir, cluster, skipHashCheck: flags.isOn("skip-hash-check"), bumpRevision };
   return { kind: "restore", request };
-}
-
-function refuse(problem: string, exitCode: number = EXIT_FAILED): SnapshotCommand {
-  return { kind: "refuse", problem, exitCode };
-}
-
-function usageOf(topic?: Topic): string {
-  return `\nRun 'quorate snapshot ${topic === undefined ? "" : `${topic} `}--help' for usage.`;
 }

@@ -1,6 +1,6 @@
 /**
- * Finds the data behind a path such as `member/snap/db`. etcd's manual restores from that file, but in our data directories it is only a copy:
- * it may be outdated, damaged or missing, while the backend and the WAL beside it have everything.
+ * Finds the data for a path such as `member/snap/db`. etcd's manual restores from that file, but in our data
+ * directories it is only a copy. It may be outdated, damaged or missing, while the backend and the WAL are complete.
  */
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
@@ -10,13 +10,13 @@ import type { Entry } from "@quorate/proto";
 import { findEtcdBackend } from "@quorate/server";
 import { type DataDir, findBackend, hasDigest, lockDataDir, readStoredLog } from "@quorate/storage";
 
-/** Restores that run side by side see each other's probe of the lock for a moment; a member holds it for good. */
+/** Concurrent restores briefly see each other's probe of the lock; a running member holds it permanently. */
 const LOCK_PROBES = 10;
 const LOCK_PROBE_PAUSE_MS = 50;
 
 export type MemberSource = { readonly dir: DataDir; readonly backend: string };
 
-/** Undefined where the file itself is the data: it is not in our data directory, is a saved snapshot, or etcd wrote it last. */
+/** Undefined if the file itself is the data: it is outside our data directory, is a snapshot, or etcd wrote it last. */
 export function findMemberSource(file: string): MemberSource | undefined {
   const path = existsSync(file) ? realpathSync(file) : resolve(file);
   const snap = dirname(path);
@@ -43,8 +43,8 @@ export async function isRunning({ backend }: MemberSource): Promise<boolean> {
 }
 
 /**
- * The entries after `index`, or why the WAL cannot supply them. As for --force-new-cluster all of them count: the commit index on disk lags
- * behind what was acknowledged.
+ * The entries after `index`, or the reason why the WAL cannot supply them. As with --force-new-cluster, uncommitted
+ * entries are included, because the commit index on disk lags behind what was acknowledged.
  */
 export function readEntriesAfter({ dir }: MemberSource, index: number): readonly Entry[] | string {
   try {

@@ -42,11 +42,11 @@ describe("cli/snapshot/node-restore", () => {
     return bytes;
   }
 
-  it("refuses a file that is damaged or cut, says why, and leaves nothing behind", async () => {
+  it("refuses a file that is damaged or truncated, says why, and leaves nothing behind", async () => {
     const target = `--data-dir=${join(root, "new/one")}`;
     const cases: readonly (readonly [Uint8Array, RegExp, ...string[]])[] = [
       [changed(saved.length >> 1), /file\.db is damaged: the SHA-256 at its end does not match/],
-      [saved.subarray(0, 9_000), /snapshot missing hash but --skip-hash-check=false: .*file\.db was cut short/],
+      [saved.subarray(0, 9_000), /snapshot missing hash but --skip-hash-check=false: .*file\.db is truncated/],
       [saved.subarray(0, 9_000), /file\.db is damaged: /, "--skip-hash-check"],
       [new Uint8Array(0), /missing hash/],
       [encodeUtf8("no image".repeat(100)), /file\.db is damaged: /, "--skip-hash-check"],
@@ -59,14 +59,14 @@ describe("cli/snapshot/node-restore", () => {
     }
   });
 
-  it("takes a file without a SHA-256 when it is told to", async () => {
+  it("accepts a file without a SHA-256 with --skip-hash-check", async () => {
     const dir = join(root, "copied");
     await restore(saved.subarray(0, -DIGEST_BYTES), `--data-dir=${dir}`, "--skip-hash-check");
     assert.deepEqual(readdirSync(dir), ["member"]);
     rmSync(dir, { recursive: true });
   });
 
-  it("writes over nothing that is there", async () => {
+  it("overwrites no existing data", async () => {
     const dir = join(root, "taken");
     mkdirSync(dir);
     writeFileSync(join(dir, "mine"), "1");
@@ -85,7 +85,7 @@ describe("cli/snapshot/node-restore", () => {
     await assert.rejects(restore(saved, "--name=x"), /couldn't find local name "x" in the initial cluster/);
   });
 
-  it("takes over what a restore that was killed has left", async () => {
+  it("replaces the remains of a killed restore", async () => {
     const dir = join(root, "again");
     mkdirSync(join(dir, UNFINISHED_RESTORE, "member/wal"), { recursive: true });
     writeFileSync(join(dir, UNFINISHED_RESTORE, "member/wal/0000000000000000-0000000000000000.wal"), "half");

@@ -1,10 +1,10 @@
 /**
- * Makes the data directory of a new cluster's member out of a saved snapshot: what a member has that installed a snapshot as the first thing
- * ever. All members restore the same file, each with its own name, and begin with the same log.
+ * Creates the data directory of a new cluster's member from a snapshot, as if the member had installed that snapshot
+ * before anything else. All members restore the same file under their own names, and start with the same log.
  *
  *     DIR/restore.tmp/member/backend   the rows, with the new cluster's members
- *     DIR/restore.tmp/member/wal,snap  a snapshot behind them
- *     DIR/member                       renamed when all of it is on the disk
+ *     DIR/restore.tmp/member/wal,snap  a log that starts with a snapshot of them
+ *     DIR/member                       renamed when everything is on disk
  */
 import { existsSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { assert, EMPTY_BYTES, type HostBackend, idToHex, messageOf, StartError, silentLogger } from "@quorate/base";
@@ -51,25 +51,25 @@ import type { Progress } from "@quorate/telemetry";
 import type { RestoreRequest } from "./command.ts";
 import { findMemberSource, isRunning, type MemberSource, readEntriesAfter } from "./node-member-source.ts";
 import { BadFileError, checkSavedFile, missingHash } from "./node-saved-file.ts";
-import { isFreePlace, makeMember } from "./node-staged-member.ts";
+import { createMemberDir, isUnusedDir } from "./node-staged-member.ts";
 
-/** Of the log that all members begin with, as when etcd starts a cluster. */
+/** The term of the initial log, as when etcd bootstraps a cluster. */
 const TERM = 1;
 /** Replayed entries are committed when their changes take this much memory. */
 const REPLAY_COMMIT_BYTES = 64 * 1024 * 1024;
 
 export type Restored = { readonly plan: ClusterPlan; readonly revision: number };
 
-/** @throws StartError, BadFileError, StorageError: then nothing is left behind */
+/** @throws StartError, BadFileError or StorageError, and then leaves nothing behind. */
 export async function restoreSnapshot(request: RestoreRequest, progress: Progress): Promise<Restored> {
   const { dataDir, walDir } = request;
   const plan = await planFirstStart(request.cluster, sha1, (host, { message }) =>
     progress.say(`cannot resolve the host ${host} of a peer URL yet: ${message}`),
   );
-  checkPlaces(request);
+  checkDirs(request);
   const work = { request, progress };
   const member = await chooseSource(work);
-  return makeMember({ root: dataDir, unfinished: UNFINISHED_RESTORE, walDir }, async (dir) => {
+  return createMemberDir({ root: dataDir, unfinished: UNFINISHED_RESTORE, walDir }, async (dir) => {
     if (member === undefined) return fill(dir, plan, { image: request.file, entries: [] }, work);
     const source = await readMember(member, dir, work);
     const restored = await fill(dir, plan, source, work);
@@ -78,13 +78,15 @@ export async function restoreSnapshot(request: RestoreRequest, progress: Progres
   });
 }
 
-/** The stopped member whose copy the file is; undefined where the file itself is restored, which is checked then. */
+/** Returns the stopped member that the file is a copy of. Otherwise verifies the file and returns undefined. */
 async function chooseSource({ request: { file, skipHashCheck }, progress }: Work): Promise<MemberSource | undefined> {
   const member = findMemberSource(file);
   if (member !== undefined) {
     if (!skipHashCheck) throw missingHash(file);
     if (!(await isRunning(member))) return member;
-    const advice = `the member of ${member.dir.root} is running: stop it, or use \`etcdctl snapshot save\`, to get all of its data`;
+    const advice =
+      `the member of ${member.dir.root} is running: ` +
+      "stop it, or use `etcdctl snapshot save`, to get all of its data";
     if (!existsSync(file)) throw new BadFileError(`${file} does not exist, and ${advice}`);
     progress.say(`Warning: ${advice}`);
   }
@@ -95,11 +97,12 @@ async function chooseSource({ request: { file, skipHashCheck }, progress }: Work
 /** A bbolt file, and the entries to apply on top of it. */
 type Source = { readonly image: string; readonly entries: readonly Entry[] };
 
-/** Converts a member's backend to a bbolt file in `staging`, and finds what only its WAL has. */
+/** Converts a member's backend to a bbolt file in `staging`, and reads the entries that only its WAL has. */
 async function readMember(member: MemberSource, staging: DataDir, { request, progress }: Work): Promise<Source> {
   const { file } = request;
   progress.say(
-    `${file} is only a copy: restoring from ${member.backend} and its WAL; restore every member from this same directory`,
+    `${file} is only a copy: restoring from ${member.backend} and its WAL; ` +
+      "restore every member from this same directory",
   );
   mkdirSync(staging.snap, { recursive: true, mode: 0o700 });
   try {
@@ -121,9 +124,9 @@ async function readMember(member: MemberSource, staging: DataDir, { request, pro
   }
 }
 
-/** etcd's rule, and its words: nothing that is there is written over. */
-function checkPlaces({ dataDir: root, walDir }: RestoreRequest): void {
-  if (!isFreePlace(root, UNFINISHED_RESTORE)) {
+/** Never overwrites existing data. The rule and the messages are etcd's. */
+function checkDirs({ dataDir: root, walDir }: RestoreRequest): void {
+  if (!isUnusedDir(root, UNFINISHED_RESTORE)) {
     throw new StartError("BadData", `data-dir ${quote(root)} not empty or could not be read`);
   }
   if (walDir !== undefined && existsSync(walDir)) throw new StartError("BadData", `wal-dir ${quote(walDir)} exists`);
@@ -131,7 +134,7 @@ function checkPlaces({ dataDir: root, walDir }: RestoreRequest): void {
 
 type Work = { readonly request: RestoreRequest; readonly progress: Progress };
 
-/** Makes everything below `member`. The log comes last: it may be elsewhere, and tells that the rest is there. */
+/** Writes everything under `member`. The WAL is last: it may be elsewhere, and it implies that the rest exists. */
 async function fill(
   dir: DataDir,
   plan: ClusterPlan,
@@ -152,7 +155,7 @@ async function fill(
   try {
     const imported = lastKey === undefined ? 0 : decodeRevision(lastKey).main;
     const revision = (entries.length > 0 ? await replay(backend, entries) : imported) + request.bumpRevision;
-    const data = foundCluster(backend, plan, request.file);
+    const data = addMembers(backend, plan, request.file);
     disarmAlarms(backend, progress);
     if (request.bumpRevision > 0) compactTo(backend, revision);
     await commit(backend);
@@ -163,10 +166,10 @@ async function fill(
   }
 }
 
-/** The position stays that of the import. */
+/** Commits without changing the imported position. */
 async function commit(backend: LmdbBackend): Promise<void> {
   const isStarted = backend.startCommit(backend.committed);
-  assert(isStarted, "nobody else commits");
+  assert(isStarted, "no other commit is running");
   await backend.flushed();
 }
 
@@ -181,7 +184,7 @@ async function replay(backend: LmdbBackend, entries: readonly Entry[]): Promise<
   return machine.parts.store.currentRev;
 }
 
-/** Alarms are about members of the old cluster, even where a new member gets the same id. A new one that is over its quota raises its own. */
+/** Alarms refer to old members, even if a new one gets the same ID. A new member over its quota raises its own. */
 function disarmAlarms(backend: HostBackend, progress: Progress): void {
   const alarms = new Alarms(backend);
   for (const { memberID, alarm } of alarms.list()) {
@@ -190,10 +193,10 @@ function disarmAlarms(backend: HostBackend, progress: Progress): void {
   }
 }
 
-/** Lists the new members, and returns the list as a snapshot holds it. */
-function foundCluster(backend: HostBackend, plan: ClusterPlan, file: string): Uint8Array {
+/** Adds the new members, and returns the membership in the format of a raft snapshot. */
+function addMembers(backend: HostBackend, plan: ClusterPlan, file: string): Uint8Array {
   const cluster = new Cluster(backend, 0);
-  // The cluster keeps its version, so one that no member of this release could start with is refused now.
+  // The cluster keeps its version, so reject now a version with which no member could start.
   claimVersion(undefined, { version: cluster.version ?? "", by: `the cluster of ${file}` });
   for (const member of plan.members) {
     const context = encodeMember(member);
@@ -206,8 +209,8 @@ function foundCluster(backend: HostBackend, plan: ClusterPlan, file: string): Ui
 }
 
 /**
- * Moves the store on to a revision with everything up to there compacted, so that nobody who knows the lost revisions meets them again. etcd's
- * rows: the empty one is a put of the empty key, which no request can name.
+ * Raises the revision and marks everything up to it as compacted, so that clients never see a lost revision reused.
+ * These are etcd's rows: the empty one is a put of the empty key, which no request can name.
  */
 function compactTo(backend: HostBackend, main: number): void {
   const revision = encodeRevision({ main, sub: 0 });
@@ -225,7 +228,7 @@ function writeLog(
   try {
     storage.saveSnapshot(newSnapshot(snapshot));
     const { index: commit, term } = snapshot.metadata;
-    // As etcd has it: nobody may lead in the term in which the members were listed.
+    // As in etcd, the vote ensures that no leader is elected in the bootstrap term.
     storage.append(encodeBatch(newHardState({ term, vote: members[0]?.id ?? 0n, commit }), [], true));
   } finally {
     storage.close();

@@ -1,17 +1,16 @@
-/** Opens a file that `snapshot save` wrote, or a backend that was copied out of a data directory, and checks what can be checked before it is read. */
+/** Opens and verifies a file written by `snapshot save`, or a backend copied from a data directory. */
 import { statSync } from "node:fs";
 import { messageOf } from "@quorate/base";
 import { checkStamp, STAMP_BYTES } from "@quorate/server";
 import { BboltImage, type FileSource, hasDigest, newSha256, openFileSource, openSnapshot } from "@quorate/storage";
 import type { Progress } from "@quorate/telemetry";
-import { describeCopyAge } from "./copy-age.ts";
 
-/** Why a file cannot be used, as a sentence that names it. */
+/** A file cannot be used. The message names the file. */
 export class BadFileError extends Error {
   override readonly name = "BadFileError";
 }
 
-/** Reads an image in a file. What `read` throws about the image becomes a BadFileError. */
+/** Opens a file for `read`, and converts the errors of `read` to BadFileError. */
 export function withFile<T>(path: string, read: (source: FileSource) => T): T {
   const source = openFileSource(path);
   try {
@@ -25,7 +24,7 @@ export function withFile<T>(path: string, read: (source: FileSource) => T): T {
   }
 }
 
-/** Checks the SHA-256 at the end, or that none is wanted, and that it is an image. @throws BadFileError */
+/** Verifies the image and, unless skipped, its trailing SHA-256. @throws BadFileError */
 export function checkSavedFile(path: string, skipHashCheck: boolean, progress: Progress): void {
   withFile(path, (source) => {
     if (skipHashCheck) return checkCopy(path, source, progress);
@@ -43,11 +42,11 @@ export function checkSavedFile(path: string, skipHashCheck: boolean, progress: P
 
 export function missingHash(path: string): BadFileError {
   return new BadFileError(
-    `snapshot missing hash but --skip-hash-check=false: ${path} was cut short, or was copied from a data directory`,
+    `snapshot missing hash but --skip-hash-check=false: ${path} is truncated, or was copied from a data directory`,
   );
 }
 
-/** Checks that it is an image. Of a file from a data directory it verifies our checksum, if there is one, and reports the age. */
+/** Verifies the image. For a file from a data directory, also verifies our checksum, if any, and reports its age. */
 export function checkCopy(path: string, source: FileSource, progress: Progress): void {
   const image = new BboltImage(source);
   if (hasDigest(source.size)) return;
@@ -58,4 +57,17 @@ export function checkCopy(path: string, source: FileSource, progress: Progress):
     );
   }
   progress.say(describeCopyAge(path, stamp?.writtenMs ?? statSync(path).mtimeMs, Date.now()));
+}
+
+const UNITS = [
+  ["days", 86_400],
+  ["hours", 3_600],
+  ["minutes", 60],
+] as const;
+
+function describeCopyAge(path: string, writtenMs: number, nowMs: number): string {
+  const seconds = Math.max(0, Math.floor((nowMs - writtenMs) / 1000));
+  const [unit, size] = UNITS.find(([, each]) => seconds >= 2 * each) ?? ["seconds", 1];
+  const when = `${new Date(writtenMs).toISOString()} (${Math.floor(seconds / size)} ${unit} ago)`;
+  return `Warning: ${path} is a copy from a data directory, written at ${when}; it lacks all later writes`;
 }

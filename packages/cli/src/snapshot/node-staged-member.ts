@@ -1,32 +1,32 @@
 /**
- * Makes the data directory of a member that has not run here: under another name, which becomes `member` once all of it is on the disk. So what a
- * run that was cut short leaves is never taken for a member, and the next run begins again.
+ * Creates a member's data directory under a temporary name, and renames it to `member` once everything is on disk. An
+ * interrupted run is therefore never mistaken for a member, and the next run starts over.
  */
 import { existsSync, readdirSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { createNodeDisk, type DataDir, dataDir, LOCK_NAME, lockDataDir } from "@quorate/storage";
 
-export type MemberPlace = {
+export type MemberDirs = {
   readonly root: string;
-  /** Name, in the directory, of what is not whole yet. */
+  /** The name of the staging directory inside `root`. */
   readonly unfinished: string;
-  /** Where the log goes, if that is not in the directory; it does not exist. */
+  /** A separate WAL directory, which must not exist yet. */
   readonly walDir: string | undefined;
 };
 
-/** True where there is nothing: no directory, or one with a hold that nobody has, what a file system puts there, and what an earlier try left. */
-export function isFreePlace(root: string, unfinished: string): boolean {
+/** True if the directory is missing, or has only a lock file, lost+found or the remains of an earlier attempt. */
+export function isUnusedDir(root: string, unfinished: string): boolean {
   if (!existsSync(root)) return true;
   const nothing = [LOCK_NAME, "lost+found", unfinished];
   return statSync(root).isDirectory() && readdirSync(root).every((name) => nothing.includes(name));
 }
 
-/** @param fill writes everything below `member`, durably. Where it throws, nothing is left behind. */
-export async function makeMember<T>(
-  { root, unfinished, walDir }: MemberPlace,
+/** `fill` durably writes everything under `member`. If it throws, nothing is left behind. */
+export async function createMemberDir<T>(
+  { root, unfinished, walDir }: MemberDirs,
   fill: (dir: DataDir) => Promise<T>,
 ): Promise<T> {
-  const undo = [root, ...(walDir === undefined ? [] : [walDir])].map(undoMaking);
+  const undo = [root, ...(walDir === undefined ? [] : [walDir])].map(prepareUndo);
   const lock = await lockDataDir(root);
   const staging = dataDir(`${root}/${unfinished}`);
   try {
@@ -47,14 +47,14 @@ export async function makeMember<T>(
   }
 }
 
-/** To be asked before a directory is made. What it returns removes the directory again, and those above it that were made for it. */
-function undoMaking(path: string): () => void {
+/** Call before creating a directory. Returns a function that removes it, and the parents created for it. */
+function prepareUndo(path: string): () => void {
   const missing: string[] = [];
   for (let at = resolve(path); !existsSync(at); at = dirname(at)) missing.push(at);
   return () => {
     const [own, ...parents] = missing;
     if (own !== undefined) rmSync(own, { recursive: true, force: true });
-    // Somebody else may have put something there meanwhile.
+    // Another process may have put something there meanwhile.
     for (const parent of parents) if (existsSync(parent) && readdirSync(parent).length === 0) rmdirSync(parent);
   };
 }

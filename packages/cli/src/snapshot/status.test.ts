@@ -5,8 +5,8 @@ import { encodeRevision } from "@quorate/mvcc";
 import { encodeKeyValue, encodeUtf8, newKeyValue } from "@quorate/proto";
 import { BboltImage, bytesSource, encodeImage, type Pair, planImage } from "@quorate/storage";
 import { readFixture, skipWithoutFixtures } from "@quorate/testkit";
-import { formatBytes, formatStatus } from "./format-status.ts";
-import { type SnapshotStatus, statusOf } from "./status.ts";
+import { formatBytes } from "../format-bytes.ts";
+import { formatStatus, type SnapshotStatus, statusOf } from "./status.ts";
 
 function imageOf(buckets: Readonly<Record<string, readonly Pair[]>>): BboltImage {
   const all = Object.entries(buckets).map(([name, pairs]) => ({ name: bytesFromLatin1(name), pairs }));
@@ -32,7 +32,7 @@ describe("cli/snapshot/status", () => {
     assert.equal(formatStatus(status, "fields"), '"Hash" : 247654576\n"Revision" : 39\n"Keys" : 54\n"Size" : 24576\n');
   });
 
-  it("counts keys that exist where the file says its version, and rows where it does not", () => {
+  it("counts live keys if the file has a storage version, and rows otherwise", () => {
     const key = [change(2, "a"), change(3, "b"), change(4, "a"), change(7, "b", true)];
     const version = { key: encodeUtf8("storageVersion"), value: encodeUtf8("3.6.0") };
     const old = statusOf(imageOf({ key, meta: [] }));

@@ -1,24 +1,26 @@
 /**
- * What `snapshot status` tells of a file: the figures that the `etcdutl` of its time counts. One pass over all rows, so a damaged page is
- * found on the way.
+ * Computes what `snapshot status` reports, as the `etcdutl` of the file's version would, and prints it in etcdutl's
+ * formats. It reads all rows, so it also finds damaged pages.
  */
-import { bytesFromLatin1, crc32c, latin1FromBytes } from "@quorate/base";
+import { bytesFromLatin1, crc32c, latin1FromBytes, unreachable } from "@quorate/base";
+import { printable } from "@quorate/flags";
 import { decodeRevision, isTombstone } from "@quorate/mvcc";
 import { decodeKeyValue } from "@quorate/proto";
 import type { BboltImage } from "@quorate/storage";
+import { formatBytes } from "../format-bytes.ts";
 
 export type SnapshotStatus = {
   /** CRC-32C over the names, keys and values of all buckets. */
   readonly hash: number;
   readonly revision: number;
-  /** Of a file with a version the keys that exist, as etcdutl counts from 3.6 on; else the rows of all buckets, as before. */
+  /** Live keys if the file has a storage version, as in etcdutl 3.6 and later; otherwise the rows of all buckets. */
   readonly totalKeys: number;
   readonly totalBytes: number;
-  /** Which etcd can read it, where it says so: 3.6 and later write that. */
+  /** The storage version, which etcd 3.6 and later write. */
   readonly version: string | undefined;
 };
 
-/** @throws BboltError where the image is damaged */
+/** @throws BboltError if the image is damaged. */
 export function statusOf(image: BboltImage): SnapshotStatus {
   const version = versionOf(image);
   const keys = version === undefined ? undefined : new Set<string>();
@@ -46,4 +48,65 @@ function versionOf(image: BboltImage): string | undefined {
   for (const { key, value } of image.bucket(bytesFromLatin1("meta"))?.pairs() ?? [])
     if (latin1FromBytes(key) === "storageVersion") return latin1FromBytes(value);
   return undefined;
+}
+
+export const STATUS_FORMATS = ["simple", "fields", "json", "table"] as const;
+export type StatusFormat = (typeof STATUS_FORMATS)[number];
+
+/** Ends in a newline. */
+export function formatStatus(status: SnapshotStatus, format: StatusFormat): string {
+  const { hash, revision, totalKeys: totalKey, totalBytes: totalSize } = status;
+  const version = status.version && printable(status.version);
+  switch (format) {
+    case "simple":
+      return `${columnsOf(status)
+        .map(([, value]) => value)
+        .join(", ")}\n`;
+    case "fields": {
+      const fields = { Hash: hash, Revision: revision, Keys: totalKey, Size: totalSize, Version: version };
+      return Object.entries(fields)
+        .filter(([, value]) => value !== undefined)
+        .map(([name, value]) => `"${name}" : ${value}\n`)
+        .join("");
+    }
+    case "json":
+      return `${JSON.stringify({ hash, revision, totalKey, totalSize, version })}\n`;
+    case "table":
+      return tableOf(columnsOf(status));
+    default:
+      return unreachable(format);
+  }
+}
+
+type Column = readonly [title: string, value: string];
+
+function columnsOf({ hash, revision, totalKeys, totalBytes, version }: SnapshotStatus): readonly Column[] {
+  const columns: Column[] = [
+    ["hash", hash.toString(16)],
+    ["revision", `${revision}`],
+    ["total keys", `${totalKeys}`],
+    ["total size", formatBytes(totalBytes)],
+  ];
+  return version === undefined ? columns : [...columns, ["version", printable(version)]];
+}
+
+/** A table with centered headings and one right-aligned row. */
+function tableOf(columns: readonly Column[]): string {
+  const widths = columns.map(([title, value]) => Math.max(title.length, value.length));
+  const rule = (left: string, between: string, right: string): string =>
+    `${left}${widths.map((width) => "\u2500".repeat(width + 2)).join(between)}${right}\n`;
+  const row = (cells: readonly string[]): string => `\u2502${cells.map((cell) => ` ${cell} `).join("\u2502")}\u2502\n`;
+  const titles = columns.map(([title], i) => centered(title.toUpperCase(), widths[i] ?? 0));
+  const values = columns.map(([, value], i) => value.padStart(widths[i] ?? 0));
+  return (
+    rule("\u250c", "\u252c", "\u2510") +
+    row(titles) +
+    rule("\u251c", "\u253c", "\u2524") +
+    row(values) +
+    rule("\u2514", "\u2534", "\u2518")
+  );
+}
+
+function centered(text: string, width: number): string {
+  return text.padStart(text.length + Math.floor((width - text.length) / 2)).padEnd(width);
 }

@@ -1,4 +1,4 @@
-/** What systemd hears of a member, with the command that it comes with, and a socket as it has one. */
+/** A member's notifications to systemd, through systemd's own command and a real notify socket. */
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -9,7 +9,7 @@ import { LabMember } from "@quorate/harness";
 import { createLogger, tellSystemd } from "@quorate/telemetry";
 import { freePort, skipWithoutLinux, until } from "@quorate/testkit";
 
-/** Node has no such sockets. What comes is told line by line; descriptors that come along are closed, which is what senders wait for. */
+/** Node has no such sockets. Prints each message as a line, and closes passed descriptors, as senders expect. */
 const LISTENER = `
 import socket, sys
 s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -45,7 +45,7 @@ describe("cli/node-systemd", () => {
     ["a path", () => join(root, "notify")],
     ["a name", () => `@quorate-${process.pid}`],
   ] as const)
-    it(`hears at ${kind} that a member serves, and that it stops`, { skip }, async (t) => {
+    it(`is notified at ${kind} when a member is ready and when it stops`, { skip }, async (t) => {
       const heard = await listen(t, address());
       const place = { name: "m", clientPort: await freePort(), peerPort: await freePort() };
       const member = new LabMember({ ...place, dataDir: join(root, kind) }, "spawned");
@@ -59,7 +59,7 @@ describe("cli/node-systemd", () => {
       assert.deepEqual(heard(), ["READY=1", "STOPPING=1"]);
     });
 
-  it("hears again and again of a long start, until it is over", { skip }, async (t) => {
+  it("is notified repeatedly during a long start", { skip }, async (t) => {
     const address = join(root, "long");
     const heard = await listen(t, address);
     const env = { ...process.env, NOTIFY_SOCKET: address };
@@ -69,7 +69,7 @@ describe("cli/node-systemd", () => {
     assert.deepEqual([...new Set(heard())], ["EXTEND_TIMEOUT_USEC=60000000"]);
   });
 
-  it("is told of once where the command is missing", async () => {
+  it("logs once if the notify command is missing", async () => {
     const lines: string[] = [];
     const env = { PATH: root, NOTIFY_SOCKET: join(root, "nobody") };
     const starting = until(() => lines.length > 0, "the line", WITHIN_MS).then(() => ({ ready: Promise.resolve() }));

@@ -1,5 +1,5 @@
 // @ts-nocheck: a test needs no annotations.
-/** `quorate export` as an operator types it: etcd goes on from what it made, and nothing else has changed. */
+/** `quorate export` as an operator types it: etcd starts from the result, and the source is unchanged. */
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -45,7 +45,7 @@ describe("cli/process-export", () => {
 
   for (const { minor, claim, program, skip } of ETCD_RELEASES) {
     for (const end of ["stopped", "killed"]) {
-      it(`gives all of a ${end} member to etcd ${minor}, and takes it back`, { skip }, async (t) => {
+      it(`exports all data of a ${end} member to etcd ${minor}, and imports it again`, { skip }, async (t) => {
         const { member, place, flags, to } = await lone(t, claim);
         await writeSome(member.client, 0);
         await writeSome(member.client, 1);
@@ -84,7 +84,7 @@ describe("cli/process-export", () => {
     }
   }
 
-  it("makes a directory that we open too, and tells what is in it", async (t) => {
+  it("creates a directory that Quorate can open too, and prints a summary", async (t) => {
     const { member, place, flags, to } = await lone(t);
     await writeSome(member.client, 0);
     const before = await stateOf(member.client);
@@ -103,7 +103,7 @@ describe("cli/process-export", () => {
     assert.deepEqual(await stateOf(copy.client), before);
   });
 
-  it("refuses a member that runs, and what is no member, and writes nothing", async (t) => {
+  it("refuses a running member and a directory without one, and writes nothing", async (t) => {
     const { root, member, place, to } = await lone(t);
     const own = ["--data-dir", place.dataDir];
     await member.client.ok(KVService.put, put("a", "1"));
@@ -115,21 +115,21 @@ describe("cli/process-export", () => {
     await member.stop();
     const empty = join(root, "empty");
     mkdirSync(empty);
-    refuses(["--to", to, "--data-dir", empty], FAILED, /empty" holds no member: there is no log in .*--wal-dir/);
+    refuses(["--to", to, "--data-dir", empty], FAILED, /empty" has no member: there is no WAL in .*--wal-dir/);
     refuses(["--to", to, "--data-dir", join(root, "none")], FAILED, /none" does not exist/);
-    refuses([...own, "--to", join(place.dataDir, "x")], FAILED, /lies in .*one, which stays as it is/);
+    refuses([...own, "--to", join(place.dataDir, "x")], FAILED, /is inside .*one, which must not be modified/);
     writeFileSync(join(empty, "mine"), "1");
     refuses([...own, "--to", empty], FAILED, /empty" is not an empty directory/);
     refuses([...own, "--to", join(empty, "mine")], FAILED, /mine" is not an empty directory/);
     refuses(own, BAD_ARGUMENTS, /export needs --to/);
-    refuses([...own, "--to", to, "more"], BAD_ARGUMENTS, /"more" is none/);
+    refuses([...own, "--to", to, "more"], BAD_ARGUMENTS, /takes only flags, not "more"/);
     refuses([...own, "--two", to], FAILED, /unknown flag: --two\n.*--help/);
     assert.equal(existsSync(join(root, "new")), false);
     assert.equal(existsSync(join(root, "none")), false);
     assert.match(run("--help").stdout, /quorate export --to DIR/);
   });
 
-  it("begins again where a run was cut short", async (t) => {
+  it("starts over after an interrupted run", async (t) => {
     const { root, member, place } = await lone(t);
     await writeSome(member.client, 0);
     await member.stop();

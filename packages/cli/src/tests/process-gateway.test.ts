@@ -17,7 +17,7 @@ describe("cli/process-gateway", () => {
 
   after(() => cluster.stop());
 
-  it("serves clients for as long as a member does, and ends by the signal that asks for it", async () => {
+  it("serves clients while any member does, and exits on a signal", async () => {
     const port = await freePort();
     const log = join(cluster.root, "gateway.log");
     const endpoints = cluster.members.map(({ place }) => `127.0.0.1:${place.clientPort}`).join(",");
@@ -43,7 +43,7 @@ describe("cli/process-gateway", () => {
     assert.deepEqual(await gateway.exited, { code: null, signal: "SIGTERM" });
   });
 
-  it("refuses to pass connections on to itself", async () => {
+  it("refuses to forward connections to itself", async () => {
     const port = await freePort();
     const log = join(cluster.root, "loop.log");
     const flags = [`--endpoints=localhost:${port}`, `--listen-addr=127.0.0.1:${port}`];

@@ -73,7 +73,7 @@ describe("cli/process-proxy", () => {
     assert.deepEqual(end, { code: null, signal: "SIGTERM" });
   });
 
-  it("passes on calls of every service, and errors as members word them", async () => {
+  it("forwards calls of every service, and members' errors unchanged", async () => {
     await client.ok(KVService.put, put("a", "1"));
     assert.deepEqual(pairs((await client.ok(KVService.range, get("a"))).kvs), ["a=1"]);
     assert.equal((await client.ok(KVService.txn, swap("a", "1", "2"))).succeeded, true);
@@ -96,7 +96,7 @@ describe("cli/process-proxy", () => {
     assert.equal(snapshot.messages.at(-1)?.remainingBytes, 0);
   });
 
-  it("holds up a watcher that does not read, and nobody else; it misses nothing", async () => {
+  it("applies backpressure to a slow watcher only, and loses no events", async () => {
     const slow = client.stream(WatchService.watch);
     slow.call.write(watchPrefix("slow/"));
     await slow.until(1);
@@ -139,7 +139,7 @@ describe("cli/process-proxy", () => {
     assert.equal((await inside.ok(KVService.range, get(decodeUtf8(key) ?? ""))).kvs.length, 1);
   });
 
-  it("is listed as the member, or with others that are listed", async (t) => {
+  it("lists itself as the only member, or all registered proxies", async (t) => {
     const urls = async (from: LabClient): Promise<string[]> => {
       const { members } = await from.ok(ClusterService.memberList, newMemberListRequest());
       return members.flatMap(({ clientURLs }) => clientURLs).sort();
@@ -202,7 +202,7 @@ describe("cli/process-proxy", () => {
     assert.equal(code, StatusCode.OK);
   });
 
-  it("has pages for metrics, health and profiles, and no others", async (t) => {
+  it("serves only the metrics, health and profile endpoints", async (t) => {
     const page = async (path: string, port = proxy.port): Promise<string> => {
       const { status, body } = await request(port, "GET", path);
       return `${status} ${body}`;
@@ -228,7 +228,7 @@ describe("cli/process-proxy", () => {
     assert.match(await page("/debug/pprof/cmdline", other.port), /^404 /);
   });
 
-  it("refuses to pass calls on to itself", async () => {
+  it("refuses to forward calls to itself", async () => {
     const port = await freePort();
     const flags = [`--endpoints=localhost:${port}`, `--listen-addr=127.0.0.1:${port}`];
     await assert.rejects(startWith(...flags), /Error: the endpoint .* is the address that the proxy listens on/);
@@ -236,7 +236,7 @@ describe("cli/process-proxy", () => {
 });
 
 describe("cli/process-proxy with failures", () => {
-  it("goes on with the members that are left, and with those that come", async (t) => {
+  it("continues with the remaining members, and uses new ones", async (t) => {
     const cluster = await LabCluster.start({ mode: "spawned", size: 3 });
     t.after(() => cluster.stop());
     const [first, ...others] = cluster.members;
@@ -271,7 +271,7 @@ describe("cli/process-proxy with failures", () => {
     assert.deepEqual(await load.lostWrites(client), []);
   });
 
-  it("tells clients to make their calls again while no member answers", async (t) => {
+  it("returns a retryable error while no member is available", async (t) => {
     const cluster = await LabCluster.start({ mode: "inside", size: 1 });
     t.after(() => cluster.stop());
     const [member] = cluster.members;
@@ -291,7 +291,7 @@ describe("cli/process-proxy with failures", () => {
     assert.equal(await client.failure(KVService.put, put("a", "2")), "14 there is no connection available");
   });
 
-  it("passes on who calls", async (t) => {
+  it("forwards the caller's credentials", async (t) => {
     const cluster = await LabCluster.start({ mode: "inside", size: 1, flags: ["--bcrypt-cost=4"] });
     t.after(() => cluster.stop());
     const proxy = await LabProxy.start([endpointsOf(cluster)], join(cluster.root, "proxy.log"));

@@ -1,4 +1,4 @@
-/** Backups come back: what a running cluster saved becomes a new one, and so does what etcdutl made of it. */
+/** A snapshot of a running cluster becomes a new cluster, whether Quorate or etcdutl restores it. */
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -109,7 +109,7 @@ describe("server/restore", () => {
   });
 
   for (const isAlone of [true, false]) {
-    it(`refuses a member that was forgotten when the others were restored, ${isAlone ? "and comes later" : "and comes with them"}`, async (t) => {
+    it(`refuses a member that was not restored and starts ${isAlone ? "after" : "with"} the others`, async (t) => {
       const others = await LabCluster.start({ mode: "inside", size: 3 });
       t.after(() => others.stop());
       await loseAll(others);
@@ -181,7 +181,7 @@ describe("server/restore", () => {
     assert.equal((await member.ready()).version, "3.7.1");
   });
 
-  it("asks for users where the restored data does", async (t) => {
+  it("keeps auth enabled if the snapshot has it enabled", async (t) => {
     const { member, flags } = await loneMember("users");
     const image = join(cluster.root, "users.db");
     await restore(backup, ...flags);
@@ -190,12 +190,12 @@ describe("server/restore", () => {
     await restore(image, ...flags, "--skip-hash-check");
     await member.start([`--initial-cluster=${member.place.name}=${member.peerUrl}`]);
     t.after(() => member.stop());
-    // Who asks for its status needs a user too.
+    // A status request needs a user too.
     await member.logged("ready to serve client requests");
     assert.equal(await member.client.failure(KVService.put, put("other", "1")), "3 etcdserver: user name is empty");
   });
 
-  it("goes on from a directory as etcdutl leaves it, also where a start before was cut short", async (t) => {
+  it("starts from a directory restored by etcdutl, even after an interrupted start", async (t) => {
     const { member, flags } = await loneMember("etcd");
     await restore(backup, ...flags);
     const { snap } = dataDir(member.place.dataDir);
@@ -214,7 +214,7 @@ describe("server/restore", () => {
     { row: { cluster: ["clusterVersion", "3.8.0"] }, why: /which speaks 3\.8\.0: this release knows 3\.4 to 3\.7/ },
   ] as const;
   for (const [i, { row, why }] of CANNOT.entries()) {
-    it(`leaves to etcd what it cannot go on from: ${Object.keys(row)}`, async () => {
+    it(`leaves a directory that it cannot start from to etcd: ${Object.keys(row)}`, async () => {
       const { member, flags } = await loneMember(`foreign${i}`);
       await restore(backup, ...flags);
       const { root, snap } = dataDir(member.place.dataDir);
@@ -230,7 +230,7 @@ describe("server/restore", () => {
 
 type Row = readonly [key: string, value: string];
 
-/** Writes what a member that is stopped holds as a bbolt file, with other rows here and there. Returns the path of its backend. */
+/** Writes a stopped member's data as a bbolt file, with some rows replaced. Returns the path of its backend. */
 async function exportBackend(
   { place }: LabMember,
   image: string,

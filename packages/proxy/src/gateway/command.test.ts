@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type GatewayRequest, readGatewayCommand } from "./command.ts";
 import { formatEndpoint } from "./endpoint-list.ts";
-import { GATEWAY_HELP, START_FLAGS, START_HELP } from "./help.ts";
 
 function requestOf(...flags: readonly string[]): GatewayRequest {
   const command = readGatewayCommand(["start", ...flags]);
@@ -24,19 +23,19 @@ describe("proxy/gateway/command", () => {
     assert.equal(retryDelayMs, 60_000);
   });
 
-  it("takes endpoints as addresses and as URLs, in one flag or several", () => {
+  it("accepts endpoints as addresses and as URLs, in one flag or several", () => {
     const { endpoints } = requestOf("--endpoints", "m1:2379,https://m2:2379/", "--endpoints=[::1]:9");
     assert.deepEqual(endpoints?.map(formatEndpoint), ["m1:2379", "m2:2379", "[::1]:9"]);
   });
 
-  it("takes flags in front of the command", () => {
+  it("accepts flags before the command", () => {
     const command = readGatewayCommand(["--endpoints", "start:1", "start", "--retry-delay=1s"]);
     if (command.kind !== "start") assert.fail();
     assert.deepEqual(command.request.endpoints?.map(formatEndpoint), ["start:1"]);
     assert.equal(command.request.retryDelayMs, 1_000);
   });
 
-  it("takes members from DNS, and none from the default of --endpoints", () => {
+  it("ignores the default of --endpoints with DNS discovery", () => {
     const flags = ["--discovery-srv=example.com", "--discovery-srv-name=a", "--trusted-ca-file=ca.crt"];
     assert.deepEqual(requestOf(...flags).discovery, {
       domain: "example.com",
@@ -49,7 +48,7 @@ describe("proxy/gateway/command", () => {
     assert.equal(requestOf(...flags, "--insecure-discovery").discovery?.isInsecure, true);
   });
 
-  it("says what it cannot do", () => {
+  it("rejects invalid command lines", () => {
     assert.match(problemOf("stop"), /^unknown command "stop" for "quorate gateway"/);
     assert.match(problemOf("--x"), /^unknown flag: --x/);
     assert.match(problemOf("start", "--x"), /^unknown flag: --x/);
@@ -61,9 +60,10 @@ describe("proxy/gateway/command", () => {
     assert.match(problemOf("start", "--retry-delay=60"), /^invalid argument "60" for "--retry-delay" flag/);
   });
 
-  it("explains itself", () => {
-    assert.deepEqual(readGatewayCommand([]), { kind: "print", text: GATEWAY_HELP });
-    assert.deepEqual(readGatewayCommand(["start", "-h"]), { kind: "print", text: START_HELP });
-    for (const { name } of START_FLAGS) assert.ok(START_HELP.includes(`--${name}`));
+  it("prints help, with flags only for the command itself", () => {
+    const [group, command] = [readGatewayCommand([]), readGatewayCommand(["start", "-h"])];
+    assert.ok(group.kind === "print" && command.kind === "print");
+    assert.match(group.text, /See "quorate gateway start --help"\.\n$/);
+    assert.match(command.text, /^ {2}--retry-delay TEXT$/m);
   });
 });

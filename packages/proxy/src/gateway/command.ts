@@ -1,87 +1,60 @@
-/** What `quorate gateway ...` asks for, with etcd's flags. Nothing is opened or looked up here. */
-import { FlagReader, type MemberUrl, parseUrls, quote, readWords } from "@quorate/flags";
+/** The command line of `quorate gateway`, with etcd's flags and defaults. Does no I/O. */
+import { type Command, type Flag, flag, type MemberUrl, type Parsed, parseUrls, quote, refuse } from "@quorate/flags";
+import { DISCOVERY_FLAGS, type Discovery, readDiscovery, readStart, type StartCommand } from "../start-command.ts";
 import type { Endpoint } from "./endpoint-list.ts";
-import { GATEWAY_HELP, START_FLAGS, START_HELP } from "./help.ts";
-
-/** Where DNS is asked for the members. */
-export type Discovery = {
-  readonly domain: string;
-  /** Suffix of the service; "" for none. */
-  readonly serviceName: string;
-  readonly isInsecure: boolean;
-  /** Undefined: certificates are not looked at. */
-  readonly trustedCaFile: string | undefined;
-};
 
 export type GatewayRequest = {
   readonly listen: MemberUrl;
-  /** Undefined: `discovery` alone names them. */
+  /** Undefined if the endpoints come from `discovery` alone. */
   readonly endpoints: readonly Endpoint[] | undefined;
   readonly discovery: Discovery | undefined;
   readonly retryDelayMs: number;
 };
 
-export type GatewayCommand =
-  | { readonly kind: "print"; readonly text: string }
-  | { readonly kind: "refuse"; readonly problem: string }
-  | { readonly kind: "start"; readonly request: GatewayRequest };
+const GATEWAY: Command = {
+  name: "quorate gateway",
+  about: ["Forwards connections to the members of a cluster, for clients that know only one address."],
+  usage: [["quorate gateway start [flags]", 'See "quorate gateway start --help".']],
+};
 
-/** @param argv the words behind `gateway` */
-export function readGatewayCommand(argv: readonly string[]): GatewayCommand {
-  const [first = "--help"] = argv;
-  if (first === "start" || startsLater(argv)) return readStart(argv);
-  if (first === "--help" || first === "-h" || first === "help") return { kind: "print", text: GATEWAY_HELP };
-  const what = first.startsWith("-") ? `unknown flag: ${first}` : `unknown command "${first}" for "quorate gateway"`;
-  return refuse(`${what}\nRun 'quorate gateway --help' for usage.`);
-}
+const FLAGS: readonly Flag[] = [
+  flag("list", "endpoints", "127.0.0.1:2379", "comma-separated members to forward connections to"),
+  flag("string", "listen-addr", "127.0.0.1:23790", "address to listen on for clients"),
+  flag("duration", "retry-delay", "1m0s", "how long to wait before retrying an unreachable member"),
+  ...DISCOVERY_FLAGS,
+  flag("string", "trusted-ca-file", "", "CA that must have signed discovered members' certificates for the domain"),
+];
 
-/** Flags may come before the command. */
-function startsLater(argv: readonly string[]): boolean {
-  const words = readWords(argv, START_FLAGS);
-  return words.kind === "words" && words.files[0] === "start";
-}
+const START: Command = {
+  name: "quorate gateway start",
+  about: ["Forwards each TCP connection to the next reachable member. Traffic is not inspected: TLS is end to end."],
+  usage: [["quorate gateway start [flags]"]],
+  sections: [["Flags", FLAGS]],
+};
 
-/** @param argv with "start" as its first word that belongs to no flag */
-function readStart(argv: readonly string[]): GatewayCommand {
-  const words = readWords(argv, START_FLAGS);
-  if (words.kind === "help") return { kind: "print", text: START_HELP };
-  if (words.kind === "problem") return refuse(`${words.problem}\nRun 'quorate gateway start --help' for usage.`);
-  const [, unexpected] = words.files;
-  if (unexpected !== undefined) return refuse(`unknown command "${unexpected}" for "quorate gateway start"`);
-  const flags = new FlagReader(words.flags);
+/** Reads the arguments after `gateway`. */
+export function readGatewayCommand(argv: readonly string[]): StartCommand<GatewayRequest> {
+  const line = readStart(GATEWAY, START, argv);
+  if (line.kind !== "flags") return line;
+  const flags = line.values;
   const listen = parseUrls(`http://${flags.text("listen-addr")}`);
   if ("problem" in listen) return refuse(`failed to validate listen address: ${flags.text("listen-addr")}`);
   const discovery = readDiscovery(flags, "trusted-ca-file");
   const endpoints = readEndpoints(flags.texts("endpoints"));
   if ("problem" in endpoints) return refuse(endpoints.problem);
-  const isNamed = discovery === undefined || words.given.has("endpoints");
   return {
     kind: "start",
     request: {
       listen: listen.value[0]!,
-      endpoints: isNamed ? endpoints.value : undefined,
+      endpoints: discovery === undefined || flags.isGiven("endpoints") ? endpoints.value : undefined,
       discovery,
-      retryDelayMs: flags.duration("retry-delay"),
+      retryDelayMs: flags.number("retry-delay"),
     },
   };
 }
 
-/** Undefined where DNS is not to be asked. @param authorities the flag that names their file */
-export function readDiscovery(flags: FlagReader, authorities: string): Discovery | undefined {
-  const domain = flags.text("discovery-srv");
-  if (domain === "") return undefined;
-  return {
-    domain,
-    serviceName: flags.text("discovery-srv-name"),
-    isInsecure: flags.isOn("insecure-discovery"),
-    trustedCaFile: flags.text(authorities) || undefined,
-  };
-}
-
-/** host:port, or a URL, of which only these count. */
-function readEndpoints(
-  texts: readonly string[],
-): { readonly value: readonly Endpoint[] } | { readonly problem: string } {
+/** Each item is host:port, or a URL whose other parts are ignored. */
+function readEndpoints(texts: readonly string[]): Parsed<readonly Endpoint[]> {
   const endpoints: Endpoint[] = [];
   for (const text of texts) {
     const url = parseUrls(`http://${text.replace(/^[a-z]+:\/\//i, "").replace(/\/.*$/, "")}`);
@@ -90,8 +63,4 @@ function readEndpoints(
     endpoints.push({ host: one.host, port: one.port, priority: 0, weight: 0 });
   }
   return endpoints.length === 0 ? { problem: "no endpoints found" } : { value: endpoints };
-}
-
-function refuse(problem: string): GatewayCommand {
-  return { kind: "refuse", problem };
 }

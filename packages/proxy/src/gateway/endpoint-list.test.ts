@@ -15,7 +15,7 @@ function ports(list: EndpointList, count: number): (number | undefined)[] {
 describe("proxy/gateway/endpoint-list", () => {
   const [a, b, c] = [endpoint(1), endpoint(2), endpoint(3)];
 
-  it("goes round, and leaves out who does not answer until it does", () => {
+  it("picks round-robin, and skips an inactive endpoint until it recovers", () => {
     const list = new EndpointList([a, b, c], () => 0);
     assert.deepEqual(ports(list, 4), [1, 2, 3, 1]);
     list.deactivate(b);
@@ -24,7 +24,7 @@ describe("proxy/gateway/endpoint-list", () => {
     assert.deepEqual(new Set(ports(list, 3)), new Set([1, 2, 3]));
   });
 
-  it("tries each once for a connection, those that are left out last and in the order in which they failed", () => {
+  it("tries each endpoint once per connection, inactive ones last and in order of failure", () => {
     const list = new EndpointList([a, b, c], () => 0);
     list.deactivate(c);
     list.deactivate(a);
@@ -37,7 +37,7 @@ describe("proxy/gateway/endpoint-list", () => {
     assert.deepEqual(order, [2, 3, 1]);
   });
 
-  it("uses the best priority that is there, by weight", () => {
+  it("uses the best available priority, by weight", () => {
     const draws = [0, 0.5, 0.74, 0.76, 0.99];
     let at = 0;
     const list = new EndpointList([endpoint(1, 2), endpoint(2, 1, 75), endpoint(3, 1, 25)], () => draws[at++]!);
@@ -47,7 +47,7 @@ describe("proxy/gateway/endpoint-list", () => {
     assert.deepEqual(ports(fallback, 1), [9]);
   });
 
-  it("gives few connections to who has no weight among others that have", () => {
+  it("gives a small share to endpoints without a weight", () => {
     const draws = [0.5, 0.5, 0.001];
     let at = 0;
     const list = new EndpointList([endpoint(1, 0, 10), endpoint(2)], () => draws[at++]!);

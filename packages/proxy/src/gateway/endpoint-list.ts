@@ -1,18 +1,18 @@
 /**
- * Which endpoint a new connection goes to: the active ones in turn, or as their DNS records weigh them. One that did not answer is left out until
- * it does again, unless there is no other: then it is better than nothing. No sockets here.
+ * Picks the endpoint for a new connection: round-robin among the active ones, or by SRV priority and weight. An
+ * endpoint that failed is skipped until it recovers, unless no other is left. Does no I/O.
  */
 
 export type Endpoint = {
   readonly host: string;
   readonly port: number;
-  /** Of a DNS record: only the endpoints with the least are used, as long as one of them is active. */
+  /** From the SRV record: only the active endpoints with the lowest priority are used. */
   readonly priority: number;
-  /** Of a DNS record: the share of the connections among those of one priority. 0: turn by turn. */
+  /** From the SRV record: the share of connections within its priority. 0: round-robin. */
   readonly weight: number;
 };
 
-/** Where others have a weight, an endpoint without one gets this share of the connections, so that it is not forgotten. */
+/** The share of connections for endpoints without a weight when others have one, so that they are still used. */
 const WEIGHTLESS_SHARE = 0.01;
 
 export class EndpointList {
@@ -22,13 +22,13 @@ export class EndpointList {
   readonly #inactive = new Set<Endpoint>();
   #turns = 0;
 
-  /** @param random from 0 up to 1. */
+  /** `random` returns a number in [0, 1). */
   constructor(endpoints: readonly Endpoint[], random: () => number) {
     this.#endpoints = endpoints;
     this.#random = random;
   }
 
-  /** Where to try next. @param tried what the same connection has tried in vain. */
+  /** The next endpoint to try. `tried` are those that already failed for this connection. */
   next(tried: ReadonlySet<Endpoint>): Endpoint | undefined {
     const active = this.#endpoints.filter((endpoint) => !this.#inactive.has(endpoint) && !tried.has(endpoint));
     return active.length > 0 ? this.#choose(active) : [...this.#inactive].find((endpoint) => !tried.has(endpoint));
@@ -38,13 +38,13 @@ export class EndpointList {
     return !this.#inactive.has(endpoint);
   }
 
-  /** It did not answer. */
+  /** Marks an endpoint as unreachable. */
   deactivate(endpoint: Endpoint): void {
     this.#inactive.delete(endpoint);
     this.#inactive.add(endpoint);
   }
 
-  /** It answers again. */
+  /** Marks an endpoint as reachable again. */
   activate(endpoint: Endpoint): void {
     this.#inactive.delete(endpoint);
   }
@@ -69,7 +69,7 @@ export class EndpointList {
   }
 }
 
-/** As it stands in the log. */
+/** host:port, with brackets around an IPv6 address. */
 export function formatEndpoint({ host, port }: Pick<Endpoint, "host" | "port">): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }

@@ -1,14 +1,14 @@
-/** A TCP connection to an endpoint, or the reason why there is none. */
+/** Opens a TCP connection to an endpoint, with a timeout. */
 import { connect, type ServerOpts, type Socket } from "node:net";
 import { lookup } from "@quorate/tls";
 import type { Endpoint } from "./endpoint-list.ts";
 
-/** A host that is gone answers nothing at all; one that is there takes a fraction of this. */
+/** A host that is down never responds; a live one needs a fraction of this. */
 const TIMEOUT_MS = 5_000;
-/** How soon a connection whose other end is gone without a word is noticed; Go's. */
+/** Detects a peer that disappeared without closing the connection. Go's default. */
 const KEEP_ALIVE_MS = 15_000;
 
-/** For both sides of the gateway: what one end has said is passed on while the other one still speaks. */
+/** For both sides of the gateway. A half-closed connection keeps forwarding in the other direction. */
 export const SOCKET_OPTIONS: ServerOpts = {
   allowHalfOpen: true,
   noDelay: true,
@@ -16,15 +16,15 @@ export const SOCKET_OPTIONS: ServerOpts = {
   keepAliveInitialDelay: KEEP_ALIVE_MS,
 };
 
-/** Failures of this process and its machine, which say nothing of the endpoint: no descriptors, no memory, no free port. */
-const OWN_FAULTS = ["EMFILE", "ENFILE", "ENOBUFS", "ENOMEM", "EADDRNOTAVAIL"];
+/** Local errors, which say nothing about the endpoint: out of file descriptors, memory or ports. */
+const LOCAL_ERRORS = ["EMFILE", "ENFILE", "ENOBUFS", "ENOMEM", "EADDRNOTAVAIL"];
 
-export type Dialled =
+export type DialResult =
   | { readonly kind: "connected"; readonly socket: Socket }
-  | { readonly kind: "failed"; readonly error: Error; readonly isOwnFault: boolean };
+  | { readonly kind: "failed"; readonly error: Error; readonly isLocalError: boolean };
 
-/** Connects. @returns gives up: `done` is not called then. */
-export function dial({ host, port }: Endpoint, done: (dialled: Dialled) => void): () => void {
+/** Connects. Returns a function that cancels the attempt; `done` is not called then. */
+export function dial({ host, port }: Endpoint, done: (result: DialResult) => void): () => void {
   const socket = connect({ host, port, lookup, ...SOCKET_OPTIONS });
   let isSettled = false;
   const settle = (): boolean => {
@@ -33,14 +33,14 @@ export function dial({ host, port }: Endpoint, done: (dialled: Dialled) => void)
     isSettled = true;
     return isFirst;
   };
-  const timer = setTimeout(() => socket.destroy(new Error(`no answer within ${TIMEOUT_MS} ms`)), TIMEOUT_MS);
+  const timer = setTimeout(() => socket.destroy(new Error(`no response within ${TIMEOUT_MS} ms`)), TIMEOUT_MS);
   socket.once("connect", () => {
     if (settle()) done({ kind: "connected", socket });
   });
-  // It stays: whoever gets the socket hears of its end by "close".
+  // This listener stays: the socket's new owner handles "close" only.
   socket.on("error", (error: NodeJS.ErrnoException) => {
-    const isOwnFault = OWN_FAULTS.includes(error.code ?? "");
-    if (settle()) done({ kind: "failed", error: firstOf(error), isOwnFault });
+    const isLocalError = LOCAL_ERRORS.includes(error.code ?? "");
+    if (settle()) done({ kind: "failed", error: firstOf(error), isLocalError });
   });
   return () => {
     settle();
@@ -48,7 +48,7 @@ export function dial({ host, port }: Endpoint, done: (dialled: Dialled) => void)
   };
 }
 
-/** A host with several addresses fails with one error for all, which has no text. */
+/** A host with several addresses fails with an AggregateError, which has no message. */
 function firstOf(error: Error): Error {
   const first: unknown = error instanceof AggregateError ? error.errors[0] : undefined;
   return first instanceof Error ? first : error;

@@ -9,7 +9,7 @@ import { createServer, type Server } from "node:tls";
 import { createLogger } from "@quorate/telemetry";
 import { createCertificateAuthority, DnsServer, freePort } from "@quorate/testkit";
 import { newSrvLookup } from "@quorate/tls";
-import type { Discovery } from "./command.ts";
+import type { Discovery } from "../start-command.ts";
 import { formatEndpoint } from "./endpoint-list.ts";
 import { discoverEndpoints } from "./node-discover.ts";
 
@@ -67,15 +67,15 @@ describe("proxy/gateway/node-discover", () => {
     rmSync(folder, { recursive: true });
   });
 
-  it("takes all members where insecure ones are allowed", async () => {
+  it("accepts all members with insecure discovery", async () => {
     assert.deepEqual(await discover({ isInsecure: true }), at(...Object.values(ports), 7));
   });
 
-  it("takes members that use TLS and answer", async () => {
+  it("accepts reachable members that use TLS", async () => {
     assert.deepEqual(await discover({}), at(ports.ours, ports.domain, ports.others));
   });
 
-  it("takes members with a certificate of the given CAs for the domain, not one for their host alone", async () => {
+  it("accepts members with a certificate from the given CAs for the domain, not one for their host alone", async () => {
     for (const domain of [DOMAIN, `${DOMAIN}.`]) {
       assert.deepEqual(await discover({ domain, trustedCaFile }), at(ports.domain));
     }
@@ -86,7 +86,7 @@ describe("proxy/gateway/node-discover", () => {
     assert.deepEqual(await discover({ serviceName: "blue" }), []);
   });
 
-  it("says that DNS knows nobody", async () => {
+  it("fails if DNS has no records", async () => {
     await assert.rejects(
       discover({ domain: "example.org" }),
       /^Error: dns lookup errors: .*_etcd-client-ssl\._tcp\.example\.org/,

@@ -1,6 +1,7 @@
 /**
- * The members that DNS names for clients. Unless insecure ones are allowed, a member counts if it has a record for TLS and answers; with
- * authorities given, it must show a certificate of theirs for the domain. Its host name proves nothing: that comes from DNS, which is not authenticated.
+ * Discovers client endpoints through DNS SRV records. Unless insecure discovery is allowed, an endpoint must have a TLS
+ * record and be reachable. If a CA is given, it must also present a certificate from that CA for the domain. Its own
+ * host name proves nothing, because DNS is not authenticated.
  */
 import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
@@ -8,7 +9,7 @@ import { connect } from "node:tls";
 import { messageOf } from "@quorate/base";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { clientOptions, type SrvLookup, type SrvRecord, srvName } from "@quorate/tls";
-import type { Discovery } from "./command.ts";
+import type { Discovery } from "../start-command.ts";
 import { type Endpoint, formatEndpoint } from "./endpoint-list.ts";
 import { dial } from "./node-dial.ts";
 
@@ -20,7 +21,7 @@ type Handshake = (socket: Socket) => Promise<void>;
 
 const HANDSHAKE_MS = 5_000;
 
-/** @throws where DNS knows no member, or the file of authorities cannot be read. */
+/** @throws if both lookups fail, or the CA file cannot be read. */
 export async function discoverEndpoints(
   discovery: Discovery,
   { lookup, logger }: DiscoveryHost,
@@ -34,14 +35,14 @@ export async function discoverEndpoints(
   const all = [...withTls, ...without];
   logger.info("discovered cluster from SRV", { "srv-server": discovery.domain, endpoints: all.map(formatEndpoint) });
   if (discovery.isInsecure) return all;
-  for (const endpoint of without) tellLeftOut(endpoint, "it does not use TLS", logger);
+  for (const endpoint of without) logRejected(endpoint, "it does not use TLS", logger);
   const handshake = handshakeFor(discovery);
   if (handshake === undefined)
     logger.warn("the certificates of discovered endpoints are not checked without a CA file");
   const checked = await Promise.all(
     withTls.map(async (endpoint) => {
-      const fault = await faultOf(endpoint, handshake);
-      if (fault !== undefined) tellLeftOut(endpoint, fault, logger);
+      const fault = await probe(endpoint, handshake);
+      if (fault !== undefined) logRejected(endpoint, fault, logger);
       return fault === undefined ? [endpoint] : [];
     }),
   );
@@ -53,16 +54,16 @@ function endpointsOf(answer: PromiseSettledResult<readonly SrvRecord[]>, isSecur
   return answer.value.map(({ name, port, priority, weight }) => ({ host: name, port, priority, weight, isSecure }));
 }
 
-function tellLeftOut(endpoint: Endpoint, error: string, logger: StructuredLogger): void {
+function logRejected(endpoint: Endpoint, error: string, logger: StructuredLogger): void {
   logger.warn("failed to validate discovered endpoint", { endpoint: formatEndpoint(endpoint), error });
 }
 
-/** What speaks against an endpoint. */
-function faultOf(endpoint: Endpoint, handshake: Handshake | undefined): Promise<string | undefined> {
+/** Connects to an endpoint, and returns the error if that fails. */
+function probe(endpoint: Endpoint, handshake: Handshake | undefined): Promise<string | undefined> {
   return new Promise((done) => {
-    dial(endpoint, (dialled) => {
-      if (dialled.kind === "failed") return done(messageOf(dialled.error));
-      const { socket } = dialled;
+    dial(endpoint, (result) => {
+      if (result.kind === "failed") return done(messageOf(result.error));
+      const { socket } = result;
       const end = (fault?: string): void => {
         socket.destroy();
         done(fault);
@@ -84,7 +85,7 @@ function handshakeFor({ domain, trustedCaFile }: Discovery): Handshake | undefin
   return (socket) =>
     new Promise((resolve, reject) => {
       const secured = connect({ socket, servername, ...trust }, resolve);
-      secured.setTimeout(HANDSHAKE_MS, () => secured.destroy(new Error("no TLS handshake in time")));
+      secured.setTimeout(HANDSHAKE_MS, () => secured.destroy(new Error("TLS handshake timed out")));
       secured.on("error", reject);
     });
 }

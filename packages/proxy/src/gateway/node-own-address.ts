@@ -1,14 +1,14 @@
-/** Finds an endpoint that is the gateway itself: each connection to it would make another one, without end. */
+/** Finds an endpoint that is the proxy itself, which would make connections loop forever. */
 import { networkInterfaces } from "node:os";
 import { hasCode } from "@quorate/base";
 import type { MemberUrl } from "@quorate/flags";
 import { systemResolver } from "@quorate/tls";
 import type { Endpoint } from "./endpoint-list.ts";
 
-/** Listens on every address. */
+/** Matches a wildcard listen address. */
 const ANY = /^[0:.]*$/;
 
-/** An endpoint whose name gets no answer must not keep clients from the others. */
+/** A slow lookup of one endpoint must not keep clients from the others. */
 const LOOKUP_MS = 2_000;
 
 /** @throws if DNS says that a host does not exist. */
@@ -17,12 +17,12 @@ export async function findOwnAddress<E extends Pick<Endpoint, "host" | "port">>(
   listen: MemberUrl,
 ): Promise<E | undefined> {
   const own = new Set(ANY.test(listen.host) ? addressesOfMachine() : await systemResolver.addressesOf(listen.host));
-  const addresses = await Promise.all(endpoints.map(({ host }) => promptAddressesOf(host)));
+  const addresses = await Promise.all(endpoints.map(({ host }) => addressesWithTimeout(host)));
   return endpoints.find(({ port }, i) => port === listen.port && addresses[i]?.some((address) => own.has(address)));
 }
 
-/** None if the name servers do not answer in time. */
-function promptAddressesOf(host: string): Promise<string[]> {
+/** Returns no addresses if the lookup times out. */
+function addressesWithTimeout(host: string): Promise<string[]> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(resolve, LOOKUP_MS, []);
     void systemResolver

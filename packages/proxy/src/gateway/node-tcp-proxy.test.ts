@@ -46,7 +46,7 @@ function open(port: number): Socket {
   return socket;
 }
 
-/** All that is said on a new connection, or the code of its error. */
+/** Everything received on a new connection, or its error code. */
 async function heard(port: number, says = ""): Promise<string> {
   const socket = open(port);
   let text = "";
@@ -69,7 +69,7 @@ describe("proxy/gateway/node-tcp-proxy", () => {
     for (const step of undo.splice(0).reverse()) await step();
   });
 
-  it("lets one end finish while the other one still speaks", async () => {
+  it("supports half-closed connections", async () => {
     const { port } = await serve((socket) => {
       let question = "";
       socket.on("data", (chunk) => {
@@ -81,7 +81,7 @@ describe("proxy/gateway/node-tcp-proxy", () => {
     assert.equal(await heard(gateway.port, "hello"), "you said hello");
   });
 
-  it("goes round the endpoints", async () => {
+  it("uses the endpoints round-robin", async () => {
     const [a, b] = [await serve(saying("a")), await serve(saying("b"))];
     const gateway = await start([a.port, b.port]);
     const answers: string[] = [];
@@ -89,7 +89,7 @@ describe("proxy/gateway/node-tcp-proxy", () => {
     assert.deepEqual(answers, ["a", "b", "a", "b"]);
   });
 
-  it("leaves out an endpoint that is down, and asks it again after the delay", async () => {
+  it("skips an endpoint that is down, and retries it after the delay", async () => {
     const downPort = await freePort();
     const { port } = await serve(saying("up"));
     const gateway = await start([downPort, port], { retryDelayMs: 100 });
@@ -102,7 +102,7 @@ describe("proxy/gateway/node-tcp-proxy", () => {
     assert.deepEqual(answers.sort(), ["back", "up"]);
   });
 
-  it("closes a connection that no endpoint answers, and tries them for the next one all the same", async () => {
+  it("closes a connection if all endpoints are down, and still tries them for the next one", async () => {
     const port = await freePort();
     const gateway = await start([port]);
     assert.equal(await heard(gateway.port), "");
@@ -110,7 +110,7 @@ describe("proxy/gateway/node-tcp-proxy", () => {
     assert.equal(await heard(gateway.port), "up");
   });
 
-  it("holds an endpoint up whose client does not read", async () => {
+  it("applies backpressure to an endpoint whose client does not read", async () => {
     const total = 64 * 1024 * 1024;
     let isFinished = false;
     const { port } = await serve((socket) => {
@@ -145,9 +145,9 @@ describe("proxy/gateway/node-tcp-proxy", () => {
     assert.equal(received, total);
   });
 
-  it("ends a connection that its endpoint breaks off", async () => {
+  it("closes a connection that its endpoint resets", async () => {
     const { port } = await serve((socket) => {
-      // What it has not read when it closes makes a reset of that.
+      // Closing with unread data sends a reset.
       socket.pause();
       socket.write("half");
       socket.once("readable", () => socket.destroy());
@@ -160,7 +160,7 @@ describe("proxy/gateway/node-tcp-proxy", () => {
     await once(client, "close");
   });
 
-  it("closes what is beyond its bound of connections", async () => {
+  it("closes connections beyond its limit", async () => {
     const { port } = await serve((socket) => socket.write("hello"));
     const gateway = await start([port], { maxConnections: 1 });
     const first = open(gateway.port);

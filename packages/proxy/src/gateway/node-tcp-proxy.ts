@@ -1,6 +1,6 @@
 /**
- * Passes TCP connections on to endpoints, octet by octet: what is said on them, TLS too, is between the two ends. It owns the connections and the
- * search for an endpoint that answers; which one comes next is for EndpointList to say.
+ * Forwards TCP connections to endpoints byte for byte, so TLS is end to end. Owns the connections and the retries;
+ * EndpointList picks the endpoints.
  */
 import { randomBytes } from "node:crypto";
 import { createServer, type Server, type Socket } from "node:net";
@@ -12,17 +12,17 @@ import { descriptorBudget } from "@quorate/tls";
 import { type Endpoint, EndpointList, formatEndpoint } from "./endpoint-list.ts";
 import { dial, SOCKET_OPTIONS } from "./node-dial.ts";
 
-/** Connections at once. Each takes two sockets and what is on its way between them. */
+/** Concurrent connections. Each takes two sockets and their buffers. */
 const MAX_CONNECTIONS = 10_000;
-/** The longest that a timer of Node can wait. */
+/** The longest delay of a Node timer. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
-/** An endpoint that is down is not asked more often than this. */
-const LEAST_DELAY_MS = 100;
+/** The minimum interval between probes of an endpoint that is down. */
+const MIN_DELAY_MS = 100;
 const SEED_BYTES = 8;
 
 export type TcpProxyOptions = {
   readonly endpoints: readonly Endpoint[];
-  /** How long an endpoint that did not answer is left alone before it is asked again. */
+  /** How long to wait before probing a failed endpoint again. */
   readonly retryDelayMs: number;
   readonly logger: StructuredLogger;
   readonly maxConnections?: number;
@@ -33,7 +33,7 @@ export class TcpProxy {
   readonly #retryDelayMs: number;
   readonly #logger: StructuredLogger;
   readonly #server: Server;
-  /** Of clients; those of endpoints end with them. */
+  /** Client sockets; each endpoint socket closes with its client. */
   readonly #clients = new Set<Socket>();
   readonly #retries = new Map<Endpoint, NodeJS.Timeout>();
   #isFull = false;
@@ -41,7 +41,7 @@ export class TcpProxy {
   constructor({ endpoints, retryDelayMs, logger, maxConnections = connectionLimit() }: TcpProxyOptions) {
     const draws = new Prng(randomBytes(SEED_BYTES).toString("hex"));
     this.#endpoints = new EndpointList(endpoints, () => draws.uint32() / 2 ** 32);
-    this.#retryDelayMs = Math.min(Math.max(retryDelayMs, LEAST_DELAY_MS), MAX_DELAY_MS);
+    this.#retryDelayMs = Math.min(Math.max(retryDelayMs, MIN_DELAY_MS), MAX_DELAY_MS);
     this.#logger = logger;
     this.#server = createServer(SOCKET_OPTIONS, (client) => this.#accept(client));
     this.#server.maxConnections = maxConnections;
@@ -53,7 +53,7 @@ export class TcpProxy {
     return listenOn(this.#server, url);
   }
 
-  /** Ends all connections. */
+  /** Closes all connections. */
   async close(): Promise<void> {
     for (const timer of this.#retries.values()) clearTimeout(timer);
     this.#retries.clear();
@@ -65,7 +65,7 @@ export class TcpProxy {
   #accept(client: Socket): void {
     this.#isFull = false;
     this.#clients.add(client);
-    // What matters is that it has ended, which "close" tells.
+    // "close" follows every error, and is all that matters here.
     client.on("error", () => {});
     client.on("close", () => this.#clients.delete(client));
     this.#connect(client, new Set());
@@ -77,20 +77,20 @@ export class TcpProxy {
       client.destroy();
       return;
     }
-    const giveUp = dial(endpoint, (dialled) => {
-      client.off("close", giveUp);
-      if (dialled.kind === "connected") {
-        this.#answers(endpoint);
-        join(client, dialled.socket);
-      } else if (dialled.isOwnFault) {
-        this.#logger.error("cannot connect to any endpoint", { error: dialled.error });
+    const cancel = dial(endpoint, (result) => {
+      client.off("close", cancel);
+      if (result.kind === "connected") {
+        this.#reachable(endpoint);
+        join(client, result.socket);
+      } else if (result.isLocalError) {
+        this.#logger.error("cannot connect to any endpoint", { error: result.error });
         client.destroy();
       } else {
-        this.#failed(endpoint, dialled.error);
+        this.#failed(endpoint, result.error);
         this.#connect(client, tried.add(endpoint));
       }
     });
-    client.on("close", giveUp);
+    client.on("close", cancel);
   }
 
   #failed(endpoint: Endpoint, error: Error): void {
@@ -104,17 +104,17 @@ export class TcpProxy {
 
   #retryLater(endpoint: Endpoint): void {
     const retry = (): void => {
-      dial(endpoint, (dialled) => {
+      dial(endpoint, (result) => {
         if (!this.#retries.has(endpoint)) return;
-        if (dialled.kind === "connected") {
-          dialled.socket.destroy();
-          return this.#answers(endpoint);
+        if (result.kind === "connected") {
+          result.socket.destroy();
+          return this.#reachable(endpoint);
         }
         const [address, interval] = [formatEndpoint(endpoint), formatGoDuration(this.#retryDelayMs)];
         this.#logger.warn("failed to activate endpoint (stay inactive for another interval)", {
           address,
           interval,
-          error: dialled.error,
+          error: result.error,
         });
         this.#retryLater(endpoint);
       });
@@ -122,7 +122,7 @@ export class TcpProxy {
     this.#retries.set(endpoint, setTimeout(retry, this.#retryDelayMs));
   }
 
-  #answers(endpoint: Endpoint): void {
+  #reachable(endpoint: Endpoint): void {
     clearTimeout(this.#retries.get(endpoint));
     this.#retries.delete(endpoint);
     if (this.#endpoints.isActive(endpoint)) return;
@@ -130,7 +130,7 @@ export class TcpProxy {
     this.#logger.info("activated", { address: formatEndpoint(endpoint) });
   }
 
-  /** Said once until there is room again. */
+  /** Logs once until a connection is accepted again. */
   #dropped(maxConnections: number): void {
     if (this.#isFull) return;
     this.#isFull = true;
@@ -138,15 +138,15 @@ export class TcpProxy {
   }
 }
 
-/** Every accepted connection must find a second descriptor for its endpoint. */
+/** Every accepted connection needs a second file descriptor for its endpoint. */
 function connectionLimit(): number {
   const { limit, shares } = descriptorBudget();
   return Math.min(MAX_CONNECTIONS, Math.floor((limit - shares.reserved) / 2));
 }
 
 /**
- * Joins two connections. Each end may say that it has finished while the other one goes on; who does not read holds the other end up. Where an end
- * breaks off, the other one gets what there was, and its connection ends too.
+ * Pipes two connections into each other, with backpressure and half-close. If one breaks, the other is flushed and
+ * closed.
  */
 function join(client: Socket, endpoint: Socket): void {
   pass(client, endpoint);

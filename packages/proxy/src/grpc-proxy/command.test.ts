@@ -6,7 +6,6 @@ import { after, describe, it } from "node:test";
 import { nodeTlsHost, textsOf } from "@quorate/flags";
 import { createCertificateAuthority } from "@quorate/testkit";
 import { readProxyCommand } from "./command.ts";
-import { PROXY_HELP, START_FLAGS, START_HELP } from "./help.ts";
 import type { ProxyRequest } from "./request.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "quorate-proxy-flags-"));
@@ -61,7 +60,7 @@ describe("proxy/grpc-proxy/command", () => {
     ]);
   });
 
-  it("shows members no certificate that they could take for a user's", () => {
+  it("refuses a client certificate with a common name", () => {
     const { cert, key } = authority.issue("somebody");
     const [named, secret] = [fileOf("named.crt", cert), fileOf("named.key", key)];
     const problem = problemOf(`--cert=${named}`, `--key=${secret}`);
@@ -73,7 +72,7 @@ describe("proxy/grpc-proxy/command", () => {
     assert.match(problemOf("--cacert=/no/such"), /^--cacert cannot be read/);
   });
 
-  it("serves TLS with the files given, or with a certificate of its own", () => {
+  it("serves TLS with the files given, or with a self-signed certificate", () => {
     const { cert, key } = authority.issue("proxy");
     const files = [`--cert-file=${fileOf("p.crt", cert)}`, `--key-file=${fileOf("p.key", key)}`];
     const suites = "--listen-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
@@ -90,7 +89,7 @@ describe("proxy/grpc-proxy/command", () => {
     assert.deepEqual(own, { folder: "d/fixtures/proxy", names: ["127.0.0.1"], validYears: 3 });
   });
 
-  it("says what it cannot do", () => {
+  it("rejects invalid command lines", () => {
     assert.match(problemOf("--x"), /^unknown flag: --x/);
     assert.match(problemOf("x"), /^unknown command "x"/);
     assert.equal(problemOf("--endpoints="), "no endpoints found");
@@ -113,9 +112,10 @@ describe("proxy/grpc-proxy/command", () => {
     assert.equal(requestOf("--experimental-serializable-ordering=0").namespace, "");
   });
 
-  it("explains itself", () => {
-    assert.deepEqual(readProxyCommand([], nodeTlsHost), { kind: "print", text: PROXY_HELP });
-    assert.deepEqual(readProxyCommand(["start", "-h"], nodeTlsHost), { kind: "print", text: START_HELP });
-    for (const { name } of START_FLAGS) assert.ok(START_HELP.includes(`--${name}`));
+  it("prints help, with flags only for the command itself", () => {
+    const [group, command] = [readProxyCommand([], nodeTlsHost), readProxyCommand(["start", "-h"], nodeTlsHost)];
+    assert.ok(group.kind === "print" && command.kind === "print");
+    assert.match(group.text, /See "quorate grpc-proxy start --help"\.\n$/);
+    assert.match(command.text, /^ {2}--resolver-ttl NUMBER$/m);
   });
 });

@@ -1,4 +1,4 @@
-/** /health and /proxy/health: whether clients get answers through the proxy. */
+/** /health and /proxy/health: whether requests through the proxy succeed. */
 import { messageOf } from "@quorate/base";
 import { healthAnswer } from "@quorate/fronts";
 import { StatusCode } from "@quorate/grpc";
@@ -9,24 +9,24 @@ import { CallFailed, type MemberClient } from "./member-client.ts";
 const READ_MS = 1_000;
 const WATCH_MS = 3_000;
 
-/** A read. @param key any one that clients may ask for. */
+/** Checks a read of `key`, which can be any key in the clients' namespace. */
 export function readHealth(client: MemberClient, key: Uint8Array): Handler {
-  return answering(() => readFault(client, key));
+  return healthHandler(() => readError(client, key));
 }
 
-/** A read, and a watcher. */
+/** Checks a read and a watch. */
 export function fullHealth(client: MemberClient, key: Uint8Array): Handler {
-  return answering(async () => (await readFault(client, key)) || (await watchFault(client, key)));
+  return healthHandler(async () => (await readError(client, key)) || (await watchError(client, key)));
 }
 
-function answering(findFault: () => Promise<string>): Handler {
-  return getOnly((_request, respond) => void findFault().then((fault) => respond(healthAnswer(fault))));
+function healthHandler(check: () => Promise<string>): Handler {
+  return getOnly((_request, respond) => void check().then((error) => respond(healthAnswer(error))));
 }
 
-/** "" where there is none, as the next. */
-async function readFault(client: MemberClient, key: Uint8Array): Promise<string> {
+/** Returns the error, or "" if healthy. So does `watchError`. */
+async function readError(client: MemberClient, key: Uint8Array): Promise<string> {
   try {
-    await client.ask(KVService.range, newRangeRequest({ key }), { timeoutMs: READ_MS });
+    await client.call(KVService.range, newRangeRequest({ key }), { timeoutMs: READ_MS });
     return "";
   } catch (error) {
     const isRefused = error instanceof CallFailed && error.detail.status === StatusCode.PermissionDenied;
@@ -34,11 +34,11 @@ async function readFault(client: MemberClient, key: Uint8Array): Promise<string>
   }
 }
 
-async function watchFault(client: MemberClient, key: Uint8Array): Promise<string> {
+async function watchError(client: MemberClient, key: Uint8Array): Promise<string> {
   const value = newWatchCreateRequest({ key });
   const request = newWatchRequest({ requestUnion: { kind: "createRequest", value } });
   try {
-    await client.askStream(WatchService.watch, request, WATCH_MS);
+    await client.firstResponse(WatchService.watch, request, WATCH_MS);
     return "";
   } catch {
     return "WATCH TIMEOUT";

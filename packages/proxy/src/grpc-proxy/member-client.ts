@@ -1,9 +1,9 @@
-/** What the proxy asks the members itself, at whichever answers. */
+/** Makes the proxy's own requests, to any available member. */
 import { CodedError } from "@quorate/base";
 import { type GrpcClient, type Metadata, type MethodDescriptor, NO_METADATA, StatusCode } from "@quorate/grpc";
-import type { Takers } from "./passage.ts";
+import type { EndpointPicker } from "./passage.ts";
 
-/** How a call ended that did not go well; the text is the member's. */
+/** A failed call, with the member's error message. */
 export class CallFailed extends CodedError<{ readonly code: "CallFailed"; readonly status: StatusCode }> {
   override readonly name = "CallFailed";
 
@@ -12,19 +12,19 @@ export class CallFailed extends CodedError<{ readonly code: "CallFailed"; readon
   }
 }
 
-export type AskOptions = { readonly timeoutMs: number; readonly metadata?: Metadata };
+export type CallOptions = { readonly timeoutMs: number; readonly metadata?: Metadata };
 
-const NO_MEMBER = "no member answers";
+const NO_MEMBER = "no member is available";
 
 export class MemberClient {
-  readonly #members: Takers;
+  readonly #members: EndpointPicker;
 
-  constructor(members: Takers) {
+  constructor(members: EndpointPicker) {
     this.#members = members;
   }
 
   /** @throws CallFailed */
-  async ask<Req, Res>(method: MethodDescriptor<Req, Res>, request: Req, options: AskOptions): Promise<Res> {
+  async call<Req, Res>(method: MethodDescriptor<Req, Res>, request: Req, options: CallOptions): Promise<Res> {
     const { timeoutMs, metadata = NO_METADATA } = options;
     const client = await this.#next(timeoutMs);
     return new Promise((resolve, reject) => {
@@ -35,8 +35,8 @@ export class MemberClient {
     });
   }
 
-  /** The first answer on a stream of its own. @throws CallFailed */
-  async askStream<Req, Res>(method: MethodDescriptor<Req, Res>, request: Req, timeoutMs: number): Promise<Res> {
+  /** Opens a stream and returns its first response. @throws CallFailed */
+  async firstResponse<Req, Res>(method: MethodDescriptor<Req, Res>, request: Req, timeoutMs: number): Promise<Res> {
     const client = await this.#next(timeoutMs);
     return new Promise((resolve, reject) => {
       const call = client.stream(

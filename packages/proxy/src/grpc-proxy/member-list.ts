@@ -1,54 +1,88 @@
 /**
- * Who the members are, as clients of the proxy hear it: the proxies that are listed, or this one alone. A client that keeps its endpoints by that
- * list would else go past the proxy.
+ * The member list that clients of the proxy get: the registered proxies, or only this one. With the real list, a client
+ * that syncs its endpoints would bypass the proxy. Each proxy is registered under a key, in the format of etcd's
+ * `naming` package.
  */
 import type { Metadata } from "@quorate/grpc";
 import { prefixEnd } from "@quorate/mvcc";
 import {
   ClusterService,
+  decodeUtf8,
+  encodeUtf8,
   KVService,
   type Member,
   newMember,
   newMemberListResponse,
   newRangeRequest,
 } from "@quorate/proto";
-import { decodeListing, type ListedProxy, listingKey } from "./listing.ts";
 import type { MemberClient } from "./member-client.ts";
-import type { OwnAnswer } from "./router.ts";
+import type { LocalHandler } from "./router.ts";
 
 export type MemberListDeps = {
-  readonly self: ListedProxy;
-  /** Of the keys of listed proxies; undefined where there are none. */
+  readonly self: RegisteredProxy;
+  /** The key prefix of registered proxies; undefined without registration. */
   readonly prefix: string | undefined;
   readonly client: MemberClient;
 };
 
 const TIMEOUT_MS = 2_000;
 
-export function ownMemberList(deps: MemberListDeps): ReadonlyMap<string, OwnAnswer> {
+export function ownMemberList(deps: MemberListDeps): ReadonlyMap<string, LocalHandler> {
   const { path, encodeResponse } = ClusterService.memberList;
-  const answer: OwnAnswer = (_request, call) => {
-    void listedProxies(deps, call.metadata.own).then((listed) => {
+  const handler: LocalHandler = (_request, call) => {
+    void registeredProxies(deps, call.metadata.own).then((listed) => {
       const members = (listed.length > 0 ? listed : [deps.self]).map(memberOf);
       call.respond(encodeResponse(newMemberListResponse({ members })));
     });
   };
-  return new Map([[path, answer]]);
+  return new Map([[path, handler]]);
 }
 
-/** None where no member says. @param metadata the caller's: the proxy has no rights of its own. */
-async function listedProxies({ prefix, client }: MemberListDeps, metadata: Metadata): Promise<ListedProxy[]> {
+/** Empty if the read fails. Uses the caller's `metadata`, because the proxy has no credentials. */
+async function registeredProxies({ prefix, client }: MemberListDeps, metadata: Metadata): Promise<RegisteredProxy[]> {
   if (prefix === undefined) return [];
-  const key = listingKey(prefix, "");
+  const key = registrationKey(prefix, "");
   const request = newRangeRequest({ key, rangeEnd: prefixEnd(key), serializable: true });
   try {
-    const { kvs } = await client.ask(KVService.range, request, { timeoutMs: TIMEOUT_MS, metadata });
-    return kvs.flatMap(({ value }) => decodeListing(value) ?? []);
+    const { kvs } = await client.call(KVService.range, request, { timeoutMs: TIMEOUT_MS, metadata });
+    return kvs.flatMap(({ value }) => decodeRegistration(value) ?? []);
   } catch {
     return [];
   }
 }
 
-function memberOf({ name, address }: ListedProxy): Member {
+function memberOf({ name, address }: RegisteredProxy): Member {
   return newMember({ name, clientURLs: [address] });
+}
+
+/** A registered proxy. */
+export type RegisteredProxy = { readonly address: string; readonly name: string };
+
+/** The operation of an entry; a deleted entry has no key at all. */
+const ADDED = 0;
+
+export function registrationKey(prefix: string, address: string): Uint8Array {
+  return encodeUtf8(`${prefix}/${address}`);
+}
+
+export function encodeRegistration({ address, name }: RegisteredProxy): Uint8Array {
+  return encodeUtf8(JSON.stringify({ Op: ADDED, Addr: address, Metadata: JSON.stringify({ name }) }));
+}
+
+/** Undefined if the value is not an entry. */
+function decodeRegistration(value: Uint8Array): RegisteredProxy | undefined {
+  const entry = fieldsOf(decodeUtf8(value) ?? "");
+  const { Addr: address, Metadata: metadata } = entry;
+  if (typeof address !== "string" || typeof metadata !== "string") return undefined;
+  const { name } = fieldsOf(metadata);
+  return { address, name: typeof name === "string" ? name : "" };
+}
+
+function fieldsOf(text: string): Readonly<Record<string, unknown>> {
+  try {
+    const parsed: unknown = JSON.parse(text);
+    return typeof parsed === "object" && parsed !== null ? { ...parsed } : {};
+  } catch {
+    return {};
+  }
 }

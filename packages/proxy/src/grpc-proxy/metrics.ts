@@ -1,4 +1,4 @@
-/** /proxy/metrics: what the proxy counts itself. */
+/** /proxy/metrics: the proxy's own metrics. */
 import type { Handler } from "@quorate/http";
 import {
   EXPOSITION_CONTENT_TYPE,
@@ -8,13 +8,13 @@ import {
   writeProcessFamilies,
 } from "@quorate/telemetry";
 
-/** etcd's, for what this proxy does not do: it neither joins watchers nor keeps answers. */
+/** etcd's metrics for features that this proxy lacks: it neither coalesces watchers nor caches responses. */
 const UNUSED = [
-  ["gauge", "watchers_coalescing_total", "Watchers that share one of a member."],
-  ["counter", "events_coalescing_total", "Events for such watchers."],
-  ["gauge", "cache_keys_total", "Ranges whose answers are kept."],
-  ["gauge", "cache_hits_total", "Reads that were answered from there."],
-  ["gauge", "cache_misses_total", "Reads that were not."],
+  ["gauge", "watchers_coalescing_total", "Number of coalesced watchers."],
+  ["counter", "events_coalescing_total", "Events sent to coalesced watchers."],
+  ["gauge", "cache_keys_total", "Number of cached ranges."],
+  ["gauge", "cache_hits_total", "Reads served from the cache."],
+  ["gauge", "cache_misses_total", "Reads not served from the cache."],
 ] as const;
 
 export function ownMetrics(calls: GrpcMetrics, figures: () => ProcessFigures): Handler {

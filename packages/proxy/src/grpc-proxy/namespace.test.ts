@@ -48,7 +48,7 @@ describe("proxy/grpc-proxy/namespace", () => {
     assert.deepEqual(intervalOf("", ""), ["", undefined]);
   });
 
-  it("has a watcher without a key begin with the first one", () => {
+  it("starts a watch without a key at the lowest key", () => {
     const value = newWatchCreateRequest({ rangeEnd: new Uint8Array(1) });
     const { requestUnion } = inward(
       WatchService.watch,
@@ -58,7 +58,7 @@ describe("proxy/grpc-proxy/namespace", () => {
     assert.deepEqual([decodeUtf8(created.key), decodeUtf8(created.rangeEnd)], ["ns/\0", "ns0"]);
   });
 
-  it("takes the prefix off what is answered, in transactions of transactions too", () => {
+  it("strips the prefix from responses, including nested transactions", () => {
     const read = newResponseOp({ response: { kind: "responseRange", value: newRangeResponse({ kvs: [row] }) } });
     const deleted = newDeleteRangeResponse({ prevKvs: [row] });
     const removal = newResponseOp({ response: { kind: "responseDeleteRange", value: deleted } });

@@ -1,6 +1,6 @@
 /**
- * `--namespace`: clients see the keys that begin with a prefix, without it, as if there were no others. Only messages that hold keys are read; the
- * prefix is put in front of keys on their way in, and taken off on their way out.
+ * `--namespace`: clients see only the keys under a prefix, with the prefix removed. Only messages that contain keys are
+ * decoded; the prefix is added to requests and stripped from responses.
  */
 import { prefixEnd } from "@quorate/mvcc";
 import {
@@ -22,7 +22,7 @@ import {
   WatchService,
 } from "@quorate/proto";
 
-/** What becomes of the messages of a method on their way. Throws for what it cannot read. */
+/** Rewrites the messages of one method. Throws if a message cannot be decoded. */
 export type Translation = {
   readonly request: (bytes: Uint8Array) => Uint8Array;
   readonly response: (bytes: Uint8Array) => Uint8Array;
@@ -30,7 +30,7 @@ export type Translation = {
 
 type Interval = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array | undefined };
 
-/** The translations by path. Methods without one know no keys. */
+/** The translations by method path. Methods without keys have none. */
 export function translationsInto(prefix: Uint8Array): ReadonlyMap<string, Translation> {
   const [kv, lock, election] = [KVService, LockService, ElectionService];
   const space = new Namespace(prefix);
@@ -88,12 +88,12 @@ function translation<Req, Res>(
   ];
 }
 
-/** The first key, which stands for "all keys from here on" where an interval ends with it. */
+/** The lowest key. As a range end it means "all keys from here on". */
 const FIRST_KEY = new Uint8Array(1);
 
 class Namespace {
   readonly #prefix: Uint8Array;
-  /** Behind the last key of the namespace. */
+  /** The exclusive end of the namespace. */
   readonly #end: Uint8Array;
 
   constructor(prefix: Uint8Array) {
@@ -104,7 +104,7 @@ class Namespace {
   readonly holds = (key: Uint8Array): boolean => this.#prefix.every((byte, i) => key[i] === byte);
   readonly strip = (key: Uint8Array): Uint8Array => key.subarray(this.#prefix.length);
 
-  /** No key stays none, so that the member refuses it. */
+  /** An empty key stays empty, so that the member rejects it. */
   readonly keyIn = <T extends { readonly key: Uint8Array }>(request: T): T => ({
     ...request,
     key: request.key.length === 0 ? request.key : this.#add(request.key),
@@ -120,7 +120,7 @@ class Namespace {
     rangeEnd: this.#endIn(request.rangeEnd),
   });
 
-  /** A watcher without a key has the first one. */
+  /** A watch without a key starts at the lowest key. */
   readonly watchIn = (request: WatchCreateRequest): WatchCreateRequest => ({
     ...request,
     key: this.#add(request.key.length === 0 ? FIRST_KEY : request.key),
@@ -129,8 +129,8 @@ class Namespace {
 
   readonly txnIn = ({ compare, success, failure }: TxnRequest): TxnRequest => ({
     compare: compare.map((one: Compare) => this.interval(one)),
-    success: success.map(this.#stepIn),
-    failure: failure.map(this.#stepIn),
+    success: success.map(this.#opIn),
+    failure: failure.map(this.#opIn),
   });
 
   readonly leaderIn = <T extends { readonly leader: LeaderKey | undefined }>(request: T): T => ({
@@ -167,10 +167,10 @@ class Namespace {
 
   readonly txnOut = (response: TxnResponse): TxnResponse => ({
     ...response,
-    responses: response.responses.map(this.#stepOut),
+    responses: response.responses.map(this.#opOut),
   });
 
-  readonly #stepIn = ({ request }: RequestOp): RequestOp => {
+  readonly #opIn = ({ request }: RequestOp): RequestOp => {
     switch (request?.kind) {
       case "requestRange":
         return { request: { ...request, value: this.interval<RangeRequest>(request.value) } };
@@ -185,7 +185,7 @@ class Namespace {
     }
   };
 
-  readonly #stepOut = ({ response }: ResponseOp): ResponseOp => {
+  readonly #opOut = ({ response }: ResponseOp): ResponseOp => {
     switch (response?.kind) {
       case "responseRange":
         return { response: { ...response, value: this.rangeOut(response.value) } };

@@ -1,18 +1,18 @@
-/** /metrics of the proxy: those of one of the members. */
+/** /metrics of the proxy, which forwards the metrics of one member. */
 import { get as getPlain, type IncomingMessage } from "node:http";
 import { get as getSecure } from "node:https";
 import type { MemberUrl } from "@quorate/flags";
 import { type Handler, textLine } from "@quorate/http";
 import { clientOptions, lookup } from "@quorate/tls";
-import type { MemberCredentials } from "./node-member-dial.ts";
+import type { MemberCredentials } from "./node-member-link.ts";
 
 const TIMEOUT_MS = 5_000;
 const MAX_BYTES = 64 * 1024 * 1024;
 const CONTENT_TYPE = "text/plain; version=0.0.4";
 
-/** The same one is asked as long as it answers: figures of different members make no series. */
+/** Uses the same member while it responds, because values from different members do not form a time series. */
 export function memberMetrics(endpoints: () => readonly MemberUrl[], credentials: MemberCredentials): Handler {
-  // Concurrent requests share one connection to a member: each would take a descriptor.
+  // Concurrent requests share one fetch; otherwise each would take a file descriptor.
   let fetching: Promise<Uint8Array | undefined> | undefined;
   return (_request, respond) => {
     fetching ??= firstMetrics(endpoints(), credentials).finally(() => {
@@ -33,24 +33,26 @@ async function firstMetrics(
     try {
       return await fetchMetrics(endpoint, credentials);
     } catch {
-      // The next one, then.
+      // Try the next member.
     }
   }
   return undefined;
 }
 
 async function fetchMetrics({ secure, host, port }: MemberUrl, credentials: MemberCredentials): Promise<Uint8Array> {
-  const place = { host, port, lookup, path: "/metrics", agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
-  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+  const options = { host, port, lookup, path: "/metrics", agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const tls = secure ? credentials() : {};
-    const request = secure ? getSecure({ ...place, ...tls, ...clientOptions(tls) }, resolve) : getPlain(place, resolve);
+    const request = secure
+      ? getSecure({ ...options, ...tls, ...clientOptions(tls) }, resolve)
+      : getPlain(options, resolve);
     request.on("error", reject);
   });
   const chunks: Buffer[] = [];
   let length = 0;
-  for await (const chunk of answer as AsyncIterable<Buffer>) {
+  for await (const chunk of response as AsyncIterable<Buffer>) {
     length += chunk.length;
-    if (length > MAX_BYTES) throw new Error("that is too much");
+    if (length > MAX_BYTES) throw new Error("the response is too large");
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

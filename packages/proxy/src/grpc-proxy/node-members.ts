@@ -1,6 +1,6 @@
 /**
- * The members that calls go to, in turn. One that does not answer is left out until it does. A call that finds none waits a little: a member that
- * restarts, or hands over, is back soon.
+ * Distributes calls round-robin over the available members. If there is none, a call waits briefly, because a member
+ * that restarts or transfers leadership is back soon.
  */
 import { assert } from "@quorate/base";
 import { type MemberUrl, textsOf } from "@quorate/flags";
@@ -8,26 +8,26 @@ import type { GrpcClient } from "@quorate/grpc";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { type Dial, MemberLink } from "./node-member-link.ts";
 
-export type MembersDeps = {
+export type MemberPoolDeps = {
   readonly dialOf: (endpoint: MemberUrl) => Dial;
   readonly logger: StructuredLogger;
 };
 
-/** Gets a connection, or undefined where no member answered in time. */
+/** Receives a connection, or undefined if no member became available in time. */
 type Receive = (client: GrpcClient | undefined) => void;
 type Waiting = { readonly tried: ReadonlySet<GrpcClient>; readonly receive: Receive; readonly timer: NodeJS.Timeout };
 
-const PATIENCE_MS = 2_000;
+const MAX_WAIT_MS = 2_000;
 const MAX_WAITING = 10_000;
 
-export class Members {
-  readonly #deps: MembersDeps;
+export class MemberPool {
+  readonly #deps: MemberPoolDeps;
   readonly #links = new Map<string, MemberLink>();
   readonly #waiting = new Set<Waiting>();
   #endpoints: readonly MemberUrl[] = [];
   #turns = 0;
 
-  constructor(endpoints: readonly MemberUrl[], deps: MembersDeps) {
+  constructor(endpoints: readonly MemberUrl[], deps: MemberPoolDeps) {
     this.#deps = deps;
     this.use(endpoints);
   }
@@ -36,9 +36,9 @@ export class Members {
     return this.#endpoints;
   }
 
-  /** Calls go to these from now on. */
+  /** Replaces the endpoints. */
   use(endpoints: readonly MemberUrl[]): void {
-    assert(endpoints.length > 0, "there are members to pass calls on to");
+    assert(endpoints.length > 0, "there is an endpoint");
     this.#endpoints = endpoints;
     const wanted = new Set(textsOf(endpoints));
     for (const [text, link] of this.#links) {
@@ -52,8 +52,8 @@ export class Members {
   }
 
   /**
-   * The next member that answers. @param tried connections on which the call was refused. @param receive called once, perhaps from within.
-   * @returns gives up: `receive` is not called then.
+   * Picks the next available connection that is not in `tried`, and calls `receive` once, possibly synchronously.
+   * Returns a function that cancels the wait; `receive` is not called then.
    */
   next(tried: ReadonlySet<GrpcClient>, receive: Receive): () => void {
     const client = this.#choose(tried);
@@ -65,7 +65,7 @@ export class Members {
       receive(undefined);
       return () => {};
     }
-    const timer = setTimeout(() => this.#settle(waiting, undefined), PATIENCE_MS);
+    const timer = setTimeout(() => this.#settle(waiting, undefined), MAX_WAIT_MS);
     const waiting: Waiting = { tried, receive, timer };
     this.#waiting.add(waiting);
     return () => this.#forget(waiting);
@@ -90,7 +90,7 @@ export class Members {
         this.#serveWaiting();
       },
       onLost: (error) => logger.warn("lost the connection to a member", { ...fields, error }),
-      onUnreachable: (error) => logger.warn("a member does not answer; it is tried again", { ...fields, error }),
+      onUnreachable: (error) => logger.warn("a member is unreachable; retrying", { ...fields, error }),
     });
   }
 
@@ -105,7 +105,7 @@ export class Members {
     if (this.#forget(waiting)) waiting.receive(client);
   }
 
-  /** False where it was served, or had given up. */
+  /** False if the call was already served or cancelled. */
   #forget(waiting: Waiting): boolean {
     clearTimeout(waiting.timer);
     return this.#waiting.delete(waiting);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesMethod, GrpcClient, GrpcServer, Router, type ServerCall, type Status, StatusCode } from "@quorate/grpc";
-import { Passage, type Takers } from "./passage.ts";
+import { type EndpointPicker, ProxiedCall } from "./passage.ts";
 
 const HOST = "127.0.0.1";
 const ECHO = bytesMethod("/test.Echo/Unary", { isClientStreaming: false, isServerStreaming: false });
@@ -21,17 +21,17 @@ function connect(port: number): Promise<GrpcClient> {
   });
 }
 
-/** How a call ends that the members take in this order. */
+/** The status of a call that is offered to the members in this order. */
 async function callThrough(members: readonly GrpcClient[], onMade: () => void): Promise<Status> {
-  const takers: Takers = {
+  const picker: EndpointPicker = {
     next: (tried, receive) => {
       receive(members.find((client) => !tried.has(client)));
       onMade();
       return () => {};
     },
   };
-  const deps = { members: takers, now: () => performance.now() };
-  const proxy = await serve((request, call) => new Passage(ECHO, call, request, deps).begin());
+  const deps = { members: picker, now: () => performance.now() };
+  const proxy = await serve((request, call) => new ProxiedCall(ECHO, call, request, deps).begin());
   const client = await connect(proxy.port);
   const status = await new Promise<Status>((resolve) =>
     client.unary(ECHO, new Uint8Array([7]), { timeoutMs: 60_000 }, resolve),
@@ -42,8 +42,8 @@ async function callThrough(members: readonly GrpcClient[], onMade: () => void): 
 }
 
 describe("proxy/grpc-proxy/node-passage", () => {
-  it("makes a call at the next member that the first one has not seen", async () => {
-    // It lets nobody begin a call.
+  it("retries a call on the next member if the first one has not seen it", async () => {
+    // It allows no streams.
     const busy = await serve(() => assert.fail("no call gets here"), 0);
     const good = await serve((request, call) => call.respond(request));
     const members = [await connect(busy.port), await connect(good.port)];
@@ -53,7 +53,7 @@ describe("proxy/grpc-proxy/node-passage", () => {
     await Promise.all([busy.server.close(0), good.server.close(0)]);
   });
 
-  it("makes no call twice that a member may have seen", async () => {
+  it("never retries a call that a member may have seen", async () => {
     let seen = 0;
     const members: GrpcClient[] = [];
     const lost = await serve(() => {

@@ -1,4 +1,4 @@
-/** The ports of the proxy: gRPC with its pages on one, and the pages alone on another where a flag asks for that. */
+/** The proxy's listeners: one for gRPC and HTTP, and an optional one for metrics and health only. */
 import type { Server as HttpServer } from "node:http";
 import { addressOfUrl } from "@quorate/flags";
 import { GrpcServer, type Router, type Turn } from "@quorate/grpc";
@@ -18,9 +18,9 @@ import type { ClientSide } from "./request.ts";
 
 export type ProxyPortsDeps = {
   readonly router: Router;
-  /** What is served beside gRPC, and on the other port. */
-  readonly pages: Handler;
-  readonly metricsPages: Handler;
+  /** The HTTP endpoints of the client listener, and those of the metrics listener. */
+  readonly handler: Handler;
+  readonly metricsHandler: Handler;
   readonly turn: Turn;
   readonly logger: StructuredLogger;
 };
@@ -31,7 +31,7 @@ export class ProxyPorts {
   readonly #side: ClientSide;
   readonly #logger: StructuredLogger;
 
-  constructor(side: ClientSide, { router, pages, metricsPages, turn, logger }: ProxyPortsDeps) {
+  constructor(side: ClientSide, { router, handler, metricsHandler, turn, logger }: ProxyPortsDeps) {
     this.#side = side;
     this.#logger = logger;
     const isSecure = side.tls !== undefined;
@@ -44,17 +44,17 @@ export class ProxyPorts {
       keepalive: side.pings,
       maxReceiveBytes: side.maxRequestBytes,
       onRefused,
-      http1: createHandlerServer(pages, isSecure),
-      http: createHttpHandler(pages, isSecure),
+      http1: createHandlerServer(handler, isSecure),
+      http: createHttpHandler(handler, isSecure),
       ...(tls === undefined ? {} : { tls }),
     });
     const { metricsUrl } = side;
     if (metricsUrl !== undefined) {
-      this.#metrics = createHandlerPort(metricsPages, metricsUrl.secure ? tls : undefined, { onRefused });
+      this.#metrics = createHandlerPort(metricsHandler, metricsUrl.secure ? tls : undefined, { onRefused });
     }
   }
 
-  /** @returns where clients are served. @throws StartError `ListenFailed` */
+  /** Returns the client address. @throws StartError `ListenFailed` */
   async listen(): Promise<string> {
     const { listen, metricsUrl } = this.#side;
     const address = addressOfUrl(listen, await this.#listenClients());
@@ -66,7 +66,7 @@ export class ProxyPorts {
     return address;
   }
 
-  /** Takes no more calls, and waits so long for the open ones. */
+  /** Stops accepting calls, and waits up to `graceMs` for the open ones. */
   close(graceMs: number): Promise<void> {
     return this.#server.close(graceMs);
   }

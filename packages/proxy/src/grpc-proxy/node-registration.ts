@@ -1,4 +1,4 @@
-/** Lists this proxy in the store for as long as it runs: under a lease, which is granted again where it was lost. */
+/** Registers this proxy in the store while it runs, under a lease that is granted again if it is lost. */
 import { setTimeout as pause } from "node:timers/promises";
 import { messageOf } from "@quorate/base";
 import {
@@ -10,8 +10,8 @@ import {
   newPutRequest,
 } from "@quorate/proto";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { encodeListing, type ListedProxy, listingKey } from "./listing.ts";
 import type { MemberClient } from "./member-client.ts";
+import { encodeRegistration, type RegisteredProxy, registrationKey } from "./member-list.ts";
 import type { Registration } from "./request.ts";
 
 export type RegistrationDeps = { readonly client: MemberClient; readonly logger: StructuredLogger };
@@ -19,29 +19,31 @@ export type RegistrationDeps = { readonly client: MemberClient; readonly logger:
 const MS = 1_000;
 const RETRY_MS = 1_000;
 const TIMEOUT_MS = 5_000;
-/** The process ends, whether the members hear of it or not. */
-const FAREWELL_MS = 2_000;
+/** The process exits after this time even if its lease could not be revoked. */
+const DEREGISTER_TIMEOUT_MS = 2_000;
 
-export class Listing {
-  readonly #self: ListedProxy;
-  readonly #place: Registration;
+export class Registrar {
+  readonly #self: RegisteredProxy;
+  readonly #registration: Registration;
   readonly #deps: RegistrationDeps;
   #lease = 0n;
   #isEnded = false;
 
-  constructor(self: ListedProxy, place: Registration, deps: RegistrationDeps) {
+  constructor(self: RegisteredProxy, registration: Registration, deps: RegistrationDeps) {
     this.#self = self;
-    this.#place = place;
+    this.#registration = registration;
     this.#deps = deps;
     void this.#run();
   }
 
-  /** Takes the proxy off the list. */
+  /** Deregisters the proxy. */
   async end(): Promise<void> {
     this.#isEnded = true;
     if (this.#lease === 0n) return;
     const request = newLeaseRevokeRequest({ ID: this.#lease });
-    await this.#deps.client.ask(LeaseService.leaseRevoke, request, { timeoutMs: FAREWELL_MS }).catch(() => {});
+    await this.#deps.client
+      .call(LeaseService.leaseRevoke, request, { timeoutMs: DEREGISTER_TIMEOUT_MS })
+      .catch(() => {});
   }
 
   async #run(): Promise<void> {
@@ -50,9 +52,9 @@ export class Listing {
       try {
         await this.#add();
         await this.#keep();
-        if (!this.#isEnded) logger.warn("this proxy is no longer listed: its lease is gone; it is listed again");
+        if (!this.#isEnded) logger.warn("the proxy's lease has expired; registering again");
       } catch (error) {
-        logger.warn("cannot list this proxy; it is tried again", { error: messageOf(error) });
+        logger.warn("cannot register the proxy; retrying", { error: messageOf(error) });
         await pause(RETRY_MS, undefined, { ref: false });
       }
     }
@@ -60,12 +62,16 @@ export class Listing {
 
   async #add(): Promise<void> {
     const { client, logger } = this.#deps;
-    const { prefix, ttlSeconds } = this.#place;
+    const { prefix, ttlSeconds } = this.#registration;
     const grant = newLeaseGrantRequest({ TTL: ttlSeconds });
-    const { ID: lease } = await client.ask(LeaseService.leaseGrant, grant, { timeoutMs: TIMEOUT_MS });
+    const { ID: lease } = await client.call(LeaseService.leaseGrant, grant, { timeoutMs: TIMEOUT_MS });
     const { address } = this.#self;
-    const entry = newPutRequest({ key: listingKey(prefix, address), value: encodeListing(this.#self), lease });
-    await client.ask(KVService.put, entry, { timeoutMs: TIMEOUT_MS });
+    const entry = newPutRequest({
+      key: registrationKey(prefix, address),
+      value: encodeRegistration(this.#self),
+      lease,
+    });
+    await client.call(KVService.put, entry, { timeoutMs: TIMEOUT_MS });
     this.#lease = lease;
     logger.info("registered session with lease", { addr: address, "lease-ttl": ttlSeconds });
   }
@@ -74,11 +80,13 @@ export class Listing {
   async #keep(): Promise<void> {
     const { client } = this.#deps;
     const request = newLeaseKeepAliveRequest({ ID: this.#lease });
-    const everyMs = (this.#place.ttlSeconds * MS) / 3;
+    const everyMs = (this.#registration.ttlSeconds * MS) / 3;
     while (!this.#isEnded) {
       await pause(everyMs, undefined, { ref: false });
-      // Whoever cannot ask does not know: the next answer tells.
-      const answer = await client.askStream(LeaseService.leaseKeepAlive, request, TIMEOUT_MS).catch(() => undefined);
+      // A failed keep-alive says nothing about the lease; the next response will.
+      const answer = await client
+        .firstResponse(LeaseService.leaseKeepAlive, request, TIMEOUT_MS)
+        .catch(() => undefined);
       if (answer !== undefined && answer.TTL <= 0) return;
     }
   }

@@ -1,7 +1,6 @@
 /**
- * One call on its way through the proxy: what the client sends goes to a member, and what that answers comes back, as bytes. Each side is held up
- * while the other one takes no more. A call that no member has seen is made again at the next one; every other ends as the member, or the loss of
- * its connection, ends it.
+ * Forwards one call between a client and a member as bytes, with backpressure in both directions. A call that no member
+ * has seen is retried on the next one. Any other call ends with the member's status, or when its connection is lost.
  */
 import {
   type ClientCall,
@@ -12,34 +11,34 @@ import {
   StatusCode,
 } from "@quorate/grpc";
 
-/** Who takes calls. */
-export type Takers = {
-  /** @returns gives up. */
+/** Picks the connection for a call. */
+export type EndpointPicker = {
+  /** Returns a function that cancels the wait. */
   readonly next: (tried: ReadonlySet<GrpcClient>, receive: (client: GrpcClient | undefined) => void) => () => void;
 };
 
-export type PassageDeps = { readonly members: Takers; readonly now: () => number };
+export type ProxiedCallDeps = { readonly members: EndpointPicker; readonly now: () => number };
 
 type BytesMethod = MethodDescriptor<Uint8Array, Uint8Array>;
 type BytesCall = ServerCall<Uint8Array, Uint8Array>;
 
-/** clientv3 makes even a write again when it reads this: nothing was done. */
-const NOT_MADE: Status = { code: StatusCode.Unavailable, message: "there is no connection available" };
+/** clientv3 retries even a write after this message, because it means that nothing was sent. */
+const NOT_SENT: Status = { code: StatusCode.Unavailable, message: "there is no connection available" };
 
-export class Passage {
+export class ProxiedCall {
   readonly #method: BytesMethod;
   readonly #call: BytesCall;
-  readonly #deps: PassageDeps;
-  /** Of a client that sends one message. */
+  readonly #deps: ProxiedCallDeps;
+  /** Set if the client sends a single message. */
   readonly #request: Uint8Array | undefined;
   readonly #tried = new Set<GrpcClient>();
-  /** Of a member that sends one message. */
+  /** Set if the member sends a single message. */
   #response: Uint8Array | undefined;
-  #onward: ClientCall<Uint8Array, Uint8Array> | undefined;
+  #upstream: ClientCall<Uint8Array, Uint8Array> | undefined;
   #stopWaiting: (() => void) | undefined;
 
-  /** @param request undefined where the client streams. */
-  constructor(method: BytesMethod, call: BytesCall, request: Uint8Array | undefined, deps: PassageDeps) {
+  /** `request` is undefined for a client stream. */
+  constructor(method: BytesMethod, call: BytesCall, request: Uint8Array | undefined, deps: ProxiedCallDeps) {
     this.#method = method;
     this.#call = call;
     this.#request = request;
@@ -50,54 +49,58 @@ export class Passage {
     const call = this.#call;
     call.onCancel = () => {
       this.#stopWaiting?.();
-      this.#onward?.cancel();
+      this.#upstream?.cancel();
     };
-    call.onDrain = () => this.#onward?.resume();
+    call.onDrain = () => this.#upstream?.resume();
     if (this.#request === undefined) {
-      // Until there is somebody to tell.
+      // Paused until a member is picked.
       call.pause();
       call.onMessage = (message) => {
-        if (this.#onward?.write(message) === false) call.pause();
+        if (this.#upstream?.write(message) === false) call.pause();
       };
-      call.onEnd = () => this.#onward?.end();
+      call.onEnd = () => this.#upstream?.end();
     }
-    this.#goOn();
+    this.#pickMember();
   }
 
-  #goOn(): void {
+  #pickMember(): void {
     this.#stopWaiting = this.#deps.members.next(this.#tried, (client) => {
-      if (client === undefined) this.#call.fail(NOT_MADE.code, NOT_MADE.message);
-      else this.#make(client);
+      if (client === undefined) this.#call.fail(NOT_SENT.code, NOT_SENT.message);
+      else this.#send(client);
     });
   }
 
-  #make(client: GrpcClient): void {
+  #send(client: GrpcClient): void {
     const call = this.#call;
     const { deadlineMs } = call;
     const metadata = call.metadata.own;
     const timeoutMs = Math.max(1, deadlineMs - this.#deps.now());
-    const onward = client.stream(this.#method, Number.isFinite(deadlineMs) ? { metadata, timeoutMs } : { metadata }, {
+    const upstream = client.stream(this.#method, Number.isFinite(deadlineMs) ? { metadata, timeoutMs } : { metadata }, {
       onHead: (head) => call.sendHead(head.own),
-      onMessage: (message) => this.#answer(message),
+      onMessage: (message) => this.#onResponse(message),
       onDrain: () => call.resume(),
       onStatus: (status, trailers) => {
-        if (status.code === StatusCode.Unavailable && this.#onward?.isUnseen === true && this.#request !== undefined) {
+        if (
+          status.code === StatusCode.Unavailable &&
+          this.#upstream?.isUnseen === true &&
+          this.#request !== undefined
+        ) {
           this.#tried.add(client);
-          this.#goOn();
+          this.#pickMember();
           return;
         }
         call.setTrailers(trailers.own);
         this.#end(status);
       },
     });
-    this.#onward = onward;
+    this.#upstream = upstream;
     if (this.#request === undefined) call.resume();
-    else onward.send(this.#request);
+    else upstream.send(this.#request);
   }
 
-  #answer(message: Uint8Array): void {
+  #onResponse(message: Uint8Array): void {
     if (!this.#method.isServerStreaming) this.#response = message;
-    else if (!this.#call.write(message)) this.#onward?.pause();
+    else if (!this.#call.write(message)) this.#upstream?.pause();
   }
 
   #end({ code, message }: Status): void {

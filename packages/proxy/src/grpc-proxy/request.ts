@@ -1,7 +1,7 @@
-/** What the flags of a start ask for. Files of TLS are read; nothing is opened or looked up. */
+/** Builds the proxy's configuration from its flags. Reads the TLS files, but does not use the network. */
 import {
   clientTlsOf,
-  type FlagReader,
+  type FlagValues,
   type MemberUrl,
   memberTlsOf,
   type Parsed,
@@ -11,21 +11,21 @@ import {
   quote,
   type TlsConfig,
 } from "@quorate/flags";
-import { type Discovery, readDiscovery } from "../gateway/command.ts";
+import { type Discovery, readDiscovery } from "../start-command.ts";
 
-/** Pings of one side; Infinity for never. */
+/** Keepalive settings; Infinity disables them. */
 export type Pings = { readonly intervalMs: number; readonly timeoutMs: number };
 
-/** How the proxy talks to members. */
+/** The settings of connections to members. */
 export type MemberSide = {
-  /** Undefined: none of its flags was given. Members whose URL says https are dialled with the system's authorities. */
+  /** Undefined if no TLS flag was given; https endpoints are then verified with the system's CAs. */
   readonly tls: TlsConfig | undefined;
   readonly skipsVerification: boolean;
   readonly pings: Pings & { readonly withoutStreams: boolean };
   readonly maxReceiveBytes: number;
 };
 
-/** How clients talk to the proxy. */
+/** The settings of connections from clients. */
 export type ClientSide = {
   readonly listen: MemberUrl;
   readonly tls: TlsConfig | undefined;
@@ -36,27 +36,27 @@ export type ClientSide = {
   readonly metricsUrl: MemberUrl | undefined;
 };
 
-/** Where proxies of one cluster are listed. */
+/** Where and for how long the proxy registers itself. */
 export type Registration = { readonly prefix: string; readonly ttlSeconds: number };
 
 export type ProxyRequest = {
   readonly endpoints: readonly MemberUrl[];
   readonly discovery: Discovery | undefined;
-  /** 0: the list of members is not read. */
+  /** 0 disables endpoint sync. */
   readonly syncIntervalMs: number;
   readonly members: MemberSide;
   readonly clients: ClientSide;
   readonly namespace: string;
-  /** What clients see as the only member; "": they see the cluster's. */
+  /** The URL that clients get as the only member. "": they get the cluster's member list. */
   readonly advertiseUrl: string;
   readonly registration: Registration | undefined;
 };
 
-/** etcd's, where a limit is set to 0 or less. */
+/** etcd's values for a limit of 0 or less. */
 const DEFAULT_SEND_BYTES = 2 * 1024 * 1024;
 const DEFAULT_RECEIVE_BYTES = 2 ** 31 - 1;
 
-export function readRequest(flags: FlagReader, host: ProxyTlsHost): Parsed<ProxyRequest> {
+export function readRequest(flags: FlagValues, host: ProxyTlsHost): Parsed<ProxyRequest> {
   const registration = readRegistration(flags);
   if ("problem" in registration) return registration;
   const members = readMemberSide(flags, host);
@@ -70,7 +70,7 @@ export function readRequest(flags: FlagReader, host: ProxyTlsHost): Parsed<Proxy
     value: {
       endpoints: endpoints.value,
       discovery: readDiscovery(flags, "cacert"),
-      syncIntervalMs: flags.duration("endpoints-auto-sync-interval"),
+      syncIntervalMs: flags.number("endpoints-auto-sync-interval"),
       members: members.value,
       clients: clients.value,
       namespace: flags.text("namespace"),
@@ -80,7 +80,7 @@ export function readRequest(flags: FlagReader, host: ProxyTlsHost): Parsed<Proxy
   };
 }
 
-function readRegistration(flags: FlagReader): Parsed<Registration | undefined> {
+function readRegistration(flags: FlagValues): Parsed<Registration | undefined> {
   const prefix = flags.text("resolver-prefix");
   const ttlSeconds = flags.number("resolver-ttl");
   if (prefix === "") return ttlSeconds > 0 ? { problem: 'invalid resolver-prefix ""' } : { value: undefined };
@@ -89,7 +89,7 @@ function readRegistration(flags: FlagReader): Parsed<Registration | undefined> {
   return { value: { prefix, ttlSeconds } };
 }
 
-function readMemberSide(flags: FlagReader, host: ProxyTlsHost): Parsed<MemberSide> {
+function readMemberSide(flags: FlagValues, host: ProxyTlsHost): Parsed<MemberSide> {
   const tls = memberTlsOf(flags, host);
   if ("problem" in tls) return tls;
   const maxReceiveBytes = flags.number("max-recv-bytes");
@@ -98,8 +98,8 @@ function readMemberSide(flags: FlagReader, host: ProxyTlsHost): Parsed<MemberSid
       tls: tls.value,
       skipsVerification: flags.isOn("insecure-skip-tls-verify"),
       pings: {
-        intervalMs: orNever(flags.duration("dial-keepalive-time")),
-        timeoutMs: orNever(flags.duration("dial-keepalive-timeout")),
+        intervalMs: orNever(flags.number("dial-keepalive-time")),
+        timeoutMs: orNever(flags.number("dial-keepalive-timeout")),
         withoutStreams: flags.isOn("permit-without-stream"),
       },
       maxReceiveBytes: maxReceiveBytes > 0 ? maxReceiveBytes : DEFAULT_RECEIVE_BYTES,
@@ -107,14 +107,13 @@ function readMemberSide(flags: FlagReader, host: ProxyTlsHost): Parsed<MemberSid
   };
 }
 
-function readClientSide(flags: FlagReader, host: ProxyTlsHost): Parsed<ClientSide> {
+function readClientSide(flags: FlagValues, host: ProxyTlsHost): Parsed<ClientSide> {
   const listen = urlOf(`http://${flags.text("listen-addr")}`);
   if (listen === undefined) return { problem: `failed to validate listen address: ${flags.text("listen-addr")}` };
   const metricsUrl = urlOf(flags.text("metrics-addr"));
   if (metricsUrl === undefined && flags.text("metrics-addr") !== "") {
-    return {
-      problem: `cannot parse ${quote(flags.text("metrics-addr"))}: --metrics-addr takes a URL such as http://127.0.0.1:2381`,
-    };
+    const given = quote(flags.text("metrics-addr"));
+    return { problem: `cannot parse ${given}: --metrics-addr takes a URL such as http://127.0.0.1:2381` };
   }
   const tls = clientTlsOf(flags, host, listen.host);
   if ("problem" in tls) return tls;
@@ -127,9 +126,9 @@ function readClientSide(flags: FlagReader, host: ProxyTlsHost): Parsed<ClientSid
       listen,
       tls: tls.value,
       pings: {
-        minTimeMs: flags.duration("grpc-keepalive-min-time"),
-        intervalMs: orNever(flags.duration("grpc-keepalive-interval")),
-        timeoutMs: orNever(flags.duration("grpc-keepalive-timeout")),
+        minTimeMs: flags.number("grpc-keepalive-min-time"),
+        intervalMs: orNever(flags.number("grpc-keepalive-interval")),
+        timeoutMs: orNever(flags.number("grpc-keepalive-timeout")),
       },
       maxConcurrentStreams: flags.number("max-concurrent-streams"),
       maxRequestBytes: maxSendBytes > 0 ? maxSendBytes : DEFAULT_SEND_BYTES,

@@ -1,18 +1,18 @@
-/** Which methods the proxy serves: all that a member has, each passed on as bytes, but for those that the proxy answers itself. */
+/** Routes all of a member's methods: each is forwarded as bytes, unless the proxy handles it itself. */
 import { bytesMethod, type MethodObserver, Router, type ServerCall } from "@quorate/grpc";
 import type { Method } from "@quorate/proto";
 import { ALL_SERVICES, type GrpcMetrics } from "@quorate/telemetry";
 import type { Translation } from "./namespace.ts";
-import { Passage, type PassageDeps } from "./passage.ts";
+import { ProxiedCall, type ProxiedCallDeps } from "./passage.ts";
 
-/** A call that the proxy answers itself. */
-export type OwnAnswer = (request: Uint8Array, call: ServerCall<Uint8Array, Uint8Array>) => void;
+/** Handles a call in the proxy itself. */
+export type LocalHandler = (request: Uint8Array, call: ServerCall<Uint8Array, Uint8Array>) => void;
 
-export type RouterDeps = PassageDeps & {
+export type RouterDeps = ProxiedCallDeps & {
   readonly metrics: GrpcMetrics;
-  /** By path, as the next. */
+  /** Both maps are keyed by method path. */
   readonly translations: ReadonlyMap<string, Translation>;
-  readonly own: ReadonlyMap<string, OwnAnswer>;
+  readonly own: ReadonlyMap<string, LocalHandler>;
 };
 
 export function proxyRouter(deps: RouterDeps): Router {
@@ -32,14 +32,14 @@ function add(router: Router, method: Pick<Method<never, never>, Shape>, deps: Ro
     request: plain.decodeRequest,
     response: plain.decodeResponse,
   };
-  // Each where what cannot be read ends the call, and nothing else.
+  // Translate in the decoders, where a malformed message fails only its own call.
   const served = { ...plain, decodeRequest };
-  const onward = { ...plain, decodeResponse };
+  const upstream = { ...plain, decodeResponse };
   const observer = observerOf(path, deps.metrics);
-  const passOn = (request: Uint8Array | undefined, call: ServerCall<Uint8Array, Uint8Array>): void =>
-    new Passage(onward, call, request, deps).begin();
-  if (isClientStreaming) router.handleStream(served, (call) => passOn(undefined, call), observer);
-  else router.handle(served, deps.own.get(path) ?? passOn, observer);
+  const forward = (request: Uint8Array | undefined, call: ServerCall<Uint8Array, Uint8Array>): void =>
+    new ProxiedCall(upstream, call, request, deps).begin();
+  if (isClientStreaming) router.handleStream(served, (call) => forward(undefined, call), observer);
+  else router.handle(served, deps.own.get(path) ?? forward, observer);
 }
 
 function observerOf(path: string, metrics: GrpcMetrics): MethodObserver {

@@ -1,10 +1,9 @@
-/** What a configuration says of users: how their tokens are made, and what it costs to hash a password. Options are written as etcd has them. */
+/** The auth settings of a member: the token type and the bcrypt cost. The options have etcd's syntax. */
 import { messageOf } from "@quorate/base";
-import { type Parsed, parseGoDuration, quote, type ReadFile } from "@quorate/flags";
-import type { FlagValues } from "./flags.ts";
+import { type FlagValues, type Parsed, parseGoDuration, quote, type ReadFile } from "@quorate/flags";
 import type { Notice } from "./notice.ts";
 
-/** Ways to sign a JSON web token, by their names in the standard (RFC 7518, 3.1; RFC 8037, 3.1). */
+/** JWT signing algorithms, by their standard names (RFC 7518, 3.1; RFC 8037, 3.1). */
 const SIGN_METHODS = [
   "RS256",
   "RS384",
@@ -26,7 +25,7 @@ export type SignMethod = (typeof SIGN_METHODS)[number];
 export type JwtTokens = {
   readonly kind: "jwt";
   readonly signMethod: SignMethod;
-  /** What the files hold, a character for each byte (latin1): PEM, but for HS256 and its like, whose secret is the private key as it is. */
+  /** File contents as latin1: PEM, except for HS256/384/512, whose private key file is the raw secret. */
   readonly publicKey?: string;
   /** Without it tokens can only be verified. */
   readonly privateKey?: string;
@@ -37,22 +36,22 @@ export type AuthTokenKind = { readonly kind: "simple" } | JwtTokens;
 
 export type AuthConfig = {
   readonly token: AuthTokenKind;
-  /** The common name of a client's certificate is its user. A CA alone asks for certificates too, and does not say this. */
+  /** A client certificate's common name is its user. A CA alone requires certificates too, but does not set this. */
   readonly takesCommonNames: boolean;
   readonly bcryptCost: number;
-  /** Of simple tokens; those of the other kind have their own. */
+  /** For simple tokens; JWTs have their own TTL. */
   readonly tokenTtlMs: number;
 };
 
-/** What the machine tells of the files that options name. */
+/** Access to the key files that the options name. */
 export type AuthHost = {
   readonly readFile: ReadFile;
-  /** What is wrong with the keys, in etcd's words; without it they are taken as they are. */
+  /** Validates the keys and returns etcd's error message. If absent, keys are not validated. */
   readonly findKeyFault?: ((tokens: JwtTokens) => string | undefined) | undefined;
 };
 
 const DEFAULT_TTL_MS = 300_000;
-const BCRYPT = { least: 4, most: 31, usual: 10 };
+const BCRYPT = { min: 4, max: 31, initial: 10 };
 const INVALID = "auth: invalid auth options";
 const KNOWN_OPTIONS: ReadonlySet<string> = new Set(["sign-method", "pub-key", "priv-key", "ttl"]);
 
@@ -66,16 +65,16 @@ export function authOf(values: FlagValues, host: AuthHost, notices: Notice[]): P
 }
 
 function costOf(given: number, notices: Notice[]): number {
-  if (given >= BCRYPT.least && given <= BCRYPT.most) return given;
+  if (given >= BCRYPT.min && given <= BCRYPT.max) return given;
   const line = "use default bcrypt cost instead of the invalid given cost";
   const fields = {
-    "min-cost": BCRYPT.least,
-    "max-cost": BCRYPT.most,
-    "default-cost": BCRYPT.usual,
+    "min-cost": BCRYPT.min,
+    "max-cost": BCRYPT.max,
+    "default-cost": BCRYPT.initial,
     "given-cost": given,
   };
   notices.push({ level: "warn", line, fields });
-  return BCRYPT.usual;
+  return BCRYPT.initial;
 }
 
 function tokenKind(text: string, host: AuthHost, notices: Notice[]): Parsed<AuthTokenKind> {
@@ -88,7 +87,7 @@ function tokenKind(text: string, host: AuthHost, notices: Notice[]): Parsed<Auth
     options.set(name, value);
   }
   if (kind === "simple") return { value: { kind } };
-  if (kind !== "jwt") return invalid(`unknown kind of tokens ${quote(kind)}, must be simple or jwt`);
+  if (kind !== "jwt") return invalid(`unknown token type ${quote(kind)}, must be simple or jwt`);
   const unknown = [...options.keys()].filter((name) => !KNOWN_OPTIONS.has(name));
   if (unknown.length > 0) notices.push({ level: "warn", line: "unknown JWT options", fields: { keys: unknown } });
   return jwtTokens(options, host);
@@ -98,7 +97,7 @@ function jwtTokens(options: ReadonlyMap<string, string>, host: AuthHost): Parsed
   const ttlText = options.get("ttl") || "5m";
   const ttl = parseGoDuration(ttlText);
   if ("problem" in ttl) return invalid(`ttl: time: invalid duration ${quote(ttlText)}`);
-  if (ttl.value <= 0) return invalid(`tokens with a ttl of ${ttlText} would be of no use`);
+  if (ttl.value <= 0) return invalid(`ttl must be >0 (set to ${ttlText})`);
   const keys: { publicKey?: string; privateKey?: string } = {};
   for (const [option, name] of [
     ["pub-key", "publicKey"],
@@ -120,7 +119,7 @@ function jwtTokens(options: ReadonlyMap<string, string>, host: AuthHost): Parsed
   return fault === undefined ? { value: tokens } : { problem: fault };
 }
 
-/** etcd's sentence, and what it says in a line of its own. */
+/** etcd's error, followed by the detail that etcd logs separately. */
 function invalid(why: string): { readonly problem: string } {
   return { problem: `${INVALID}: ${why}` };
 }

@@ -1,9 +1,8 @@
-/**
- * From values to a configuration: the checks, and what etcd derives. What cannot be is a sentence; nothing is repaired silently.
- */
+/** Validates flag values and derives a configuration from them as etcd does. No value is corrected silently. */
 
 import {
   bareText,
+  type FlagValues,
   formatGoDuration,
   type MemberUrl,
   type Parsed,
@@ -20,18 +19,18 @@ import type { AutoCompaction, Config, TracingConfig } from "./config.ts";
 import { discoveryOf } from "./discovery-parts.ts";
 import { applyFallbacks } from "./fallbacks.ts";
 import { OLD_GATE_FLAGS, parseFeatureGates, resolveFeatureGates } from "./feature-gates.ts";
-import { FLAGS, type FlagValues } from "./flags.ts";
+import { FLAGS } from "./flags.ts";
 import { logOptions, type Refusal } from "./log-parts.ts";
 import type { Notice } from "./notice.ts";
 import { tlsOf } from "./tls-parts.ts";
-import { problemOf } from "./validate.ts";
+import { validate } from "./validate.ts";
 
 const DEFAULT_NAME = "default";
 const DEFAULT_PEER_URL = "http://localhost:2380";
 const DEFAULT_CLIENT_URL = "http://localhost:2379";
 const DEFAULT_CLUSTER = "default=http://localhost:2380";
 const DEFAULT_QUOTA_BYTES = 2 * 1024 * 1024 * 1024;
-/** No machine maps more into its memory; whoever asks for more, usually the largest number of 64 bits, wants no limit. */
+/** No machine can map more. A larger quota, usually the largest 64-bit number, means no limit. */
 const LARGEST_QUOTA_BYTES = 2 ** 44;
 const DEFAULT_SNAPSHOT_COUNT = 10_000;
 const RECOMMENDED_REQUEST_BYTES = 10 * 1024 * 1024;
@@ -44,15 +43,15 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
   applyFallbacks(values, input.notices);
   const log = logOptions(values);
   if ("problem" in log) return log;
-  const problem = problemOf(input);
+  const problem = validate(input);
   if (problem !== undefined) return { problem };
-  const cluster = clusterParts(input);
+  const cluster = clusterSettings(input);
   if ("problem" in cluster) return cluster;
   const gates = gatesOf(input);
   if ("problem" in gates) return gates;
   const autoCompaction = autoCompactionOf(input);
   if ("problem" in autoCompaction) return autoCompaction;
-  // With the name just as it was given: data may lie there already.
+  // Uses the name exactly as given, because that directory may already hold data.
   const dataDir = values.text("data-dir") || `${values.text("name")}.etcd`;
   const tls = tlsOf(input, dataDir);
   if ("problem" in tls) return tls;
@@ -153,16 +152,16 @@ function gatesOf({ values, notices }: BuildInput): Parsed<Pick<Config, "featureG
       "feature gate SetMemberLocalAddr has no effect: the system chooses the local address of peer connections";
     notices.push({ level: "warn", line, fields: {} });
   }
-  const isAskedFor = all.has("InitialCorruptCheck") || all.has("AllAlpha");
-  // Who has running members compared hears by the alarm which one is wrong, as from etcd: it has to start for that.
-  const unasked = values.number("corrupt-check-time") > 0 ? "off" : "quick";
-  const extent = isAskedFor ? "full" : unasked;
+  const isExplicit = all.has("InitialCorruptCheck") || all.has("AllAlpha");
+  // With periodic checks, etcd identifies the corrupt member by an alarm. That member has to start for this.
+  const byDefault = values.number("corrupt-check-time") > 0 ? "off" : "quick";
+  const extent = isExplicit ? "full" : byDefault;
   return {
     value: { featureGates: gates.value, initialCorruptCheck: gates.value.InitialCorruptCheck ? extent : "off" },
   };
 }
 
-/** Undefined where it is off. */
+/** Undefined if tracing is disabled. */
 function tracingOf(values: FlagValues): Parsed<TracingConfig> | undefined {
   if (!values.isOn("enable-distributed-tracing")) return undefined;
   const address = values.text("distributed-tracing-address");
@@ -193,16 +192,16 @@ function autoCompactionOf({ values, notices }: BuildInput): Parsed<AutoCompactio
   if ("problem" in duration) {
     return { problem: `error parsing CompactionRetention: time: invalid duration ${quote(text)}` };
   }
-  // For revisions etcd counts the nanoseconds of a duration, so it never compacts either.
+  // In revision mode etcd reads a duration as its number of nanoseconds, so it never compacts either.
   if (mode === "revision" || duration.value < 0) {
-    const line = `--auto-compaction-retention ${quote(text)} means nothing in the mode ${mode}; auto-compaction is off`;
+    const line = `--auto-compaction-retention ${quote(text)} is not valid in ${mode} mode; auto-compaction is off`;
     notices.push({ level: "warn", line, fields: {} });
     return { value: { mode: "off" } };
   }
   return { value: duration.value === 0 ? { mode: "off" } : { mode, retentionMs: duration.value } };
 }
 
-type ClusterParts = Pick<
+type ClusterSettings = Pick<
   Config,
   | "initialAdvertisePeerUrls"
   | "advertiseClientUrls"
@@ -212,8 +211,11 @@ type ClusterParts = Pick<
   | "discovery"
 >;
 
-/** etcd's UpdateDefaultClusterFromName: a member that listens on 0.0.0.0 advertises its address, one with a name lists itself. */
-function clusterParts(input: BuildInput): Parsed<ClusterParts> {
+/**
+ * etcd's UpdateDefaultClusterFromName: a member that listens on 0.0.0.0 advertises its own address, and a named member
+ * is listed under its name.
+ */
+function clusterSettings(input: BuildInput): Parsed<ClusterSettings> {
   const { values } = input;
   const initialAdvertisePeerUrls = reachable(
     input,
@@ -268,13 +270,15 @@ function addNotices({ values, notices, fromFile }: BuildInput): void {
     if (spec.isRetired && !fromFile && values.isGiven(spec.name)) {
       warn(`--${spec.name} is deprecated in 3.5 and will be decommissioned in 3.6.`, {});
     }
-    if (spec.idle !== undefined && !values.isDefault(spec)) warn(`--${spec.name} has no effect: ${spec.idle}`, {});
+    if (spec.noEffect !== undefined && !values.isDefault(spec.name))
+      warn(`--${spec.name} has no effect: ${spec.noEffect}`, {});
     if (spec.kind === "string" && spec.name !== "name" && values.text(spec.name) !== bareText(values.text(spec.name))) {
-      warn("spaces, quotes or a carriage return around a value belong to it here", { flag: spec.name });
+      warn("surrounding spaces, quotes or carriage returns are kept as part of the value", { flag: spec.name });
     }
   }
   const name = values.text("name");
-  if (name === DEFAULT_NAME) warn("the member's name is the default; give each member of a cluster its own", { name });
+  if (name === DEFAULT_NAME)
+    warn("the member has the default name; give each member of a cluster a unique name", { name });
   if (values.text("data-dir") === "") warn("'data-dir' was empty; using default", { "data-dir": `${name}.etcd` });
   const request = values.number("max-request-bytes");
   if (request > RECOMMENDED_REQUEST_BYTES) {
@@ -293,7 +297,7 @@ function addNotices({ values, notices, fromFile }: BuildInput): void {
   }
   const progress = values.number("watch-progress-notify-interval");
   if (progress > 0 && progress < MIN_PROGRESS_NOTIFY_MS) {
-    warn("set watch-progress-notify-interval to its least value", {
+    warn("set watch-progress-notify-interval to its minimum", {
       interval: formatGoDuration(MIN_PROGRESS_NOTIFY_MS),
     });
   }

@@ -1,37 +1,37 @@
 /**
- * The configuration file's tree to the values of flags, by the rules of Go's encoding/json: names in any letter case, null as if the
- * key were not there, no value of another kind. Its keys are the flags' names but for the sections that the table of flags tells;
- * durations are whole nanoseconds. Keys that nothing knows have no effect, as with etcd, but are told.
+ * Converts a configuration file to flag values by the rules of Go's encoding/json: keys are case-insensitive, null is
+ * the same as absent, and types must match. Keys are flag names unless the flag table gives a path; durations are
+ * integer nanoseconds. Unknown keys are ignored as in etcd, but reported.
  */
-import { isCredentialFlag, type Parsed, quote } from "@quorate/flags";
-import type { FileFault, FileNode, FilePlace, ParseYaml } from "./file-tree.ts";
+import { FlagValues, isCredentialFlag, type Parsed, quote } from "@quorate/flags";
+import type { FileError, FileNode, FilePlace, ParseYaml } from "./file-tree.ts";
 import type { FlagSpec } from "./flag-spec.ts";
-import { FLAGS, FlagValues, parseFlagValue } from "./flags.ts";
+import { FLAGS } from "./flags.ts";
 
-/** Something that is written and has no effect. */
+/** A part of the file that has no effect. */
 export type FileRemark = { readonly what: string; readonly line: number };
 
 export type ConfigFile = { readonly values: FlagValues; readonly remarks: readonly FileRemark[] };
 
-/** Where a key was found, its sections joined by "/", in lower case. */
+/** `path` is the key with its sections, in lower case and joined by "/". */
 type Entry = { readonly path: string; readonly node: FileNode };
 
-/** The values of a file's text, or the sentence that says what is wrong. `file` is for the sentence only. */
+/** Parses the text of a file. `file` is used only in error messages. */
 export function parseConfigFile(text: string, file: string, parseYaml: ParseYaml): Parsed<ConfigFile> {
   const at = ({ line, column }: FilePlace): string => `${file}:${line}:${column}`;
   const tree = parseYaml(text);
   if ("problem" in tree) {
-    // The parser repeats what it cannot read.
+    // The parser's message quotes the input, which may be a password.
     const hasPassword = /password["']?\s*:/i.test(text.split(/\r\n?|\n/)[tree.place.line - 1] ?? "");
     const problem = hasPassword ? "check this line, and put the password in single quotes" : tree.problem;
-    return { problem: `${at(tree.place)}: this is neither YAML nor JSON: ${problem}` };
+    return { problem: `${at(tree.place)}: invalid YAML or JSON: ${problem}` };
   }
-  const values = new FlagValues();
+  const values = new FlagValues(FLAGS);
   const remarks: FileRemark[] = tree.remarks.map(({ what, place }) => ({ what, line: place.line }));
   const { root } = tree;
-  // An empty file is a file that sets nothing.
+  // An empty file sets nothing.
   if (root === undefined || (root.kind === "value" && root.value === null)) return { value: { values, remarks } };
-  if (root.kind !== "section") return { problem: `${at(root.place)}: the file holds no keys` };
+  if (root.kind !== "section") return { problem: `${at(root.place)}: the file must be a map of keys` };
   const entries = entriesOf(root, "");
   for (const { spec, path } of KEYS) {
     for (const { node } of entries.filter((entry) => entry.path === path)) {
@@ -47,18 +47,18 @@ export function parseConfigFile(text: string, file: string, parseYaml: ParseYaml
   return { value: { values, remarks } };
 }
 
-/** In the order of the table; etcd 3.5's name of a flag comes last, and counts. */
+/** In table order. A flag's etcd 3.5 name comes last, so it takes precedence. */
 const KEYS: readonly { readonly spec: FlagSpec; readonly path: string }[] = FLAGS.flatMap((spec) => {
   const paths = spec.fileKey === undefined ? [] : [spec.fileKey];
   if (spec.oldName !== undefined) paths.push(spec.oldName);
-  // The file of etcd 3.6 spells it differently from the flag.
+  // etcd 3.6 spells the key differently from the flag.
   if (spec.name === "snapshot-catchup-entries") paths.push("experimental-snapshot-catch-up-entries");
   return paths.map((path) => ({ spec, path }));
 });
 
 const KNOWN: ReadonlySet<string> = new Set(KEYS.map(({ path }) => path));
 
-/** Every beginning of a path that has more than one part. */
+/** Every proper prefix of a known path. */
 const SECTIONS: ReadonlySet<string> = new Set(
   [...KNOWN].flatMap((path) => {
     const parts = path.split("/");
@@ -66,7 +66,7 @@ const SECTIONS: ReadonlySet<string> = new Set(
   }),
 );
 
-/** What a section holds; sections that the table knows are opened. Sorted, so that of NAME and name the latter counts, as with etcd. */
+/** Flattens known sections. Sorted so that `name` overrides `NAME`, as in etcd. */
 function entriesOf(section: FileNode & { readonly kind: "section" }, prefix: string): Entry[] {
   return [...section.entries]
     .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -80,34 +80,34 @@ function shown(path: string): string {
   return path.replaceAll("/", ".");
 }
 
-/** Null leaves a value as it is, and an empty list is the default again. */
+/** Null and an empty list both keep the default. */
 function isUnset(node: FileNode): boolean {
   return node.kind === "value" ? node.value === null : node.kind === "list" && node.items.length === 0;
 }
 
-/** Takes a value of the file; what is wrong with it otherwise. Some empty values mean the default here, though not on etcd's command line. */
-function setValue(values: FlagValues, spec: FlagSpec, node: FileNode): FileFault | undefined {
+/** Sets one value, or returns the error. Some empty values mean the default in a file, unlike on the command line. */
+function setValue(values: FlagValues, spec: FlagSpec, node: FileNode): FileError | undefined {
   const text = textOf(spec, node);
-  // The usual message repeats the value.
+  // The usual message would reveal the value.
   if ("problem" in text && isCredentialFlag(spec.name))
-    return { place: node.place, problem: "must be a text in quotes" };
+    return { place: node.place, problem: "must be a quoted string" };
   if ("problem" in text) return text;
   if (text.value === "" && spec.kind === "choice") return undefined;
   if (text.value === "0" && spec.name === "self-signed-cert-validity") return undefined;
-  const parsed = parseFlagValue(spec, text.value);
+  const parsed = spec.parse(text.value);
   if ("problem" in parsed) {
     const { place } = node;
-    // etcd's sentence for the one choice that it checks in a file.
-    if (spec.name !== "initial-cluster-state") return { place, problem: `is wrong: ${parsed.problem}` };
-    return { place, problem: `is wrong: unexpected clusterState ${quote(text.value)}` };
+    // The only choice that etcd validates in a file has its own message.
+    if (spec.name !== "initial-cluster-state") return { place, problem: `is invalid: ${parsed.problem}` };
+    return { place, problem: `is invalid: unexpected clusterState ${quote(text.value)}` };
   }
-  values.set(spec, parsed.value);
+  values.set(spec.name, parsed.value);
   return undefined;
 }
 
-type Text = { readonly value: string } | FileFault;
+type Text = { readonly value: string } | FileError;
 
-/** The text that the command line would have for a value of the file. */
+/** Converts a value of the file to its command-line form. */
 function textOf(spec: FlagSpec, node: FileNode): Text {
   const value = node.kind === "value" ? node.value : undefined;
   switch (spec.kind) {
@@ -116,13 +116,13 @@ function textOf(spec: FlagSpec, node: FileNode): Text {
     case "uint":
     case "uint32":
     case "int":
-      return isWhole(value) ? { value: `${BigInt(value)}` } : wrongType("a whole number", node);
+      return isWhole(value) ? { value: `${BigInt(value)}` } : wrongType("an integer", node);
     case "duration":
-      return isWhole(value) ? { value: `${BigInt(value)}ns` } : wrongType("a whole number of nanoseconds", node);
+      return isWhole(value) ? { value: `${BigInt(value)}ns` } : wrongType("an integer number of nanoseconds", node);
     case "strings":
-      return node.kind === "list" ? joined(node.items) : plainText(node, "a list of texts");
+      return node.kind === "list" ? joined(node.items) : plainText(node, "a list of strings");
     default:
-      return plainText(node, "a text");
+      return plainText(node, "a string");
   }
 }
 
@@ -133,21 +133,21 @@ function isWhole(value: unknown): value is number {
 function joined(items: readonly FileNode[]): Text {
   const texts: string[] = [];
   for (const item of items) {
-    const text = plainText(item, "a text");
+    const text = plainText(item, "a string");
     if ("problem" in text) return text;
     texts.push(text.value);
   }
   return { value: texts.join(",") };
 }
 
-/** Numbers and words such as on are no texts for etcd either; which text is meant only their author can say. */
+/** Like etcd, rejects numbers and words such as `on`: the intended string cannot be recovered from them. */
 function plainText(node: FileNode, wanted: string): Text {
   if (node.kind !== "value") return wrongType(wanted, node);
   if (typeof node.value === "string") return { value: node.value };
-  return { place: node.place, problem: `must be ${wanted}, and ${node.text} is none in YAML: write "${node.text}"` };
+  return { place: node.place, problem: `must be ${wanted}, so quote it: "${node.text}"` };
 }
 
-function wrongType(wanted: string, node: FileNode): FileFault {
+function wrongType(wanted: string, node: FileNode): FileError {
   const found = node.kind === "value" ? JSON.stringify(node.value) : `a ${node.kind}`;
   return { place: node.place, problem: `must be ${wanted}, not ${found}` };
 }

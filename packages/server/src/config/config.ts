@@ -1,6 +1,6 @@
 /**
- * A member's configuration after every rule: what was given, what was derived, checked. Fields carry etcd's names, times are
- * milliseconds, sizes are bytes, and Infinity is "no limit".
+ * A member's validated configuration, with derived values filled in. Fields have etcd's names, times are in
+ * milliseconds, sizes are in bytes, and Infinity means no limit.
  */
 
 import type { MemberUrl, TlsConfig } from "@quorate/flags";
@@ -14,20 +14,20 @@ export type AutoCompaction =
   | { readonly mode: "periodic"; readonly retentionMs: number }
   | { readonly mode: "revision"; readonly retentionRevisions: number };
 
-/** Where traces go, and of which calls. */
+/** Where traces are sent, and how calls are sampled. */
 export type TracingConfig = {
   readonly collector: MemberUrl;
   readonly serviceName: string;
   /** "" for none. */
   readonly instanceId: string;
-  /** Of calls whose callers do not say whether they are traced. */
+  /** For calls that carry no sampling decision. */
   readonly samplesPerMillion: number;
 };
 
 export type Config = {
   readonly name: string;
   readonly dataDir: string;
-  /** Undefined: below the data directory. */
+  /** Undefined: inside the data directory. */
   readonly walDir: string | undefined;
   readonly snapshotCount: number;
   readonly snapshotCatchupEntries: number;
@@ -38,7 +38,7 @@ export type Config = {
   /** Sets of URLs are sorted by text. */
   readonly listenPeerUrls: readonly MemberUrl[];
   readonly listenClientUrls: readonly MemberUrl[];
-  /** Not empty: HTTP is served here and no longer at `listenClientUrls`. */
+  /** If not empty, HTTP is served here instead of at `listenClientUrls`. */
   readonly listenClientHttpUrls: readonly MemberUrl[];
   readonly listenMetricsUrls: readonly MemberUrl[];
   readonly maxSnapshots: number;
@@ -58,11 +58,11 @@ export type Config = {
   readonly raftWriteTimeoutMs: number;
   readonly featureGates: FeatureGates;
   readonly initialAdvertisePeerUrls: readonly MemberUrl[];
-  /** By member name. May be empty: a member that has started before needs none. */
+  /** By member name. May be empty: a member that has started before does not need it. */
   readonly initialCluster: ReadonlyMap<string, readonly MemberUrl[]>;
   readonly initialClusterState: "new" | "existing";
   readonly initialClusterToken: string;
-  /** Who tells the members of a new cluster, in the place of `initialCluster`. */
+  /** Replaces `initialCluster` as the source of a new cluster's members. */
   readonly discovery?: Discovery;
   readonly advertiseClientUrls: readonly MemberUrl[];
   readonly strictReconfigCheck: boolean;
@@ -75,7 +75,7 @@ export type Config = {
   readonly auth: AuthConfig;
   /** Origins, or a lone "*" or "" for all. */
   readonly cors: readonly string[];
-  /** Host names; empty, or with "*" among them, for all. */
+  /** Host names. An empty list or "*" allows all. */
   readonly hostWhitelist: readonly string[];
   readonly metrics: "basic" | "extensive";
   /** The JSON gateway. */
@@ -89,11 +89,11 @@ export type Config = {
   readonly warningApplyDurationMs: number;
   readonly compactionBatchLimit: number;
   readonly compactionSleepIntervalMs: number;
-  /** Between two checks for corruption; 0 for none. */
+  /** The interval of periodic corruption checks; 0 disables them. */
   readonly corruptCheckTimeMs: number;
-  /** Between two comparisons of the hashes that compactions have left, where the gate CompactHashCheck is on. */
+  /** The interval at which compaction hashes are compared, if CompactHashCheck is enabled. */
   readonly compactHashCheckTimeMs: number;
-  /** Where the gate InitialCorruptCheck was asked for, a start waits for the comparison whatever it takes. */
+  /** "full" if InitialCorruptCheck was set explicitly: the start then waits for the check however long it takes. */
   readonly initialCorruptCheck: "off" | "quick" | "full";
   readonly watchProgressNotifyIntervalMs: number;
   /** 0: no defragmentation on boot. */
@@ -104,8 +104,8 @@ export type Config = {
   readonly memoryLimitBytes?: number;
   readonly maxLearners: number;
   readonly forceNewCluster: boolean;
-  /** `initialAdvertisePeerUrls` were given, and are not the default. */
+  /** `initialAdvertisePeerUrls` were set explicitly. */
   readonly hasGivenPeerUrls?: boolean;
-  /** N.N.N, the version of etcd that this member claims to be; undefined: the one that its cluster speaks. */
+  /** The etcd version (N.N.N) that this member reports. Undefined: the cluster version. */
   readonly advertiseVersion: string | undefined;
 };

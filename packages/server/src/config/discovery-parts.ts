@@ -1,14 +1,15 @@
-/** What a configuration says of discovery: by DNS, by a service, or not at all. Its rules are etcd's, and those of etcd's client. */
+/**
+ * The discovery settings of a member: DNS, a discovery service, or none. The rules are those of etcd and its client.
+ */
 
-import { type MemberUrl, type Parsed, parseUrls, quote } from "@quorate/flags";
+import { type FlagValues, type MemberUrl, type Parsed, parseUrls, quote } from "@quorate/flags";
 import type { Discovery, DiscoveryService } from "../discovery/discovery.ts";
 import type { Config } from "./config.ts";
-import type { FlagValues } from "./flags.ts";
 
-type DiscoveryParts = { readonly discovery: Discovery } & Partial<Pick<Config, "initialClusterToken">>;
+type DiscoverySettings = { readonly discovery: Discovery } & Partial<Pick<Config, "initialClusterToken">>;
 
-/** Undefined where the flags list the members. */
-export function discoveryOf(values: FlagValues): Parsed<DiscoveryParts> | undefined {
+/** Undefined if discovery is not used. */
+export function discoveryOf(values: FlagValues): Parsed<DiscoverySettings> | undefined {
   const domain = values.text("discovery-srv");
   if (domain !== "") {
     return { value: { discovery: { kind: "dns", domain, serviceName: values.text("discovery-srv-name") } } };
@@ -37,11 +38,11 @@ export function discoveryOf(values: FlagValues): Parsed<DiscoveryParts> | undefi
     skipsVerification: values.isOn("discovery-insecure-skip-tls-verify"),
     ...credentialsOf(values),
   };
-  // The ids of members are made with this token, so it has to be etcd's for clusters that have both.
+  // Member IDs are derived from this token, so it must match etcd's in a mixed cluster.
   return { value: { discovery: { kind: "service", ...service }, initialClusterToken: token } };
 }
 
-/** https is TLS and http is not; without a scheme the flags about TLS decide. */
+/** The scheme decides whether TLS is used; without a scheme the TLS flags do. */
 function endpointsOf(values: FlagValues): Parsed<readonly MemberUrl[]> {
   const asksTls = ["discovery-cert", "discovery-cacert"].some((flag) => values.text(flag) !== "");
   const isSecure =
@@ -57,7 +58,7 @@ function endpointsOf(values: FlagValues): Parsed<readonly MemberUrl[]> {
   return { value: endpoints };
 }
 
-/** The password may stand behind the name, as with etcdctl. */
+/** Accepts NAME:PASSWORD, as etcdctl does. */
 function credentialsOf(values: FlagValues): Pick<DiscoveryService, "user" | "password"> {
   const [user, password] = [values.text("discovery-user"), values.text("discovery-password")];
   const at = user.indexOf(":");

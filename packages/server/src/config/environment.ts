@@ -1,23 +1,21 @@
-/** Flags from the environment: ETCD_ and the flag's name in upper case. A flag that was given on the command line must not be there too. */
-import { quote, redactFlagValue } from "@quorate/flags";
+/** Reads flags from ETCD_* environment variables. A flag must not be set both there and on the command line. */
+import { type Environment, environmentName, type FlagValues, quote, redactFlagValue } from "@quorate/flags";
 import type { FlagSpec } from "./flag-spec.ts";
-import { environmentName, type FlagValues, flagNamed, flagSpellings, IGNORED_FLAGS, parseFlagValue } from "./flags.ts";
+import { flagNamed, flagSpellings, IGNORED_FLAGS } from "./flags.ts";
 import type { Notice } from "./notice.ts";
 
-export type Environment = Readonly<Record<string, string | undefined>>;
-
-/** Variables with the prefix that are no flags. */
+/** Variables with the prefix that are not flags. */
 const NO_FLAGS: ReadonlySet<string> = new Set(["ETCD_UNSUPPORTED_ARCH", "ETCD_VERSION", "ETCD_CONFIG_FILE"]);
 
-/** Puts what the environment says into `values`. Returns what is wrong, if anything. */
+/** Adds the variables to `values`. Returns the first error, if any. */
 export function applyEnvironment(
   env: Environment,
   values: FlagValues,
   notices: Notice[],
 ): { readonly problem: string } | undefined {
-  const known = new Set([...IGNORED_FLAGS, "version"].map(environmentName));
+  const known = new Set([...IGNORED_FLAGS, "version"].map((name) => environmentName("ETCD", name)));
   for (const spelling of flagSpellings()) {
-    const variable = environmentName(spelling);
+    const variable = environmentName("ETCD", spelling);
     known.add(variable);
     const text = env[variable];
     const spec = flagNamed(spelling);
@@ -35,7 +33,7 @@ export function applyEnvironment(
     notices.push({
       level: "warn",
       line: "unrecognized environment variable",
-      // The name alone: the value may be somebody's password.
+      // Only the name: the value may be a password.
       fields: { "environment-variable": variable },
     });
   }
@@ -47,10 +45,11 @@ function applyVariable(
   values: FlagValues,
 ): string | undefined {
   if (values.isGiven(spec.name)) {
-    return `conflicting environment variable is shadowed by corresponding command-line flag (either unset environment variable or disable flag): ${variable}`;
+    const advice = "either unset environment variable or disable flag";
+    return `conflicting environment variable is shadowed by corresponding command-line flag (${advice}): ${variable}`;
   }
-  const parsed = parseFlagValue(spec, text);
+  const parsed = spec.parse(text);
   if ("problem" in parsed) return `invalid value ${quote(text)} for ${variable}: ${parsed.problem}`;
-  values.set(spec, parsed.value);
+  values.set(spec.name, parsed.value);
   return undefined;
 }

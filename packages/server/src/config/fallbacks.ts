@@ -1,13 +1,16 @@
-/** Values that start etcd, but mean nothing or cannot be honoured here. Each is replaced by the nearest one that is no weaker, with a warning. */
+/**
+ * Values that etcd starts with, but that are meaningless or unsupported here. Each is replaced, with a warning, by the
+ * nearest value that is no weaker.
+ */
 
-import { quote } from "@quorate/flags";
-import { FLAGS, type FlagValue, type FlagValues } from "./flags.ts";
+import { type FlagValue, type FlagValues, quote } from "@quorate/flags";
+import { FLAGS } from "./flags.ts";
 import type { Notice } from "./notice.ts";
 
 type Fallback = { readonly value: FlagValue; readonly why: string };
 type Rule = (values: FlagValues, name: string) => Fallback | undefined;
 
-/** What Go calls insecure and still offers on request. */
+/** Suites that Go considers insecure but still offers on request. */
 const INSECURE_SUITE = /^TLS_(?:RSA|ECDHE_RSA|ECDHE_ECDSA)_WITH_(?:RC4_128_SHA|3DES_EDE_CBC_SHA|AES_128_CBC_SHA256)$/;
 const JOURNAL = "systemd/journal";
 
@@ -15,7 +18,7 @@ const notNegative: Rule = (values, name) =>
   values.number(name) < 0 ? { value: 0, why: "is negative; using 0" } : undefined;
 
 const RULES: Readonly<Record<string, Rule>> = {
-  // etcd refuses it, too.
+  // No fallback: etcd rejects a negative value too.
   "compact-hash-check-time": () => undefined,
   "backend-batch-limit": notNegative,
   "compaction-batch-limit": notNegative,
@@ -45,7 +48,7 @@ export function applyFallbacks(values: FlagValues, notices: Notice[]): void {
     const rule = RULES[spec.name] ?? (spec.kind === "duration" ? notNegative : undefined);
     const fallback = rule?.(values, spec.name);
     if (fallback === undefined) continue;
-    values.set(spec, fallback.value);
+    values.set(spec.name, fallback.value);
     notices.push({ level: "warn", line: `--${spec.name} ${fallback.why}`, fields: {} });
   }
 }

@@ -1,4 +1,4 @@
-/** etcd's feature gates: A=true,B=false. A gate whose feature is not built is accepted and stays off. */
+/** etcd's feature gates: A=true,B=false. A gate whose feature is not implemented is accepted and stays off. */
 import { type Parsed, parseGoBool } from "@quorate/flags";
 
 export const GATE_NAMES = [
@@ -17,13 +17,13 @@ export type GateName = (typeof GATE_NAMES)[number];
 
 export type FeatureGates = Readonly<Record<GateName, boolean>>;
 
-/** On unless told otherwise, and moved by AllBeta; the others are moved by AllAlpha. */
+/** On by default and controlled by AllBeta; AllAlpha controls the others. */
 const BETA: ReadonlySet<string> = new Set(["TxnModeWriteWithSharedBuffer", "FastLeaseKeepAlive"]);
 
-/** Divergence: etcd's are off unless asked for. Damaged data should be found without anybody having thought of it. */
+/** Divergence: etcd has these off by default. Corruption should be detected without any configuration. */
 const ON_HERE: ReadonlySet<string> = new Set(["InitialCorruptCheck", "CompactHashCheck"]);
 
-/** Switches of etcd 3.5 that have become gates. */
+/** Flags of etcd 3.5 that have become gates. */
 export const OLD_GATE_FLAGS: ReadonlyMap<string, GateName> = new Map([
   ["experimental-initial-corrupt-check", "InitialCorruptCheck"],
   ["experimental-compact-hash-check-enabled", "CompactHashCheck"],
@@ -33,10 +33,10 @@ export const OLD_GATE_FLAGS: ReadonlyMap<string, GateName> = new Map([
   ["experimental-stop-grpc-service-on-defrag", "StopGRPCServiceOnDefrag"],
 ]);
 
-/** What was asked for, by name; the meta gates included. */
+/** The gates that were set, including AllAlpha and AllBeta. */
 export type GateSettings = ReadonlyMap<string, boolean>;
 
-/** The pairs of a text, or what is wrong with it. */
+/** Parses the value of --feature-gates. */
 export function parseFeatureGates(text: string): Parsed<GateSettings> {
   const asked = new Map<string, boolean>();
   for (const part of text.split(",")) {
@@ -59,7 +59,7 @@ export function parseFeatureGates(text: string): Parsed<GateSettings> {
   return { value: asked };
 }
 
-/** Every gate's state, or the sentence that says why it cannot be. */
+/** Applies the defaults, and checks the dependencies between gates. */
 export function resolveFeatureGates(asked: GateSettings): Parsed<FeatureGates> {
   const isOn = (name: GateName): boolean => {
     const beta = BETA.has(name);
@@ -84,7 +84,7 @@ export function resolveFeatureGates(asked: GateSettings): Parsed<FeatureGates> {
   return { value: gates };
 }
 
-/** All gates as a metric names them. */
+/** The gates as labels and values of a metric. */
 export function featureMetrics(
   gates: FeatureGates,
 ): { readonly name: string; readonly stage: string; readonly isEnabled: boolean }[] {

@@ -1,4 +1,4 @@
-/** A configuration file as a tree of sections, lists and values, each of which knows where it stands. */
+/** A configuration file as a tree of sections, lists and values, each with its position. */
 import type { YamlValue } from "./yaml-words.ts";
 
 /** Both count from 1. */
@@ -8,7 +8,7 @@ export type FileNode = { readonly place: FilePlace } & (
   | {
       readonly kind: "value";
       readonly value: YamlValue;
-      /** As it is written, without quotes. */
+      /** The source text, without quotes. */
       readonly text: string;
     }
   | { readonly kind: "list"; readonly items: readonly FileNode[] }
@@ -16,13 +16,13 @@ export type FileNode = { readonly place: FilePlace } & (
 );
 
 export type FileTree = {
-  /** Undefined: the file holds nothing. */
+  /** Undefined for an empty file. */
   readonly root: FileNode | undefined;
-  /** What has no effect although it is written. */
+  /** Parts of the file that have no effect. */
   readonly remarks: readonly { readonly what: string; readonly place: FilePlace }[];
 };
 
-export type FileFault = { readonly problem: string; readonly place: FilePlace };
+export type FileError = { readonly problem: string; readonly place: FilePlace };
 
-/** Reads YAML, or JSON, which is YAML. */
-export type ParseYaml = (text: string) => FileTree | FileFault;
+/** Parses YAML, which includes JSON. */
+export type ParseYaml = (text: string) => FileTree | FileError;

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { environmentName } from "@quorate/flags";
 import fc from "fast-check";
 import type { FlagSpec } from "./flag-spec.ts";
-import { environmentName, FLAGS, flagNamed, flagSpellings, IGNORED_FLAGS, parseFlagValue } from "./flags.ts";
+import { FLAGS, flagNamed, flagSpellings, IGNORED_FLAGS } from "./flags.ts";
 import { parseYaml } from "./node-yaml.ts";
 import { type ConfigHost, type Reading, readConfig } from "./read-config.ts";
 
@@ -30,17 +31,17 @@ function fileText({ kind, initial, fileKey = "" }: FlagSpec): string {
 function parseDuration(text: string): number {
   const spec = FLAGS.find(({ kind }) => kind === "duration");
   assert.ok(spec !== undefined);
-  const parsed = parseFlagValue(spec, text);
+  const parsed = spec.parse(text);
   assert.ok("value" in parsed && typeof parsed.value === "number");
   return parsed.value * 1e6;
 }
 
 describe("server/config/flags", () => {
   for (const spec of FLAGS) {
-    it(`takes the default of --${spec.name} by every way that there is`, () => {
+    it(`accepts the default of --${spec.name} from every source`, () => {
       const readings: Reading[] = [
         readConfig([`--${spec.name}=${spec.initial}`], {}, hostWith("")),
-        readConfig([], { [environmentName(spec.name)]: spec.initial }, hostWith("")),
+        readConfig([], { [environmentName("ETCD", spec.name)]: spec.initial }, hostWith("")),
       ];
       if (spec.kind !== "bool") readings.push(readConfig([`-${spec.name}`, spec.initial], {}, hostWith("")));
       if (spec.oldName !== undefined)
@@ -68,14 +69,17 @@ describe("server/config/flags", () => {
     assert.equal(new Set(keys).size, keys.length);
   });
 
-  it("answers any command line, environment and file with a configuration, a text or a sentence", () => {
+  it("answers any command line, environment and file with a configuration, a text or an error", () => {
     const word = fc.oneof(
       fc.constantFrom(...flagSpellings().map((name) => `--${name}`)),
       fc.tuple(fc.constantFrom(...flagSpellings()), fc.string()).map(([name, text]) => `-${name}=${text}`),
       fc.constantFrom("http://127.0.0.1:1", "1", "-1", "1s", "a=http://b:1", "--", "-h", "--config-file=f"),
       fc.string(),
     );
-    const variable = fc.tuple(fc.constantFrom(...flagSpellings().map(environmentName)), fc.string());
+    const variable = fc.tuple(
+      fc.constantFrom(...flagSpellings().map((name) => environmentName("ETCD", name))),
+      fc.string(),
+    );
     fc.assert(
       fc.property(
         fc.array(word, { maxLength: 6 }),

@@ -1,57 +1,39 @@
-/** What --help and --version print. */
+/** The output of a member's --help and --version. */
+
+import { type Flag, formatHelp } from "@quorate/flags";
 import { FLAG_GROUPS, type FlagSpec } from "./flag-spec.ts";
 import { FLAGS } from "./flags.ts";
 
-const USAGE = `Usage:
+const USAGE = [
+  ["quorate [flags]", "Start a member."],
+  ["quorate snapshot [restore FILE | status FILE]", "Restore a data directory from a snapshot, or inspect a snapshot."],
+  ["quorate export --to DIR", "Convert a stopped member's data into a data directory for etcd."],
+  ["quorate migrate check", "Check a running cluster, and print the commands that migrate it to Quorate or back."],
+  ["quorate gateway start", "Forward TCP connections to the members of a cluster."],
+  ["quorate grpc-proxy start", "Forward gRPC calls to the members of a cluster."],
+  ["quorate --version", "Show the etcd version that this member reports, and its own."],
+  ["quorate -h | --help", "Show this text. Each command has its own --help."],
+  ["quorate --config-file PATH", "Read all settings from a YAML or JSON file, and ignore flags and the environment."],
+] as const;
 
-  quorate [flags]
-    Start a member.
-
-  quorate snapshot [restore FILE | status FILE]
-    Make data directories out of a backup, or look at one; "quorate snapshot --help" tells more.
-
-  quorate export --to DIR
-    Write a directory with which etcd goes on from a stopped member; "quorate export --help" tells more.
-
-  quorate migrate check
-    Look at a running etcd cluster and print the commands that change it to Quorate, or back; "quorate migrate check --help" tells more.
-
-  quorate gateway start
-    Pass connections on to the members of a cluster; "quorate gateway start --help" tells more.
-  quorate grpc-proxy start
-    Pass their calls on, and more besides; "quorate grpc-proxy start --help" tells more.
-
-  quorate --version
-    Show the version of etcd that this member claims, and its own.
-
-  quorate -h | --help
-    Show this text.
-
-  quorate --config-file PATH
-    Read everything from a file, YAML or JSON; other flags and the environment are then ignored.
-
-Each flag can also be set by an environment variable: ETCD_ and the flag's name in upper case, "-" as "_".
-`;
+const NOTE = "Each flag can also be set by an environment variable: ETCD_DATA_DIR for --data-dir, and so on.";
 
 export function helpText(): string {
-  return `${USAGE}\n${FLAG_GROUPS.map(groupText).join("\n")}`;
+  const sections = FLAG_GROUPS.map(
+    (group) => [group, FLAGS.filter((spec) => spec.group === group).map(withSupport)] as const,
+  );
+  return formatHelp({ usage: USAGE, notes: [NOTE], sections }, "go");
 }
 
-function groupText(group: (typeof FLAG_GROUPS)[number]): string {
-  return `${group}:\n${FLAGS.filter((spec) => spec.group === group)
-    .map(flagText)
-    .join("")}`;
+function withSupport({ help, unsupported, noEffect, ...flag }: FlagSpec): Flag {
+  const limit = unsupported === undefined ? "" : ` Only the default: ${unsupported}.`;
+  const effect = noEffect === undefined ? "" : ` No effect: ${noEffect}.`;
+  return { ...flag, help: `${help}${limit}${effect}` };
 }
 
-function flagText({ name, initial, help, refused, idle }: FlagSpec): string {
-  const limit = refused === undefined ? "" : ` Only the default: ${refused}.`;
-  const effect = idle === undefined ? "" : ` No effect: ${idle}.`;
-  return `  --${name} '${initial}'\n    ${help}${limit}${effect}\n`;
-}
-
-/** What the program is and runs on. */
+/** The version and platform of this program. */
 export type Build = {
-  /** Of Quorate. */
+  /** Quorate's version. */
   readonly version: string;
   readonly node: string;
   /** Go's names: linux, amd64. */

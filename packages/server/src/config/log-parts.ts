@@ -1,10 +1,9 @@
-/** What a configuration says of logs: where they go, from which level on, in which form. */
+/** The log settings of a member: outputs, level, format and rotation. */
 
-import { type Parsed, quote } from "@quorate/flags";
+import { type FlagValues, type Parsed, quote } from "@quorate/flags";
 import { LOG_LEVELS, type LogLevel, type LogOptions, type LogRotation } from "@quorate/telemetry";
-import type { FlagValues } from "./flags.ts";
 
-/** What is wrong, and the exit code that etcd has for it. */
+/** An error with the exit code that etcd has for it. */
 export type Refusal = { readonly problem: string; readonly exitCode: 1 | 2 };
 
 export function logOptions(values: FlagValues): Parsed<LogOptions> | Refusal {
@@ -27,14 +26,14 @@ export function logOptions(values: FlagValues): Parsed<LogOptions> | Refusal {
   return { value: rotation.value === undefined ? options : { ...options, rotation: rotation.value } };
 }
 
-/** zap's spellings: any case, nothing for the default, and a panic that is only one while developing. */
+/** Accepts zap's spellings: any case, "" for the default, and dpanic. */
 function levelOf(text: string): LogLevel | undefined {
   const word = text.toLowerCase();
   if (word === "") return "info";
   return word === "dpanic" ? "panic" : LOG_LEVELS.find((level) => level === word);
 }
 
-/** Undefined: files grow on. */
+/** Undefined if rotation is disabled. */
 function rotationOf(values: FlagValues, outputs: readonly string[]): Parsed<LogRotation | undefined> {
   if (!values.isOn("enable-log-rotation")) return { value: undefined };
   const files = outputs.filter((one) => !["default", "stderr", "stdout"].includes(one));
@@ -62,7 +61,7 @@ function rotationOf(values: FlagValues, outputs: readonly string[]): Parsed<LogR
   };
 }
 
-/** As Go reads JSON: names in any letter case, null as if the name were not there, unknown names passed over. */
+/** As in Go's encoding/json: keys are case-insensitive, null is the same as absent, and unknown keys are ignored. */
 function settingsOf(settings: unknown): ReadonlyMap<string, unknown> {
   const entries = Object.entries(settings ?? {}).filter(([, value]) => value !== null);
   return new Map(entries.map(([name, value]) => [name.toLowerCase(), value]));
@@ -73,7 +72,7 @@ function settingsProblem(settings: unknown): string | undefined {
   const given = settingsOf(settings);
   for (const name of ["maxsize", "maxage", "maxbackups"]) {
     const value = given.get(name) ?? 0;
-    if (!Number.isSafeInteger(value) || Number(value) < 0) return `${name} must be a whole number that is not negative`;
+    if (!Number.isSafeInteger(value) || Number(value) < 0) return `${name} must be a non-negative integer`;
   }
   return ["localtime", "compress"]
     .filter((name) => typeof (given.get(name) ?? false) !== "boolean")

@@ -62,10 +62,10 @@ describe("server/config/node-certificate-check", () => {
     ["together", "together"],
     ["cert", "key", "chain"],
   ] as const)
-    it(`takes ${files.join(", ")}`, () => assert.deepEqual(problems(files), ["", "", "", ""]));
+    it(`accepts ${files.join(", ")}`, () => assert.deepEqual(problems(files), ["", "", "", ""]));
 
   for (const [files, problem] of [
-    [["cert", "key", "empty"], /^--trusted-ca-file: empty holds no certificate: nobody could be trusted$/],
+    [["cert", "key", "empty"], /^--trusted-ca-file: empty contains no certificate$/],
     [["cert", "key", "words"], /^--trusted-ca-file: words holds no certificate/],
     [["cert", "key", "key"], /^--trusted-ca-file: key holds no certificate/],
     [["cert", "key", "torn"], /^--trusted-ca-file: torn holds a damaged certificate: /],
@@ -81,7 +81,7 @@ describe("server/config/node-certificate-check", () => {
       for (const message of problems(files)) assert.match(message, problem);
     });
 
-  it("looks into a pair for dialling as well, and asks for both of its files", () => {
+  it("validates the client key pair too, and requires both of its files", () => {
     const problem = (cert: string, key?: string): string => {
       const flags = [`--peer-client-cert-file=${join(root, cert)}`];
       if (key !== undefined) flags.push(`--peer-client-key-file=${join(root, key)}`);
@@ -94,7 +94,7 @@ describe("server/config/node-certificate-check", () => {
     assert.match(problem("cert"), /^ClientKeyFile and ClientCertFile must both be present or both absent/);
   });
 
-  it("takes whom to trust with peers without a pair, where nothing is listened to with one", () => {
+  it("accepts a peer CA without a key pair if no listener uses TLS", () => {
     const ca = `--peer-trusted-ca-file=${join(root, "ca")}`;
     const reading = readConfig([ca], {}, createConfigHost("0"));
     assert.equal(reading.kind === "run" ? reading.config.peerTls?.ca : undefined, authority.ca);

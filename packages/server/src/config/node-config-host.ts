@@ -1,4 +1,4 @@
-/** The machine that a configuration is read on: its files, its address, what it runs. */
+/** The ConfigHost of a real machine: its files, default address and platform. */
 import { readFileSync } from "node:fs";
 import { arch, networkInterfaces, platform } from "node:os";
 import { findTlsFault } from "@quorate/flags";
@@ -6,7 +6,7 @@ import { findKeyFault } from "./node-token-keys.ts";
 import { parseYaml } from "./node-yaml.ts";
 import type { ConfigHost } from "./read-config.ts";
 
-/** Go's names of what Node calls otherwise. */
+/** Go's names for the platforms that Node names differently. */
 const GO_ARCH: Readonly<Record<string, string>> = { x64: "amd64", ia32: "386" };
 const GO_OS: Readonly<Record<string, string>> = { win32: "windows" };
 
@@ -27,7 +27,7 @@ export function createConfigHost(version: string): ConfigHost {
   };
 }
 
-/** The IPv4 address of the interface with the default route; undefined where there is none, or no /proc. */
+/** The IPv4 address of the interface with the default route; undefined without such a route or without /proc. */
 export function defaultAddress(): string | undefined {
   let routes: string;
   try {

@@ -1,4 +1,4 @@
-/** What starts etcd 3.7 starts a member. Where its binary is at hand, the test shows that it does start with all of this. */
+/** Flags that start etcd 3.7 must start a member. If etcd's binary is available, it is started with them too. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { describe, it } from "node:test";
@@ -55,8 +55,8 @@ function check([, part, value, warning]: Case, argv: readonly string[], file = "
 }
 
 describe("server/config, what starts etcd 3.7", () => {
-  for (const one of [...FLAG_CASES, ...UNSTARTED_CASES]) it(`takes ${one[0]}`, () => check(one, one[0].split(" ")));
-  for (const one of FILE_CASES) it(`takes the file ${one[0]}`, () => check(one, ["--config-file=f"], one[0]));
+  for (const one of [...FLAG_CASES, ...UNSTARTED_CASES]) it(`accepts ${one[0]}`, () => check(one, one[0].split(" ")));
+  for (const one of FILE_CASES) it(`accepts the file ${one[0]}`, () => check(one, ["--config-file=f"], one[0]));
 
   const flags = FLAG_CASES.flatMap(([given]) => given.split(" "));
   const { program, skip } = ETCD_RELEASES.at(-1)!;

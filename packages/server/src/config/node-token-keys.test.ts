@@ -33,7 +33,7 @@ const FILES = new Map<string, string | Uint8Array>([
   ["words", "no key at all\n"],
 ]);
 
-/** Nobody waits longer for an etcd that starts all the same. */
+/** The timeout for an etcd that starts despite the options. */
 const PATIENCE_MS = 60_000;
 
 /** What is wrong, as etcd says it; "ours" where 3.5 does not notice. */
@@ -100,7 +100,7 @@ describe("server/config/node-token-keys", () => {
     if (token.kind === "jwt") assert.deepEqual(Buffer.from(token.privateKey ?? "", "latin1"), Buffer.from(SECRET));
   });
 
-  it("passes over options that it does not know, and says so", () => {
+  it("ignores unknown options with a warning", () => {
     const reading = read("jwt,sign-method=HS256,priv-key=secret,color=red");
     assert.equal(reading.kind, "run");
     if (reading.kind !== "run") return;

@@ -1,15 +1,15 @@
-/** Looks into the keys of tokens at the start, as etcd does: whether they are keys of the method's kind, and belong together. */
+/** Validates JWT keys at start as etcd does: they must fit the signing method and match each other. */
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import type { JwtTokens, SignMethod } from "./auth.ts";
 
 type KeyRule = { readonly type: string; readonly called: string; readonly curve?: string; readonly minBits?: number };
 
-/** Go, and so etcd, signs and verifies with no shorter RSA key. */
+/** Go, and therefore etcd, rejects shorter RSA keys. */
 const MIN_RSA_BITS = 1_024;
-/** PSS needs room for the hash, a salt of the same length and two bytes (RFC 8017, 9.1.1). */
+/** PSS needs space for the hash, a salt of the same length and two bytes (RFC 8017, 9.1.1). */
 const MIN_PS512_BITS = 1_034;
 
-/** What a method signs with; undefined: a secret of any bytes. */
+/** The key that a method requires; undefined if any secret will do. */
 function ruleOf(method: SignMethod): KeyRule | undefined {
   switch (method) {
     case "HS256":
@@ -29,7 +29,7 @@ function ruleOf(method: SignMethod): KeyRule | undefined {
   }
 }
 
-/** The first thing that is wrong. */
+/** Returns the first error. */
 export function findKeyFault({ signMethod, publicKey = "", privateKey = "" }: JwtTokens): string | undefined {
   const rule = ruleOf(signMethod);
   const isMissing = privateKey === "" && (rule === undefined || publicKey === "");
@@ -43,13 +43,13 @@ export function findKeyFault({ signMethod, publicKey = "", privateKey = "" }: Jw
   return "auth: public and private keys don't match";
 }
 
-/** A public key, or that of a certificate. A private key is none, though Node would derive one from it. */
+/** Reads a public key or a certificate. Rejects a private key, although Node could derive a public one from it. */
 function publicKeyIn(text: string): KeyObject {
-  if (text.includes("PRIVATE KEY-----")) throw new Error("it holds a private key");
+  if (text.includes("PRIVATE KEY-----")) throw new Error("it contains a private key");
   return createPublicKey(text);
 }
 
-/** The key of an option, or what is wrong with it. */
+/** Returns the key, or an error message. */
 function read(
   option: string,
   readKey: () => KeyObject,
@@ -59,7 +59,7 @@ function read(
   try {
     key = readKey();
   } catch (error) {
-    return `auth: the file of ${option} holds no key that can be read: ${(error as Error).message}`;
+    return `auth: the file of ${option} contains no readable key: ${(error as Error).message}`;
   }
   if (key.asymmetricKeyType !== type) return `auth: the key of ${option} is not a valid ${called} key`;
   const { namedCurve, modulusLength: bits = 0 } = key.asymmetricKeyDetails ?? {};

@@ -45,10 +45,10 @@ describe("server/config/node-yaml", () => {
     });
   }
 
-  it("takes the last of repeated keys and the first of several documents, and tells of the others", () => {
+  it("accepts the last of repeated keys and the first of several documents, and reports the others", () => {
     assert.deepEqual(read("a: 1\nb: 2\na: 3\n---\na: 4\n"), {
       value: { a: 3, b: 2 },
-      remarks: ["3: a value of a that a later one replaces", "4: a second document"],
+      remarks: ["3: an earlier value of the duplicate key a", "4: a second document"],
     });
   });
 

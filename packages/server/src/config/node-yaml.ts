@@ -1,17 +1,18 @@
 /**
- * YAML to a tree, with the rules of etcd's reader where they differ from today's: words of YAML 1.1, merges, the last one of repeated
- * keys, the first one of several documents. Every scalar is read as text first, so that nothing is lost before those rules are applied.
+ * Parses YAML into a tree, following etcd's parser where it differs from YAML 1.2: YAML 1.1 scalars, merge keys, the
+ * last of duplicate keys and the first of several documents. Scalars are read as strings first, so that nothing is lost
+ * before these rules apply.
  */
 import { createRequire } from "node:module";
 import type * as Yaml from "yaml";
-import type { FileFault, FileNode, FilePlace, FileTree } from "./file-tree.ts";
-import { valueOfWord } from "./yaml-words.ts";
+import type { FileError, FileNode, FilePlace, FileTree } from "./file-tree.ts";
+import { resolveScalar } from "./yaml-words.ts";
 
 const MERGE_KEY = "<<";
 const TEXT_TAG = "tag:yaml.org,2002:str";
 
-export function parseYaml(text: string): FileTree | FileFault {
-  // The parser is loaded when there is something to parse: it is a twentieth of a start.
+export function parseYaml(text: string): FileTree | FileError {
+  // Loaded on demand: the parser takes 5% of the start-up time.
   const yaml: typeof Yaml = createRequire(import.meta.url)("yaml");
   const lines = new yaml.LineCounter();
   const placeOf = (offset: number): FilePlace => {
@@ -31,7 +32,7 @@ export function parseYaml(text: string): FileTree | FileFault {
   const [error] = first.errors;
   if (error !== undefined) {
     const place = placeOf(error.pos[0]);
-    return { problem: wordsFor(error, source.split("\n")[place.line - 1] ?? ""), place };
+    return { problem: describeError(error, source.split("\n")[place.line - 1] ?? ""), place };
   }
   const reader = new TreeReader(yaml, placeOf);
   try {
@@ -39,19 +40,19 @@ export function parseYaml(text: string): FileTree | FileFault {
     const more = second === undefined ? [] : [{ what: "a second document", place: placeOf(second.range[0]) }];
     return { root, remarks: [...reader.repeated, ...more] };
   } catch (fault) {
-    if (fault instanceof TreeFault) return { problem: fault.message, place: fault.place };
+    if (fault instanceof TreeError) return { problem: fault.message, place: fault.place };
     throw fault;
   }
 }
 
-/** The parser's words, but for two mistakes that it does not name. */
-function wordsFor({ code, message }: Yaml.YAMLParseError, line: string): string {
-  if (code === "BAD_ALIAS") return 'a * begins a reference; the word itself is "*", in quotes';
-  return line.includes("\u00a0") ? "the line has a no-break space where YAML wants a plain one" : message;
+/** The parser's message, except for two mistakes that it does not explain. */
+function describeError({ code, message }: Yaml.YAMLParseError, line: string): string {
+  if (code === "BAD_ALIAS") return '* starts an alias; write "*" in quotes for the string';
+  return line.includes("\u00a0") ? "the line has a no-break space where YAML requires a plain one" : message;
 }
 
-/** Only thrown and caught here, out of the depth of a tree. */
-class TreeFault extends Error {
+/** Unwinds the recursion of TreeReader; never leaves this file. */
+class TreeError extends Error {
   readonly place: FilePlace;
 
   constructor(message: string, place: FilePlace) {
@@ -64,7 +65,7 @@ class TreeReader {
   readonly repeated: { readonly what: string; readonly place: FilePlace }[] = [];
   readonly #yaml: typeof Yaml;
   readonly #placeOf: (offset: number) => FilePlace;
-  /** What was read so far under its anchor: an alias is the same node once more, never a copy. */
+  /** The nodes read so far, by anchor. An alias shares its node and never copies it. */
   readonly #anchors = new Map<string, FileNode>();
 
   constructor(yaml: typeof Yaml, placeOf: (offset: number) => FilePlace) {
@@ -76,7 +77,7 @@ class TreeReader {
     const place = this.#placeOf(node.range[0]);
     if (this.#yaml.isAlias(node)) {
       const found = this.#anchors.get(node.source);
-      if (found === undefined) throw new TreeFault(`nothing before it has the anchor &${node.source}`, place);
+      if (found === undefined) throw new TreeError(`undefined anchor &${node.source}`, place);
       return found;
     }
     const read = this.#readPlain(node, place);
@@ -89,7 +90,7 @@ class TreeReader {
     if (this.#yaml.isSeq(node)) return { kind: "list", place, items: node.items.map((item) => this.read(item)) };
     const text = String(node.value);
     const isWord = node.type === "PLAIN" && node.tag !== TEXT_TAG;
-    return { kind: "value", place, text, value: isWord ? valueOfWord(text) : text };
+    return { kind: "value", place, text, value: isWord ? resolveScalar(text) : text };
   }
 
   #entries(map: Yaml.YAMLMap.Parsed): Map<string, FileNode> {
@@ -100,11 +101,11 @@ class TreeReader {
       const key = this.#yaml.isScalar(keyNode) ? String(keyNode.value) : "";
       const found: FileNode = value === null ? { kind: "value", place, text: "", value: null } : this.read(value);
       if (key === MERGE_KEY) {
-        // Over what stands before it, and under what comes after, as with etcd.
+        // Overrides earlier keys and is overridden by later ones, as in etcd.
         for (const [name, merged] of mergedEntries(found)) entries.set(name, merged);
         continue;
       }
-      if (written.has(key)) this.repeated.push({ what: `a value of ${key} that a later one replaces`, place });
+      if (written.has(key)) this.repeated.push({ what: `an earlier value of the duplicate key ${key}`, place });
       written.add(key);
       entries.set(key, found);
     }
@@ -112,11 +113,11 @@ class TreeReader {
   }
 }
 
-/** One section, or a list of them, of which the first ones count more. */
+/** One section, or a list of sections in which earlier ones take precedence. */
 function mergedEntries(node: FileNode): [string, FileNode][] {
   if (node.kind === "section") return [...node.entries];
   if (node.kind === "value" || node.items.some(({ kind }) => kind !== "section")) {
-    throw new TreeFault(`${MERGE_KEY} wants a section, or a list of sections`, node.place);
+    throw new TreeError(`${MERGE_KEY} requires a section or a list of sections`, node.place);
   }
   return node.items.toReversed().flatMap(mergedEntries);
 }

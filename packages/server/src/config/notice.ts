@@ -1,4 +1,4 @@
-/** What reading the configuration has to tell and cannot log yet, because the log is part of what it reads. */
+/** A log line from reading the configuration. It is deferred because the logger depends on that configuration. */
 import type { LogFields } from "@quorate/telemetry";
 
 export type Notice = { readonly level: "info" | "warn"; readonly line: string; readonly fields: LogFields };

@@ -31,7 +31,7 @@ function run(argv: readonly string[], env: Record<string, string> = {}, files: R
   return (reading as Extract<Reading, { kind: "run" }>).config;
 }
 
-/** What is told beside the configuration in force. */
+/** The notices that are logged with the configuration. */
 function warnings(argv: readonly string[], env: Record<string, string> = {}, files = {}): string[] {
   const reading = readConfig(argv, env, hostWith(files));
   assert.equal(reading.kind, "run", JSON.stringify(reading));
@@ -42,8 +42,8 @@ function warnings(argv: readonly string[], env: Record<string, string> = {}, fil
 const LISTEN = ["--listen-client-urls", "http://127.0.0.1:1", "--advertise-client-urls", "http://127.0.0.1:1"];
 const PEM = { "c.pem": "CERT", "k.pem": "KEY", "ca.pem": "CA" };
 
-describe("server/config/read-config, what is taken", () => {
-  it("has etcd's defaults, and looks for corruption", () => {
+describe("server/config/read-config, accepted settings", () => {
+  it("has etcd's defaults, and enables corruption checks", () => {
     const config = run([]);
     assert.deepEqual(
       { ...config, initialCluster: [...config.initialCluster].map(([name, urls]) => [name, textsOf(urls)]) },
@@ -197,12 +197,12 @@ describe("server/config/read-config, what is taken", () => {
     ],
     [["--snapshot", "--force=3", "-v", "--name", "z"], "name", "z"],
   ] as const) {
-    it(`takes ${argv.join(" ")}`, () => {
+    it(`accepts ${argv.join(" ")}`, () => {
       assert.deepEqual(run(argv)[field], value);
     });
   }
 
-  it("turns on the gates that are built, and takes 3.5's switches for them", () => {
+  it("enables implemented gates, and accepts 3.5's flags for them", () => {
     const gates = run(["--feature-gates", "LeaseCheckpoint=true, PriorityRequest=1,FastLeaseKeepAlive=false"]);
     assert.equal(gates.featureGates.LeaseCheckpoint, true);
     assert.equal(gates.featureGates.PriorityRequest, true);
@@ -294,7 +294,7 @@ describe("server/config/read-config, what is taken", () => {
     });
   });
 
-  it("makes certificates where none are given, for the hosts that it is reached at", () => {
+  it("makes certificates where none are given, for its own hosts", () => {
     const urls = ["--listen-client-urls=https://127.0.0.1:1", "--advertise-client-urls=https://a.example:1"];
     const made = run([...urls, "--auto-tls", "--data-dir=d", "--self-signed-cert-validity=2"]);
     assert.deepEqual(made.clientTls?.own, {
@@ -317,7 +317,7 @@ describe("server/config/read-config, what is taken", () => {
     assert.ok(warnings(given, {}, PEM).includes("ignoring client auto TLS since certs given {}"));
   });
 
-  it("takes lists of revoked certificates and of allowed names", () => {
+  it("accepts lists of revoked certificates and of allowed names", () => {
     const pair = ["cert-file=c.pem", "key-file=k.pem", "trusted-ca-file=ca.pem"];
     const files = { ...PEM, "x.crl": "CRL" };
     const client = ["--listen-client-urls=https://127.0.0.1:1", "--advertise-client-urls=https://127.0.0.1:1"];
@@ -343,7 +343,7 @@ describe("server/config/read-config, what is taken", () => {
     assert.deepEqual(missing, { kind: "refuse", message, exitCode: 1 });
   });
 
-  it("takes unix sockets for every URL", () => {
+  it("accepts unix sockets for every URL", () => {
     const config = run([
       "--listen-client-urls=unix://client.sock,unixs:///run/client.sock",
       "--advertise-client-urls=unix://client.sock",
@@ -360,7 +360,7 @@ describe("server/config/read-config, what is taken", () => {
     assert.deepEqual(textsOf(config.initialAdvertisePeerUrls), ["unix://localhost:2380"]);
   });
 
-  it("rotates a log file by etcd's defaults, or as it is told", () => {
+  it("rotates a log file by etcd's defaults, or as configured", () => {
     const flags = ["--enable-log-rotation", "--log-outputs=stderr,f"];
     const endless = { maxAgeMs: Number.POSITIVE_INFINITY, maxBackups: Number.POSITIVE_INFINITY };
     const defaults = { maxBytes: 100 * 1024 * 1024, ...endless, isLocalTime: false, compresses: false };
@@ -383,7 +383,10 @@ describe("server/config/read-config, what is taken", () => {
     const read = (suites: string, more: readonly string[] = urls) =>
       readConfig([...more, "--cert-file=c.pem", "--key-file=k.pem", `--cipher-suites=${suites}`], {}, hostWith(PEM));
     const refused = read(weak);
-    assert.match(refused.kind === "refuse" ? refused.message : "", new RegExp(`none that HTTP/2 can use: ${weak} `));
+    assert.match(
+      refused.kind === "refuse" ? refused.message : "",
+      new RegExp(`no suite that HTTP/2 can use: ${weak} `),
+    );
     const warned = read(`${weak},${good}`);
     assert.match(JSON.stringify(warned.kind === "run" && warned.warnings), new RegExp(`HTTP/2 cannot use.*${weak}"`));
     assert.equal(read(good).kind, "run");
@@ -397,7 +400,7 @@ describe("server/config/read-config, what is taken", () => {
     ["--downgrade-check-time", "1s"],
     ["--log-package-levels", "*=NOTICE"],
   ]) {
-    it(`takes ${argv.join(" ")}, and says that it has no effect`, () => {
+    it(`accepts ${argv.join(" ")}, and says that it has no effect`, () => {
       const told = warnings(["--name=a", "--data-dir=d", ...argv]);
       assert.equal(told.length, 1);
       assert.match(told[0] ?? "", /^--[a-z0-9-]+ has no effect: \w/);
@@ -435,13 +438,13 @@ describe("server/config/read-config, what is taken", () => {
 });
 
 describe("server/config/read-config, sources", () => {
-  it("takes flags from the environment, and passes over empty ones", () => {
+  it("reads flags from the environment, and ignores empty variables", () => {
     const config = run([], { ETCD_NAME: "e", ETCD_PRE_VOTE: "false", ETCD_DATA_DIR: "", PATH: "/bin" });
     assert.deepEqual([config.name, config.preVote, config.dataDir], ["e", false, "e.etcd"]);
     assert.equal(run([], { ETCD_EXPERIMENTAL_MAX_LEARNERS: "3" }).maxLearners, 3);
   });
 
-  it("tells of unknown variables by name only, and of ETCD_VERSION", () => {
+  it("warns about unknown variables by name only, and about ETCD_VERSION", () => {
     const told = warnings(["--name=a", "--data-dir=d"], { ETCD_ROOT_PASSWORD: "secret", ETCD_VERSION: "v3" });
     assert.match(told.join("\n"), /^cannot set special environment variable .*ETCD_VERSION/);
     assert.match(told.join("\n"), /unrecognized environment variable .*ETCD_ROOT_PASSWORD/);
@@ -487,7 +490,7 @@ socket-options:
   reuse-address: true
 `;
 
-  it("takes all from a file, and nothing else", () => {
+  it("ignores flags and the environment if a file is given", () => {
     const config = run(
       ["--config-file", "f.yml", "--name", "flag"],
       { ETCD_DATA_DIR: "env" },
@@ -508,12 +511,12 @@ socket-options:
     assert.deepEqual([...config.initialCluster.keys()], ["file"]);
   });
 
-  it("takes JSON, an empty file, and the file's name from the environment", () => {
+  it("accepts JSON, an empty file, and the file's name from the environment", () => {
     assert.equal(run([], { ETCD_CONFIG_FILE: "f" }, { f: '{"name": "j"}' }).name, "j");
     assert.equal(run(["--config-file=f"], {}, { f: "# nothing\n" }).name, "default");
   });
 
-  it("tells of keys that it does not know", () => {
+  it("warns about unknown keys", () => {
     const text = "name: a\ndata-dir: d\nnmae: b\nsocket-options: {x: 1}\nraft-read-timeout: 5\n";
     const told = warnings(["--config-file=f"], {}, { f: text }).join("\n");
     for (const key of ["nmae", "socket-options.x", "raft-read-timeout"]) {
@@ -523,21 +526,21 @@ socket-options:
 
   for (const [text, message] of [
     [undefined, /^the configuration file cannot be read: open f: no such file or directory$/],
-    ["foo: [", /^f:1:7: this is neither YAML nor JSON: /],
-    ["just text", /^f:1:1: the file holds no keys$/],
-    ["[1]", /^f:1:1: the file holds no keys$/],
-    ["# a member\nname: 3", /^f:2:7: name must be a text, and 3 is none in YAML: write "3"$/],
-    ["heartbeat-interval: x", /^f:1:21: heartbeat-interval must be a whole number, not "x"$/],
-    ["heartbeat-interval: 1.5", /must be a whole number, not 1.5$/],
-    ["heartbeat-interval: -1", /^f:1:21: heartbeat-interval is wrong: parse error$/],
-    ["grpc-keepalive-min-time: 5s", /must be a whole number of nanoseconds, not "5s"$/],
+    ["foo: [", /^f:1:7: invalid YAML or JSON: /],
+    ["just text", /^f:1:1: the file must be a map of keys$/],
+    ["[1]", /^f:1:1: the file must be a map of keys$/],
+    ["# a member\nname: 3", /^f:2:7: name must be a string, so quote it: "3"$/],
+    ["heartbeat-interval: x", /^f:1:21: heartbeat-interval must be an integer, not "x"$/],
+    ["heartbeat-interval: 1.5", /must be an integer, not 1.5$/],
+    ["heartbeat-interval: -1", /^f:1:21: heartbeat-interval is invalid: parse error$/],
+    ["grpc-keepalive-min-time: 5s", /must be an integer number of nanoseconds, not "5s"$/],
     ["pre-vote: 'yes'", /must be true or false, not "yes"$/],
-    ["log-outputs: [a,\n  1]", /^f:2:3: log-outputs must be a text, and 1 is none in YAML: write "1"$/],
-    ["name: [a]", /^f:1:7: name must be a text, not a list$/],
+    ["log-outputs: [a,\n  1]", /^f:2:3: log-outputs must be a string, so quote it: "1"$/],
+    ["name: [a]", /^f:1:7: name must be a string, not a list$/],
     ["client-transport-security: yes", /^f:1:28: client-transport-security must be a section$/],
     [
       "listen-client-urls: foo",
-      /^f:1:21: listen-client-urls is wrong: URL scheme must be http, https, unix, or unixs: foo$/,
+      /^f:1:21: listen-client-urls is invalid: URL scheme must be http, https, unix, or unixs: foo$/,
     ],
     ["initial-cluster-state: foo", /unexpected clusterState "foo"$/],
     ["feature-gates: A=true", /unrecognized feature gate: A$/],
@@ -746,7 +749,7 @@ describe("server/config/read-config, what is printed and refused", () => {
     ],
     [
       ["--enable-log-rotation", "--log-outputs", "f", "--log-rotation-config-json", '{"maxsize": "1"}'],
-      "invalid log rotation config: maxsize must be a whole number that is not negative",
+      "invalid log rotation config: maxsize must be a non-negative integer",
     ],
     [
       ["--enable-log-rotation", "--log-outputs", "f", "--log-rotation-config-json", '{"Compress": 1}'],
@@ -780,7 +783,7 @@ describe("server/config/read-config, what is printed and refused", () => {
     ["--discovery-fallback", "proxy"],
     ["--proxy", "on"],
   ]) {
-    it(`refuses ${argv.join(" ")}, which this release cannot honour, with a sentence`, () => {
+    it(`refuses ${argv.join(" ")}, which is not supported, with the reason`, () => {
       const reading = read([...LISTEN, ...argv]);
       assert.equal(reading.kind, "refuse", JSON.stringify(reading));
       if (reading.kind !== "refuse") return;

@@ -1,29 +1,28 @@
 /**
- * The way from a command line to a configuration: flags, then the environment, or a file instead of both. A function of its inputs,
- * so that every rule can be tested without a process; the host gives it files and the machine's address.
+ * Reads a member's configuration from flags and the environment, or from a file instead of both. It depends only on its
+ * arguments, so every rule can be tested without a process.
  */
 import { messageOf } from "@quorate/base";
-import type { Parsed, TlsHost } from "@quorate/flags";
+import type { Environment, FlagValues, Parsed, TlsHost } from "@quorate/flags";
 import type { AuthHost } from "./auth.ts";
 import { buildConfig } from "./build-config.ts";
-import { type CommandLine, parseCommandLine } from "./command-line.ts";
 import type { Config } from "./config.ts";
 import { parseConfigFile } from "./config-file.ts";
-import { applyEnvironment, type Environment } from "./environment.ts";
+import { applyEnvironment } from "./environment.ts";
 import type { ParseYaml } from "./file-tree.ts";
-import { FlagValues } from "./flags.ts";
+import { IGNORED_FLAGS, parseCommandLine } from "./flags.ts";
 import { type Build, helpText, versionText } from "./help.ts";
 import type { Notice } from "./notice.ts";
 import { startLine } from "./start-line.ts";
 import { decodeText } from "./text-encoding.ts";
 
-/** What the machine tells. */
+/** Access to the machine. */
 export type ConfigHost = TlsHost &
   AuthHost & {
-    /** Reads a whole file; throws with a reason. */
+    /** Reads a whole file, or throws. */
     readonly readBytes: (path: string) => Uint8Array;
     readonly parseYaml: ParseYaml;
-    /** The IPv4 address of the interface with the default route. Asked only for members that listen on 0.0.0.0. */
+    /** The IPv4 address of the default route's interface. Called only for members that listen on 0.0.0.0. */
     readonly defaultAddress: () => string | undefined;
     readonly build: Build;
   };
@@ -33,29 +32,33 @@ export type Reading =
       readonly kind: "run";
       readonly config: Config;
       readonly warnings: readonly Notice[];
-      /** Says what is in force, once it is known which version of etcd the member claims. */
+      /** The log line with the effective configuration, given the etcd version that the member reports. */
       readonly startLine: (version: string) => Notice;
     }
   /** Text for standard output; exit code 0. */
   | { readonly kind: "print"; readonly text: string }
-  /** One sentence. 2: the command line cannot be parsed; 1: everything else. */
+  /** Exit code 2 if the command line cannot be parsed, otherwise 1. */
   | { readonly kind: "refuse"; readonly message: string; readonly exitCode: 1 | 2 };
 
-/** Programs of their own in etcd's binary. */
+/** Subcommands of etcd's binary. */
 const OTHER_PROGRAMS: ReadonlySet<string> = new Set(["gateway", "grpc-proxy"]);
 
 export function readConfig(argv: readonly string[], env: Environment, host: ConfigHost): Reading {
   const line = parseCommandLine(argv);
   if (line.kind === "help") return { kind: "print", text: helpText() };
   if (line.kind === "problem") return { kind: "refuse", message: line.problem, exitCode: 2 };
-  if (line.stray !== undefined) return refuse(strayText(line.stray));
+  const [stray] = line.args;
+  if (stray !== undefined) return refuse(strayText(stray));
   const notices: Notice[] = [];
-  for (const name of line.ignored) {
+  for (const name of line.given.keys()) {
+    if (!IGNORED_FLAGS.has(name)) continue;
     notices.push({ level: "warn", line: "flag is no longer supported - ignoring", fields: { flag: name } });
   }
-  if (line.version) return { kind: "print", text: versionText(flagsOf(line).text("advertise-version"), host.build) };
-  const configFile = line.configFile || env["ETCD_CONFIG_FILE"] || "";
-  const values = configFile === "" ? fromFlags(line, env, notices) : fromFile(configFile, host, notices);
+  if (line.values.isOn("version")) {
+    return { kind: "print", text: versionText(line.values.text("advertise-version"), host.build) };
+  }
+  const configFile = line.values.text("config-file") || env["ETCD_CONFIG_FILE"] || "";
+  const values = configFile === "" ? fromFlags(line.values, env, notices) : fromFile(configFile, host, notices);
   if ("problem" in values) return refuse(values.problem);
   const built = buildConfig({
     values: values.value,
@@ -81,16 +84,7 @@ function strayText(word: string): string {
   return OTHER_PROGRAMS.has(word) ? `"${word}" is not part of this release` : `"${word}" is not a valid flag`;
 }
 
-type GivenFlags = Extract<CommandLine, { kind: "flags" }>;
-
-function flagsOf(line: GivenFlags): FlagValues {
-  const values = new FlagValues();
-  for (const { spec, value } of line.settings) values.set(spec, value);
-  return values;
-}
-
-function fromFlags(line: GivenFlags, env: Environment, notices: Notice[]): Parsed<FlagValues> {
-  const values = flagsOf(line);
+function fromFlags(values: FlagValues, env: Environment, notices: Notice[]): Parsed<FlagValues> {
   const version = env["ETCD_VERSION"];
   if (version !== undefined && version !== "") {
     const fields = { key: "ETCD_VERSION", value: version };
@@ -111,7 +105,8 @@ function fromFile(path: string, host: ConfigHost, notices: Notice[]): Parsed<Fla
   const file = parseConfigFile(text.value, path, host.parseYaml);
   if ("problem" in file) return file;
   const line =
-    "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided";
+    "loaded server configuration, other configuration command line flags and environment variables " +
+    "will be ignored if provided";
   notices.push({ level: "info", line, fields: { path } });
   for (const { what, line: at } of file.value.remarks) {
     notices.push({

@@ -1,4 +1,4 @@
-/** The line that says at a start which configuration is in force, in etcd's words and with its names of fields. It holds no secrets. */
+/** The start-up log line with the effective configuration, with etcd's message and field names. It has no secrets. */
 
 import { formatGoDuration, textsOf } from "@quorate/flags";
 import type { LogFields } from "@quorate/telemetry";
@@ -6,7 +6,7 @@ import type { AutoCompaction, Config } from "./config.ts";
 import type { Build } from "./help.ts";
 import type { Notice } from "./notice.ts";
 
-/** @param version of etcd that the member claims. */
+/** `version` is the etcd version that the member reports. */
 export function startLine(config: Config, build: Build, version: string): Notice {
   const fields: LogFields = {
     "etcd-version": version,

@@ -18,8 +18,8 @@ describe("server/config/text-encoding", () => {
 
   for (const [name, bytes, problem] of [
     ["a code page", Buffer.from(`# first\n${TEXT}`, "latin1"), /^line 2 is not in UTF-8; save the file as UTF-8$/],
-    ["UTF-16 without a mark", Buffer.from(TEXT, "utf16le"), /zero bytes, as UTF-16 without a byte order mark has$/],
-    ["half of UTF-16", Buffer.from(`\ufeff${TEXT}`, "utf16le").subarray(0, 9), /begins like a text in UTF-16/],
+    ["UTF-16 without a mark", Buffer.from(TEXT, "utf16le"), /zero bytes, like UTF-16 without a byte order mark$/],
+    ["half of UTF-16", Buffer.from(`\ufeff${TEXT}`, "utf16le").subarray(0, 9), /is not valid UTF-16/],
   ] as const) {
     it(`says what is wrong with ${name}`, () => {
       const read = decodeText(bytes);

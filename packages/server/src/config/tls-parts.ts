@@ -1,6 +1,7 @@
-/** What a configuration says of TLS: which side needs certificates, where they come from, what is missing, and what is ignored. */
+/** The TLS settings of a member: which side needs certificates, their source, and what is missing or ignored. */
 
 import {
+  type FlagValues,
   loadTls,
   type MemberUrl,
   OWN_CERTIFICATES,
@@ -13,27 +14,26 @@ import {
 } from "@quorate/flags";
 import type { BuildInput } from "./build-input.ts";
 import type { Config } from "./config.ts";
-import { type FlagValues, flagNamed } from "./flags.ts";
 import type { Notice } from "./notice.ts";
 
-type TlsParts = Pick<Config, "clientTls" | "peerTls">;
+type TlsSettings = Pick<Config, "clientTls" | "peerTls">;
 
-/** @param dataDir where certificates go that the member makes itself. */
-export function tlsOf(input: BuildInput, dataDir: string): Parsed<TlsParts> {
+/** Self-signed certificates are stored under `dataDir`. */
+export function tlsOf(input: BuildInput, dataDir: string): Parsed<TlsSettings> {
   const { values } = input;
   const rules = tlsRules(values);
   if ("problem" in rules) return rules;
   const client = [...values.urls("listen-client-urls"), ...values.urls("listen-client-http-urls")];
   const problem = missingPair(values, client) ?? suitesProblem(input, client) ?? validityProblem(values);
   if (problem !== undefined) return { problem };
-  noteIgnored(input, CLIENT_SIDE, client);
-  noteIgnored(input, PEER_SIDE, values.urls("listen-peer-urls"));
+  warnIfPlaintext(input, CLIENT_SIDE, client);
+  warnIfPlaintext(input, PEER_SIDE, values.urls("listen-peer-urls"));
   const clientTls = clientSide(input, rules.value, dataDir);
   if ("problem" in clientTls) return clientTls;
   const peerTls = peerSide(input, rules.value, dataDir);
   if ("problem" in peerTls) return peerTls;
-  noteUnasked(input, CLIENT_SIDE, clientTls.value);
-  noteUnasked(input, PEER_SIDE, peerTls.value);
+  warnIfNotRequired(input, CLIENT_SIDE, clientTls.value);
+  warnIfNotRequired(input, PEER_SIDE, peerTls.value);
   return { value: { clientTls: clientTls.value, peerTls: peerTls.value } };
 }
 
@@ -41,14 +41,14 @@ type Side = {
   readonly prefix: "" | "peer-";
   readonly field: string;
   readonly scheme: string;
-  /** etcd's folder of certificates that it makes. */
+  /** etcd's directory for self-signed certificates. */
   readonly folder: string;
-  /** Where the side listens, and what others are told of that. */
+  /** The flags with this side's listen and advertise URLs. */
   readonly urls: readonly string[];
-  /** Who has to show a certificate, and whose word counts. */
-  readonly asking: readonly string[];
-  /** What is asked of certificates besides. */
-  readonly judging: readonly string[];
+  /** The flags that make certificates mandatory. */
+  readonly requiring: readonly string[];
+  /** The flags that restrict which certificates are accepted. */
+  readonly restricting: readonly string[];
 };
 
 const CLIENT_SIDE: Side = {
@@ -57,8 +57,8 @@ const CLIENT_SIDE: Side = {
   scheme: "http or unix",
   folder: "client",
   urls: ["listen-client-urls", "listen-client-http-urls", "advertise-client-urls"],
-  asking: ["client-cert-auth", "trusted-ca-file"],
-  judging: ["client-crl-file", "client-cert-allowed-hostname"],
+  requiring: ["client-cert-auth", "trusted-ca-file"],
+  restricting: ["client-crl-file", "client-cert-allowed-hostname"],
 };
 const PEER_SIDE: Side = {
   prefix: "peer-",
@@ -66,25 +66,25 @@ const PEER_SIDE: Side = {
   scheme: "HTTP",
   folder: "peer",
   urls: ["listen-peer-urls", "initial-advertise-peer-urls"],
-  asking: ["peer-client-cert-auth", "peer-trusted-ca-file"],
-  judging: ["peer-crl-file", "peer-cert-allowed-cn", "peer-cert-allowed-hostname"],
+  requiring: ["peer-client-cert-auth", "peer-trusted-ca-file"],
+  restricting: ["peer-crl-file", "peer-cert-allowed-cn", "peer-cert-allowed-hostname"],
 };
 
 function clientSide(input: BuildInput, rules: TlsRules, dataDir: string): Parsed<TlsConfig | undefined> {
   const { values, readFile, findTlsFault } = input;
   const urls = ["listen-client-urls", "listen-client-http-urls", "listen-metrics-urls"];
   const isSecure = urls.flatMap((flag) => values.urls(flag)).some(({ secure }) => secure);
-  const own = ownSide(input, CLIENT_SIDE, rules, dataDir);
+  const own = selfSignedSide(input, CLIENT_SIDE, rules, dataDir);
   if (!isSecure) return { value: undefined };
   return own === undefined
     ? loadTls(values, "", { ...rules, readFile, findTlsFault, needsPair: true })
     : { value: own };
 }
 
-/** Whatever a member listens on itself, those it dials may be https, today or later. */
+/** Even if this member listens without TLS, its peers may use https, now or later. */
 function peerSide(input: BuildInput, rules: TlsRules, dataDir: string): Parsed<TlsConfig | undefined> {
   const { values, readFile, findTlsFault } = input;
-  const own = ownSide(input, PEER_SIDE, rules, dataDir);
+  const own = selfSignedSide(input, PEER_SIDE, rules, dataDir);
   if (own !== undefined) return { value: own };
   const needsPair = values.urls("listen-peer-urls").some(({ secure }) => secure);
   const isGiven = PEER_FILES.some((flag) => values.text(flag) !== "");
@@ -100,8 +100,8 @@ const PEER_FILES = [
   "peer-trusted-ca-file",
 ];
 
-/** Undefined where a certificate is given, or none is asked for. */
-function ownSide(input: BuildInput, side: Side, rules: TlsRules, dataDir: string): TlsConfig | undefined {
+/** Undefined if a certificate is given or auto TLS is off. */
+function selfSignedSide(input: BuildInput, side: Side, rules: TlsRules, dataDir: string): TlsConfig | undefined {
   const { values, notices } = input;
   const flag = `${side.prefix}auto-tls`;
   if (!values.isOn(flag)) return undefined;
@@ -109,18 +109,13 @@ function ownSide(input: BuildInput, side: Side, rules: TlsRules, dataDir: string
     notices.push({ level: "warn", line: `ignoring ${side.folder} auto TLS since certs given`, fields: {} });
     return undefined;
   }
-  for (const other of [...side.asking, ...side.judging].filter((name) => !isDefault(values, name))) {
+  for (const other of [...side.requiring, ...side.restricting].filter((name) => !values.isDefault(name))) {
     notices.push({ level: "warn", line: `--${other} has no effect: --${flag} verifies no certificates`, fields: {} });
   }
   const hosts = side.urls.flatMap((name) => values.urls(name)).map(({ host }) => host);
   const names = [...new Set(hosts.filter((host) => host !== ""))];
   const folder = `${dataDir}/${OWN_CERTIFICATES}/${side.folder}`;
   return ownTls({ folder, names, validYears: values.number("self-signed-cert-validity") }, rules);
-}
-
-function isDefault(values: FlagValues, name: string): boolean {
-  const spec = flagNamed(name);
-  return spec === undefined || values.isDefault(spec);
 }
 
 function hasFiles(values: FlagValues, { prefix }: Side): boolean {
@@ -146,29 +141,30 @@ function missingPair(values: FlagValues, client: readonly MemberUrl[]): string |
   return "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url";
 }
 
-/** Clients speak HTTP/2, which refuses most suites of TLS 1.2. */
+/** Clients use HTTP/2, which forbids most TLS 1.2 suites. */
 function suitesProblem({ values, notices }: BuildInput, client: readonly MemberUrl[]): string | undefined {
   const useless = suitesWithoutHttp2(values);
   if (useless.length === 0 || !client.some(({ secure }) => secure)) return undefined;
   const suites = useless.join(", ");
   if (useless.length === values.texts("cipher-suites").length) {
-    return `--cipher-suites names none that HTTP/2 can use: ${suites} (need at least one of TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 or TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256)`;
+    const needed = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 or TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
+    return `--cipher-suites has no suite that HTTP/2 can use: ${suites} (need at least one of ${needed})`;
   }
   notices.push({ level: "warn", line: "HTTP/2 cannot use some of the cipher suites", fields: { suites } });
   return undefined;
 }
 
-/** What is to be judged, where nobody has to show it. */
-function noteUnasked({ values, notices }: BuildInput, side: Side, tls: TlsConfig | undefined): void {
+/** Warns about restrictions on certificates when none are required. */
+function warnIfNotRequired({ values, notices }: BuildInput, side: Side, tls: TlsConfig | undefined): void {
   if (tls === undefined || tls.own !== undefined || tls.clientCertAuth) return;
-  for (const flag of side.judging.filter((name) => !isDefault(values, name))) {
-    const line = `--${flag} does not count for who connects: only --${side.prefix}client-cert-auth asks for certificates`;
+  for (const flag of side.restricting.filter((name) => !values.isDefault(name))) {
+    const line = `--${flag} does not apply to incoming connections without --${side.prefix}client-cert-auth`;
     notices.push({ level: "warn", line, fields: {} });
   }
 }
 
-/** What is given to protect a URL that has no protection. */
-function noteIgnored({ values, notices }: BuildInput, side: Side, urls: readonly MemberUrl[]): void {
+/** Warns about TLS flags that a URL without TLS ignores. */
+function warnIfPlaintext({ values, notices }: BuildInput, side: Side, urls: readonly MemberUrl[]): void {
   const { prefix, field, scheme } = side;
   const asksClients = values.isOn(`${prefix}client-cert-auth`);
   const warn = (what: string, url: string): void => {

@@ -1,7 +1,7 @@
-/** What is wrong with a set of values: etcd's checks in etcd's order and words, then what this release cannot honour. */
+/** Validates flag values: etcd's checks in etcd's order and wording, then the flags that Quorate does not support. */
 
-import { addressOfUrl, formatGoDuration, isIp, quote, textsOf } from "@quorate/flags";
-import { FLAGS, type FlagValues } from "./flags.ts";
+import { addressOfUrl, type FlagValues, formatGoDuration, isIp, quote, textsOf } from "@quorate/flags";
+import { FLAGS } from "./flags.ts";
 
 const MAX_ELECTION_MS = 50_000;
 /** A tracing rate is per million. */
@@ -9,19 +9,19 @@ const MAX_SAMPLING_RATE = 1_000_000;
 
 type Checked = {
   readonly values: FlagValues;
-  /** True where the values come from a file, whose listen URLs do not ask for advertise URLs. */
+  /** True if the values come from a file, where listen URLs do not require advertise URLs. */
   readonly fromFile: boolean;
 };
 
-/** The first thing that is wrong, as a sentence. */
-export function problemOf(checked: Checked): string | undefined {
+/** Returns the first error. */
+export function validate(checked: Checked): string | undefined {
   const { values } = checked;
   return (
     urlProblem(checked) ??
     bootstrapProblem(values) ??
     timingProblem(values) ??
     boundsProblem(values) ??
-    notHonoured(values)
+    unsupportedFlag(values)
   );
 }
 
@@ -59,7 +59,8 @@ function bootstrapProblem(values: FlagValues): string | undefined {
   const byDns = values.text("discovery-srv") !== "";
   const ways = [values.isGiven("initial-cluster") && values.text("initial-cluster") !== "", byEndpoints, byDns];
   if (ways.filter(Boolean).length > 1) {
-    return 'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", "discovery-endpoints" or "discovery-srv"';
+    const choices = '"initial-cluster", "discovery-endpoints" or "discovery-srv"';
+    return `multiple discovery or bootstrap flags are set. Choose one of ${choices}`;
   }
   if (byEndpoints) {
     if (values.text("discovery-token") === "" || endpoints.length === 0) {
@@ -109,11 +110,11 @@ function boundsProblem(values: FlagValues): string | undefined {
   return undefined;
 }
 
-/** The first flag whose value this release cannot honour. */
-function notHonoured(values: FlagValues): string | undefined {
+/** Reports the first unsupported flag that is not at its default. */
+function unsupportedFlag(values: FlagValues): string | undefined {
   for (const spec of FLAGS) {
-    if (spec.refused === undefined || values.isDefault(spec)) continue;
-    return `--${spec.name} is not supported: ${spec.refused}`;
+    if (spec.unsupported === undefined || values.isDefault(spec.name)) continue;
+    return `--${spec.name} is not supported: ${spec.unsupported}`;
   }
   return undefined;
 }

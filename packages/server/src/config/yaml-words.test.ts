@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { valueOfWord } from "./yaml-words.ts";
+import { resolveScalar } from "./yaml-words.ts";
 
 describe("server/config/yaml-words", () => {
   for (const [word, value] of [
@@ -33,7 +33,7 @@ describe("server/config/yaml-words", () => {
     ["http://[::1]:1", "http://[::1]:1"],
   ] as const) {
     it(`reads ${word === "" ? "nothing" : word}`, () => {
-      assert.deepEqual(valueOfWord(word), value);
+      assert.deepEqual(resolveScalar(word), value);
     });
   }
 });

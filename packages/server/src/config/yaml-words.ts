@@ -1,4 +1,4 @@
-/** What a word without quotes stands for in YAML 1.1, as etcd's reader (go-yaml) has it: yes and on are true, 010 is 8, 1_000 is 1000. */
+/** Resolves unquoted YAML 1.1 scalars as go-yaml does: yes and on are true, 010 is 8, 1_000 is 1000. */
 import { parseGoInt } from "@quorate/flags";
 
 export type YamlValue = string | number | boolean | null;
@@ -9,18 +9,18 @@ const WORDS: ReadonlyMap<string, YamlValue> = new Map([
   ...["", "~", "null", "Null", "NULL"].map((word) => [word, null] as const),
 ]);
 
-/** Whole numbers of 64 bits, with a sign or without. */
+/** Signed or unsigned 64-bit integers. */
 const INT_BOUNDS = { min: -(2 ** 63), max: 2 ** 64 };
 const FLOAT = /^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:[eE][-+]?\d+)?$/;
 
-export function valueOfWord(word: string): YamlValue {
+export function resolveScalar(word: string): YamlValue {
   const known = WORDS.get(word);
   if (known !== undefined) return known;
   if (!/^[-+.\d]/.test(word)) return word;
   const plain = word.replaceAll("_", "");
   const whole = parseGoInt(plain, INT_BOUNDS);
   if ("value" in whole) return whole.value;
-  // A number that is too large for a float is a word: 12e4567.
+  // A number too large for a float, such as 12e4567, is a string.
   const float = FLOAT.test(plain) ? Number(plain) : Number.NaN;
   return Number.isFinite(float) ? float : word;
 }

@@ -165,8 +165,8 @@ socket-options:
       "--unsafe-no-fsync",
     ],
     told: [
-      "--log-package-levels has no effect: one level holds for all, --log-level",
-      "--unsafe-no-fsync has no effect: an acknowledged write is always on the disk here",
+      "--log-package-levels has no effect: --log-level applies to all packages",
+      "--unsafe-no-fsync has no effect: writes are always synced before they are acknowledged",
     ],
   }),
 

@@ -1,0 +1,19 @@
+/** The process around a command that runs to completion: help, errors, progress output and the exit code. */
+import { messageOf } from "@quorate/base";
+import { type EarlyExit, errorText, refuse } from "@quorate/flags";
+import { Progress } from "@quorate/telemetry";
+
+/** `run` gets the arguments after the command's name. If it throws, the process exits with `failureCode`. */
+export async function runCommand(
+  run: (argv: readonly string[], progress: Progress) => Promise<EarlyExit | undefined>,
+  failureCode = 1,
+): Promise<void> {
+  const { stdout, stderr } = process;
+  const progress = new Progress({ isTerminal: stderr.isTTY, write: (text) => void stderr.write(text) });
+  const result = await run(process.argv.slice(3), progress).catch((error: unknown) => refuse(messageOf(error)));
+  if (result?.kind === "print") stdout.write(result.text);
+  if (result?.kind === "refuse") {
+    stderr.write(errorText(result.problem));
+    process.exitCode = result.exitCode ?? failureCode;
+  }
+}

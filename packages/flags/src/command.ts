@@ -1,0 +1,48 @@
+/** What subcommands such as `quorate export` share: --help, and usage errors worded as in etcd's tools. */
+import type { Flag } from "./flag.ts";
+import { quote } from "./go-values.ts";
+import { formatHelp, type Help } from "./help.ts";
+import { type ParsedFlags, parseFlags } from "./parse.ts";
+
+export type Command = Help & {
+  /** In full: "quorate migrate check". */
+  readonly name: string;
+  /** Flags that are accepted but not listed. */
+  readonly hidden?: readonly Flag[];
+};
+
+/** A command line that leaves nothing to run. */
+export type EarlyExit =
+  | { readonly kind: "print"; readonly text: string }
+  /** Without `exitCode`, the program exits with its usual code for a failure. */
+  | { readonly kind: "refuse"; readonly problem: string; readonly exitCode?: number | undefined };
+
+export function readCommand(command: Command, argv: readonly string[]): ParsedFlags | EarlyExit {
+  const { sections = [], hidden = [] } = command;
+  const line = parseFlags(argv, [...sections.flatMap(([, flags]) => flags), ...hidden], "pflag");
+  if (line.kind === "help") return printHelp(command);
+  return line.kind === "problem" ? usageError(command, line.problem) : line;
+}
+
+/** For a group of commands, such as `quorate migrate`, whose first argument is none of its commands. */
+export function readGroup(group: Command, [first = "help"]: readonly string[]): EarlyExit {
+  if (["--help", "-h", "help"].includes(first)) return printHelp(group);
+  return usageError(group, first.startsWith("-") ? `unknown flag: ${first}` : unknownCommand(group, first));
+}
+
+export function printHelp(command: Command): EarlyExit {
+  return { kind: "print", text: formatHelp(command, "pflag") };
+}
+
+export function refuse(problem: string, exitCode?: number): EarlyExit {
+  return { kind: "refuse", problem, exitCode };
+}
+
+/** An error followed by a pointer to --help. */
+export function usageError({ name }: Command, problem: string, exitCode?: number): EarlyExit {
+  return refuse(`${problem}\nRun '${name} --help' for usage.`, exitCode);
+}
+
+export function unknownCommand({ name }: Command, arg: string): string {
+  return `unknown command ${quote(arg)} for "${name}"`;
+}
