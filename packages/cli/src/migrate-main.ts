@@ -1,7 +1,7 @@
 /** `quorate migrate`: plans a migration to Quorate or back to etcd. A separate program, which a member never loads. */
 import { nodeTlsHost } from "@quorate/flags";
 import { readMigrateCommand } from "./migrate/command.ts";
-import { inspectCluster } from "./migrate/node-look.ts";
+import { inspectCluster } from "./migrate/node-inspect.ts";
 import { formatReport, reportOn } from "./migrate/report.ts";
 import { runCommand } from "./node-command.ts";
 

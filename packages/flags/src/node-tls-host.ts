@@ -34,7 +34,7 @@ export function findTlsFault({ cert, key, ca, clientCert, clientKey, crl }: TlsT
 }
 
 function caFault(ca: string): string | undefined {
-  return certificatesIn(ca).length === 0 ? "contains no certificate" : certificatesFault(ca);
+  return certificatesIn(ca).length === 0 ? "holds no certificate" : certificatesFault(ca);
 }
 
 function pairFault(cert: string | undefined, key: string | undefined): TlsFault | undefined {

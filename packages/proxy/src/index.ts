@@ -6,4 +6,4 @@ export { findOwnAddress } from "./gateway/node-own-address.ts";
 export { TcpProxy } from "./gateway/node-tcp-proxy.ts";
 export { readProxyCommand } from "./grpc-proxy/command.ts";
 export { startProxy } from "./grpc-proxy/node-proxy.ts";
-export { type RunningProxy, runProxy } from "./node-front-program.ts";
+export { type RunningProxy, runProxy } from "./node-program.ts";

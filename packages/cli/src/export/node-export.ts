@@ -35,7 +35,7 @@ import {
   type Pair,
 } from "@quorate/storage";
 import type { Progress } from "@quorate/telemetry";
-import { createMemberDir, isUnusedDir } from "../snapshot/node-staged-member.ts";
+import { createMemberDir, isUnusedDir } from "../node-staged-member.ts";
 import type { ExportRequest } from "./command.ts";
 import { historyOf } from "./history.ts";
 

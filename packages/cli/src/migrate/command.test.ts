@@ -80,7 +80,7 @@ describe("cli/migrate/command", () => {
     assert.match(problemOf(["check", "-w", "table"]), /^--write-out must be simple or json, not "table"/);
     assert.match(problemOf(["check", "--user=root"]), /^the password of "root" is missing/);
     assert.match(problemOf(["check", "--cacert=/none/ca"]), /^--cacert cannot be read: no \/none\/ca/);
-    assert.match(problemOf(["check", "--cert=a"]), /must both be reachable/);
+    assert.match(problemOf(["check", "--cert=a"]), /must both be present/);
     assert.match(problemOf(["check", "--endpoints=a"]), /^error parsing endpoint "a"/);
     assert.match(problemOf(["check"], { ETCDCTL_DIAL_TIMEOUT: "5" }), /^invalid argument "5" for "--dial-timeout"/);
     assert.match(problemOf(["check", "--dial-timeout=0s"]), /^timeouts must be >0/);

@@ -1,5 +1,5 @@
 /** Estimates the time and disk space to migrate a member. Measured with databases of a few hundred megabytes. */
-import { type ClusterView, reachableIn } from "./observations.ts";
+import { type ClusterView, reachableIn } from "./cluster-view.ts";
 
 /** Up to this size a member keeps a copy in etcd's format, from which etcd can start. */
 export const MAX_COPIED_BYTES: number = 256 * 1024 * 1024;

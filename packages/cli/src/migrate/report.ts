@@ -1,11 +1,12 @@
 /** Runs the checks, and formats the report as text or JSON. */
+
+import { checkData, checkDisk } from "./check-data.ts";
+import { checkFlags } from "./check-flags.ts";
+import { checkMembers } from "./check-members.ts";
+import type { ClusterView, MemberState } from "./cluster-view.ts";
 import type { CheckRequest } from "./command.ts";
 import { bytesInUse, MAX_COPIED_BYTES } from "./costs.ts";
 import { counted, type Finding, listed, type Mark, nameOf, sanitize } from "./finding.ts";
-import { checkData, checkDisk } from "./judge-data.ts";
-import { checkFlags } from "./judge-flags.ts";
-import { checkMembers } from "./judge-members.ts";
-import type { ClusterView, MemberState } from "./observations.ts";
 import { type Direction, directionOf, type Step, stepsFor } from "./steps.ts";
 
 export type Report = {

@@ -2,9 +2,9 @@
 import { idToHex } from "@quorate/base";
 import { isCredentialFlag, shellWord } from "@quorate/flags";
 import { flagNamed, parseCommandLine } from "@quorate/server";
+import { type ClusterView, leaderOf, type ReachableMember, reachableIn } from "./cluster-view.ts";
 import { MAX_COPIED_BYTES } from "./costs.ts";
 import { nameOf, sanitize } from "./finding.ts";
-import { type ClusterView, leaderOf, type ReachableMember, reachableIn } from "./observations.ts";
 
 export type Direction = "to-quorate" | "to-etcd";
 

@@ -48,10 +48,10 @@ import {
   sha1,
 } from "@quorate/storage";
 import type { Progress } from "@quorate/telemetry";
+import { createMemberDir, isUnusedDir } from "../node-staged-member.ts";
 import type { RestoreRequest } from "./command.ts";
 import { findMemberSource, isRunning, type MemberSource, readEntriesAfter } from "./node-member-source.ts";
 import { BadFileError, checkSavedFile, missingHash } from "./node-saved-file.ts";
-import { createMemberDir, isUnusedDir } from "./node-staged-member.ts";
 
 /** The term of the initial log, as when etcd bootstraps a cluster. */
 const TERM = 1;

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { LabCluster, SERVER_MAIN, urlOf } from "@quorate/harness";
-import { flagsIn } from "../migrate/pages.ts";
+import { flagsIn } from "../migrate/http-info.ts";
 
 const SECRET = "31415926";
 

@@ -1,7 +1,7 @@
 /** Makes the proxy's own requests, to any available member. */
 import { CodedError } from "@quorate/base";
 import { type GrpcClient, type Metadata, type MethodDescriptor, NO_METADATA, StatusCode } from "@quorate/grpc";
-import type { EndpointPicker } from "./passage.ts";
+import type { EndpointPicker } from "./proxied-call.ts";
 
 /** A failed call, with the member's error message. */
 export class CallFailed extends CodedError<{ readonly code: "CallFailed"; readonly status: StatusCode }> {

@@ -4,7 +4,7 @@ import { type MemberUrl, parseEndpoints, textsOf } from "@quorate/flags";
 import { ClusterService, type Member, newMemberListRequest } from "@quorate/proto";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { MemberClient } from "./member-client.ts";
-import type { MemberPool } from "./node-members.ts";
+import type { MemberPool } from "./node-member-pool.ts";
 
 export type SyncDeps = {
   readonly members: MemberPool;

@@ -9,7 +9,7 @@ import { GrpcMetrics, ProcessReader, type StructuredLogger } from "@quorate/tele
 import { newSrvLookup } from "@quorate/tls";
 import { discoverEndpoints } from "../gateway/node-discover.ts";
 import { findOwnAddress } from "../gateway/node-own-address.ts";
-import type { RunningProxy } from "../node-front-program.ts";
+import type { RunningProxy } from "../node-program.ts";
 import { fullHealth, readHealth } from "./health.ts";
 import { MemberClient } from "./member-client.ts";
 import { ownMemberList, type RegisteredProxy } from "./member-list.ts";
@@ -18,7 +18,7 @@ import { translationsInto } from "./namespace.ts";
 import { syncEndpoints } from "./node-endpoint-sync.ts";
 import { type MemberCredentials, memberCredentials, memberDial } from "./node-member-link.ts";
 import { memberMetrics } from "./node-member-metrics.ts";
-import { MemberPool } from "./node-members.ts";
+import { MemberPool } from "./node-member-pool.ts";
 import { ProxyPorts } from "./node-proxy-ports.ts";
 import { Registrar } from "./node-registration.ts";
 import type { ProxyRequest } from "./request.ts";

@@ -3,7 +3,7 @@ import { bytesMethod, type MethodObserver, Router, type ServerCall } from "@quor
 import type { Method } from "@quorate/proto";
 import { ALL_SERVICES, type GrpcMetrics } from "@quorate/telemetry";
 import type { Translation } from "./namespace.ts";
-import { ProxiedCall, type ProxiedCallDeps } from "./passage.ts";
+import { ProxiedCall, type ProxiedCallDeps } from "./proxied-call.ts";
 
 /** Handles a call in the proxy itself. */
 export type LocalHandler = (request: Uint8Array, call: ServerCall<Uint8Array, Uint8Array>) => void;

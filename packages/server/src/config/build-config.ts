@@ -16,13 +16,13 @@ import {
 import { authOf } from "./auth.ts";
 import type { BuildInput } from "./build-input.ts";
 import type { AutoCompaction, Config, TracingConfig } from "./config.ts";
-import { discoveryOf } from "./discovery-parts.ts";
+import { discoveryOf } from "./discovery.ts";
 import { applyFallbacks } from "./fallbacks.ts";
 import { OLD_GATE_FLAGS, parseFeatureGates, resolveFeatureGates } from "./feature-gates.ts";
 import { FLAGS } from "./flags.ts";
-import { logOptions, type Refusal } from "./log-parts.ts";
+import { logOptions, type Refusal } from "./logging.ts";
 import type { Notice } from "./notice.ts";
-import { tlsOf } from "./tls-parts.ts";
+import { tlsOf } from "./tls.ts";
 import { validate } from "./validate.ts";
 
 const DEFAULT_NAME = "default";

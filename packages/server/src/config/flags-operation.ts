@@ -202,7 +202,7 @@ const OLD: readonly FlagRow[] = [
     "string",
     "",
     "Per-package log levels of etcd 3.4.",
-    { noEffect: "--log-level applies to all packages" },
+    { noEffect: "all packages log at --log-level" },
   ],
   [
     "proxy",

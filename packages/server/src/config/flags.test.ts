@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { environmentName } from "@quorate/flags";
 import fc from "fast-check";
+import { parseYaml } from "./file/node-yaml.ts";
 import type { FlagSpec } from "./flag-spec.ts";
 import { FLAGS, flagNamed, flagSpellings, IGNORED_FLAGS } from "./flags.ts";
-import { parseYaml } from "./node-yaml.ts";
 import { type ConfigHost, type Reading, readConfig } from "./read-config.ts";
 
 function hostWith(text: string): ConfigHost {

@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { arch, networkInterfaces, platform } from "node:os";
 import { findTlsFault } from "@quorate/flags";
+import { parseYaml } from "./file/node-yaml.ts";
 import { findKeyFault } from "./node-token-keys.ts";
-import { parseYaml } from "./node-yaml.ts";
 import type { ConfigHost } from "./read-config.ts";
 
 /** Go's names for the platforms that Node names differently. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { textsOf } from "@quorate/flags";
 import type { Config } from "./config.ts";
-import { parseYaml } from "./node-yaml.ts";
+import { parseYaml } from "./file/node-yaml.ts";
 import { type ConfigHost, type Reading, readConfig } from "./read-config.ts";
 
 /** A machine with these files. */
@@ -337,7 +337,7 @@ describe("server/config/read-config, accepted settings", () => {
     assert.deepEqual(clientTls?.allowedHostnames, ["a.example", "b.example"]);
     assert.deepEqual([peerTls?.crl, peerTls?.allowedNames, peerTls?.allowedHostnames], ["CRL", ["m1", "m2"], []]);
     const unasked = [...client, "--cert-file=c.pem", "--key-file=k.pem", "--client-crl-file=x.crl"];
-    assert.ok(warnings(unasked, {}, files).some((line) => line.startsWith("--client-crl-file does not count")));
+    assert.ok(warnings(unasked, {}, files).some((line) => line.startsWith("--client-crl-file does not apply")));
     const missing = read([...client, ...pair.map((flag) => `--${flag}`), "--client-crl-file=y.crl"], {}, files);
     const message = "--client-crl-file cannot be read: open y.crl: no such file or directory";
     assert.deepEqual(missing, { kind: "refuse", message, exitCode: 1 });

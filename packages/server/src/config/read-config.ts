@@ -7,14 +7,14 @@ import type { Environment, FlagValues, Parsed, TlsHost } from "@quorate/flags";
 import type { AuthHost } from "./auth.ts";
 import { buildConfig } from "./build-config.ts";
 import type { Config } from "./config.ts";
-import { parseConfigFile } from "./config-file.ts";
 import { applyEnvironment } from "./environment.ts";
-import type { ParseYaml } from "./file-tree.ts";
+import { parseConfigFile } from "./file/config-file.ts";
+import { decodeText } from "./file/text-encoding.ts";
+import type { ParseYaml } from "./file/tree.ts";
 import { IGNORED_FLAGS, parseCommandLine } from "./flags.ts";
 import { type Build, helpText, versionText } from "./help.ts";
 import type { Notice } from "./notice.ts";
 import { startLine } from "./start-line.ts";
-import { decodeText } from "./text-encoding.ts";
 
 /** Access to the machine. */
 export type ConfigHost = TlsHost &

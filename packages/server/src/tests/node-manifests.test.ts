@@ -165,7 +165,7 @@ socket-options:
       "--unsafe-no-fsync",
     ],
     told: [
-      "--log-package-levels has no effect: --log-level applies to all packages",
+      "--log-package-levels has no effect: all packages log at --log-level",
       "--unsafe-no-fsync has no effect: writes are always synced before they are acknowledged",
     ],
   }),

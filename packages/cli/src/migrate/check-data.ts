@@ -1,9 +1,9 @@
 /** Checks whether a cluster's data can be migrated as it is, and what that requires. Does no I/O. */
 import { AlarmType, alarmTypeName } from "@quorate/proto";
 import { formatBytes } from "../format-bytes.ts";
+import { type AuthState, type ClusterView, reachableIn } from "./cluster-view.ts";
 import { bytesInUse, spaceNeeded } from "./costs.ts";
 import { about, type Finding, listed, nameOf, sanitize } from "./finding.ts";
-import { type AuthState, type ClusterView, reachableIn } from "./observations.ts";
 
 /** A fraction of the quota. */
 const NEARLY_FULL = 0.8;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesMethod, GrpcClient, GrpcServer, Router, type ServerCall, type Status, StatusCode } from "@quorate/grpc";
-import { type EndpointPicker, ProxiedCall } from "./passage.ts";
+import { type EndpointPicker, ProxiedCall } from "./proxied-call.ts";
 
 const HOST = "127.0.0.1";
 const ECHO = bytesMethod("/test.Echo/Unary", { isClientStreaming: false, isServerStreaming: false });
@@ -41,7 +41,7 @@ async function callThrough(members: readonly GrpcClient[], onMade: () => void): 
   return status;
 }
 
-describe("proxy/grpc-proxy/node-passage", () => {
+describe("proxy/grpc-proxy/proxied-call", () => {
   it("retries a call on the next member if the first one has not seen it", async () => {
     // It allows no streams.
     const busy = await serve(() => assert.fail("no call gets here"), 0);

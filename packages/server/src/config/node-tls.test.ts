@@ -33,7 +33,7 @@ const FILES: Readonly<Record<string, string>> = {
   torn,
 };
 
-describe("server/config/node-certificate-check", () => {
+describe("server/config/node-tls", () => {
   let root: string;
   before(() => {
     root = mkdtempSync(join(tmpdir(), "certificates-"));
@@ -65,7 +65,7 @@ describe("server/config/node-certificate-check", () => {
     it(`accepts ${files.join(", ")}`, () => assert.deepEqual(problems(files), ["", "", "", ""]));
 
   for (const [files, problem] of [
-    [["cert", "key", "empty"], /^--trusted-ca-file: empty contains no certificate$/],
+    [["cert", "key", "empty"], /^--trusted-ca-file: empty holds no certificate$/],
     [["cert", "key", "words"], /^--trusted-ca-file: words holds no certificate/],
     [["cert", "key", "key"], /^--trusted-ca-file: key holds no certificate/],
     [["cert", "key", "torn"], /^--trusted-ca-file: torn holds a damaged certificate: /],

@@ -18,11 +18,11 @@ import {
   newStatusRequest,
   type StatusResponse,
 } from "@quorate/proto";
+import type { AuthState, ClusterView, HttpInfo, MemberState, MemberView, Result } from "./cluster-view.ts";
 import type { CheckRequest, Connection, User } from "./command.ts";
-import { compareData } from "./node-compare-data.ts";
-import { MemberClient } from "./node-member-calls.ts";
-import type { AuthState, ClusterView, HttpInfo, MemberState, MemberView, Result } from "./observations.ts";
-import { clusterVersionIn, flagsIn, hasV2Keys, isQuorate, quotaIn } from "./pages.ts";
+import { compareData } from "./compare-data.ts";
+import { clusterVersionIn, flagsIn, hasV2Keys, isQuorate, quotaIn } from "./http-info.ts";
+import { MemberClient } from "./node-member-client.ts";
 
 /** @throws if the cluster cannot be inspected, with a line for each endpoint. */
 export async function inspectCluster({

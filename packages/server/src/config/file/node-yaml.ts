@@ -5,8 +5,8 @@
  */
 import { createRequire } from "node:module";
 import type * as Yaml from "yaml";
-import type { FileError, FileNode, FilePlace, FileTree } from "./file-tree.ts";
-import { resolveScalar } from "./yaml-words.ts";
+import type { FileError, FileNode, FilePlace, FileTree } from "./tree.ts";
+import { resolveScalar } from "./yaml-scalars.ts";
 
 const MERGE_KEY = "<<";
 const TEXT_TAG = "tag:yaml.org,2002:str";

@@ -7,8 +7,8 @@ import {
   newRangeRequest,
   newStatusRequest,
 } from "@quorate/proto";
-import type { MemberClient } from "./node-member-calls.ts";
-import type { Comparison } from "./observations.ts";
+import type { Comparison } from "./cluster-view.ts";
+import type { MemberClient } from "./node-member-client.ts";
 
 /** Hashing more than this can block writes on an etcd member for seconds. */
 const MAX_BYTES = 1024 * 1024 * 1024;

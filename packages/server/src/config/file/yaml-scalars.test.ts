@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { resolveScalar } from "./yaml-words.ts";
+import { resolveScalar } from "./yaml-scalars.ts";
 
-describe("server/config/yaml-words", () => {
+describe("server/config/file/yaml-scalars", () => {
   for (const [word, value] of [
     ["yes", true],
     ["On", true],

@@ -1,9 +1,9 @@
 /** Checks whether the members of a cluster can be restarted one at a time. Does no I/O. */
 import { idToHex } from "@quorate/base";
 import { compareMinor, parseVersion, type Version } from "@quorate/machine";
+import { type ClusterView, leaderOf, type ReachableMember, reachableIn } from "./cluster-view.ts";
 import { bytesInUse, secondsFor } from "./costs.ts";
 import { about, counted, type Finding, listed, nameOf, sanitize } from "./finding.ts";
-import { type ClusterView, leaderOf, type ReachableMember, reachableIn } from "./observations.ts";
 
 const OLDEST: Version = { major: 3, minor: 5, patch: 0 };
 const NEWEST: Version = { major: 3, minor: 7, patch: 0 };

@@ -1,7 +1,7 @@
 /** Checks whether Quorate accepts the flags that the etcd members were started with, as far as they are visible. */
 import { FLAGS, parseCommandLine } from "@quorate/server";
+import { type ClusterView, type ReachableMember, reachableIn } from "./cluster-view.ts";
 import { about, type Finding, listed, type Mark, nameOf, sanitize } from "./finding.ts";
-import { type ClusterView, type ReachableMember, reachableIn } from "./observations.ts";
 
 type Remark = { readonly mark: Mark; readonly text: string };
 

@@ -4,9 +4,9 @@
  * integer nanoseconds. Unknown keys are ignored as in etcd, but reported.
  */
 import { FlagValues, isCredentialFlag, type Parsed, quote } from "@quorate/flags";
-import type { FileError, FileNode, FilePlace, ParseYaml } from "./file-tree.ts";
-import type { FlagSpec } from "./flag-spec.ts";
-import { FLAGS } from "./flags.ts";
+import type { FlagSpec } from "../flag-spec.ts";
+import { FLAGS } from "../flags.ts";
+import type { FileError, FileNode, FilePlace, ParseYaml } from "./tree.ts";
 
 /** A part of the file that has no effect. */
 export type FileRemark = { readonly what: string; readonly line: number };
@@ -90,7 +90,7 @@ function setValue(values: FlagValues, spec: FlagSpec, node: FileNode): FileError
   const text = textOf(spec, node);
   // The usual message would reveal the value.
   if ("problem" in text && isCredentialFlag(spec.name))
-    return { place: node.place, problem: "must be a quoted string" };
+    return { place: node.place, problem: "must be a string in quotes" };
   if ("problem" in text) return text;
   if (text.value === "" && spec.kind === "choice") return undefined;
   if (text.value === "0" && spec.name === "self-signed-cert-validity") return undefined;

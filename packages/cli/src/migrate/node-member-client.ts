@@ -6,8 +6,8 @@ import type { ConnectionOptions } from "node:tls";
 import { formatGoDuration, type MemberUrl } from "@quorate/flags";
 import { GrpcClient, type Metadata, type MethodDescriptor, NO_METADATA, StatusCode } from "@quorate/grpc";
 import { clientOptions, lookup } from "@quorate/tls";
+import type { ClockRange, Result } from "./cluster-view.ts";
 import type { Connection } from "./command.ts";
-import type { ClockRange, Result } from "./observations.ts";
 
 export type HttpResponse = { readonly status: number; readonly text: string; readonly clock: ClockRange | undefined };
 

@@ -1,8 +1,8 @@
 /** What etcd 3.5.30 does with the same text, where YAML of today would differ. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import type { FileNode } from "./file-tree.ts";
 import { parseYaml } from "./node-yaml.ts";
+import type { FileNode } from "./tree.ts";
 
 function plain(node: FileNode | undefined): unknown {
   if (node === undefined) return undefined;
@@ -17,7 +17,7 @@ function read(text: string): { readonly value: unknown; readonly remarks: readon
   return { value: plain(tree.root), remarks: tree.remarks.map(({ what, place }) => `${place.line}: ${what}`) };
 }
 
-describe("server/config/node-yaml", () => {
+describe("server/config/file/node-yaml", () => {
   for (const [what, text, value] of [
     [
       "words of YAML 1.1",

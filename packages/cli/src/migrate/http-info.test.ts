@@ -1,9 +1,9 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { clusterVersionIn, flagsIn, hasV2Keys, isQuorate, quotaIn } from "./pages.ts";
+import { clusterVersionIn, flagsIn, hasV2Keys, isQuorate, quotaIn } from "./http-info.ts";
 
-describe("cli/migrate/pages", () => {
+describe("cli/migrate/http-info", () => {
   it("reads what members report", () => {
     assert.equal(clusterVersionIn('{"etcdserver":"3.5.30","etcdcluster":"3.5.0"}'), "3.5.0");
     assert.equal(quotaIn("a 1\netcd_server_quota_backend_bytes 2.147483648e+09\nb 2\n"), 2 ** 31);

@@ -4,7 +4,7 @@ import { decodeText } from "./text-encoding.ts";
 
 const TEXT = "name: k\u00f6ln\r\ndata-dir: /d\r\n";
 
-describe("server/config/text-encoding", () => {
+describe("server/config/file/text-encoding", () => {
   for (const [name, bytes] of [
     ["UTF-8", Buffer.from(TEXT)],
     ["UTF-8 with a mark", Buffer.from(`\ufeff${TEXT}`)],

@@ -1,5 +1,5 @@
 /** A configuration file as a tree of sections, lists and values, each with its position. */
-import type { YamlValue } from "./yaml-words.ts";
+import type { YamlValue } from "./yaml-scalars.ts";
 
 /** Both count from 1. */
 export type FilePlace = { readonly line: number; readonly column: number };
