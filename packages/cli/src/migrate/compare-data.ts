@@ -26,15 +26,17 @@ export async function compareData(members: readonly MemberClient[]): Promise<Com
 }
 
 async function compareOnce(members: readonly MemberClient[]): Promise<Comparison> {
-  const results = await Promise.all(members.map((calls) => calls.call(MaintenanceService.status, newStatusRequest())));
+  const results = await Promise.all(
+    members.map((client) => client.call(MaintenanceService.status, newStatusRequest())),
+  );
   const statuses = results.flatMap((result) => ("value" in result ? [result.value] : []));
   if (statuses.length < members.length) return { kind: "failed", error: "a member stopped responding" };
   const revision = Math.min(...statuses.map(({ header }) => header?.revision ?? 0));
   if (statuses.some(({ dbSizeInUse, dbSize }) => (dbSizeInUse || dbSize) > MAX_BYTES))
     return { kind: "large", revision };
   const hashes = new Map<bigint, HashKVResponse>();
-  for (const calls of members) {
-    const result = await calls.call(MaintenanceService.hashKV, newHashKVRequest({ revision }), TIMEOUT_MS);
+  for (const client of members) {
+    const result = await client.call(MaintenanceService.hashKV, newHashKVRequest({ revision }), TIMEOUT_MS);
     if ("error" in result) return { kind: "failed", error: result.error };
     hashes.set(result.value.header?.memberId ?? 0n, result.value);
   }

@@ -1,4 +1,7 @@
 /** The findings of `quorate migrate check`, and helpers that format their text. */
+import { idToHex } from "@quorate/base";
+import { printable, redactText } from "@quorate/flags";
+import type { Member } from "@quorate/proto";
 
 /** ok: no action needed. look: a warning. stop: must be fixed first. These strings are part of the output. */
 export type Mark = "ok" | "look" | "stop";
@@ -17,10 +20,6 @@ export function about(subject: string): Reporter {
   const report = (mark: Mark) => (text: string) => ({ mark, about: subject, text });
   return { ok: report("ok"), look: report("look"), stop: report("stop") };
 }
-
-import { idToHex } from "@quorate/base";
-import { printable, redactText } from "@quorate/flags";
-import type { Member } from "@quorate/proto";
 
 /** Makes text from the cluster, such as a name or URL, safe to print in a message or a shell comment. */
 export function sanitize(text: string): string {

@@ -58,7 +58,7 @@ describe("cli/migrate", () => {
     assert.match(textOf(report, "data"), /^equal on default at revision 1$/);
     assert.equal(textOf(report, "flags"), "Quorate accepts all visible flags");
     const commands = report.steps.flatMap((step) => step.commands);
-    assert.ok(commands.some((line) => line.startsWith("quorate --data-dir=")));
+    assert.ok(commands.some((line) => line.startsWith("quorate --name=default --data-dir=")));
   });
 
   it("finds the other members, and prints the steps back to etcd", async (t) => {

@@ -51,16 +51,16 @@ class Inspector {
   }
 
   close(): void {
-    for (const calls of this.#opened) calls.close();
+    for (const client of this.#opened) client.close();
   }
 
   async inspect(endpoints: readonly MemberUrl[]): Promise<Omit<ClusterView, "users">> {
     const [first, ...others] = await this.#contactAll(endpoints);
-    const members = await listMembers(first.calls);
+    const members = await listMembers(first.client);
     const found = await Promise.all(members.map((member) => this.#find(member, [first, ...others])));
     const views = await Promise.all(members.map((member, i) => viewOf(member, found[i]!)));
-    const [alarms, downgrade] = await Promise.all([alarmsAt(first.calls), downgradeAt(first)]);
-    const reachable = found.flatMap((one) => ("value" in one ? [one.value.calls] : []));
+    const [alarms, downgrade] = await Promise.all([alarmsAt(first.client), downgradeAt(first)]);
+    const reachable = found.flatMap((one) => ("value" in one ? [one.value.client] : []));
     return { members: views, alarms, downgrade, data: await compareData(reachable) };
   }
 
@@ -82,10 +82,10 @@ class Inspector {
   }
 
   async #contact(url: MemberUrl): Promise<Result<Contacted>> {
-    const calls = new MemberClient(url, this.#connection, this.#metadata);
-    this.#opened.push(calls);
-    const status = await calls.call(MaintenanceService.status, newStatusRequest());
-    return "value" in status ? { value: { calls, status: status.value } } : status;
+    const client = new MemberClient(url, this.#connection, this.#metadata);
+    this.#opened.push(client);
+    const status = await client.call(MaintenanceService.status, newStatusRequest());
+    return "value" in status ? { value: { client, status: status.value } } : status;
   }
 
   /** Uses the given endpoint of the member, or else the first of its client URLs that responds. */
@@ -118,7 +118,7 @@ function authStateOf(members: readonly MemberView[], user: User | undefined, tok
 }
 
 /** A member that responded to a status request. */
-type Contacted = { readonly calls: MemberClient; readonly status: StatusResponse };
+type Contacted = { readonly client: MemberClient; readonly status: StatusResponse };
 
 const NOT_ALLOWED: RegExp = /permission denied|user name is empty/;
 
@@ -137,9 +137,9 @@ async function login(
 ): Promise<string | undefined> {
   const errors: string[] = [];
   for (const url of endpoints) {
-    const calls = new MemberClient(url, connection);
-    const result = await calls.call(AuthService.authenticate, newAuthenticateRequest({ name, password }));
-    calls.close();
+    const client = new MemberClient(url, connection);
+    const result = await client.call(AuthService.authenticate, newAuthenticateRequest({ name, password }));
+    client.close();
     if ("value" in result) return result.value.token;
     if (AUTH_DISABLED.test(result.error)) return undefined;
     if (WRONG_USER.test(result.error)) throw new Error(`the password of ${name} is wrong, or there is no such user`);
@@ -149,56 +149,56 @@ async function login(
 }
 
 /** Sorted by name. Without a leader, falls back to the member's local list. @throws */
-async function listMembers(calls: MemberClient): Promise<readonly Member[]> {
+async function listMembers(client: MemberClient): Promise<readonly Member[]> {
   const call = (linearizable: boolean): Promise<Result<{ readonly members: readonly Member[] }>> =>
-    calls.call(ClusterService.memberList, newMemberListRequest({ linearizable }));
+    client.call(ClusterService.memberList, newMemberListRequest({ linearizable }));
   const current = await call(true);
   const result = "value" in current ? current : await call(false);
-  if ("error" in result) throw new Error(`${calls.url.text} does not list the members: ${result.error}`);
+  if ("error" in result) throw new Error(`${client.url.text} does not list the members: ${result.error}`);
   const { members } = result.value;
   if (members.length === 0 || members.some(({ ID }) => ID === 0n)) {
-    throw new Error(`${calls.url.text} is a proxy: use the members' own endpoints`);
+    throw new Error(`${client.url.text} is a proxy: use the members' own endpoints`);
   }
   return [...members].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 async function viewOf(member: Member, found: Result<Contacted>): Promise<MemberView> {
   if ("error" in found) return { member, seen: found };
-  const { calls } = found.value;
+  const { client } = found.value;
   const [status, read, http] = await Promise.all([
-    calls.call(MaintenanceService.status, newStatusRequest()),
-    readAt(calls),
-    httpInfoOf(calls, found.value.status),
+    client.call(MaintenanceService.status, newStatusRequest()),
+    readAt(client),
+    httpInfoOf(client, found.value.status),
   ]);
   if ("error" in status) return { member, seen: status };
-  return { member, seen: { value: { url: calls.url.text, status: status.value, read, http } } };
+  return { member, seen: { value: { url: client.url.text, status: status.value, read, http } } };
 }
 
-async function readAt(calls: MemberClient): Promise<MemberState["read"]> {
-  const result = await calls.call(KVService.range, newRangeRequest({ key: HEALTH_KEY }));
+async function readAt(client: MemberClient): Promise<MemberState["read"]> {
+  const result = await client.call(KVService.range, newRangeRequest({ key: HEALTH_KEY }));
   if ("value" in result) return { value: "done" };
   return NOT_ALLOWED.test(result.error) ? { value: "refused" } : result;
 }
 
-async function alarmsAt(calls: MemberClient): Promise<ClusterView["alarms"]> {
-  const result = await calls.call(MaintenanceService.alarm, newAlarmRequest());
+async function alarmsAt(client: MemberClient): Promise<ClusterView["alarms"]> {
+  const result = await client.call(MaintenanceService.alarm, newAlarmRequest());
   return "value" in result ? { value: result.value.alarms } : result;
 }
 
 /** etcd 3.5 does not report a downgrade in its status, but does when asked to validate another one. */
-async function downgradeAt({ calls, status }: Contacted): Promise<string | undefined> {
+async function downgradeAt({ client, status }: Contacted): Promise<string | undefined> {
   if (status.downgradeInfo?.enabled === true) return status.downgradeInfo.targetVersion;
   const request = newDowngradeRequest({ action: DowngradeAction.VALIDATE, version: "3.4.0" });
-  const result = await calls.call(MaintenanceService.downgrade, request);
+  const result = await client.call(MaintenanceService.downgrade, request);
   return "error" in result && DOWNGRADE_IN_PROGRESS.test(result.error) ? "3.4" : undefined;
 }
 
-async function httpInfoOf(calls: MemberClient, { version }: StatusResponse): Promise<HttpInfo> {
+async function httpInfoOf(client: MemberClient, { version }: StatusResponse): Promise<HttpInfo> {
   const [about, metrics, variables, keys] = await Promise.all([
-    calls.get("/version"),
-    calls.get("/metrics"),
-    calls.get("/debug/vars"),
-    LAST_WITH_V2.test(version) ? calls.get("/v2/keys") : undefined,
+    client.get("/version"),
+    client.get("/metrics"),
+    client.get("/debug/vars"),
+    LAST_WITH_V2.test(version) ? client.get("/v2/keys") : undefined,
   ]);
   const isOurs = metrics?.status === 200 ? isQuorate(metrics.text) : undefined;
   return {

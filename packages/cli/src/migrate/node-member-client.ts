@@ -130,7 +130,7 @@ const CAUSES: readonly (readonly [pattern: RegExp, words: string])[] = [
   [/issuer certificate|self-signed|verify the first/, "its certificate is not signed by a CA in --cacert"],
 ];
 
-/** Rewords a connection error to report what to do. Other errors are returned unchanged. */
+/** Rewords a connection error to say what to do. Other errors are returned unchanged. */
 function explainError(message: string): string {
   const bare = message.replace(/^connection lost: /, "");
   return CAUSES.find(([pattern]) => pattern.test(bare))?.[1] ?? bare;
