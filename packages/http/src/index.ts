@@ -18,6 +18,7 @@ export {
   textLine,
 } from "./handler.ts";
 export { addressOf, type OnUnknownHost, withAddresses } from "./listen/node-addresses.ts";
+export { ownCertificate } from "./listen/node-auto-tls.ts";
 export { type GrpcPeer, grpcPeerOf } from "./listen/node-grpc-peer.ts";
 export { clientHandshakeOf, withTls13 } from "./listen/node-handshake.ts";
 export {
@@ -29,9 +30,8 @@ export {
   listenOn,
   listenPlace,
 } from "./listen/node-listen.ts";
-export { ownCertificate } from "./listen/node-own-certificate.ts";
 export { renewedTls } from "./listen/node-renewed-tls.ts";
-export { type RefusalLines, refusalLines } from "./listen/refusal-lines.ts";
+export { type RefusalLines, refusalLines } from "./listen/rejection-log.ts";
 export { decodeBase64, decodedSize, encodeBase64, encodedSize } from "./node-base64.ts";
 export {
   createHandlerPort,

@@ -8,16 +8,16 @@ export {
   type StructuredLogger,
 } from "./log/logger.ts";
 export { type NodeLog, openLog } from "./log/node-log.ts";
-export { RateBound } from "./log/rate-bound.ts";
-export { RecentLines } from "./log/recent-lines.ts";
+export { RateBound } from "./log/rate-limiter.ts";
+export { RecentLines } from "./log/recent-logs.ts";
 export type { LogRotation } from "./log/rotation.ts";
-export { SlowLines } from "./log/slow-lines.ts";
+export { SlowLines } from "./log/slow-log.ts";
 export { EXPOSITION_CONTENT_TYPE, Exposition } from "./metrics/exposition.ts";
 export { ALL_SERVICES, GrpcMetrics } from "./metrics/grpc-metrics.ts";
 export { Histogram } from "./metrics/histogram.ts";
 export { OperationTimes } from "./metrics/labelled.ts";
 export { Metrics, Operation, operationOf, type RequestKind } from "./metrics/metrics.ts";
-export { ProcessReader } from "./metrics/node-process-figures.ts";
+export { ProcessReader } from "./metrics/node-process-stats.ts";
 export { renderMetrics, writeProcessFamilies } from "./metrics/render.ts";
 export type { FeatureGate, MetricsSources, PeerFigures, ProcessFigures } from "./metrics/sources.ts";
 export { TurnClock } from "./metrics/turn-clock.ts";

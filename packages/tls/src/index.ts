@@ -3,6 +3,7 @@
  * node-acceptor.ts and node-context.ts.
  */
 
+export { tlsReason } from "./certificate-errors.ts";
 export { type CertificateNames, canonicalAddress, commonNameOf, parseSubjectAltName } from "./certificate-names.ts";
 export * as der from "./der.ts";
 export {
@@ -46,4 +47,3 @@ export { NameResolver } from "./resolver/node-resolver.ts";
 export { newSrvLookup } from "./resolver/node-srv-lookup.ts";
 export { type SrvDomain, type SrvLookup, type SrvRecord, srvName } from "./resolver/srv.ts";
 export { type RevokedSerials, revokedSerials } from "./revocation-list.ts";
-export { tlsReason } from "./verdict.ts";

@@ -3,9 +3,9 @@
  * handshake, at both ends, and goes on looking at open connections: a certificate that is revoked takes its own along.
  */
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
+import { Alert, type Refusal } from "./certificate-errors.ts";
 import { commonNameOf, isNamed, parseSubjectAltName } from "./certificate-names.ts";
 import { isRevoked, type RevokedSerials, serialOf } from "./revocation-list.ts";
-import { Alert, type Refusal } from "./verdict.ts";
 
 export type CertificateRulesOptions = {
   /** Asked at each handshake: the same set until the list was renewed. Undefined: nothing is revoked. */

@@ -8,7 +8,7 @@ import { describe, it, type TestContext } from "node:test";
 import * as tls from "node:tls";
 import { createCertificateAuthority } from "@quorate/testkit";
 import { certificatesIn, clientOptions } from "./index.ts";
-import { systemAuthorities } from "./node-authorities.ts";
+import { systemAuthorities } from "./node-system-cas.ts";
 
 const HOST = "127.0.0.1";
 const authority = createCertificateAuthority("ca");

@@ -16,10 +16,10 @@ import {
   type TlsOptions,
 } from "node:tls";
 import { isNamed, parseSubjectAltName } from "./certificate-names.ts";
-import { systemAuthorities } from "./node-authorities.ts";
 import type { CertificateRules } from "./node-certificate-rules.ts";
 import type { HandshakeOptions } from "./node-handshake.ts";
 import { readKeyPair } from "./node-key-pair.ts";
+import { systemAuthorities } from "./node-system-cas.ts";
 import { certificatesIn } from "./pem.ts";
 
 /** Texts of PEM, as files hold them. */

@@ -4,9 +4,9 @@
  */
 import type { Socket } from "node:net";
 import { type SecureContext, TLSSocket, type TLSSocketOptions } from "node:tls";
+import { Alert, type Refusal, refusalOf, tlsReason } from "./certificate-errors.ts";
 import { sealAlert } from "./node-alert.ts";
 import type { CertificateRules } from "./node-certificate-rules.ts";
-import { Alert, type Refusal, refusalOf, tlsReason } from "./verdict.ts";
 
 export type HandshakeOptions = {
   /** Asked for at each handshake, so that certificates can be exchanged while a server runs. */

@@ -12,7 +12,7 @@ import {
 import type { Cancel, Timers } from "@quorate/base";
 import { type RunningWork, StatusCode } from "@quorate/grpc";
 import type { AnswerStream } from "@quorate/http";
-import { type AnswerRoom, isAdmitted, type Place } from "../json/json-room.ts";
+import { type AnswerRoom, isAdmitted, type Place } from "./response-budget.ts";
 
 /** With so much on its way to the client no more is made for it, and services wait. */
 export const MAX_SENT_BYTES: number = 256 * 1024;

@@ -5,9 +5,9 @@ import { Router } from "@quorate/grpc";
 import { type AnswerStream, nodeTimers } from "@quorate/http";
 import { encodeUtf8, LeaseService } from "@quorate/proto";
 import { until } from "@quorate/testkit";
+import { AnswerRoom } from "../calls/response-budget.ts";
 import { ServiceRouter } from "../grpc/grpc.ts";
 import { JsonGateway } from "./json-gateway.ts";
-import { AnswerRoom } from "./json-room.ts";
 
 const HEAD = {
   method: "POST",

@@ -15,18 +15,18 @@ import {
   type StreamHandler,
   textLine,
 } from "@quorate/http";
-import { CallLine } from "../calls/call-line.ts";
+import { CallLine } from "../calls/call-queue.ts";
 import { HttpCall } from "../calls/http-call.ts";
 import type { HttpMethods } from "../calls/http-methods.ts";
+import type { AnswerRoom } from "../calls/response-budget.ts";
 import type { HttpFront } from "../endpoints/client-handlers.ts";
-import { JsonAnswers } from "./json-answers.ts";
+import { ManyRequests, OneRequest } from "./json-body.ts";
 import { jsonClientOf, jsonTimeoutOf } from "./json-client.ts";
-import { ManyRequests, OneRequest } from "./json-intake.ts";
 import { inJson } from "./json-method.ts";
 import { JSON_PATHS } from "./json-paths.ts";
-import type { AnswerRoom } from "./json-room.ts";
 import { type JsonMessage, messagesOf } from "./json-schema.ts";
 import { GATEWAY_V1, GATEWAY_V2, type GatewayStyle } from "./json-style.ts";
+import { JsonAnswers } from "./json-writer.ts";
 
 export type JsonGatewayDeps = {
   readonly methods: HttpMethods;

@@ -4,9 +4,9 @@
  */
 import { assert, concatBytes, EMPTY_BYTES } from "@quorate/base";
 import { encodeUtf8, Reader } from "@quorate/proto";
+import { JsonText } from "./json-buffer.ts";
 import { Char } from "./json-extent.ts";
 import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from "./json-schema.ts";
-import { JsonText } from "./json-text.ts";
 import { textOf } from "./long-text.ts";
 
 /** A tag and a number, or a length: with so much at hand neither is cut. */

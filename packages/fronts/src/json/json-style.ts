@@ -1,8 +1,8 @@
 /** How the JSON gateway reports errors. etcd 3.5 uses grpc-gateway v1, later versions use v2, and clients rely on the fields of each. */
 import { StatusCode } from "@quorate/grpc";
 import { type HandlerResponse, json, textLine } from "@quorate/http";
-import type { JsonStyle } from "./json-answers.ts";
 import { httpStatusOf, refusalOf } from "./json-status.ts";
+import type { JsonStyle } from "./json-writer.ts";
 
 export type GatewayStyle = JsonStyle & {
   readonly notFound: HandlerResponse;

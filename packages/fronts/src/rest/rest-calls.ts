@@ -19,13 +19,13 @@ import {
   WatchService,
 } from "@quorate/proto";
 import type { CallAnswers } from "../calls/http-call.ts";
-import { JsonAnswers, type JsonStyle } from "../json/json-answers.ts";
 import { messagesOf } from "../json/json-schema.ts";
-import { EventAnswers } from "./event-answers.ts";
-import { answerToRead, answerToWrite, LIST_HEADERS } from "./rest-answers.ts";
-import type { Question, Write } from "./rest-question.ts";
+import { JsonAnswers, type JsonStyle } from "../json/json-writer.ts";
+import { WholeAnswers } from "./response-collector.ts";
+import type { Question, Write } from "./rest-operation.ts";
+import { answerToRead, answerToWrite, LIST_HEADERS } from "./rest-responses.ts";
 import { restRefusal } from "./rest-status.ts";
-import { WholeAnswers } from "./whole-answers.ts";
+import { EventAnswers } from "./sse-writer.ts";
 
 /** The way back to a client, and who counts. */
 export type Back = {

@@ -7,13 +7,13 @@ import { encodeWatchRequest, newWatchProgressRequest, newWatchRequest, type Watc
 import { type BasicLogins, basicUserOf } from "../calls/basic-logins.ts";
 import { type CallAnswers, HttpCall } from "../calls/http-call.ts";
 import type { HttpMethods } from "../calls/http-methods.ts";
+import type { AnswerRoom } from "../calls/response-budget.ts";
 import { jsonClientOf } from "../json/json-client.ts";
-import type { AnswerRoom } from "../json/json-room.ts";
+import { WholeBody } from "./buffered-body.ts";
 import type { Grant, WatchGrants } from "./rest-access.ts";
 import { callOf } from "./rest-calls.ts";
-import type { Question } from "./rest-question.ts";
+import type { Question } from "./rest-operation.ts";
 import { refusedWith, restRefusal } from "./rest-status.ts";
-import { WholeBody } from "./whole-body.ts";
 
 export type RestDeps = {
   readonly methods: HttpMethods;

@@ -10,13 +10,13 @@ import {
 } from "@quorate/http";
 import type { CorsHeaders, HttpFront } from "../endpoints/client-handlers.ts";
 import { jsonTimeoutOf } from "../json/json-client.ts";
+import { WholeBody } from "./buffered-body.ts";
 import { WatchGrants } from "./rest-access.ts";
 import { checkContent } from "./rest-content.ts";
 import { RestError } from "./rest-error.ts";
 import { type RestDeps, RestExchange } from "./rest-exchange.ts";
-import { PREFIX, questionOf } from "./rest-question.ts";
+import { PREFIX, questionOf } from "./rest-operation.ts";
 import { refusedWith } from "./rest-status.ts";
-import { WholeBody } from "./whole-body.ts";
 
 /** No POST: a page of another origin can send one in the name of a browser's user without asking first. */
 const METHODS: readonly string[] = ["GET", "HEAD", "PUT", "DELETE"];

@@ -16,10 +16,10 @@ import {
 import { newSha256, sha1 } from "@quorate/storage";
 import { type Reply, request } from "@quorate/testkit";
 import { BasicLogins } from "../calls/basic-logins.ts";
+import { AnswerRoom } from "../calls/response-budget.ts";
 import { type AccessRules, clientStreams } from "../endpoints/client-handlers.ts";
 import { ServiceRouter } from "../grpc/grpc.ts";
 import { JsonGateway } from "../json/json-gateway.ts";
-import { AnswerRoom } from "../json/json-room.ts";
 import { RestFront } from "../rest/rest-front.ts";
 
 export const HOST = "127.0.0.1";

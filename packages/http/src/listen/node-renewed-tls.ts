@@ -13,7 +13,7 @@ import {
   type RevokedSerials,
   revokedSerials,
 } from "@quorate/tls";
-import { ownCertificate } from "./node-own-certificate.ts";
+import { ownCertificate } from "./node-auto-tls.ts";
 
 /** What a member shows and trusts where others come to it, and where it goes to them. */
 export type RenewedTls = {

@@ -36,7 +36,7 @@ import { EtcdCopy } from "../etcd-backend/node-etcd-copy.ts";
 import { memberFigures } from "../metrics/member-figures.ts";
 import { timed, timedExport } from "../metrics/observers.ts";
 import { ServiceTimes } from "../metrics/service-times.ts";
-import { TickLines } from "../metrics/tick-lines.ts";
+import { TickLines } from "../metrics/tick-log.ts";
 import type { PeerRequest } from "../peers/node-peer-client.ts";
 import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
 import { NodeBackends, readerOf } from "./node-backends.ts";

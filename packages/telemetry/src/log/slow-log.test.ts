@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createLogger } from "./logger.ts";
-import { SlowLines } from "./slow-lines.ts";
+import { SlowLines } from "./slow-log.ts";
 
 function lab(limits: { readonly applyMs: number; readonly unaryMs: number }): {
   slow: SlowLines;

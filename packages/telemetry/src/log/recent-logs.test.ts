@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createLogger } from "./logger.ts";
-import { RecentLines } from "./recent-lines.ts";
+import { RecentLines } from "./recent-logs.ts";
 
 describe("telemetry/log/recent-lines", () => {
   it("remembers the last lines, and passes all of them on", () => {

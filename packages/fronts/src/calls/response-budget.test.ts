@@ -1,7 +1,7 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { AnswerRoom } from "./json-room.ts";
+import { AnswerRoom } from "../calls/response-budget.ts";
 
 describe("fronts/json/json-room", () => {
   it("aborts only responses that make no progress, and only while others wait", () => {

@@ -1,7 +1,7 @@
 /** Warnings of what took longer than an operator wants, in etcd's words, so many and no more. */
 import { formatGoDuration } from "@quorate/flags";
 import type { StructuredLogger } from "./logger.ts";
-import { RateBound } from "./rate-bound.ts";
+import { RateBound } from "./rate-limiter.ts";
 
 /** Of each kind: enough to see what goes on, and nothing that a slow disk could fill itself with. */
 const MAX_LINES = 10;

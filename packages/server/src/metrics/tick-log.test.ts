@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { AlarmType } from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
-import { TickLines } from "./tick-lines.ts";
+import { TickLines } from "./tick-log.ts";
 
 function lab() {
   const written = [];

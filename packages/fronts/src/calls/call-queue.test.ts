@@ -1,7 +1,7 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { CallLine } from "./call-line.ts";
+import { CallLine } from "./call-queue.ts";
 
 describe("fronts/calls/call-line", () => {
   it("lets calls beyond the limit wait, with what their clients have sent", () => {

@@ -14,7 +14,7 @@ import {
   type ResponseHeader,
 } from "@quorate/proto";
 import { etagOf, unmet } from "./rest-conditions.ts";
-import type { Question, Write } from "./rest-question.ts";
+import type { Question, Write } from "./rest-operation.ts";
 import { refusedWith } from "./rest-status.ts";
 
 type Read = Extract<Question, { readonly kind: "get" }>;

@@ -1,7 +1,7 @@
 /** The body of a request that is needed whole, in bounded time and size. */
 import { type Cancel, EMPTY_BYTES, type Timers } from "@quorate/base";
 import type { AnswerStream } from "@quorate/http";
-import { type Intake, REQUEST_TIMEOUT_MS } from "../json/json-intake.ts";
+import { type Intake, REQUEST_TIMEOUT_MS } from "../json/json-body.ts";
 
 /**
  * Of a body that is too large, before it is refused: many clients miss an answer that comes while they still send, by HTTP/2 nearly all. Nothing

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { RateBound } from "./rate-bound.ts";
+import { RateBound } from "./rate-limiter.ts";
 
 describe("telemetry/log/rate-bound", () => {
   it("lets a few lines through in a while, and says with the next how many it left out", () => {
