@@ -2,7 +2,7 @@
 import { messageOf } from "@quorate/base";
 import { printableLines, redactCommandLine, redactText } from "@quorate/flags";
 import { createConfigHost, type Notice, type RunningServer, readConfig, startServer } from "@quorate/server";
-import { type NodeLog, openLog, tellSystemd } from "@quorate/telemetry";
+import { type NodeLog, notifySystemd, openLog } from "@quorate/telemetry";
 import { failOnUncaught, type ProcessHost, runToEnd } from "./node-run.ts";
 
 /** The package's version; a test checks that they match. */
@@ -49,7 +49,7 @@ async function main(): Promise<void> {
   };
   try {
     const starting = startServer(config, { logger: log.logger, claimed });
-    server = await tellSystemd(starting, { logger, env: process.env });
+    server = await notifySystemd(starting, { logger, env: process.env });
   } catch (error) {
     // The configuration helps to diagnose the failure.
     if (!isLogged) claimed("not_decided");

@@ -1,13 +1,18 @@
 /** Public surface of fronts: gRPC, JSON and REST in front of the api, and a member's HTTP endpoints. */
 export { BasicLogins } from "./calls/basic-logins.ts";
-export type { HttpMethods } from "./calls/http-methods.ts";
-export { AnswerRoom } from "./calls/response-budget.ts";
+export type { HttpMethods } from "./calls/http-call.ts";
+export { ResponseBudget } from "./calls/response-budget.ts";
 export { clientHandlers, clientStreams, metricsHandlers, route } from "./endpoints/client-handlers.ts";
 export type { HandledServer, HashedRevision, RaftStatus } from "./endpoints/handled-server.ts";
-export { type HealthDeps, healthAnswer } from "./endpoints/health-handlers.ts";
-export { leaseHandlersOf } from "./endpoints/lease-handlers.ts";
-export { type PeerHandledServer, peerHandlers } from "./endpoints/peer-handlers.ts";
-export { ServiceRouter, Services, type ServicesDeps } from "./grpc/grpc.ts";
-export { type CallObserver, type CallTracing, silentObserver } from "./grpc/grpc-observer.ts";
+export { type HealthDeps, healthResponse } from "./endpoints/health-handlers.ts";
+export { leaseHandlersOf, type PeerHandledServer, peerHandlers } from "./endpoints/peer-handlers.ts";
+export {
+  type CallObserver,
+  type CallTracing,
+  ServiceRouter,
+  Services,
+  type ServicesDeps,
+  silentObserver,
+} from "./grpc/grpc.ts";
 export { JsonGateway } from "./json/json-gateway.ts";
 export { RestFront } from "./rest/rest-front.ts";

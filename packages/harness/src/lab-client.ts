@@ -14,7 +14,7 @@ export type Answered<Res> = { readonly status: Status; readonly response: Res | 
 
 export type LabCallOptions = { readonly metadata?: Metadata; readonly timeoutMs?: number };
 
-/** A stream as a test holds it. */
+/** An open stream. */
 export type OpenStream<Req, Res> = WatchedAnswers<Res, Status> & { readonly call: ClientCall<Req, Res> };
 
 export class LabClient {
@@ -24,7 +24,7 @@ export class LabClient {
     this.#client = new GrpcClient({ host: "127.0.0.1", port });
   }
 
-  /** The connection is lost, or refused: a new client is needed. */
+  /** The connection is lost or refused, so a new client is needed. */
   get isClosing(): boolean {
     return this.#client.isClosing;
   }
@@ -33,7 +33,7 @@ export class LabClient {
     this.#client.close();
   }
 
-  /** A unary call, however it ends. */
+  /** A unary call with any outcome. */
   call<Req, Res>(
     method: MethodDescriptor<Req, Res>,
     request: Req,
@@ -45,14 +45,14 @@ export class LabClient {
     });
   }
 
-  /** A unary call that goes well. */
+  /** A unary call that must succeed. */
   async ok<Req, Res>(method: MethodDescriptor<Req, Res>, request: Req): Promise<Res> {
     const { status, response } = await this.call(method, request);
     if (response === undefined) throw new Error(`${method.path}: ${status.code} ${status.message}`);
     return response;
   }
 
-  /** A unary call that fails, as "code text". */
+  /** A unary call that must fail. Returns "code message". */
   async failure<Req, Res>(
     method: MethodDescriptor<Req, Res>,
     request: Req,

@@ -1,4 +1,4 @@
-/** Requests of the services in a few words, for tests. */
+/** Short constructors of requests, for tests. */
 import {
   CompareResult,
   CompareTarget,
@@ -67,7 +67,7 @@ export function pairs(kvs: readonly KeyValue[]): string[] {
   return kvs.map(({ key, value }) => `${decodeUtf8(key)}=${decodeUtf8(value)}`);
 }
 
-/** The first key behind all that begin with `prefix`, which ends in an ASCII character. */
+/** The first key after all keys with `prefix`, which must end in an ASCII character. */
 function endOf(prefix: string): Uint8Array {
   const end = encodeUtf8(prefix).slice();
   end[end.length - 1]! += 1;

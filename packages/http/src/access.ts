@@ -1,27 +1,28 @@
 /**
- * Which requests the client port accepts from browsers: the Host whitelist against DNS rebinding, and the CORS protocol of the Fetch standard.
- * A browser sends plain POSTs and WebSocket handshakes without a preflight, so withholding CORS headers is not enough: they are refused here.
+ * Which requests the client port accepts from browsers: the Host whitelist against DNS rebinding, and the CORS protocol
+ * of the Fetch standard. A browser sends plain POSTs and WebSocket handshakes without a preflight, so withholding CORS
+ * headers is not enough: they are refused here.
  */
 import { type HandlerResponse, type Header, type RequestHead, textLine } from "./handler.ts";
 
 export type AccessRules = {
-  /** Host names that requests without TLS may name. Empty, or with "*", for any. */
+  /** Host names allowed in requests without TLS. Empty, or with "*", for any. */
   readonly hostWhitelist: readonly string[];
-  /** Origins whose pages may call. Empty, or with "*", for any. */
+  /** Origins allowed to make requests. Empty, or with "*", for any. */
   readonly corsOrigins: readonly string[];
 };
 
-/** Further headers that pages of other origins may send, and read. */
+/** Additional headers that cross-origin pages may send, and read. */
 export type CorsHeaders = { readonly sent: readonly string[]; readonly read: readonly string[] };
 
 export type Admission =
-  /** A refusal, or the response to OPTIONS. */
-  | { readonly kind: "answered"; readonly response: HandlerResponse }
+  /** A rejection, or the response to OPTIONS. */
+  | { readonly kind: "handled"; readonly response: HandlerResponse }
   | {
       readonly kind: "admitted";
       /** Added to the response. */
       readonly cors: readonly Header[];
-      /** Credentials that the browser attaches by itself count. As in Fetch, "*" never allows them. */
+      /** Whether credentials that the browser attaches by itself are accepted. As in Fetch, "*" never allows them. */
       readonly isTrusted: boolean;
     };
 
@@ -42,7 +43,7 @@ export function accessCheck({ hostWhitelist, corsOrigins }: AccessRules, more?: 
   return (request) => {
     const host = hostName(request.host);
     if (!request.isSecure && !anyHost && !hosts.has(host.toLowerCase())) {
-      return { kind: "answered", response: textLine(421, unknownHostText(host)) };
+      return { kind: "handled", response: textLine(421, unknownHostText(host)) };
     }
     const origin = request.header("origin");
     const isListed = origin !== undefined && origins.has(canonicalOrigin(origin));
@@ -50,12 +51,12 @@ export function accessCheck({ hostWhitelist, corsOrigins }: AccessRules, more?: 
     const cors = anyOrigin
       ? corsHeaders("*", request, more)
       : [...(isListed ? corsHeaders(origin, request, more) : []), VARY];
-    if (request.method === "OPTIONS") return { kind: "answered", response: { status: 200, headers: cors, body: "" } };
+    if (request.method === "OPTIONS") return { kind: "handled", response: { status: 200, headers: cors, body: "" } };
     if (isTrusted || !mayWrite(request) || (anyOrigin && !borrowsCertificate(request))) {
       return { kind: "admitted", cors, isTrusted };
     }
     const why = anyOrigin ? '; "*" does not cover requests with a client certificate' : "";
-    return { kind: "answered", response: textLine(403, `origin ${origin} is not listed in --cors${why}`, cors) };
+    return { kind: "handled", response: textLine(403, `origin ${origin} is not listed in --cors${why}`, cors) };
   };
 }
 
@@ -64,7 +65,7 @@ export function mayWrite({ method, header }: RequestHead): boolean {
   return !SAFE_METHODS.has(method) || header("sec-websocket-key") !== undefined;
 }
 
-/** A request with a client certificate that needs no preflight. A preflight that is answered with "*" stops all other such requests. */
+/** Whether a request has a client certificate and no preflight. A "*" in a preflight blocks all others with one. */
 function borrowsCertificate({ method, header, commonName }: RequestHead): boolean {
   const needsPreflight = method === "POST" ? JSON_TYPE.test(header("content-type") ?? "") : method !== "GET";
   return !needsPreflight && commonName?.() !== undefined;
@@ -74,7 +75,10 @@ function allowsAny(list: readonly string[]): boolean {
   return list.length === 0 || list.includes("*");
 }
 
-/** A proxy in front may end TLS, so https is accepted on a port without it; if it also rewrites Host, only `Sec-Fetch-Site` tells. */
+/**
+ * A proxy may terminate TLS, so https is accepted on a plaintext port. If the proxy also rewrites Host, only
+ * `Sec-Fetch-Site` identifies a same-origin request.
+ */
 function isOwnOrigin(origin: string, { header, host, isSecure }: RequestHead): boolean {
   const site = header("sec-fetch-site");
   if (site !== undefined) return site === "same-origin";

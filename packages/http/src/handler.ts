@@ -1,31 +1,27 @@
-/**
- * A handler: a function from a request to a response, whatever carries the two. Here are the answers that all handlers share, with the bytes that
- * etcd's have.
- */
+/** The transport-independent handler type, and the shared responses, which match etcd's byte for byte. */
 import { latin1FromBytes } from "@quorate/base";
 import { decodeUtf8 } from "@quorate/proto";
-import { percentDecode } from "./percent.ts";
 
-/** What a request asks for. */
+/** A parsed request target. */
 export type Target = {
-  /** Path and query as they came, one character an octet. */
+  /** The raw path and query, one character per byte. */
   readonly target: string;
-  /** Without the query, percent-decoded: as text, or a character for each octet where it is none. %2F stays, since it separates no segments. */
+  /** Percent-decoded as UTF-8, or as latin1 if that fails. %2F stays, since it does not separate segments. */
   readonly path: string;
   readonly query: URLSearchParams;
 };
 
-/** Everything of a request but its body. */
+/** A request without its body. */
 export type RequestHead = Target & {
   readonly method: string;
   /** The value of a header by its name in lower case. */
   readonly header: (name: string) => string | undefined;
-  /** Host header or :authority, as it came. */
+  /** The raw Host header or :authority. */
   readonly host: string;
   readonly isSecure: boolean;
   /** The request is a handshake that was accepted; body and response are the messages of its WebSocket. */
   readonly isWebSocket?: boolean;
-  /** The name in the client's certificate. It is there where certificates stand for users. */
+  /** The common name of the client certificate, if client certificate authentication is enabled. */
   readonly commonName?: () => string | undefined;
 };
 
@@ -35,7 +31,7 @@ export type HandlerResponse = {
   readonly status: number;
   readonly headers: readonly Header[];
   readonly body: Uint8Array | string;
-  /** Large text that may be sent in gzip to who takes it. */
+  /** Large text, which is sent gzipped to clients that accept it. */
   readonly isCompressible?: boolean;
 };
 
@@ -43,14 +39,14 @@ export type Header = readonly [name: string, value: string];
 
 export type Respond = (response: HandlerResponse) => void;
 
-/** Answers by `respond`, once, now or later. */
+/** Calls `respond` exactly once, synchronously or later. */
 export type Handler = (request: HandlerRequest, respond: Respond) => void;
 
-/** Bytes of a body that any handler takes. etcd's bound for leases, and more than the others have use for. */
+/** The body limit of all handlers: etcd's limit for leases, and more than the other handlers need. */
 export const MAX_BODY_BYTES: number = 64 * 1024;
 
 const PLAIN_TEXT: Header = ["Content-Type", "text/plain; charset=utf-8"];
-/** Browsers take nothing for a page, or a script, that does not say so. */
+/** Keeps browsers from guessing that a response is HTML or a script. */
 export const NO_SNIFF: Header = ["X-Content-Type-Options", "nosniff"];
 
 /** A line of text, as Go's http.Error writes it. */
@@ -75,12 +71,12 @@ export function methodNotAllowed(allowed: string): HandlerResponse {
   return textLine(405, "Method Not Allowed", [["Allow", allowed]]);
 }
 
-/** The answer to a body of more than `MAX_BODY_BYTES`. */
+/** The response to a body larger than `MAX_BODY_BYTES`. */
 export function bodyTooLarge(): HandlerResponse {
   return textLine(413, "http: request body too large");
 }
 
-/** The answer to a request that is malformed, such as one whose target is no path. */
+/** The response to a malformed request, such as one whose target is not a path. */
 export function badRequest(why?: string): HandlerResponse {
   return textLine(400, why === undefined ? "400 Bad Request" : `400 Bad Request: ${why}`);
 }
@@ -93,7 +89,7 @@ export function getOnly(handler: Handler): Handler {
   };
 }
 
-/** Tells caches of the responses that depend on Accept-Encoding. */
+/** Adds `Vary: Accept-Encoding` to compressible responses. */
 export function varyingByEncoding(handler: Handler): Handler {
   return (request, respond) =>
     handler(request, (response) => {
@@ -116,7 +112,7 @@ export function jsonString(text: string): string {
   return JSON.stringify(text).replace(/[<>&\u2028\u2029]/g, (character) => codes[character] ?? character);
 }
 
-/** Splits the target of a request into path and query. Undefined if it is no path, or not well encoded. */
+/** Splits a request target into path and query. Undefined if it is not a path, or is badly encoded. */
 export function parseTarget(target: string): Target | undefined {
   const mark = target.indexOf("?");
   const encoded = mark < 0 ? target : target.slice(0, mark);
@@ -125,4 +121,25 @@ export function parseTarget(target: string): Target | undefined {
   if (path === undefined) return undefined;
   const text = decodeUtf8(path) ?? latin1FromBytes(path);
   return { target, path: text, query: new URLSearchParams(mark < 0 ? "" : target.slice(mark + 1)) };
+}
+
+const PERCENT = 0x25;
+const HEX_PAIR = /^[0-9a-f]{2}$/i;
+
+/** Returns undefined for a malformed escape or a character above 0xff. @param text raw, one character per byte. */
+export function percentDecode(text: string): Uint8Array | undefined {
+  const bytes = new Uint8Array(text.length);
+  let length = 0;
+  for (let i = 0; i < text.length; i++) {
+    const character = text.charCodeAt(i);
+    if (character > 0xff) return undefined;
+    if (character !== PERCENT) bytes[length++] = character;
+    else {
+      const pair = text.slice(i + 1, i + 3);
+      if (!HEX_PAIR.test(pair)) return undefined;
+      bytes[length++] = Number.parseInt(pair, 16);
+      i += 2;
+    }
+  }
+  return bytes.subarray(0, length);
 }

@@ -1,4 +1,4 @@
-/** What RFC 9112 requires of a request's head and Node's parser leaves to the server: version, Host, transfer codings, absolute-form targets. */
+/** The checks of RFC 9112 that Node's parser omits: version, Host, transfer codings and absolute-form targets. */
 import { badRequest, type HandlerResponse, textLine } from "./handler.ts";
 
 export type Http1Head = {
@@ -18,7 +18,7 @@ export type CheckedHead =
 const HOST = /^[\w!$%&'()*+,.:;=[\]~-]*$/;
 const ABSOLUTE_FORM = /^https?:\/\/([^/?]*)\/?(.*)$/is;
 
-/** A valid head has its target in origin-form; the host of an absolute-form target overrides the Host header (section 3.2.2). */
+/** Returns the target in origin-form. The host of an absolute-form target overrides Host (section 3.2.2). */
 export function checkHead({ target, version, hosts, transferEncoding }: Http1Head): CheckedHead {
   if (!version.startsWith("1.")) return invalid(textLine(505, "505 HTTP Version Not Supported"));
   const isOld = version === "1.0";

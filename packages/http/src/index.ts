@@ -13,47 +13,46 @@ export {
   NO_SNIFF,
   notFound,
   parseTarget,
+  percentDecode,
   plainText,
   type RequestHead,
   textLine,
 } from "./handler.ts";
 export { addressOf, type OnUnknownHost, withAddresses } from "./listen/node-addresses.ts";
-export { ownCertificate } from "./listen/node-auto-tls.ts";
+export { autoCertificate } from "./listen/node-auto-tls.ts";
 export { type GrpcPeer, grpcPeerOf } from "./listen/node-grpc-peer.ts";
 export { clientHandshakeOf, withTls13 } from "./listen/node-handshake.ts";
 export {
   type AddressUrls,
   byAddress,
   checkPortsFree,
-  eachOnce,
+  listenAddress,
   listenFailed,
   listenOn,
-  listenPlace,
+  uniqueUrls,
 } from "./listen/node-listen.ts";
 export { renewedTls } from "./listen/node-renewed-tls.ts";
-export { type RefusalLines, refusalLines } from "./listen/rejection-log.ts";
+export { type RejectionLog, rejectionLog } from "./listen/rejection-log.ts";
 export { decodeBase64, decodedSize, encodeBase64, encodedSize } from "./node-base64.ts";
 export {
   createHandlerPort,
   createHandlerServer,
   createHttpHandler,
   createHttpStreams,
-  type HandlerBounds,
+  type HandlerOptions,
 } from "./node-client-handlers.ts";
-export { createPeerListener } from "./node-peer-handlers.ts";
+export { createPeerListener } from "./node-exchange.ts";
 export { nodeProfiler } from "./node-profiler.ts";
 export { nodeTimers } from "./node-timers.ts";
 export type { WebSocket } from "./node-ws.ts";
-export { percentDecode } from "./percent.ts";
-export { profileHandlers } from "./profile-handlers.ts";
+export { profileHandlers, type Traces, traceHandlers } from "./profile-handlers.ts";
 export { redirectOf } from "./redirect.ts";
 export {
-  type AnswerStream,
-  type BodyTaker,
-  NO_BODY,
+  type ResponseStream,
+  respondNow,
   respondTo,
   type StreamedPaths,
   type StreamHandler,
+  type StreamListener,
 } from "./streamed.ts";
-export { type Traces, traceHandlers } from "./trace-handlers.ts";
 export { asPost } from "./websocket-token.ts";

@@ -1,8 +1,8 @@
-/** Base64 from bytes to bytes by Node's own code, which takes a third of the time of a loop here: values of a megabyte are common. */
+/** Base64 between byte arrays. Node's codec is three times as fast as a loop, and values of a megabyte are common. */
 
 const PADDING = 0x3d;
 
-/** How many octets `text` stands for, with padding or without; -1 where its length is wrong. */
+/** The decoded size of `text`, padded or not; -1 if its length is invalid. */
 export function decodedSize(text: Uint8Array): number {
   let end = text.length;
   for (let padding = 0; padding < 2 && end > 0 && text[end - 1] === PADDING; padding++) end--;
@@ -10,24 +10,24 @@ export function decodedSize(text: Uint8Array): number {
 }
 
 /**
- * Writes the `size` octets that `text` stands for, in either alphabet, to `out` from `at` on.
- * @returns false where it is no base64: what does not belong there is left out, and what comes is too short.
+ * Decodes `text`, in either alphabet, into `size` bytes of `out` starting at `at`. Returns false for invalid base64:
+ * Node skips invalid characters, so the output is then too short.
  */
 export function decodeBase64(text: Uint8Array, size: number, out: Uint8Array, at: number): boolean {
   return bufferOf(out, at, size).write(bufferOf(text, 0, text.length).toString("latin1"), "base64") === size;
 }
 
-/** Octets of the base64 of `length` octets. */
+/** The encoded size of `length` bytes. */
 export function encodedSize(length: number): number {
   return Math.ceil(length / 3) * 4;
 }
 
-/** Writes `bytes` in base64 to `out` from `at` on, where there is room for `encodedSize(bytes.length)` octets. */
+/** Encodes `bytes` into `out` starting at `at`, where `encodedSize(bytes.length)` bytes must be free. */
 export function encodeBase64(bytes: Uint8Array, out: Uint8Array, at: number): void {
   bufferOf(out, at, encodedSize(bytes.length)).write(bufferOf(bytes, 0, bytes.length).toString("base64"), "latin1");
 }
 
-/** The same memory with Node's methods. */
+/** A Buffer view of the same memory. */
 function bufferOf(bytes: Uint8Array, at: number, length: number): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset + at, length);
 }

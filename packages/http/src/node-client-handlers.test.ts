@@ -13,7 +13,7 @@ import {
   createHandlerPort,
   createHandlerServer,
   createHttpHandler,
-  type HandlerBounds,
+  type HandlerOptions,
 } from "./node-client-handlers.ts";
 
 const HOST = "127.0.0.1";
@@ -28,7 +28,7 @@ const echo: Handler = ({ method, path, query, header, host, isSecure, body }, re
   respond(textLine(200, JSON.stringify(asked)));
 };
 
-async function serve(t: TestContext, handler: Handler, bounds: HandlerBounds = {}): Promise<number> {
+async function serve(t: TestContext, handler: Handler, bounds: HandlerOptions = {}): Promise<number> {
   return listen(t, createHandlerServer(handler, false, bounds));
 }
 

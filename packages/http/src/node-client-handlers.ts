@@ -1,4 +1,4 @@
-/** Puts handlers on the client port, beside gRPC: one server for the connections that speak HTTP/1.1, one handler for HTTP/2. */
+/** Serves handlers on the client port beside gRPC: a server for HTTP/1.1 connections, and a handler for HTTP/2. */
 import { createServer, type IncomingMessage, type RequestListener, type Server, ServerResponse } from "node:http";
 import type { TlsOptions } from "node:tls";
 import { fail } from "@quorate/base";
@@ -16,70 +16,67 @@ import {
 import type { GrpcPeer } from "./listen/node-grpc-peer.ts";
 import { encodeBody, headOf, type PortTraits, serveHandler } from "./node-exchange.ts";
 import { admitRequest, normalizeRequest, refuseOnSocket } from "./node-http1.ts";
-import { takeUpgrades } from "./node-upgrade.ts";
+import { handleUpgrades } from "./node-upgrade.ts";
 import { isWebSocket, serveWebSocket } from "./node-websocket.ts";
 import type { StreamedPaths } from "./streamed.ts";
 
-/** Beyond the bound the oldest that has asked nothing makes room. */
+/** Above this, the oldest connection that has sent no request is closed. */
 const MAX_CONNECTIONS = 10_000;
 const MAX_HEADER_BYTES = 16 * 1024;
 const HEADERS_TIMEOUT_MS = 10_000;
 const KEEP_ALIVE_MS = 60_000;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
-/** For a port that does not say how large a request may be. */
+/** The default for ports without a request size limit. */
 const DEFAULT_REQUEST_BYTES = 2 * 1024 * 1024;
-/** A WebSocket message is held until it is complete. It may exceed the largest request in JSON, so that the gateway names the limit. */
+/** A WebSocket message is buffered whole. It may exceed the largest JSON request, so the gateway reports the limit. */
 const MESSAGE_GROWTH = 3;
 
 const LIMITS = {
   maxHeaderSize: MAX_HEADER_BYTES,
   headersTimeout: HEADERS_TIMEOUT_MS,
-  // Bodies have their own: that of a watch may go on for as long as its client likes.
+  // Bodies have their own timeouts: that of a watch may stay open indefinitely.
   requestTimeout: 0,
   keepAliveTimeout: KEEP_ALIVE_MS,
 };
 
-/** What a port of handlers does besides; tests lower the bounds. */
-export type HandlerBounds = Partial<Pick<AcceptorOptions, "maxConnections" | "plain" | "onRefused">> & {
+/** Options of an HTTP port. Tests lower the limits. */
+export type HandlerOptions = Partial<Pick<AcceptorOptions, "maxConnections" | "plain" | "onRefused">> & {
   /** How long a body may take to arrive. */
   readonly bodyTimeoutMs?: number;
-  /** What the handler leaves to others. */
+  /** The streaming endpoints, which bypass the handler. */
   readonly streams?: StreamedPaths | undefined;
   readonly commonNameOf?: PortTraits["commonNameOf"];
-  /** Of a request in the wire format. */
+  /** The size limit of a request in the wire format. */
   readonly maxRequestBytes?: number;
 };
 
-/**
- * A server that does not listen: for the option `http1` of GrpcServer, which hands it connections that are up. `isSecure` says whether they
- * came over TLS.
- */
-export function createHandlerServer(handler: Handler, isSecure: boolean, bounds: HandlerBounds = {}): Server {
-  const server = newServer(handler, isSecure, bounds);
-  guard(server, undefined, bounds);
+/** A server for the `http1` option of GrpcServer, which passes it connections. It does not listen itself. */
+export function createHandlerServer(handler: Handler, isSecure: boolean, options: HandlerOptions = {}): Server {
+  const server = newServer(handler, isSecure, options);
+  guard(server, undefined, options);
   return server;
 }
 
-/** A server on a port of its own, such as those of `--listen-metrics-urls`; not listening yet. @param tls for https. */
+/** A server for a separate port, such as those of `--listen-metrics-urls`. It is not listening yet. */
 export function createHandlerPort(
   handler: Handler,
   tls: TlsOptions | HandshakeOptions | undefined,
-  bounds: HandlerBounds = {},
+  options: HandlerOptions = {},
 ): Server {
-  if (tls === undefined) return createHandlerServer(handler, false, bounds);
-  const server = newServer(handler, true, bounds);
-  guard(server, handshakeOf(tls, ["http/1.1"]), bounds);
+  if (tls === undefined) return createHandlerServer(handler, false, options);
+  const server = newServer(handler, true, options);
+  guard(server, handshakeOf(tls, ["http/1.1"]), options);
   return server;
 }
 
-function guard(server: Server, secure: HandshakeOptions | undefined, bounds: HandlerBounds): void {
-  const { maxConnections = MAX_CONNECTIONS, plain, onRefused } = bounds;
+function guard(server: Server, secure: HandshakeOptions | undefined, options: HandlerOptions): void {
+  const { maxConnections = MAX_CONNECTIONS, plain, onRefused } = options;
   const limits = { maxConnections, maxNewcomers: maxConnections, handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS };
   guardHttp(server, { ...limits, secure, plain, onRefused });
 }
 
-function newServer(handler: Handler, isSecure: boolean, bounds: HandlerBounds): Server {
-  const { bodyTimeoutMs, streams, commonNameOf, maxRequestBytes = DEFAULT_REQUEST_BYTES } = bounds;
+function newServer(handler: Handler, isSecure: boolean, options: HandlerOptions): Server {
+  const { bodyTimeoutMs, streams, commonNameOf, maxRequestBytes = DEFAULT_REQUEST_BYTES } = options;
   const traits = { isSecure, commonNameOf };
   const varying = varyingByEncoding(handler);
   const maxMessageBytes = maxRequestBytes * MESSAGE_GROWTH;
@@ -89,13 +86,13 @@ function newServer(handler: Handler, isSecure: boolean, bounds: HandlerBounds): 
     serveHandler(varying, { ...traits, bodyTimeoutMs, streams }, request, response);
   };
   const server = createServer(LIMITS, listener);
-  // Beyond a count Node drops headers silently, also an Origin or If-Match. Their size is the bound.
+  // Above its count limit Node silently drops headers, even Origin or If-Match. Only their size is limited.
   server.maxHeadersCount = 0;
   server.on("connect", (_request, socket) => refuseOnSocket(socket, textLine(501, "CONNECT is not supported")));
   if (streams === undefined) return server;
-  takeUpgrades(server, (upgrade) => {
+  handleUpgrades(server, (upgrade) => {
     const { request } = upgrade;
-    // A request that is not taken is parsed again, with the target that it came with.
+    // A request that is not upgraded is parsed again, so it needs its original target.
     const { url } = request;
     const isValid = isWebSocket(request) && normalizeRequest(request) === undefined;
     const head = isValid ? headOf(request, traits) : undefined;
@@ -104,7 +101,7 @@ function newServer(handler: Handler, isSecure: boolean, bounds: HandlerBounds): 
     // The acceptor keeps connections that send a request, and is only notified of requests.
     upgraded.add(request);
     server.emit("request", request, new ServerResponse(request));
-    serveWebSocket((answer) => streams.serve({ ...head, isWebSocket: true }, answer), upgrade, maxMessageBytes);
+    serveWebSocket((stream) => streams.serve({ ...head, isWebSocket: true }, stream), upgrade, maxMessageBytes);
     return true;
   });
   return server;
@@ -116,7 +113,7 @@ export function createHttpHandler(handler: Handler, isSecure: boolean): HttpHand
   return (request, respond) => {
     const { method, authority, body } = request;
     const header = headerReader(request.headers);
-    const answer: Respond = (response) => {
+    const send: Respond = (response) => {
       encodeBody(response, header("accept-encoding"), (bytes, isGzip) => {
         const fields = http2Fields(response.headers);
         if (isGzip) fields.push(["content-encoding", "gzip"]);
@@ -124,28 +121,28 @@ export function createHttpHandler(handler: Handler, isSecure: boolean): HttpHand
       });
     };
     const target = parseTarget(request.path);
-    if (target === undefined) return answer(badRequest());
-    varying({ method, ...target, header, host: authority || (header("host") ?? ""), isSecure, body }, answer);
+    if (target === undefined) return send(badRequest());
+    varying({ method, ...target, header, host: authority || (header("host") ?? ""), isSecure, body }, send);
   };
 }
 
-/** The same for what takes and gives bodies in pieces, for the option `httpStreams`. */
+/** Streaming handlers over HTTP/2, for the `httpStreams` option of GrpcServer. */
 export function createHttpStreams({ owns, serve }: StreamedPaths, isSecure: boolean): HttpStreams {
   return {
     owns: (path) => owns(parseTarget(path)?.path ?? ""),
-    serve: (request, answer) => {
+    serve: (request, stream) => {
       const { method, authority } = request;
       const target = parseTarget(request.path) ?? fail("owns saw the path before");
       const header = headerReader(request.headers);
       const commonName = (): string | undefined => (request.peer as GrpcPeer).commonName;
       const head = { ...target, method, header, host: authority || (header("host") ?? ""), isSecure, commonName };
-      if (header("expect")?.toLowerCase() === "100-continue") answer.head(100, []);
-      return serve(head, { ...answer, head: (status, fields) => answer.head(status, http2Fields(fields)) });
+      if (header("expect")?.toLowerCase() === "100-continue") stream.head(100, []);
+      return serve(head, { ...stream, head: (status, fields) => stream.head(status, http2Fields(fields)) });
     },
   };
 }
 
-/** Lines of one name are one list (RFC 9110 section 5.3). */
+/** Fields with the same name form one list (RFC 9110 section 5.3). */
 function headerReader({ fields }: Metadata): (name: string) => string | undefined {
   return (name) => {
     const values = fields.filter((field) => field.name === name).map(({ value }) => value);
@@ -153,7 +150,7 @@ function headerReader({ fields }: Metadata): (name: string) => string | undefine
   };
 }
 
-/** With the Date that node:http adds to a response of HTTP/1.1. */
+/** Adds the Date header, as node:http does for HTTP/1.1. */
 function http2Fields(headers: readonly Header[]): Header[] {
   return [...headers.map(([name, value]): Header => [name.toLowerCase(), value]), ["date", new Date().toUTCString()]];
 }

@@ -1,4 +1,7 @@
-/** Carries handlers over node:http: collects a bounded body in bounded time, asks the handler, sends the answer, in gzip where both like it. */
+/**
+ * Runs handlers on node:http: collects the body within limits of size and time, calls the handler, and sends the
+ * response, gzipped if the handler and the client allow it.
+ */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { gzip } from "node:zlib";
@@ -11,23 +14,24 @@ import {
   parseTarget,
   type RequestHead,
 } from "./handler.ts";
+import { admitRequest } from "./node-http1.ts";
 import { serveInOrder } from "./node-pipeline.ts";
 import type { StreamedPaths, StreamHandler } from "./streamed.ts";
 
-/** A body that is not whole by then ends the connection. */
+/** The connection is closed if the body is still incomplete after this time. */
 const BODY_TIMEOUT_MS = 10_000;
-/** What is smaller goes as it is. */
+/** Smaller bodies are not compressed. */
 const MIN_GZIP_BYTES = 1024;
 
-/** Of a body that nobody wants any more, since its answer has gone. */
+/** How much of a body is discarded after its response has been sent. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
-/** Streams may be silent for long: this is how the end of a client shows that could not say so. */
+/** Streams may be idle for long. TCP keepalive detects clients that vanished without closing. */
 const KEEP_ALIVE_PROBE_MS = 30_000;
 
 /** What a port knows of its connections. */
 export type PortTraits = {
   readonly isSecure: boolean;
-  /** Whom the certificate of a connection names, where certificates stand for users. */
+  /** The common name of a connection's certificate, if client certificate authentication is enabled. */
   readonly commonNameOf?: ((socket: Socket) => string | undefined) | undefined;
 };
 
@@ -36,7 +40,7 @@ export type ServeOptions = PortTraits & {
   readonly streams?: StreamedPaths | undefined;
 };
 
-/** Serves one request, after the earlier ones of its connection. Never throws; a client that goes away is nobody's error. */
+/** Serves one request, after the earlier ones of its connection. Never throws; a disconnect is not an error. */
 export function serveHandler(
   handler: Handler,
   options: ServeOptions,
@@ -53,7 +57,7 @@ function serveNow(
   response: ServerResponse,
 ): void {
   response.on("error", () => response.destroy());
-  const send = (answer: HandlerResponse): void => sendHandler(request, response, answer);
+  const send = (result: HandlerResponse): void => sendResponse(request, response, result);
   const head = headOf(request, traits);
   if (head !== undefined && streams?.owns(head.path) === true)
     return serveStream(streams.serve, head, request, response);
@@ -67,7 +71,7 @@ function serveNow(
   });
 }
 
-/** Everything of a request but its body; undefined where its target is no path. */
+/** A request without its body; undefined if its target is not a path. */
 export function headOf(request: IncomingMessage, { isSecure, commonNameOf }: PortTraits): RequestHead | undefined {
   const target = parseTarget(request.url ?? "");
   if (target === undefined) return undefined;
@@ -77,7 +81,7 @@ export function headOf(request: IncomingMessage, { isSecure, commonNameOf }: Por
   return { ...target, ...commonName, method, header, host: headers.host ?? "", isSecure };
 }
 
-/** Serves a request whose body, or whose answer, comes in pieces. */
+/** Serves a request whose body or response is streamed. */
 function serveStream(
   handler: StreamHandler,
   head: RequestHead,
@@ -85,7 +89,7 @@ function serveStream(
   response: ServerResponse,
 ): void {
   request.socket.setKeepAlive(true, KEEP_ALIVE_PROBE_MS);
-  const taker = handler(head, {
+  const listener = handler(head, {
     head: (status, headers) => {
       for (const [name, value] of headers) response.setHeader(name, value);
       response.writeHead(status);
@@ -100,16 +104,16 @@ function serveStream(
   let unreadBytes = 0;
   request.on("error", () => request.destroy());
   request.on("data", (chunk: Uint8Array) => {
-    if (!response.writableEnded) return taker.data(chunk);
+    if (!response.writableEnded) return listener.data(chunk);
     unreadBytes += chunk.length;
     if (unreadBytes > MAX_UNREAD_BYTES) request.destroy();
   });
-  request.on("end", taker.end);
-  response.on("drain", taker.drained);
-  response.on("close", taker.over);
+  request.on("end", listener.end);
+  response.on("drain", listener.drained);
+  response.on("close", listener.over);
 }
 
-/** Calls back once: with the body, or with undefined as soon as it is too large. Not at all if it does not come. */
+/** Calls back once: with the body, or with undefined as soon as it is too large; never if it does not arrive. */
 function collectBody(request: IncomingMessage, timeoutMs: number, done: (body: Uint8Array | undefined) => void): void {
   const chunks: Uint8Array[] = [];
   let size = 0;
@@ -134,18 +138,18 @@ function collectBody(request: IncomingMessage, timeoutMs: number, done: (body: U
   });
 }
 
-function sendHandler(request: IncomingMessage, response: ServerResponse, answer: HandlerResponse): void {
-  encodeBody(answer, firstOf(request.headers["accept-encoding"]), (body, isGzip) => {
+function sendResponse(request: IncomingMessage, response: ServerResponse, result: HandlerResponse): void {
+  encodeBody(result, firstOf(request.headers["accept-encoding"]), (body, isGzip) => {
     if (response.headersSent || response.destroyed) return;
-    for (const [name, value] of answer.headers) response.setHeader(name, value);
+    for (const [name, value] of result.headers) response.setHeader(name, value);
     if (isGzip) response.setHeader("Content-Encoding", "gzip");
     response.setHeader("Content-Length", body.length);
-    response.writeHead(answer.status);
+    response.writeHead(result.status);
     response.end(body);
   });
 }
 
-/** The bytes of an answer's body. Compression runs beside the event loop. */
+/** Encodes a response body. Compression runs off the event loop. */
 export function encodeBody(
   { body, isCompressible }: HandlerResponse,
   acceptEncoding: string | undefined,
@@ -164,4 +168,15 @@ function acceptsGzip(acceptEncoding: string | undefined): boolean {
 
 function firstOf(value: string | string[] | undefined): string | undefined {
   return Array.isArray(value) ? value[0] : value;
+}
+
+/** The peer port's listener for requests that rafthttp does not handle. Responds to all of them, if only with 404. */
+export function createPeerListener(
+  handler: Handler,
+  isSecure: boolean,
+): (request: IncomingMessage, response: ServerResponse) => void {
+  const options = { isSecure, bodyTimeoutMs: undefined };
+  return (request, response) => {
+    if (admitRequest(request, response)) serveHandler(handler, options, request, response);
+  };
 }

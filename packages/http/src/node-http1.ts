@@ -1,10 +1,10 @@
-/** Applies the checks of `http1-head.ts` to the requests of node:http, and answers what does not reach a handler. */
+/** Applies the checks of `http1-head.ts` to node:http requests, and responds to those that reach no handler. */
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
 import type { HandlerResponse } from "./handler.ts";
 import { checkHead } from "./http1-head.ts";
 
-/** Rewrites the target and host of a valid request to origin-form. Returns the refusal of an invalid one. */
+/** Rewrites the target and host of a valid request to origin-form. Returns the error response for an invalid one. */
 export function normalizeRequest(request: IncomingMessage): HandlerResponse | undefined {
   const { url: target = "", httpVersion: version, rawHeaders, headers } = request;
   const hosts = rawHeaders.filter((_, i) => i % 2 === 1 && rawHeaders[i - 1]?.toLowerCase() === "host");
@@ -15,7 +15,7 @@ export function normalizeRequest(request: IncomingMessage): HandlerResponse | un
   return undefined;
 }
 
-/** Returns false where the request is invalid: it has been answered, and its connection closes. */
+/** Returns false if the request is invalid. The error has then been sent, and the connection closes. */
 export function admitRequest(request: IncomingMessage, response: ServerResponse): boolean {
   const refusal = normalizeRequest(request);
   if (refusal === undefined) return true;

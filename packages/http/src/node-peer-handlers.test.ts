@@ -5,10 +5,10 @@ import type { AddressInfo } from "node:net";
 import { describe, it } from "node:test";
 import { request } from "@quorate/testkit";
 import { textLine } from "./handler.ts";
-import { createPeerListener } from "./node-peer-handlers.ts";
+import { createPeerListener } from "./node-exchange.ts";
 
-describe("server/node-peer-handlers", () => {
-  it("serves what another listener left alone, with the body that comes on a GET", async (t) => {
+describe("http/node-peer-handlers", () => {
+  it("serves requests that another listener did not handle, including the body of a GET", async (t) => {
     const handlers = createPeerListener(({ method, path, body, isSecure }, respond) => {
       respond(textLine(200, `${method} ${path} ${body.length} ${isSecure}`));
     }, true);

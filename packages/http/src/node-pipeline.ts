@@ -1,6 +1,7 @@
 /**
- * Serves pipelined HTTP/1.1 requests one at a time, in order (RFC 9112, section 9.3.2). node:http emits them all at once: a read could overtake
- * the write before it, all responses would be held in memory, and on Node 20 those that are queued never emit `close`.
+ * Serves pipelined HTTP/1.1 requests one at a time, in order (RFC 9112, section 9.3.2). node:http emits them all at
+ * once: a read could overtake the write before it, all responses would be held in memory, and on Node 20 those that are
+ * queued never emit `close`.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";

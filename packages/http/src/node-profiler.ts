@@ -1,19 +1,19 @@
-/** Profiles of this process's main thread by Node's own inspector, which opens no port for it. */
+/** Profiles the main thread with Node's inspector, without opening a port. */
 import { Session } from "node:inspector";
 import { messageOf } from "@quorate/base";
 import type { Profiled, Profiler } from "./profile-handlers.ts";
 
 const MS = 1_000;
-/** Octets from one sample of the heap to the next, on average; Go's default. */
+/** The average number of bytes between heap samples; Go's default. */
 const HEAP_SAMPLE_BYTES = 512 * 1024;
 
-/** Samples of the heap are taken from now on: they cost little, and nobody could tell later who allocated what is there. */
+/** Starts heap sampling at once: it is cheap, and earlier allocations cannot be attributed later. */
 export function nodeProfiler(onError: (message: string) => void): Profiler {
   const session = new Session();
   session.connect();
   let isBusy = false;
   const failed = (error: Error | null): boolean => {
-    if (error !== null) onError(`no profile could be made: ${messageOf(error)}`);
+    if (error !== null) onError(`profiling failed: ${messageOf(error)}`);
     return error !== null;
   };
   const stopCpu = (done: Profiled): void => {

@@ -1,4 +1,4 @@
-/** The timers of the process, as services wait with them. */
+/** The `Timers` port on Node's timers. */
 import type { Timers } from "@quorate/base";
 
 export const nodeTimers: Timers = {

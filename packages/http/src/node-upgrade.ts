@@ -1,11 +1,12 @@
 /**
- * Requests that want to go on with another protocol. node:http gives away the connection of each, once somebody listens; only WebSockets of
- * the paths that have them are taken, and all others are served like any request, as clients expect that offer HTTP/2 in this way.
+ * Handles Upgrade requests. Once there is a listener, node:http hands over the connection of every such request. Only
+ * WebSockets on paths that support them are upgraded. The rest are served as ordinary requests, which clients that
+ * offer h2c expect.
  */
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
-/** A connection that node:http let go of, and what came behind the request. */
+/** A connection that node:http has released, and the bytes that followed the request. */
 export type Upgraded = { readonly request: IncomingMessage; readonly socket: Socket; readonly early: Uint8Array };
 
 /** Headers that offer the upgrade. */
@@ -17,7 +18,7 @@ const PIPELINE_TIMEOUT_MS = 10_000;
  * Takes upgrades on `server`, which has no acceptor yet: its listeners get back the connections that are none.
  * @param take returns false where it wants nothing of the connection.
  */
-export function takeUpgrades(server: Server, take: (upgraded: Upgraded) => boolean): void {
+export function handleUpgrades(server: Server, take: (upgraded: Upgraded) => boolean): void {
   const serve = server.listeners("connection");
   const unfinished = lastResponses(server);
   server.on("upgrade", (request: IncomingMessage, socket: Socket, early: Buffer) => {
@@ -52,13 +53,13 @@ function afterResponse(earlier: ServerResponse | undefined, socket: Socket, proc
   earlier.once("close", () => {
     clearTimeout(timer);
     if (!socket.writable) return;
-    // node:http has taken the connection for idle.
+    // node:http has set the idle timeout.
     socket.off("error", giveUp).setTimeout(0);
     proceed();
   });
 }
 
-/** The head of the request as it came, but for the offer. */
+/** The original request head without the upgrade headers. */
 function withoutOffer({ method, url, httpVersion, rawHeaders, headers }: IncomingMessage): Buffer {
   const lines = [`${method} ${url} HTTP/${httpVersion}`];
   for (let i = 0; i < rawHeaders.length; i += 2) {

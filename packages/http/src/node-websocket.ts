@@ -1,6 +1,7 @@
 /**
- * Carries a streaming handler over a WebSocket: the client's messages are the body of a POST, and each message of the response is a text
- * message. Browsers need this, because `fetch` cannot read a response while it still sends the request.
+ * Carries a streaming handler over a WebSocket: the client's messages are the body of a POST, and each message of the
+ * response is a text message. Browsers need this, because `fetch` cannot read a response while it still sends the
+ * request.
  */
 import type { IncomingMessage } from "node:http";
 import { messageOf } from "@quorate/base";
@@ -8,7 +9,7 @@ import { textLine } from "./handler.ts";
 import { refuseOnSocket } from "./node-http1.ts";
 import type { Upgraded } from "./node-upgrade.ts";
 import { newWebSocketServer, type WebSocket } from "./node-ws.ts";
-import type { AnswerStream, BodyTaker } from "./streamed.ts";
+import type { ResponseStream, StreamListener } from "./streamed.ts";
 import { TOKEN_PROTOCOL } from "./websocket-token.ts";
 
 const NORMAL_CLOSURE = 1000;
@@ -29,7 +30,7 @@ export function isWebSocket({ method, httpVersion, headers }: IncomingMessage): 
  * @param maxMessageBytes a longer message closes the connection with 1009.
  */
 export function serveWebSocket(
-  call: (answer: AnswerStream) => BodyTaker,
+  call: (stream: ResponseStream) => StreamListener,
   { request, socket, early }: Upgraded,
   maxMessageBytes: number,
 ): void {
@@ -52,16 +53,16 @@ export function serveWebSocket(
     // ws has begun to close the connection, with the code for that error.
     ws.on("error", () => {});
     answerPings(ws);
-    const taker = call(answerOn(ws));
+    const listener = call(streamOn(ws));
     ws.on("message", (data) => {
-      if (ws.readyState === ws.OPEN && data.length > 0) taker.data(data);
+      if (ws.readyState === ws.OPEN && data.length > 0) listener.data(data);
     });
-    socket.on("drain", taker.drained);
-    socket.on("close", taker.over);
+    socket.on("drain", listener.drained);
+    socket.on("close", listener.over);
   });
 }
 
-/** Beyond the bound only the latest ping is answered (RFC 6455 section 5.5.3), so pings neither fill the memory nor end a slow reader. */
+/** Above the bound only the latest ping is answered (RFC 6455, 5.5.3): memory is bounded, and slow readers stay. */
 function answerPings(ws: WebSocket): void {
   let queued = 0;
   let latest: Uint8Array | undefined;
@@ -82,8 +83,8 @@ function answerPings(ws: WebSocket): void {
   });
 }
 
-/** There is no status and no header here: an error is a message. */
-function answerOn(ws: WebSocket): AnswerStream {
+/** A WebSocket has no status or headers: an error is sent as a message. */
+function streamOn(ws: WebSocket): ResponseStream {
   return {
     head: () => {},
     write: (bytes, endsMessage) => {

@@ -1,4 +1,4 @@
-/** The part of the `ws` package that is used here, which has no types of its own. It is loaded for the first WebSocket: most members never see one. */
+/** Types for the part of `ws` that we use. It is loaded on first use, since most members serve no WebSocket. */
 import type { IncomingMessage } from "node:http";
 import { createRequire } from "node:module";
 import type { Socket } from "node:net";
@@ -35,7 +35,7 @@ type WebSocketServer = {
 
 type WsModule = { readonly WebSocketServer: new (options: ServerOptions) => WebSocketServer };
 
-/** @throws where the package cannot be loaded. */
+/** @throws if the package cannot be loaded. */
 export function newWebSocketServer(options: ServerOptions): WebSocketServer {
   const require = createRequire(import.meta.url);
   const { WebSocketServer }: WsModule = require("ws");

@@ -4,7 +4,7 @@ import type { HandlerResponse } from "./handler.ts";
 import { nodeProfiler } from "./node-profiler.ts";
 import { type Profiler, profileHandlers } from "./profile-handlers.ts";
 
-/** What a path answers; profiles take their time. */
+/** The response of a path, which is asynchronous for profiles. */
 function ask(profiler: Profiler, path: string): Promise<HandlerResponse> {
   const url = new URL(path, "http://a/debug/pprof/");
   const handler = new Map(profileHandlers(profiler, ["quorate", "--name=a"])).get(url.pathname);
@@ -15,8 +15,8 @@ function ask(profiler: Profiler, path: string): Promise<HandlerResponse> {
 
 const textOf = ({ body }: HandlerResponse): string => (typeof body === "string" ? body : Buffer.from(body).toString());
 
-describe("server/profile-handlers", () => {
-  it("lists what there is, and says why the rest is not", async () => {
+describe("http/profile-handlers", () => {
+  it("lists the available profiles, and explains the missing ones", async () => {
     const profiler: Profiler = { cpu: () => {}, heap: (done) => done("{}") };
     assert.match(textOf(await ask(profiler, "./")), /href="profile\?seconds=30"/);
     assert.equal(textOf(await ask(profiler, "cmdline")), "quorate\0--name=a");
@@ -28,7 +28,7 @@ describe("server/profile-handlers", () => {
   });
 
   it("makes the profiles that Node's tools open, one at a time", async (t) => {
-    // A profile keeps no process alive.
+    // A running profile does not keep the process alive.
     const alive = setInterval(() => {}, 1_000);
     t.after(() => clearInterval(alive));
     const failures: string[] = [];

@@ -1,16 +1,19 @@
-/** /debug/pprof/: what the process spends its time and its memory on, at the paths of etcd and in the formats of Node. Off unless a flag asks for it. */
+/**
+ * The debug endpoints, which flags enable. /debug/pprof/ has CPU and heap profiles at etcd's paths, in Node's formats.
+ * /debug/requests and /debug/events show recent activity.
+ */
 
 import { redactCommandLine } from "@quorate/flags";
 import { encodeUtf8 } from "@quorate/proto";
-import { type Handler, type HandlerResponse, plainText, textLine } from "./handler.ts";
+import { getOnly, type Handler, type HandlerResponse, plainText, textLine } from "./handler.ts";
 
-/** Called once, with the profile as JSON; undefined where another one is being made. */
+/** Called once with the profile as JSON, or with undefined if another profile is in progress. */
 export type Profiled = (profile: string | undefined) => void;
 
 export type Profiler = {
-  /** What runs on the event loop from now on for so long. */
+  /** Profiles the event loop for the next `seconds`. */
   readonly cpu: (seconds: number, done: Profiled) => void;
-  /** Who allocated what is in memory now. */
+  /** Profiles the allocations that are still live. */
   readonly heap: (done: Profiled) => void;
 };
 
@@ -18,14 +21,14 @@ const PREFIX = "/debug/pprof/";
 const DEFAULT_SECONDS = 30;
 const MAX_SECONDS = 300;
 
-/** What etcd has besides, all of it about the runtime of Go. */
+/** etcd's other profiles, which are specific to the Go runtime. */
 const ABSENT = ["allocs", "block", "goroutine", "mutex", "symbol", "threadcreate", "trace"];
 
 const INDEX = `<!DOCTYPE html>
 <title>/debug/pprof/</title>
 <ul>
 <li><a href="profile?seconds=30">profile</a>: where the event loop spends its time, for ?seconds=N
-<li><a href="heap">heap</a>: who allocated what is in memory, by samples
+<li><a href="heap">heap</a>: sampled allocations that are still live
 <li><a href="cmdline">cmdline</a>: the command line
 </ul>
 `;
@@ -50,9 +53,9 @@ function cpuHandler(profiler: Profiler): Handler {
   };
 }
 
-/** @param type also the ending by which tools know the format. */
+/** @param type the file extension, by which tools recognize the format. */
 function download(profile: string | undefined, type: string): HandlerResponse {
-  if (profile === undefined) return textLine(500, "Could not enable profiling: a profile is being made already");
+  if (profile === undefined) return textLine(500, "Could not enable profiling: a profile is already in progress");
   const headers = [
     ["Content-Type", "application/json"],
     ["Content-Disposition", `attachment; filename="quorate.${type}"`],
@@ -62,4 +65,15 @@ function download(profile: string | undefined, type: string): HandlerResponse {
 
 function absent(name: string): Handler {
   return (_request, respond) => respond(textLine(404, `${name}: Node has no such profile; see ${PREFIX}`));
+}
+
+/** Renders the text of each endpoint. */
+export type Traces = { readonly requests: () => string; readonly events: () => string };
+
+/** Plain text, so that browsers render none of it as HTML. */
+export function traceHandlers({ requests, events }: Traces): (readonly [string, Handler])[] {
+  return [
+    ["/debug/requests", getOnly((_request, respond) => respond(textLine(200, requests())))],
+    ["/debug/events", getOnly((_request, respond) => respond(textLine(200, events())))],
+  ];
 }

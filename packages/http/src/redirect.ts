@@ -4,10 +4,7 @@ import type { HandlerResponse, Target } from "./handler.ts";
 /** Every byte of such a path belongs to a key, so a cleaned one would name another key. */
 const KEY_PATH = /^\/kv\//;
 
-/**
- * Undefined where the path is canonical.
- * @param isDirectory whether only the path with a slash at its end has a handler.
- */
+/** Returns undefined for a canonical path. @param isDirectory only the path with a trailing slash has a handler. */
 export function redirectOf({ target, path }: Target, isDirectory: boolean = false): HandlerResponse | undefined {
   if (KEY_PATH.test(path)) return undefined;
   const [given = ""] = target.split("?", 1);

@@ -1,57 +1,60 @@
-/** A handler whose requests and answers come in pieces, and the two ways that it needs, whatever carries them. */
+/** Transport-independent types for handlers that stream their request and response bodies. */
 import type { SharedConnection } from "@quorate/grpc";
 import { encodeUtf8 } from "@quorate/proto";
 import type { HandlerResponse, Header, RequestHead } from "./handler.ts";
 
-/** The way back to a client: a head, then octets, then the end or a break. */
-export type AnswerStream = {
+/** The response side of an exchange: the head, then the body, then `end` or `abort`. */
+export type ResponseStream = {
   readonly head: (status: number, headers: readonly Header[]) => void;
-  /** Octets that must not change any more. @param endsMessage the next ones belong to another message. */
+  /** The caller must not modify `bytes` afterwards. @param endsMessage the next write starts another message. */
   readonly write: (bytes: Uint8Array, endsMessage: boolean) => void;
   readonly end: () => void;
-  /** Ends it so that the client sees that something is missing. */
+  /** Ends the response so that the client sees that it is truncated. */
   readonly abort: () => void;
-  /** Octets that the client has not taken. */
+  /** Bytes that the client has not read yet. */
   readonly queuedBytes: () => number;
-  /** Nothing more of the request's body until `resume`; what is under way may still come. */
+  /** Pauses the request body until `resume`. Chunks in flight may still arrive. */
   readonly pause: () => void;
   readonly resume: () => void;
   /** Only HTTP/2 has it: other connections carry one request at a time. */
   readonly connection?: SharedConnection;
 };
 
-/** What takes the body of a request, and hears how the answer gets on. */
-export type BodyTaker = {
-  /** Octets that nobody changes any more. */
+/** Receives the request body, and events of the response. */
+export type StreamListener = {
+  /** The chunk is not modified afterwards. */
   readonly data: (chunk: Uint8Array) => void;
   readonly end: () => void;
-  /** The client took what was written. */
+  /** The client has read what was written. */
   readonly drained: () => void;
-  /** The exchange is over: answered, or its client is gone. It comes last, and always. */
+  /** The response is complete, or the client is gone. Always called, and always last. */
   readonly over: () => void;
 };
 
-export type StreamHandler = (request: RequestHead, answer: AnswerStream) => BodyTaker;
+export type StreamHandler = (request: RequestHead, stream: ResponseStream) => StreamListener;
 
-/** The paths whose handler takes and gives bodies in pieces; the others have handlers for whole ones. */
+/** The paths that have a streaming handler. All others get buffered bodies. */
 export type StreamedPaths = {
   readonly owns: (path: string) => boolean;
   readonly serve: StreamHandler;
-  /** Whether a browser's page may open a WebSocket, which no rule of CORS keeps it from. */
+  /** Whether a page may open a WebSocket. CORS does not restrict WebSockets. */
   readonly mayUpgrade: (request: RequestHead) => boolean;
 };
 
-/** Statuses whose answers have no body, not even an empty one. */
+/** Statuses whose responses have no body and no Content-Length. */
 const NO_CONTENT: ReadonlySet<number> = new Set([204, 304]);
 
-/** Takes what nobody wants to read. */
-export const NO_BODY: BodyTaker = { data: () => {}, end: () => {}, drained: () => {}, over: () => {} };
+/** Sends a complete response, and discards the request body. */
+export function respondNow(stream: ResponseStream, response: HandlerResponse): StreamListener {
+  respondTo(stream, response);
+  return { data: () => {}, end: () => {}, drained: () => {}, over: () => {} };
+}
 
-/** Answers with what a handler would say. */
-export function respondTo(answer: AnswerStream, { status, headers, body }: HandlerResponse): void {
+/** Sends a complete response on a stream. */
+export function respondTo(stream: ResponseStream, { status, headers, body }: HandlerResponse): void {
   const bytes = typeof body === "string" ? encodeUtf8(body) : body;
   const length: readonly Header[] = NO_CONTENT.has(status) ? [] : [["Content-Length", String(bytes.length)]];
-  answer.head(status, [...headers, ...length]);
-  if (bytes.length > 0) answer.write(bytes, true);
-  answer.end();
+  stream.head(status, [...headers, ...length]);
+  if (bytes.length > 0) stream.write(bytes, true);
+  stream.end();
 }

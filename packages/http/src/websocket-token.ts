@@ -1,4 +1,7 @@
-/** The request that a WebSocket stands for. Browsers cannot set headers on the handshake, so the token has two other places. */
+/**
+ * Turns a WebSocket handshake into the POST that it stands for. Browsers cannot set headers on a handshake, so the
+ * token may also come in a subprotocol or a cookie.
+ */
 import type { RequestHead } from "./handler.ts";
 
 /** A client offers this subprotocol, followed by its token. */
@@ -7,9 +10,9 @@ export const TOKEN_PROTOCOL = "Bearer";
 const PROTOCOL_TOKEN = /^Bearer\s*,\s*([^\s,]+)$/;
 const COOKIE_TOKEN = /(?:^|;) *token="?([^;\s"]+)/;
 
-/** @param takesCookie false for foreign pages: the browser attaches the cookie whichever page opens the WebSocket. */
-export function asPost(head: RequestHead, takesCookie: boolean): RequestHead {
-  const cookies = takesCookie ? head.header("cookie") : undefined;
+/** @param acceptsCookie false for untrusted origins: the browser attaches the cookie for any page. */
+export function asPost(head: RequestHead, acceptsCookie: boolean): RequestHead {
+  const cookies = acceptsCookie ? head.header("cookie") : undefined;
   const [, token] =
     PROTOCOL_TOKEN.exec(head.header("sec-websocket-protocol") ?? "") ?? COOKIE_TOKEN.exec(cookies ?? "") ?? [];
   const header = (name: string): string | undefined =>

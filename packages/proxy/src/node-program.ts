@@ -33,7 +33,7 @@ export async function runProxy<R>(command: StartCommand<R>, { caller, start, exi
       const logger = log.logger.from(caller);
       logger.info("Running: ", { args: redactCommandLine(process.argv.slice(1)) });
       try {
-        endOnSignals(await tellSystemd(start(command.request, logger), { logger, env: process.env }), exit);
+        endOnSignals(await notifySystemd(start(command.request, logger), { logger, env: process.env }), exit);
       } catch (error) {
         fail(messageOf(error));
         exit(EXIT_FAILED);

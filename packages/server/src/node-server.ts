@@ -16,7 +16,7 @@ import { type ClusterMember, SimpleTokens } from "@quorate/machine";
 import { minLeaseTtl, requestTimeoutMs } from "@quorate/member";
 import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import { type DataDir, type DataDirLock, newSha256, sha1 } from "@quorate/storage";
-import { Metrics, RecentLines, SlowLines, type StructuredLogger, TurnClock } from "@quorate/telemetry";
+import { Metrics, RecentLogs, SlowLog, type StructuredLogger, TurnClock } from "@quorate/telemetry";
 import { NodePasswords } from "./auth/node-passwords.ts";
 import { newSecret } from "./auth/node-secret.ts";
 import { NodeSignedTokens } from "./auth/node-signed-tokens.ts";
@@ -82,7 +82,7 @@ const CLOCK_STEP_HEARTBEATS = 3;
  * @throws StartError or StorageError, with nothing left running.
  */
 export async function startServer(options: Config, deps: ServerDeps): Promise<RunningServer> {
-  const recentLines = options.log.level === "debug" ? new RecentLines(deps.logger, Date.now) : undefined;
+  const recentLines = options.log.level === "debug" ? new RecentLogs(deps.logger, Date.now) : undefined;
   const { logger } = recentLines ?? deps;
   const peerTls = peerTlsOf(options, logger);
   const peerClient = new PeerClient(peerTls, logger);
@@ -107,7 +107,7 @@ type OpenDeps = {
   readonly dir: DataDir;
   readonly logger: StructuredLogger;
   /** Backs /debug/events. Only present at log level debug. */
-  readonly recentLines: RecentLines | undefined;
+  readonly recentLines: RecentLogs | undefined;
   readonly peerClient: PeerClient;
   readonly lock: DataDirLock;
   readonly peerTls: PeerTls | undefined;
@@ -120,7 +120,7 @@ class QuorateServer implements RunningServer {
   readonly #options: Config;
   readonly #deps: OpenDeps;
   readonly #metrics: Metrics;
-  readonly #slow: SlowLines;
+  readonly #slow: SlowLog;
   readonly #turn = new Turn();
   readonly #router = new Router();
   readonly #passwords: NodePasswords;
@@ -147,7 +147,7 @@ class QuorateServer implements RunningServer {
     this.#deps = deps;
     const { metrics, warningApplyDurationMs: applyMs, warningUnaryRequestDurationMs: unaryMs } = options;
     this.#metrics = new Metrics({ isExtensive: metrics === "extensive" });
-    this.#slow = new SlowLines({ applyMs, unaryMs }, deps.logger);
+    this.#slow = new SlowLog({ applyMs, unaryMs }, deps.logger);
     const { token, bcryptCost, tokenTtlMs } = options.auth;
     this.#passwords = new NodePasswords(bcryptCost);
     this.#tokens = token.kind === "simple" ? new SimpleTokens(tokenTtlMs) : undefined;

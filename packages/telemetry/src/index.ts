@@ -8,10 +8,10 @@ export {
   type StructuredLogger,
 } from "./log/logger.ts";
 export { type NodeLog, openLog } from "./log/node-log.ts";
-export { RateBound } from "./log/rate-limiter.ts";
-export { RecentLines } from "./log/recent-logs.ts";
+export { RateLimiter } from "./log/rate-limiter.ts";
+export { RecentLogs } from "./log/recent-logs.ts";
 export type { LogRotation } from "./log/rotation.ts";
-export { SlowLines } from "./log/slow-log.ts";
+export { SlowLog } from "./log/slow-log.ts";
 export { EXPOSITION_CONTENT_TYPE, Exposition } from "./metrics/exposition.ts";
 export { ALL_SERVICES, GrpcMetrics } from "./metrics/grpc-metrics.ts";
 export { Histogram } from "./metrics/histogram.ts";
@@ -19,10 +19,10 @@ export { OperationTimes } from "./metrics/labelled.ts";
 export { Metrics, Operation, operationOf, type RequestKind } from "./metrics/metrics.ts";
 export { ProcessReader } from "./metrics/node-process-stats.ts";
 export { renderMetrics, writeProcessFamilies } from "./metrics/render.ts";
-export type { FeatureGate, MetricsSources, PeerFigures, ProcessFigures } from "./metrics/sources.ts";
+export type { FeatureGate, MetricsSources, PeerSample, ProcessStats } from "./metrics/sources.ts";
 export { TurnClock } from "./metrics/turn-clock.ts";
 export { endBySignal } from "./process/node-end-by-signal.ts";
-export { tellSystemd } from "./process/node-systemd.ts";
+export { notifySystemd } from "./process/node-systemd.ts";
 export { Progress } from "./process/progress.ts";
 export { SpanExporter } from "./tracing/node-span-exporter.ts";
 export { parseTraceparent, type Span } from "./tracing/spans.ts";

@@ -1,23 +1,22 @@
 /**
- * Who may stay at a port with a bound. Whoever has proven something stays; of those who have not, the oldest makes room for who comes next,
- * so that idle connections lock nobody out.
+ * Bounds the connections of a port. Proven connections, which have sent a request or a valid certificate, are kept. The
+ * oldest unproven one is closed for a new one, so that idle connections lock nobody out.
  */
 
-/** A connection, as far as it matters here. */
-type Guest = { destroy(): unknown };
+type Connection = { destroy(): unknown };
 
 export type AdmissionBounds = {
-  /** Connections that may be open together. */
+  /** The limit on open connections. */
   readonly maxConnections: number;
-  /** Those among them that have proven nothing yet. */
+  /** The limit on unproven connections among them. */
   readonly maxNewcomers: number;
 };
 
-export class Admission<G extends Guest> {
+export class Admission<C extends Connection> {
   readonly #bounds: AdmissionBounds;
-  readonly #proven = new Set<G>();
-  /** In the order in which they came. */
-  readonly #newcomers = new Set<G>();
+  readonly #proven = new Set<C>();
+  /** In order of arrival. */
+  readonly #newcomers = new Set<C>();
 
   constructor(bounds: AdmissionBounds) {
     this.#bounds = bounds;
@@ -28,12 +27,12 @@ export class Admission<G extends Guest> {
   }
 
   /** Whether `enter` would succeed. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#proven.size < this.#bounds.maxConnections;
   }
 
-  /** Takes a connection in, and perhaps ends another. False where all others have proven themselves, and no room is left: it is ended. */
-  enter(guest: G): boolean {
+  /** Admits a connection, evicting an unproven one if needed. If all are proven, closes it and returns false. */
+  enter(connection: C): boolean {
     const { maxConnections, maxNewcomers } = this.#bounds;
     while (this.#newcomers.size > 0 && (this.#newcomers.size >= maxNewcomers || this.#isFull(maxConnections))) {
       const [oldest] = this.#newcomers;
@@ -42,25 +41,25 @@ export class Admission<G extends Guest> {
       oldest.destroy();
     }
     if (this.#isFull(maxConnections)) {
-      guest.destroy();
+      connection.destroy();
       return false;
     }
-    this.#newcomers.add(guest);
+    this.#newcomers.add(connection);
     return true;
   }
 
-  /** It stays from now on. */
-  prove(guest: G): void {
-    if (this.#newcomers.delete(guest)) this.#proven.add(guest);
+  /** Exempts a connection from eviction. */
+  prove(connection: C): void {
+    if (this.#newcomers.delete(connection)) this.#proven.add(connection);
   }
 
-  leave(guest: G): void {
-    if (!this.#newcomers.delete(guest)) this.#proven.delete(guest);
+  leave(connection: C): void {
+    if (!this.#newcomers.delete(connection)) this.#proven.delete(connection);
   }
 
-  /** Ends all that have proven nothing. */
-  endNewcomers(): void {
-    for (const guest of this.#newcomers) guest.destroy();
+  /** Closes all unproven connections. */
+  closeUnproven(): void {
+    for (const connection of this.#newcomers) connection.destroy();
   }
 
   #isFull(maxConnections: number): boolean {

@@ -1,4 +1,4 @@
-/** What is said of a certificate that is no good: to its owner in a TLS alert, and to the log in Go's words, which operators of etcd know. */
+/** Maps certificate errors to TLS alerts for the client, and to Go's familiar messages for the log. */
 
 /** Alerts by their numbers (RFC 8446, 6.2). */
 export const Alert = {
@@ -13,36 +13,36 @@ export const Alert = {
 export type Refusal = { readonly alert: number; readonly why: string };
 
 const UNKNOWN_AUTHORITY: Refusal = { alert: Alert.UnknownCa, why: "x509: certificate signed by unknown authority" };
-const OUT_OF_DATE: Refusal = {
+const EXPIRED: Refusal = {
   alert: Alert.CertificateExpired,
   why: "x509: certificate has expired or is not yet valid",
 };
 
-/** By OpenSSL's names of what a chain can lack. */
+/** Keyed by OpenSSL's verification error codes. */
 const REFUSALS: ReadonlyMap<string, Refusal> = new Map([
   ["UNABLE_TO_GET_ISSUER_CERT", UNKNOWN_AUTHORITY],
   ["UNABLE_TO_GET_ISSUER_CERT_LOCALLY", UNKNOWN_AUTHORITY],
   ["UNABLE_TO_VERIFY_LEAF_SIGNATURE", UNKNOWN_AUTHORITY],
   ["SELF_SIGNED_CERT_IN_CHAIN", UNKNOWN_AUTHORITY],
   ["DEPTH_ZERO_SELF_SIGNED_CERT", UNKNOWN_AUTHORITY],
-  ["CERT_HAS_EXPIRED", OUT_OF_DATE],
-  ["CERT_NOT_YET_VALID", OUT_OF_DATE],
+  ["CERT_HAS_EXPIRED", EXPIRED],
+  ["CERT_NOT_YET_VALID", EXPIRED],
   [
     "INVALID_PURPOSE",
     { alert: Alert.UnsupportedCertificate, why: "x509: certificate specifies an incompatible key usage" },
   ],
 ]);
 
-/** OpenSSL's verdict on a certificate. */
-type Verdict = Error & { readonly code?: string | undefined; readonly reason?: unknown };
+/** An OpenSSL verification error. */
+type VerifyError = Error & { readonly code?: string | undefined; readonly reason?: unknown };
 
-export function refusalOf({ code = "", message }: Verdict): Refusal {
+export function refusalOf({ code = "", message }: VerifyError): Refusal {
   const { alert, why } = REFUSALS.get(code) ?? { alert: Alert.BadCertificate, why: message };
   return { alert, why: `tls: failed to verify certificate: ${why}` };
 }
 
-/** Why a connection failed, in a form without addresses of memory and files. */
-export function tlsReason(error: Verdict): string {
+/** Why a connection failed, without OpenSSL's memory addresses and source locations. */
+export function tlsReason(error: VerifyError): string {
   // A host with several addresses fails with one error for all, which has no message.
   if (error instanceof AggregateError && error.message === "") return error.errors.map(tlsReason).join("; ");
   const { reason, code = "" } = error;
@@ -50,10 +50,10 @@ export function tlsReason(error: Verdict): string {
   if (typeof reason !== "string") return error.message;
   const alert = /^(?:sslv3|tlsv1|tlsv13) alert (.*)$/.exec(reason)?.[1];
   if (alert !== undefined) return `remote error: tls: ${alert}`;
-  return `tls: ${WORDS.get(reason) ?? reason}`;
+  return `tls: ${GO_MESSAGES.get(reason) ?? reason}`;
 }
 
-const WORDS: ReadonlyMap<string, string> = new Map([
+const GO_MESSAGES: ReadonlyMap<string, string> = new Map([
   ["peer did not return a certificate", "client didn't provide a certificate"],
   ["http request", "first record does not look like a TLS handshake"],
   ["wrong version number", "first record does not look like a TLS handshake"],

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { canonicalAddress, isNamed, parseSubjectAltName } from "./certificate-names.ts";
 
 describe("tls/certificate-names", () => {
-  it("reads names and addresses, and nothing from inside quotes", () => {
+  it("reads names and addresses, but nothing from inside quotes", () => {
     assert.deepEqual(parseSubjectAltName(undefined), { addresses: [], hosts: [] });
     assert.deepEqual(
       parseSubjectAltName("DNS:a.example, IP Address:10.0.0.1, URI:http://x, IP Address:0:0:0:0:0:0:0:1"),
@@ -18,7 +18,7 @@ describe("tls/certificate-names", () => {
     });
   });
 
-  it("knows an address in all its spellings", () => {
+  it("matches an address in any spelling", () => {
     for (const text of ["::ffff:10.0.0.1", "::FFFF:a00:1", "10.0.0.1"])
       assert.equal(canonicalAddress(text), "10.0.0.1");
     for (const text of ["fe80::1%eth0", "FE80:0:0:0:0:0:0:1"]) assert.equal(canonicalAddress(text), "fe80::1");

@@ -1,14 +1,14 @@
-/** The names that a certificate carries, and whether one of them is meant by a name that somebody wrote down. */
+/** Reads the names of a certificate, and matches host names against them. */
 
-/** What a certificate's SubjectAltName says, as far as it counts here. */
+/** The DNS names and IP addresses of a SubjectAltName. */
 export type CertificateNames = { readonly addresses: readonly string[]; readonly hosts: readonly string[] };
 
-/** The common name of a subject. Of several the last one counts, as for Go. */
+/** The common name of a subject. As in Go, the last of several is used. */
 export function commonNameOf(subject: { readonly CN?: string | readonly string[] } | undefined): string | undefined {
   return [subject?.CN ?? []].flat().at(-1);
 }
 
-/** Reads Node's text of the extension: `DNS:a.example, IP Address:10.0.0.1`, with texts in quotes where they are unusual. */
+/** Parses Node's text form of the extension: `DNS:a.example, IP Address:10.0.0.1`. Unusual values are quoted. */
 export function parseSubjectAltName(text: string | undefined): CertificateNames {
   const addresses: string[] = [];
   const hosts: string[] = [];
@@ -22,7 +22,7 @@ export function parseSubjectAltName(text: string | undefined): CertificateNames 
   return { addresses, hosts };
 }
 
-/** One spelling for each address: IPv4 without its IPv6 clothing, IPv6 as URLs have it. */
+/** The canonical spelling of an address: IPv4-mapped addresses as IPv4, IPv6 as in URLs. */
 export function canonicalAddress(text: string): string {
   const bare = text.replace(/%.*$/, "");
   if (!bare.includes(":")) return bare;
@@ -38,7 +38,7 @@ export function canonicalAddress(text: string): string {
   return [high >> 8, high & 0xff, low >> 8, low & 0xff].join(".");
 }
 
-/** Whether a certificate is for this host or address, by the rules of Go: a wildcard stands for one label, the first; the common name does not count. */
+/** Matches a host or address as Go does: a wildcard covers the first label only, and the common name is ignored. */
 export function isNamed({ addresses, hosts }: CertificateNames, name: string): boolean {
   const bare = name.replace(/^\[(.*)\]$/, "$1");
   const wanted = canonicalAddress(bare);
@@ -51,7 +51,7 @@ function covers(pattern: string, host: string): boolean {
   if (pattern === host) return true;
   const [first, ...domain] = pattern.split(".");
   const [label = "", ...hostDomain] = host.split(".");
-  // A list may hold a wildcard too: it means the certificate that has the same one.
+  // An allowed name may itself be a wildcard, which matches a certificate with the same wildcard.
   if (first !== "*" || label === "" || label === "*") return false;
   return domain.length > 0 && domain.join(".") === hostDomain.join(".");
 }

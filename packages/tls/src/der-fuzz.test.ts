@@ -1,7 +1,7 @@
 import { describe, it } from "node:test";
 import { createCertificateAuthority, fuzz, repeated } from "@quorate/testkit";
 import { element, elementsIn, Tag } from "./der.ts";
-import { certificatesIn, isCutShort, privateKeyIn } from "./pem.ts";
+import { certificatesIn, isTruncated, privateKeyIn } from "./pem.ts";
 import { revokedSerials } from "./revocation-list.ts";
 
 const authority = createCertificateAuthority("ca");
@@ -23,7 +23,7 @@ describe("tls/der-fuzz", () => {
     fuzz("der-fuzz", {
       samples: [der, Buffer.from(list)],
       parse: (bytes) => void revokedSerials(latin1(bytes)),
-      isRefusal: (error) => /^Error: (holds no revocation list|is cut short)/.test(String(error)),
+      isRefusal: (error) => /^Error: (holds no revocation list|is truncated)/.test(String(error)),
     });
   });
 
@@ -34,7 +34,7 @@ describe("tls/der-fuzz", () => {
       samples: [Buffer.from(authority.ca + authority.issue("member").key)],
       shapes: [block("A"), block("-A"), block("-----BEGIN A-----")],
       parse: (bytes) => {
-        for (const read of [certificatesIn, privateKeyIn, isCutShort]) read(latin1(bytes));
+        for (const read of [certificatesIn, privateKeyIn, isTruncated]) read(latin1(bytes));
       },
       isRefusal: () => false,
     });

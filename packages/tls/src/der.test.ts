@@ -29,13 +29,13 @@ describe("tls/der", () => {
     assert.equal(hex(objectId("1.2.840.10045.4.3.2")), "06082a8648ce3d040302");
   });
 
-  it("writes years with four digits from 2050 on", () => {
+  it("writes four-digit years from 2050 on", () => {
     const written = (ms: number): string => Buffer.from(elementsIn(time(ms))[0]!.content).toString();
     assert.equal(written(Date.UTC(2049, 11, 31, 23, 59, 59)), "491231235959Z");
     assert.equal(written(Date.UTC(2050, 0, 1)), "20500101000000Z");
   });
 
-  it("reads what it writes, and refuses what is cut short anywhere", () => {
+  it("reads what it writes, and rejects any truncation", () => {
     const inner = octets(new Uint8Array(300).fill(7));
     const whole = sequence(inner, element(Tag.Set), integer(new Uint8Array([5])));
     const [outer] = elementsIn(whole);

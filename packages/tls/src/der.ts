@@ -1,4 +1,4 @@
-/** DER, in which certificates and revocation lists are written (ITU-T X.690): elements of a tag, a length and a content that may be elements again. */
+/** DER (ITU-T X.690), the encoding of certificates and revocation lists: nested elements of tag, length and content. */
 
 export const Tag = {
   Boolean: 0x01,
@@ -13,9 +13,9 @@ export const Tag = {
   Set: 0x31,
 } as const;
 
-/** Lengths below this are a byte; above, the byte says how many follow. */
+/** A smaller length is one byte. Otherwise the first byte gives the number of length bytes. */
 const LONG_LENGTH = 0x80;
-/** Certificates whose times end before this year have them in two digits (RFC 5280, 4.1.2.5). */
+/** Earlier years are written with two digits (RFC 5280, 4.1.2.5). */
 const LONG_YEARS = 2_050;
 
 export function element(tag: number, ...parts: readonly Uint8Array[]): Uint8Array {
@@ -31,7 +31,7 @@ export function element(tag: number, ...parts: readonly Uint8Array[]): Uint8Arra
   return bytes;
 }
 
-/** In its shortest form, on which Go insists. */
+/** The shortest form, which Go requires. */
 function lengthBytes(length: number): number[] {
   if (length < LONG_LENGTH) return [length];
   const bytes: number[] = [];
@@ -43,11 +43,11 @@ export function sequence(...parts: readonly Uint8Array[]): Uint8Array {
   return element(Tag.Sequence, ...parts);
 }
 
-/** A whole number that is not negative. @param bytes the highest first. */
+/** A non-negative integer. @param bytes big-endian. */
 export function integer(bytes: Uint8Array): Uint8Array {
   const first = bytes.findIndex((byte) => byte !== 0);
   const shortest = first < 0 ? new Uint8Array(1) : bytes.subarray(first);
-  // A first bit that is set would make it negative.
+  // A leading 1 bit would make it negative.
   const sign = (shortest[0] ?? 0) < 0x80 ? [] : [0];
   return element(Tag.Integer, new Uint8Array(sign), shortest);
 }
@@ -60,7 +60,7 @@ export function octets(content: Uint8Array): Uint8Array {
   return element(Tag.OctetString, content);
 }
 
-/** Of whole bytes. */
+/** A bit string without unused bits. */
 export function bitString(content: Uint8Array): Uint8Array {
   return element(Tag.BitString, new Uint8Array(1), content);
 }
@@ -89,22 +89,22 @@ export function objectId(dotted: string): Uint8Array {
   return element(Tag.ObjectId, new Uint8Array(bytes));
 }
 
-/** The content shares memory with what was read. */
+/** The content is a view of the input. */
 export type DerElement = { readonly tag: number; readonly content: Uint8Array };
 
-/** The elements that follow each other in these bytes. @throws where they are cut short, or no DER. */
+/** Parses consecutive elements. @throws if they are truncated or not DER. */
 export function elementsIn(bytes: Uint8Array): DerElement[] {
   const elements: DerElement[] = [];
   for (let at = 0; at < bytes.length; ) {
     const tag = bytes[at] ?? 0;
     const first = bytes[at + 1] ?? LONG_LENGTH;
     const more = first < LONG_LENGTH ? 0 : first - LONG_LENGTH;
-    // None has 4 GiB, and a length that is only known at its end is not allowed here.
+    // No element reaches 4 GiB, and DER forbids indefinite lengths.
     if (first === LONG_LENGTH || more > 4) throw new Error("an element has no length");
     let length = more === 0 ? first : 0;
     for (const byte of bytes.subarray(at + 2, at + 2 + more)) length = length * 0x100 + byte;
     const start = at + 2 + more;
-    if (start + length > bytes.length) throw new Error("an element is cut short");
+    if (start + length > bytes.length) throw new Error("an element is truncated");
     elements.push({ tag, content: bytes.subarray(start, start + length) });
     at = start + length;
   }

@@ -10,7 +10,7 @@ describe("tls/descriptor-shares", () => {
     assert.deepEqual(descriptorShares(65_536), { clients: 61_424, spare: 16, peers: 2_048, reserved: 2_048 });
   });
 
-  it("bounds no connections without a limit", () => {
+  it("sets no bound on connections without a limit", () => {
     const { clients, peers } = descriptorShares(Number.POSITIVE_INFINITY);
     assert.deepEqual([clients, peers], [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]);
   });

@@ -1,4 +1,4 @@
-/** Divides a process's limit of open files, so that connections cannot take the descriptors that storage and peers need. */
+/** Divides the limit of open files, so that connections cannot take the descriptors that storage and peers need. */
 
 export type DescriptorShares = {
   /** Connections accepted on client and metrics ports. */

@@ -42,8 +42,7 @@ export { certificatesFault, type KeyPair, readKeyPair } from "./node-key-pair.ts
 export { RenewedFiles } from "./node-renewed-files.ts";
 export { selfSignedPair } from "./node-self-signed.ts";
 export { certificatesIn } from "./pem.ts";
-export { lookup, systemResolver } from "./resolver/node-lookup.ts";
+export { lookup, newSrvLookup, systemResolver } from "./resolver/node-lookup.ts";
 export { NameResolver } from "./resolver/node-resolver.ts";
-export { newSrvLookup } from "./resolver/node-srv-lookup.ts";
 export { type SrvDomain, type SrvLookup, type SrvRecord, srvName } from "./resolver/srv.ts";
 export { type RevokedSerials, revokedSerials } from "./revocation-list.ts";

@@ -1,6 +1,7 @@
 /**
- * Identifies the CA that issued a certificate or a revocation list. Tools re-encode a CA's name when they write a list, and a missed match would
- * admit a revoked certificate. So string types, case, spacing and the order of attributes are ignored, and an equal key identifier is enough.
+ * Identifies the CA that issued a certificate or a revocation list. Tools re-encode a CA's name when they write a list,
+ * and a missed match would admit a revoked certificate. So string types, case, spacing and the order of attributes are
+ * ignored, and an equal key identifier is enough.
  */
 import { type DerElement, elementsIn, Tag } from "./der.ts";
 
@@ -19,7 +20,7 @@ export function isSameIssuer(a: Issuer, b: Issuer): boolean {
   return a.name === b.name || (a.keyId !== undefined && a.keyId === b.keyId);
 }
 
-/** @param extensions the tagged field around the extensions of a certificate or list. @throws if either is malformed. */
+/** @param extensions the tagged extensions field of a certificate or list. @throws if either is malformed. */
 export function issuerOf(name: DerElement | undefined, extensions: DerElement | undefined): Issuer {
   const attributes = elementsIn(contentOf(name, Tag.Sequence)).flatMap((set) => elementsIn(contentOf(set, Tag.Set)));
   const list = extensions && elementsIn(extensions.content)[0];
@@ -36,7 +37,7 @@ export function issuerOfCertificate(certificate: Uint8Array): Issuer {
   return issuerOf(name, extensions);
 }
 
-/** The fields of an extension whose value is a sequence; none if it is absent. @param id the content of its object identifier, in hex. */
+/** The fields of a sequence-valued extension; none if it is absent. @param id its object identifier, in hex. */
 export function extensionIn(extensions: DerElement | undefined, id: string): DerElement[] {
   if (extensions === undefined) return [];
   for (const extension of elementsIn(contentOf(extensions, Tag.Sequence))) {

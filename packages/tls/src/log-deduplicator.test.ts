@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { LogDeduplicator } from "./index.ts";
 
 describe("tls/log-deduplicator", () => {
-  it("takes a cause for news once, until it changes, is mended, or was away for a minute", () => {
+  it("reports a cause once, until it changes, is reset, or was absent for a minute", () => {
     const memory = new LogDeduplicator();
     assert.equal(memory.isNews("a", "expired", 0), true);
     for (let nowMs = 0; nowMs < 200_000; nowMs += 50_000) assert.equal(memory.isNews("a", "expired", nowMs), false);
@@ -15,7 +15,7 @@ describe("tls/log-deduplicator", () => {
     assert.equal(memory.isNews("a", "expired", 210_001), true);
   });
 
-  it("remembers a bounded number of them", () => {
+  it("remembers a bounded number of causes", () => {
     const memory = new LogDeduplicator();
     for (let n = 0; n < 1_000; n++) memory.isNews(`peer ${n}`, "away", 0);
     assert.equal(memory.knows("peer 0", 0), false);

@@ -15,7 +15,7 @@ const SERVER = authority.issue("server");
 const LOOPBACK = { hosts: [], ipv4: [HOST] };
 const client = (pair: Partial<Certificate>): tls.ConnectionOptions => ({ ...pair, ca: authority.ca, host: HOST });
 
-/** A port that says "hello" to whoever is let in. */
+/** A port that sends "hello" to every admitted client. */
 async function start(t: TestContext, options: Partial<AcceptorOptions> = {}, settings: tls.TlsOptions = {}) {
   const refused: string[] = [];
   const secure = handshakeOf({ ...SERVER, ca: authority.ca, requestCert: true, ...settings }, ["x"]);
@@ -33,8 +33,8 @@ async function start(t: TestContext, options: Partial<AcceptorOptions> = {}, set
   return { port: (server.address() as AddressInfo).port, refused, acceptor };
 }
 
-/** What a client hears: the first octets, the alert, or "end". */
-async function hear(t: TestContext, port: number, options: tls.ConnectionOptions): Promise<string> {
+/** What a client receives: the first bytes, the alert, or "end". */
+async function receive(t: TestContext, port: number, options: tls.ConnectionOptions): Promise<string> {
   const socket = tls.connect({ port, ...options });
   t.after(() => socket.destroy());
   return new Promise((resolve) => {
@@ -69,12 +69,12 @@ describe("tls/node-acceptor, certificates", () => {
     it(`tells a client with ${whose} why it is refused`, async (t) => {
       const { port, refused } = await start(t);
       for (const ciphers of ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"]) {
-        assert.match(await hear(t, port, { ...client(pair), ciphers }), alert);
+        assert.match(await receive(t, port, { ...client(pair), ciphers }), alert);
       }
-      assert.match(await hear(t, port, { ...client(pair), maxVersion: "TLSv1.2" }), older);
+      assert.match(await receive(t, port, { ...client(pair), maxVersion: "TLSv1.2" }), older);
       assert.equal(refused.length, 4);
       for (const line of refused) assert.match(line, why);
-      assert.equal(await hear(t, port, client(authority.issue("x"))), "hello");
+      assert.equal(await receive(t, port, client(authority.issue("x"))), "hello");
     });
 
   for (const version of ["TLSv1.2", "TLSv1.3"] as const)
@@ -86,7 +86,7 @@ describe("tls/node-acceptor, certificates", () => {
         const sessions: Buffer[] = [];
         first.on("session", (session) => sessions.push(session));
         await once(first, "data");
-        // In TLS 1.3 they come behind the handshake, and those of a server that resumes none are of no use.
+        // TLS 1.3 sends tickets after the handshake, and they are useless if the server resumes no sessions.
         if (version === "TLSv1.3") await until(() => sessions.length > 0, "a session");
         const session = sessions.pop() ?? first.getSession();
         first.destroy();
@@ -97,9 +97,9 @@ describe("tls/node-acceptor, certificates", () => {
       }
     });
 
-  it("notices who hangs up on its certificate, and says nothing of who only looks whether the port is open", async (t) => {
+  it("reports a client that rejects its certificate, but not a port probe", async (t) => {
     const { port, refused } = await start(t);
-    assert.match(await hear(t, port, { ...client(authority.issue("x")), ca: stranger.ca }), /certificate/);
+    assert.match(await receive(t, port, { ...client(authority.issue("x")), ca: stranger.ca }), /certificate/);
     await until(() => refused.length === 1, "the refusal");
     assert.match(refused[0] ?? "", /hung up in the handshake/);
     for (let n = 0; n < 3; n++) {
@@ -108,30 +108,30 @@ describe("tls/node-acceptor, certificates", () => {
       socket.end();
       await once(socket, "close");
     }
-    assert.equal(await hear(t, port, client(authority.issue("x"))), "hello");
+    assert.equal(await receive(t, port, client(authority.issue("x"))), "hello");
     assert.equal(refused.length, 1);
   });
 
-  it("trusts nobody by an empty list", async (t) => {
+  it("trusts nobody if the CA list is empty", async (t) => {
     const { port } = await start(t, {}, { ca: "" });
     for (const pair of [stranger.issue("x"), authority.issue("x")]) {
-      assert.match(await hear(t, port, client(pair)), /alert unknown ca/);
+      assert.match(await receive(t, port, client(pair)), /alert unknown ca/);
     }
   });
 
-  it("takes an intermediate authority, or a single certificate, for whom to trust", async (t) => {
+  it("accepts an intermediate CA or a leaf certificate as a trust anchor", async (t) => {
     const branch = authority.delegate("branch");
     const [ours, other] = [branch.issue("x"), authority.issue("x")];
     for (const ca of [branch.ca, ours.cert]) {
       const { port } = await start(t, {}, { ca });
-      assert.equal(await hear(t, port, client(ours)), "hello");
-      assert.match(await hear(t, port, client(other)), /alert unknown ca/);
+      assert.equal(await receive(t, port, client(ours)), "hello");
+      assert.match(await receive(t, port, client(other)), /alert unknown ca/);
     }
   });
 });
 
-describe("tls/node-acceptor, room", () => {
-  it("lets those go that have shown nothing, oldest first, and keeps the others", async (t) => {
+describe("tls/node-acceptor, limits", () => {
+  it("evicts unproven connections, oldest first, and keeps the others", async (t) => {
     const { port } = await start(t, { maxConnections: 4 });
     const proven = tls.connect({ port, ...client(authority.issue("x")) });
     t.after(() => proven.destroy());
@@ -148,26 +148,26 @@ describe("tls/node-acceptor, room", () => {
       idle.map(({ closed }) => closed),
       [true, true, true, true, true, false, false, false],
     );
-    assert.equal(await hear(t, port, client(authority.issue("x"))), "hello");
+    assert.equal(await receive(t, port, client(authority.issue("x"))), "hello");
     assert.equal(proven.closed, false);
   });
 
-  it("tells TLS from what is plain, on one port", async (t) => {
+  it("distinguishes TLS from plaintext on one port", async (t) => {
     const { port } = await start(t, { plain: (socket) => void socket.end("plain") });
-    assert.equal(await hear(t, port, client(authority.issue("x"))), "hello");
+    assert.equal(await receive(t, port, client(authority.issue("x"))), "hello");
     const socket = connect(port, HOST);
     socket.write("G");
     assert.equal(String((await once(socket, "data"))[0]), "plain");
   });
 
-  it("shakes many hands at once without a warning of Node's", async (t) => {
+  it("runs many concurrent handshakes without a Node warning", async (t) => {
     const warnings: Error[] = [];
     const onWarning = (warning: Error): void => void warnings.push(warning);
     process.on("warning", onWarning);
     t.after(() => process.off("warning", onWarning));
     const { port } = await start(t);
     const pair = authority.issue("x");
-    const heard = await Promise.all(Array.from({ length: 15 }, () => hear(t, port, client(pair))));
+    const heard = await Promise.all(Array.from({ length: 15 }, () => receive(t, port, client(pair))));
     assert.deepEqual([...new Set(heard)], ["hello"]);
     await new Promise((done) => setImmediate(done));
     assert.deepEqual(warnings, []);

@@ -6,12 +6,12 @@ import type { Server as HttpServer } from "node:http";
 import type { Socket } from "node:net";
 import { Admission, type AdmissionBounds } from "./admission.ts";
 import { descriptorBudget, type PortKind } from "./node-descriptors.ts";
-import { type HandshakeOptions, shakeHands } from "./node-handshake.ts";
+import { type HandshakeOptions, runHandshake } from "./node-handshake.ts";
 
 export type AcceptorOptions = AdmissionBounds & {
   /** Which share of the process's file descriptors the connections use. Default: the clients'. */
   readonly kind?: PortKind;
-  /** Without it the port is plain. */
+  /** Undefined for a plaintext port. */
   readonly secure?: HandshakeOptions | undefined;
   /** With TLS: receives the connections that do not start with a handshake. */
   readonly plain?: ((socket: Socket) => void) | undefined;
@@ -69,7 +69,7 @@ export class Acceptor {
 
   /** Closes the connections that have not been proven. */
   close(): void {
-    this.#admission.endNewcomers();
+    this.#admission.closeUnproven();
   }
 
   #takeDescriptor(raw: Socket): boolean {
@@ -84,7 +84,7 @@ export class Acceptor {
 
   #secure(raw: Socket, secure: HandshakeOptions, deliver: (socket: Socket) => void): void {
     const remoteAddress = raw.remoteAddress ?? "";
-    shakeHands(raw, secure, {
+    runHandshake(raw, secure, {
       accepted: (socket) => {
         this.#accepted.set(socket, raw);
         // A good certificate is proof enough.

@@ -1,7 +1,7 @@
 /**
- * The last word of a server to a client whose certificate it refuses. OpenSSL could say it, but node:tls judges certificates only when the
- * handshake is over, and then just closes: the client would hear an end of file. So the alert is written here, as a record of TLS 1.3
- * (RFC 8446, 5.2 and 7.3) under the connection's own secret, behind what OpenSSL has written.
+ * Sends a TLS alert to a client whose certificate is rejected. node:tls verifies certificates only after the handshake,
+ * and then just closes, so the client would see only EOF. The alert is therefore built here as a TLS 1.3 record (RFC
+ * 8446, 5.2 and 7.3), encrypted with the connection's secret and sent after OpenSSL's records.
  */
 import { createCipheriv, createHmac } from "node:crypto";
 
@@ -24,15 +24,15 @@ const SUITES: ReadonlyMap<string, Suite> = new Map([
 ]);
 
 export type AlertKeys = {
-  /** The suite's name in the standard. */
+  /** The cipher suite's standard name. */
   readonly suite: string;
-  /** The server's first secret for application data. */
+  /** The server's first application traffic secret. */
   readonly secret: Uint8Array;
-  /** Records that were written under it before. */
+  /** The number of records already written with it. */
   readonly sequence: number;
 };
 
-/** A fatal alert as it goes onto the wire; undefined where the suite is not known. */
+/** An encrypted fatal alert; undefined for an unknown cipher suite. */
 export function sealAlert(alert: number, { suite, secret, sequence }: AlertKeys): Uint8Array | undefined {
   const found = SUITES.get(suite);
   if (found === undefined) return undefined;
@@ -42,7 +42,7 @@ export function sealAlert(alert: number, { suite, secret, sequence }: AlertKeys)
   nonce[IV_BYTES - 1] = (nonce[IV_BYTES - 1] ?? 0) ^ sequence;
   const content = new Uint8Array([FATAL, alert, ALERT]);
   const header = new Uint8Array([APPLICATION_DATA, 3, 3, 0, content.length + TAG_BYTES]);
-  // One form of the call for three ciphers whose types differ in nothing that matters here.
+  // The cast picks one overload for three ciphers whose types differ in nothing that matters here.
   const sealing = createCipheriv(cipher as "aes-256-gcm", key, nonce, { authTagLength: TAG_BYTES });
   sealing.setAAD(header, { plaintextLength: content.length });
   return Buffer.concat([header, sealing.update(content), sealing.final(), sealing.getAuthTag()]);

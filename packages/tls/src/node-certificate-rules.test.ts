@@ -1,4 +1,4 @@
-/** What is asked of trusted certificates besides, in handshakes and afterwards, at both ends. */
+/** The additional checks of trusted certificates, during and after handshakes, at both ends. */
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
@@ -20,7 +20,7 @@ const authority = createCertificateAuthority("ca");
 const SERVER = authority.issue("server");
 const serialOf = ({ cert }: Certificate): string => new X509Certificate(cert).serialNumber;
 
-/** A port that says "hello" to whoever is let in. */
+/** A port that sends "hello" to every admitted client. */
 async function start(t: TestContext, rules: CertificateRules | undefined, pair = SERVER) {
   const refused: string[] = [];
   const acceptor = new Acceptor({
@@ -44,8 +44,8 @@ async function start(t: TestContext, rules: CertificateRules | undefined, pair =
   return { port: (server.address() as AddressInfo).port, refused };
 }
 
-/** What a client hears: "hello", or the alert. */
-async function hear(t: TestContext, port: number, options: tls.ConnectionOptions): Promise<string> {
+/** What a client receives: "hello", or the alert. */
+async function receive(t: TestContext, port: number, options: tls.ConnectionOptions): Promise<string> {
   const socket = tls.connect({ port, host: HOST, ca: authority.ca, ...options });
   t.after(() => socket.destroy());
   return new Promise((resolve) => {
@@ -91,24 +91,24 @@ describe("tls/node-certificate-rules, revoked certificates", () => {
       assert.deepEqual(ended, [`${HOST} ${why}`]);
       const { session } = leaving;
       for (const resumed of [{}, session === undefined ? {} : { session }]) {
-        assert.match(await hear(t, port, { maxVersion, ...bad, ...resumed }), /alert certificate revoked|^end$/);
+        assert.match(await receive(t, port, { maxVersion, ...bad, ...resumed }), /alert certificate revoked|^end$/);
       }
       assert.deepEqual(refused, [why, why]);
-      assert.equal(await hear(t, port, { maxVersion, ...good }), "hello");
+      assert.equal(await receive(t, port, { maxVersion, ...good }), "hello");
       list.now = revokedSerials(authority.revoke());
-      assert.equal(await hear(t, port, { maxVersion, ...bad }), "hello");
+      assert.equal(await receive(t, port, { maxVersion, ...bad }), "hello");
     });
   }
 
-  it("refuses whom a revoked authority vouches for", async (t) => {
+  it("rejects a certificate issued by a revoked CA", async (t) => {
     const { list, rules } = lists();
     const branch = authority.delegate("branch");
     const { cert, key } = branch.issue("x");
     const { port } = await start(t, rules);
     const pair = { cert: cert + branch.ca, key };
-    assert.equal(await hear(t, port, pair), "hello");
+    assert.equal(await receive(t, port, pair), "hello");
     list.now = revokedSerials(authority.revoke(new X509Certificate(branch.ca).serialNumber));
-    assert.match(await hear(t, port, pair), /alert certificate revoked/);
+    assert.match(await receive(t, port, pair), /alert certificate revoked/);
   });
 
   it("accepts a serial number that only another CA has revoked", async (t) => {
@@ -117,13 +117,13 @@ describe("tls/node-certificate-rules, revoked certificates", () => {
     const pair = authority.issue("x");
     const foreign = createCertificateAuthority("other").revoke(serialOf(pair));
     list.now = revokedSerials(foreign);
-    assert.equal(await hear(t, port, pair), "hello");
+    assert.equal(await receive(t, port, pair), "hello");
     assert.deepEqual(ended, []);
     list.now = revokedSerials(foreign + authority.revoke(serialOf(pair)));
-    assert.match(await hear(t, port, pair), /alert certificate revoked/);
+    assert.match(await receive(t, port, pair), /alert certificate revoked/);
   });
 
-  it("ends a connection whose certificate was revoked between its handshake and now", async (t) => {
+  it("closes a connection whose certificate was revoked after its handshake", async (t) => {
     const { list, ended, rules } = lists();
     const { port } = await start(t, undefined);
     const socket = tls.connect({ port, host: HOST, ca: authority.ca, ...authority.issue("x") });
@@ -151,14 +151,17 @@ describe("tls/node-certificate-rules, names", () => {
       const rules = new CertificateRules(options);
       const pair = authority.issue("member", anywhere);
       const { port, refused } = await start(t, rules);
-      assert.match(await hear(t, port, pair), isFine ? /^hello$/ : /alert bad certificate/);
+      assert.match(await receive(t, port, pair), isFine ? /^hello$/ : /alert bad certificate/);
       assert.equal(refused.length, isFine ? 0 : 1);
       for (const why of refused) assert.match(why, /^client certificate authentication failed: .*CN=member/);
 
       const dialled = await start(t, undefined, pair);
       const { secureContext, checkServerIdentity } = clientOptions({ ...SERVER, ca: authority.ca }, rules);
       const dial = { secureContext, checkServerIdentity, servername: "a.example" };
-      assert.match(await hear(t, dialled.port, dial), isFine ? /^hello$/ : /^client certificate authentication failed/);
+      assert.match(
+        await receive(t, dialled.port, dial),
+        isFine ? /^hello$/ : /^client certificate authentication failed/,
+      );
     });
   }
 });

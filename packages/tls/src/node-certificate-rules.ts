@@ -1,6 +1,6 @@
 /**
- * What one side asks of certificates beyond that their authority is trusted: that they are not revoked, and carry one of a few names. It is asked in every
- * handshake, at both ends, and goes on looking at open connections: a certificate that is revoked takes its own along.
+ * Checks of a certificate beyond its chain of trust: it is not revoked, and has an allowed name. Both ends run them in
+ * every handshake. Open connections are rechecked, and closed if their certificate is revoked.
  */
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 import { Alert, type Refusal } from "./certificate-errors.ts";
@@ -8,36 +8,36 @@ import { commonNameOf, isNamed, parseSubjectAltName } from "./certificate-names.
 import { isRevoked, type RevokedSerials, serialOf } from "./revocation-list.ts";
 
 export type CertificateRulesOptions = {
-  /** Asked at each handshake: the same set until the list was renewed. Undefined: nothing is revoked. */
+  /** Called for each handshake; returns the same set until the list is reloaded. Undefined if there is no list. */
   readonly revoked?: (() => RevokedSerials) | undefined;
-  /** Common names, one of which a certificate has to have. Empty: any. */
+  /** The allowed common names. Empty for any. */
   readonly commonNames?: readonly string[];
-  /** Hosts and addresses, one of which it has to be for. Empty: any. */
+  /** The allowed hosts and addresses. Empty for any. */
   readonly hostnames?: readonly string[];
-  /** Told of open connections that a new list has ended. */
+  /** Called for each open connection that a new list closes. */
   readonly onEnded?: (remoteAddress: string, why: string) => void;
-  /** How often the list is looked at while connections are open. */
+  /** How often the list is checked while connections are open. */
   readonly lookEveryMs?: number;
 };
 
-/** A certificate, as a revocation list is searched for it. */
+/** A certificate, in the form needed to search a revocation list. */
 type Issued = { readonly serial: string; readonly der: Uint8Array };
 
-const LOOK_EVERY_MS = 1_000;
+const RECHECK_MS = 1_000;
 
 export class CertificateRules {
   readonly #options: CertificateRulesOptions;
   /** Open connections with their certificates. Ports bound how many there are. */
   readonly #open = new Map<TLSSocket, readonly Issued[]>();
   #timer: NodeJS.Timeout | undefined;
-  /** The list that all open connections were compared with. */
-  #looked: RevokedSerials | undefined;
+  /** The list that the open connections were last checked against. */
+  #checked: RevokedSerials | undefined;
 
   constructor(options: CertificateRulesOptions) {
     this.#options = options;
   }
 
-  /** Why whoever shows this certificate is refused; undefined where it may stay. */
+  /** Why this certificate is rejected; undefined if it is accepted. */
   refusalOf(certificate: DetailedPeerCertificate): Refusal | undefined {
     const revoked = this.#revokedAmong(chainOf(certificate));
     if (revoked !== undefined) return revoked;
@@ -47,14 +47,14 @@ export class CertificateRules {
     return { alert: Alert.BadCertificate, why };
   }
 
-  /** Looks after a connection that is up, from now on. @param certificate what the other end showed. */
+  /** Monitors an established connection for revocation. @param certificate the remote end's. */
   watch(socket: TLSSocket, certificate: DetailedPeerCertificate): void {
-    const { revoked, lookEveryMs = LOOK_EVERY_MS } = this.#options;
+    const { revoked, lookEveryMs = RECHECK_MS } = this.#options;
     if (revoked === undefined || socket.destroyed || this.#open.has(socket)) return;
     const chain = chainOf(certificate);
     this.#open.set(socket, chain);
     socket.once("close", () => this.#leave(socket));
-    this.#timer ??= setInterval(() => this.#look(revoked()), lookEveryMs).unref();
+    this.#timer ??= setInterval(() => this.#recheck(revoked()), lookEveryMs).unref();
     // The list may have been renewed since the handshake.
     this.#endIfRevoked(socket, chain);
   }
@@ -66,9 +66,9 @@ export class CertificateRules {
     this.#timer = undefined;
   }
 
-  #look(revoked: RevokedSerials): void {
-    if (revoked === this.#looked) return;
-    this.#looked = revoked;
+  #recheck(revoked: RevokedSerials): void {
+    if (revoked === this.#checked) return;
+    this.#checked = revoked;
     for (const [socket, chain] of this.#open) this.#endIfRevoked(socket, chain);
   }
 
@@ -94,7 +94,7 @@ export class CertificateRules {
   }
 }
 
-/** A certificate and those that vouch for it, without the root: that is trusted because somebody put it on a list, and leaves by the same way. */
+/** A certificate and its issuers, without the root, which is trusted by configuration and removed the same way. */
 function chainOf(certificate: DetailedPeerCertificate): Issued[] {
   const chain = [certificate];
   let above: DetailedPeerCertificate | undefined = certificate.issuerCertificate;

@@ -1,7 +1,4 @@
-/**
- * Writes X.509 certificates (RFC 5280), which Node can only read: for the pairs that a member makes itself, and for tests. Only as much as TLS asks
- * for; every key is on P-256.
- */
+/** Writes P-256 X.509 certificates (RFC 5280), which Node can only read, for self-signed pairs and for tests. */
 import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import { isIP } from "node:net";
 import { bitString, boolean, element, integer, objectId, octets, sequence, Tag, text, time } from "./der.ts";
@@ -15,7 +12,7 @@ const SUBJECT_ALT_NAME = "2.5.29.17";
 const EXTENDED_KEY_USAGE = "2.5.29.37";
 const PURPOSES = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2" } as const;
 
-/** Tags of their own within an element. */
+/** Context-specific tags. */
 const VERSION = 0xa0;
 const EXTENSIONS = 0xa3;
 const HOST = 0x82;
@@ -23,14 +20,14 @@ const ADDRESS = 0x87;
 /** Version 3 is written as 2. */
 const VERSION_3 = 2;
 
-/** Who a certificate is of, or from. */
+/** The subject or issuer of a certificate. */
 export type Holder = { readonly commonName: string } | { readonly organization: string };
 
-/** The end of a connection that a certificate is good for. */
+/** An extended key usage: the side of a connection that a certificate is valid for. */
 export type Purpose = keyof typeof PURPOSES;
 
 export type CertificateTerms = {
-  /** Not negative, the highest byte first. */
+  /** Non-negative, big-endian. */
   readonly serial: Uint8Array;
   readonly issuer: Holder;
   readonly subject: Holder;
@@ -38,9 +35,9 @@ export type CertificateTerms = {
   readonly fromMs: number;
   readonly untilMs: number;
   readonly isAuthority: boolean;
-  /** Host names and IP addresses; with none it says nothing of them. */
+  /** Host names and IP addresses. If empty, there is no SubjectAltName. */
   readonly names: readonly string[];
-  /** None: good for everything. */
+  /** Empty for any purpose. */
   readonly purposes: readonly Purpose[];
 };
 
@@ -50,7 +47,7 @@ export function newEcPair(): EcPair {
   return generateKeyPairSync("ec", { namedCurve: "P-256" });
 }
 
-/** A certificate in PEM, signed by whoever has this key. */
+/** A certificate in PEM, signed with `signingKey`. */
 export function signCertificate(terms: CertificateTerms, signingKey: KeyObject): string {
   const { serial, issuer, subject, publicKey, fromMs, untilMs } = terms;
   const content = sequence(
@@ -66,7 +63,11 @@ export function signCertificate(terms: CertificateTerms, signingKey: KeyObject):
   return signedPem("CERTIFICATE", content, signingKey);
 }
 
-/** Whatever is signed has the same frame. @param kind what PEM says that it is. @param content how it is signed is part of it already. */
+/**
+ * Signs a certificate or a revocation list, which have the same outer structure.
+ * @param kind the PEM label.
+ * @param content already includes the signature algorithm.
+ */
 export function signedPem(kind: string, content: Uint8Array, signingKey: KeyObject): string {
   const signature = bitString(sign("sha256", content, signingKey));
   const whole = sequence(content, sequence(objectId(ECDSA_WITH_SHA256)), signature);
@@ -100,7 +101,7 @@ function altName(name: string): Uint8Array {
 }
 
 function ipv6Bytes(address: string): Uint8Array {
-  // A URL writes every address in groups of hex, with one gap for zeros.
+  // URL normalizes an address to hex groups with at most one `::`.
   const written = new URL(`http://[${address.replace(/%.*$/, "")}]`).hostname.slice(1, -1);
   const [left = [], right = []] = written.split("::").map((part) => part.split(":").filter((group) => group !== ""));
   const gap = new Array<string>(8 - left.length - right.length).fill("0");

@@ -8,13 +8,13 @@ import { describe, it, type TestContext } from "node:test";
 import * as tls from "node:tls";
 import { createCertificateAuthority } from "@quorate/testkit";
 import { certificatesIn, clientOptions } from "./index.ts";
-import { systemAuthorities } from "./node-system-cas.ts";
+import { systemCas } from "./node-system-cas.ts";
 
 const HOST = "127.0.0.1";
 const authority = createCertificateAuthority("ca");
 const other = createCertificateAuthority("other");
 
-/** What keeps a client from trusting a server that has such names; undefined where it does. */
+/** Why a client does not trust a server with these names; undefined if it does. */
 async function refusal(
   t: TestContext,
   names: { readonly hosts: readonly string[]; readonly ipv4: readonly string[] },
@@ -35,7 +35,7 @@ async function refusal(
 }
 
 describe("tls/node-context, whom a client trusts", () => {
-  it("knows a server by its alternative names, never by the common name", async (t) => {
+  it("identifies a server by its alternative names, never by the common name", async (t) => {
     const none = { hosts: [], ipv4: [] };
     assert.equal(await refusal(t, { hosts: ["localhost"], ipv4: [] }, { host: "localhost" }), undefined);
     assert.equal(await refusal(t, { hosts: [], ipv4: [HOST] }), undefined);
@@ -44,7 +44,7 @@ describe("tls/node-context, whom a client trusts", () => {
     assert.match((await refusal(t, address, { host: "localhost", subject: "localhost" })) ?? "", /altnames/);
   });
 
-  it("trusts a given list alone, and by an empty one nobody", async (t) => {
+  it("trusts only the given CAs, and none if the list is empty", async (t) => {
     const names = { hosts: [], ipv4: [HOST] };
     assert.match((await refusal(t, names, { ca: other.ca })) ?? "", /issuer|verify/);
     assert.match((await refusal(t, names, { ca: "" })) ?? "", /issuer|verify/);
@@ -55,8 +55,8 @@ describe("tls/node-context, whom a client trusts", () => {
   });
 });
 
-describe("tls/node-authorities", () => {
-  it("finds the system's authorities where SSL_CERT_FILE and SSL_CERT_DIR say, each once", (t) => {
+describe("tls/node-system-cas", () => {
+  it("finds the system's CAs through SSL_CERT_FILE and SSL_CERT_DIR, without duplicates", (t) => {
     const dir = mkdtempSync(join(tmpdir(), "authorities-"));
     t.after(() => rmSync(dir, { recursive: true }));
     const [one, two] = certificatesIn(authority.ca + other.ca);
@@ -64,9 +64,9 @@ describe("tls/node-authorities", () => {
     writeFileSync(join(dir, "both.pem"), `words\n${authority.ca}${other.ca}`);
     symlinkSync("one.pem", join(dir, "0123abcd.0"));
     const [SSL_CERT_FILE, SSL_CERT_DIR] = [join(dir, "both.pem"), join(dir, "nothing")];
-    assert.deepEqual(systemAuthorities({ SSL_CERT_FILE, SSL_CERT_DIR }), [one, two]);
-    assert.deepEqual(systemAuthorities({ SSL_CERT_FILE: join(dir, "one.pem"), SSL_CERT_DIR }), [one]);
-    assert.deepEqual(systemAuthorities({ SSL_CERT_FILE: "/nothing", SSL_CERT_DIR: dir }).sort(), [one, two].sort());
-    assert.deepEqual(systemAuthorities({ SSL_CERT_FILE: "/nothing", SSL_CERT_DIR }), []);
+    assert.deepEqual(systemCas({ SSL_CERT_FILE, SSL_CERT_DIR }), [one, two]);
+    assert.deepEqual(systemCas({ SSL_CERT_FILE: join(dir, "one.pem"), SSL_CERT_DIR }), [one]);
+    assert.deepEqual(systemCas({ SSL_CERT_FILE: "/nothing", SSL_CERT_DIR: dir }).sort(), [one, two].sort());
+    assert.deepEqual(systemCas({ SSL_CERT_FILE: "/nothing", SSL_CERT_DIR }), []);
   });
 });

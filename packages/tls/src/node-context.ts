@@ -1,7 +1,7 @@
 /**
- * The one place where certificates become contexts of node:tls, for both ends of a connection. Trust is what it is for Go's programs: a list
- * that is given counts alone, and an empty one means nobody; any certificate on it is an anchor, an intermediate authority or a single
- * certificate too; without a list the system's authorities count, not those that Node brings along.
+ * The one place that builds node:tls contexts, for both ends of a connection. Trust follows Go: a given CA list is used
+ * exclusively, and an empty one trusts nobody. Every certificate on it is an anchor, even an intermediate CA or a leaf.
+ * Without a list the system's CAs are used, not Node's bundled ones.
  */
 import { constants } from "node:crypto";
 import { isIP } from "node:net";
@@ -19,23 +19,24 @@ import { isNamed, parseSubjectAltName } from "./certificate-names.ts";
 import type { CertificateRules } from "./node-certificate-rules.ts";
 import type { HandshakeOptions } from "./node-handshake.ts";
 import { readKeyPair } from "./node-key-pair.ts";
-import { systemAuthorities } from "./node-system-cas.ts";
+import { systemCas } from "./node-system-cas.ts";
 import { certificatesIn } from "./pem.ts";
 
-/** Texts of PEM, as files hold them. */
+/** The contents of PEM files. */
 export type Credentials = {
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
-  /** Undefined: the system's authorities. */
+  /** Undefined for the system's CAs. */
   readonly ca?: string | undefined;
 };
 
-/** Says what counts now, and is asked at each handshake: the same object until something was renewed. */
+/** Returns the current credentials for each handshake: the same object until they are reloaded. */
 export type CredentialSource = () => Credentials;
 
 /**
- * How a port shakes hands: from the options of node:tls, or as it was made before. @param protocols what is spoken there.
- * @param source counts before the certificates among the options.
+ * A port's handshake options: built from node:tls options, or passed through if they are already built.
+ * @param protocols for ALPN.
+ * @param source overrides the certificates in the options.
  */
 export function handshakeOf(
   tls: TlsOptions | HandshakeOptions,
@@ -48,7 +49,7 @@ export function handshakeOf(
   return { context: serverContexts(tls, asksClients, source), asksClients, settings: { ALPNProtocols, ...tls } };
 }
 
-/** One context as long as the source says the same: to make one takes longer than a handshake. */
+/** Reuses the context while the credentials are unchanged: creating one takes longer than a handshake. */
 function serverContexts(tls: TlsOptions, asksClients: boolean, source?: CredentialSource): () => SecureContext {
   let from = source?.();
   let context = serverContext({ ...tls, ...from }, asksClients);
@@ -62,16 +63,16 @@ function serverContexts(tls: TlsOptions, asksClients: boolean, source?: Credenti
   };
 }
 
-/** For a server. `asksClients`: whoever connects has to show a certificate. */
+/** A server's context. With `asksClients`, clients must present a certificate. */
 function serverContext(options: SecureContextOptions, asksClients: boolean): SecureContext {
   if (!asksClients) return createContext(options, []);
   const { secureOptions = 0 } = options;
-  // A session that is resumed would bring the verdict of its first handshake along: a certificate could outlive its end. So none is.
+  // Resumption is disabled: a resumed session skips verification, so a certificate could be used after it expires.
   const noTickets = { ...options, secureOptions: secureOptions | constants.SSL_OP_NO_TICKET };
   return createContext(noTickets, trusted(options));
 }
 
-/** For whoever connects to a server: whom to trust, and by which names to know it. @param rules what its certificate has to be besides. */
+/** A client's TLS options: trusted CAs and name checks. @param rules further checks of the server's certificate. */
 export function clientOptions(
   options: SecureContextOptions,
   rules?: CertificateRules,
@@ -79,7 +80,7 @@ export function clientOptions(
   const checkServerIdentity = (host: string, certificate: PeerCertificate): Error | undefined => {
     const fault = checkNames(host, certificate);
     if (fault !== undefined || rules === undefined) return fault;
-    // Those above it come along, whatever the type says.
+    // The issuer chain is included, although the type does not say so.
     const refusal = rules.refusalOf(certificate as DetailedPeerCertificate);
     return refusal === undefined ? undefined : new Error(refusal.why);
   };
@@ -91,7 +92,7 @@ function createContext(options: SecureContextOptions, ca: string[]): SecureConte
   return createSecureContext({ ...rules, ...options, ...pairOf(options), ca });
 }
 
-/** Texts as OpenSSL reads them. What cannot be used is left to it: it has the words for that. */
+/** Normalizes the pair for OpenSSL. An invalid pair is passed on unchanged, so that OpenSSL reports the error. */
 function pairOf({ cert, key }: SecureContextOptions): SecureContextOptions {
   if (typeof cert !== "string" || typeof key !== "string") return {};
   const pair = readKeyPair(cert, key);
@@ -99,11 +100,11 @@ function pairOf({ cert, key }: SecureContextOptions): SecureContextOptions {
 }
 
 function trusted({ ca }: SecureContextOptions): string[] {
-  if (ca === undefined) return systemAuthorities();
+  if (ca === undefined) return systemCas();
   return certificatesIn([ca].flat().map(String).join("\n"));
 }
 
-/** A server is who its SubjectAltName says. The common name, which node:tls falls back on, is a text for people. */
+/** Only the SubjectAltName identifies a server. node:tls would fall back on the common name, which is free text. */
 function checkNames(host: string, certificate: PeerCertificate): Error | undefined {
   if (certificate.subjectaltname === undefined) {
     return new Error("x509: certificate relies on legacy Common Name field, use SANs instead");

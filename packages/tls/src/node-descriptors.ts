@@ -1,4 +1,4 @@
-/** Counts the accepted connections of all ports against the limit of open files. The limit belongs to the process, and so does this state. */
+/** Counts the accepted connections of all ports against the limit of open files. Like the limit, it is per process. */
 import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
@@ -19,11 +19,13 @@ class DescriptorBudget {
   readonly #peers = poolOf(this.shares.peers);
   readonly #pools = new WeakMap<Socket, Admission<Socket>>();
 
-  /** Counts a connection until it closes, and may close a silent one for it. Returns false, and closes it, if no descriptor can be freed. */
+  /**
+   * Counts a connection until it closes, evicting a silent one if needed. If none can be, closes it and returns false.
+   */
   admit(socket: Socket, kind: PortKind, connectionsOfPort: number): boolean {
     // One server may hand a connection to another, as it is or wrapped in TLS.
     if (this.#pools.has(socket) || socket instanceof TLSSocket) return true;
-    const usesSpare = !this.#clients.hasRoom && connectionsOfPort <= QUIET_PORT_CONNECTIONS;
+    const usesSpare = !this.#clients.hasCapacity && connectionsOfPort <= QUIET_PORT_CONNECTIONS;
     const forClients = usesSpare ? this.#spare : this.#clients;
     const pool = kind === "peer" ? this.#peers : forClients;
     if (!pool.enter(socket)) return false;
@@ -49,7 +51,7 @@ function poolOf(size: number): Admission<Socket> {
   return new Admission({ maxConnections: size, maxNewcomers: size });
 }
 
-/** Infinite where the system does not tell. Node has raised the soft limit to the hard one at its start. */
+/** Infinite if the system does not report it. Node raises the soft limit to the hard one at startup. */
 function openFileLimit(): number {
   try {
     const soft = /^Max open files +(\d+)/m.exec(readFileSync("/proc/self/limits", "latin1"))?.[1];

@@ -1,6 +1,6 @@
 /**
- * The server's side of a TLS handshake on a socket that was accepted, up to a verdict on the client. node:tls has no way to give a server a
- * context of one's own making, and none to tell a client why it is refused; so this stands in the place of its `createServer`.
+ * The server side of a TLS handshake on an accepted socket, including verification of the client. It replaces
+ * node:tls's `createServer`, which can neither use our own context nor tell a client why it is rejected.
  */
 import type { Socket } from "node:net";
 import { type SecureContext, TLSSocket, type TLSSocketOptions } from "node:tls";
@@ -9,28 +9,28 @@ import { sealAlert } from "./node-alert.ts";
 import type { CertificateRules } from "./node-certificate-rules.ts";
 
 export type HandshakeOptions = {
-  /** Asked for at each handshake, so that certificates can be exchanged while a server runs. */
+  /** Called for each handshake, so that certificates can be replaced while the server runs. */
   readonly context: () => SecureContext;
-  /** Clients have to show a certificate that the context trusts. */
+  /** Clients must present a certificate that the context trusts. */
   readonly asksClients: boolean;
-  /** What certificates have to be besides. */
+  /** Additional checks of certificates. */
   readonly rules?: CertificateRules | undefined;
-  /** What else node:tls is told: the protocols that are spoken, for one. */
+  /** Further node:tls options, such as the ALPN protocols. */
   readonly settings?: TLSSocketOptions;
-  /** A last look at a client with a good certificate: why it is refused all the same. It is told nothing, as with etcd. */
+  /** A final check of a client with a valid certificate; returns why it is rejected. As in etcd, no alert is sent. */
   readonly check?: (socket: TLSSocket) => Promise<string | undefined>;
 };
 
 export type HandshakeResult = {
   readonly accepted: (socket: TLSSocket) => void;
-  /** The connection ends by itself. */
+  /** The caller need not close the connection. */
   readonly refused: (why: string) => void;
 };
 
-/** What a TLSSocket does on a server's side, where the types of node:tls end. `createServer` uses the same. */
+/** Server-side internals of TLSSocket that its types omit. `createServer` uses the same ones. */
 type ServerSide = TLSSocket & {
   readonly ssl: {
-    /** OpenSSL's verdict on the client's certificate. */
+    /** The result of OpenSSL's verification of the client's certificate. */
     verifyError(): (Error & { readonly code?: string }) | null;
     setVerifyMode(asks: boolean, insists: boolean): void;
   } | null;
@@ -39,16 +39,16 @@ type ServerSide = TLSSocket & {
   secureConnecting: boolean;
 };
 
-/** A refused client has so long to read why. */
+/** How long a rejected client has to read the alert. */
 const LINGER_MS = 1_000;
-/** A session ticket that says only that there is none, as OpenSSL writes it behind a handshake: two, or none. */
+/** The size of the placeholder session ticket that OpenSSL writes after a handshake, twice or not at all. */
 const TICKET_RECORD_BYTES = 79;
-/** What clients on node:tls do, other members among them, where Go's send an alert. In TLS 1.2 it comes too late to be seen here. */
+/** node:tls clients close the connection where Go's send an alert. With TLS 1.2 that is too late to be seen here. */
 const HUNG_UP =
   "tls: the client hung up in the handshake; it may not trust this certificate (remote error: tls: bad certificate)";
 const SECRET = /^SERVER_TRAFFIC_SECRET_0 \S+ ([0-9a-f]+)/;
 
-export function shakeHands(raw: Socket, options: HandshakeOptions, { accepted, refused }: HandshakeResult): void {
+export function runHandshake(raw: Socket, options: HandshakeOptions, { accepted, refused }: HandshakeResult): void {
   const { asksClients, context, check, rules } = options;
   const asked = asksClients ? { requestCert: true, rejectUnauthorized: true } : { rejectUnauthorized: false };
   const settings = { ...options.settings, ...asked, isServer: true, secureContext: context() };
@@ -58,7 +58,7 @@ export function shakeHands(raw: Socket, options: HandshakeOptions, { accepted, r
     const found = SECRET.exec(line.toString("latin1"))?.[1];
     if (found === undefined) return;
     secret = found;
-    // Who shows nothing is told so by us as well: OpenSSL's alert would be lost, because node:tls closes at once.
+    // We also send the alert for a missing certificate: OpenSSL's would be lost, because node:tls closes at once.
     socket.ssl?.setVerifyMode(true, false);
   };
   if (asksClients) socket.on("keylog", onSecret);
@@ -77,13 +77,13 @@ export function shakeHands(raw: Socket, options: HandshakeOptions, { accepted, r
     socket.off("keylog", onSecret);
     socket.off("end", hungUp);
     const written = raw.bytesWritten;
-    // First of all: each look through getPeerX509Certificate takes a certificate from the chain.
+    // This must come first: each call of getPeerX509Certificate removes a certificate from the chain.
     const shown = asksClients && rules !== undefined ? socket.getPeerCertificate(true) : undefined;
-    const refusal = asksClients ? (judge(socket) ?? (shown && rules?.refusalOf(shown))) : undefined;
+    const refusal = asksClients ? (verifyClient(socket) ?? (shown && rules?.refusalOf(shown))) : undefined;
     if (refusal !== undefined) {
       refused(refusal.why);
-      // What OpenSSL writes behind a handshake is on its way in the next turn.
-      setImmediate(() => sayWhy(raw, socket, { refusal, secret, written }));
+      // OpenSSL's post-handshake records have been written by the next turn.
+      setImmediate(() => sendAlert(raw, socket, { refusal, secret, written }));
       return;
     }
     const accept = (): void => {
@@ -105,8 +105,8 @@ export function shakeHands(raw: Socket, options: HandshakeOptions, { accepted, r
   });
 }
 
-/** What is wrong with the client's certificate. None is never fine, whatever node:tls makes of sessions without one. */
-function judge(socket: ServerSide): Refusal | undefined {
+/** Why the client's certificate is rejected. A missing one always is, even if node:tls accepts the session. */
+function verifyClient(socket: ServerSide): Refusal | undefined {
   if (socket.getPeerX509Certificate() === undefined) {
     return { alert: Alert.CertificateRequired, why: "tls: client didn't provide a certificate" };
   }
@@ -114,8 +114,8 @@ function judge(socket: ServerSide): Refusal | undefined {
   return error === null ? undefined : refusalOf(error ?? new Error("the connection is gone"));
 }
 
-/** Ends the connection with an alert. In TLS 1.2 nobody outside OpenSSL can write one: there it ends without. */
-function sayWhy(
+/** Closes the connection with an alert. With TLS 1.2 only OpenSSL could write one, so none is sent. */
+function sendAlert(
   raw: Socket,
   socket: TLSSocket,
   { refusal, secret, written }: { refusal: Refusal; secret: string | undefined; written: number },
@@ -128,7 +128,7 @@ function sayWhy(
     ? sealAlert(refusal.alert, { suite, secret: Buffer.from(secret, "hex"), sequence })
     : undefined;
   if (record === undefined) return void socket.destroy();
-  // What the client has sent is read: a socket that is closed over unread bytes takes the alert back.
+  // Drains the input: closing a socket with unread bytes resets it, which discards the alert.
   socket.resume();
   raw.end(record);
   const timer = setTimeout(() => socket.destroy(), LINGER_MS);

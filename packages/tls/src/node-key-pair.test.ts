@@ -10,7 +10,7 @@ const branch = authority.delegate("branch");
 const { cert, key } = branch.issue("member");
 const sec1 = createPrivateKey(key).export({ type: "sec1", format: "pem" }).toString();
 const EC_PARAMETERS = "-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n";
-const WORDS = "Certificate:\n    Data:\n        Version: 3 (0x2)\n  Not After : tomorrow -- or later\n";
+const GO_MESSAGES = "Certificate:\n    Data:\n        Version: 3 (0x2)\n  Not After : tomorrow -- or later\n";
 const oneLine = (pem: string): string =>
   pem.replace(/(-----\n)([^-]+)(\n-----)/g, (_all, begin, body, end) => begin + body.replaceAll("\n", "") + end);
 
@@ -19,7 +19,11 @@ describe("tls/node-key-pair", () => {
     ["as they come", cert, key],
     ["with carriage returns", cert.replaceAll("\n", "\r\n"), key.replaceAll("\n", "\r\n")],
     ["with a byte order mark", `\ufeff${cert}`, `\ufeff${key}`],
-    ["with words around them", `${WORDS}${cert}${WORDS}`, `Bag Attributes\n    friendlyName: x\n${key}\nthe end`],
+    [
+      "with words around them",
+      `${GO_MESSAGES}${cert}${GO_MESSAGES}`,
+      `Bag Attributes\n    friendlyName: x\n${key}\nthe end`,
+    ],
     ["without a newline at the end", cert.trimEnd(), key.trimEnd()],
     ["one behind the other without a newline", cert.trimEnd() + branch.ca, key],
     ["in one file", `${key}${cert}`, `${key}${cert}`],
@@ -46,9 +50,9 @@ describe("tls/node-key-pair", () => {
     ["another's key", cert, authority.issue("other").key, "key", /does not belong to the certificate/],
     ["another's key, of RSA", cert, rsa.export({ type: "pkcs1", format: "pem" }).toString(), "key", /does not belong/],
     ["a key with a password", cert, protectedKey.toString(), "key", /is encrypted/],
-    ["half a certificate", cert.slice(0, 300), key, "cert", /is cut short/],
-    ["half a chain", cert + branch.ca.slice(0, 300), key, "cert", /is cut short/],
-    ["half a key", cert, key.slice(0, 100), "key", /is cut short/],
+    ["half a certificate", cert.slice(0, 300), key, "cert", /is truncated/],
+    ["half a chain", cert + branch.ca.slice(0, 300), key, "cert", /is truncated/],
+    ["half a key", cert, key.slice(0, 100), "key", /is truncated/],
     ["a damaged certificate", cert.replace(/\n[^-]{20}/, "\n"), key, "cert", /holds a damaged certificate/],
     ["a damaged key", cert, key.replace(/\n[^-]{20}/, "\n"), "key", /holds a damaged private key/],
     ["files that are swapped", key, cert, "cert", /files may be swapped/],

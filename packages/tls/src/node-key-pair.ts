@@ -1,20 +1,20 @@
-/** A certificate and its key out of the texts of two files, or of one: in a form that OpenSSL reads, or what is wrong with them. */
+/** Parses a certificate and its key from one or two files into a form that OpenSSL reads, or reports the problem. */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { certificatesIn, isCutShort, type PemBlock, privateKeyIn } from "./pem.ts";
+import { certificatesIn, isTruncated, type PemBlock, privateKeyIn } from "./pem.ts";
 
 export type KeyPair = { readonly cert: string; readonly key: string };
 
-/** What is wrong, in words that follow the name of the file. */
+/** The problem, phrased to follow the file's name. */
 export type KeyPairFault = { readonly in: "cert" | "key"; readonly fault: string };
 
-/** The certificate that belongs to the key comes first, whatever the order of the file: the others are its chain. */
+/** Puts the key's certificate first, whatever the order in the file. The others are its chain. */
 export function readKeyPair(cert: string, key: string): KeyPair | KeyPairFault {
   const chain = certificatesIn(cert);
-  const fault = chain.length === 0 ? whyNone(cert, "certificate") : certificatesFault(cert);
+  const fault = chain.length === 0 ? missingBlockError(cert, "certificate") : certificatesFault(cert);
   if (fault !== undefined) return { in: "cert", fault };
   const block = privateKeyIn(key);
-  if (block === undefined) return { in: "key", fault: whyNone(key, "private key") };
-  if (block.isEncrypted) return { in: "key", fault: "is encrypted: a member has nobody to ask for the password" };
+  if (block === undefined) return { in: "key", fault: missingBlockError(key, "private key") };
+  if (block.isEncrypted) return { in: "key", fault: "is encrypted: password-protected keys are not supported" };
   const secret = keyOf(block);
   if (secret === undefined) return { in: "key", fault: "holds a damaged private key" };
   const own = chain.find((one) => new X509Certificate(one).checkPrivateKey(secret));
@@ -25,7 +25,7 @@ export function readKeyPair(cert: string, key: string): KeyPair | KeyPairFault {
   };
 }
 
-/** What is wrong with the certificates of a text; undefined where each can be read. */
+/** What is wrong with the certificates in a text; undefined if all are readable. */
 export function certificatesFault(text: string): string | undefined {
   for (const certificate of certificatesIn(text)) {
     try {
@@ -34,24 +34,24 @@ export function certificatesFault(text: string): string | undefined {
       return `holds a damaged certificate: ${(error as Error).message}`;
     }
   }
-  return isCutShort(text) ? "is cut short: a block in it has no end" : undefined;
+  return isTruncated(text) ? "is truncated: a PEM block has no END line" : undefined;
 }
 
-/** Keys are what they are, not what their block says: Go's programs write and read some under another name. */
+/** Detects the key's format from its content: Go programs write and read some under the wrong PEM label. */
 function keyOf({ base64 }: PemBlock): KeyObject | undefined {
   const der = Buffer.from(base64, "base64");
   for (const type of ["pkcs8", "sec1", "pkcs1"] as const) {
     try {
       return createPrivateKey({ key: der, format: "der", type });
     } catch {
-      // The next one, then.
+      // Tries the next format.
     }
   }
   return undefined;
 }
 
-function whyNone(text: string, wanted: "certificate" | "private key"): string {
-  if (isCutShort(text)) return `is cut short: no whole ${wanted} is in it`;
+function missingBlockError(text: string, wanted: "certificate" | "private key"): string {
+  if (isTruncated(text)) return `is truncated: it holds no complete ${wanted}`;
   const [isOther, other] =
     wanted === "certificate"
       ? [privateKeyIn(text) !== undefined, "private key"]

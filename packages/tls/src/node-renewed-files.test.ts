@@ -13,7 +13,7 @@ describe("tls/node-renewed-files", () => {
   });
   after(() => rmSync(root, { recursive: true }));
 
-  /** Two files that belong together where they hold the same. */
+  /** Two files that are consistent if their contents are equal. */
   let folder: string;
   let said: string[];
   let files: RenewedFiles<string>;
@@ -39,25 +39,25 @@ describe("tls/node-renewed-files", () => {
   });
   const write = (name: string, text: string): void => writeFileSync(join(folder, name), text);
 
-  it("is what it was while nothing changes", () => {
+  it("returns the same value while nothing changes", () => {
     assert.equal(files.current(), "1");
     for (const name of ["a", "b"]) write(name, "1");
     assert.equal(files.current(), "1");
     assert.deepEqual(said, []);
   });
 
-  it("sees files that are written over, at once and however often", () => {
+  it("detects overwritten files immediately, however often they change", () => {
     for (let n = 2; n < 100; n++) {
       const text = String(n % 10);
       write("a", text);
       write("b", text);
-      // As tools do that keep the time of what they copy.
+      // Like tools that preserve the modification time.
       utimesSync(join(folder, "a"), 1, 1);
       assert.equal(files.current(), text);
     }
   });
 
-  it("sees files that others are renamed to", () => {
+  it("detects files replaced by a rename", () => {
     for (const name of ["a", "b"]) {
       write("new", "2");
       renameSync(join(folder, "new"), join(folder, name));
@@ -65,7 +65,7 @@ describe("tls/node-renewed-files", () => {
     assert.equal(files.current(), "2");
   });
 
-  it("sees a link above them that leads elsewhere", () => {
+  it("detects a changed symlink in their path", () => {
     mkdirSync(join(folder, "second"));
     for (const name of ["a", "b"]) write(`second/${name}`, "2");
     assert.equal(files.current(), "1");
@@ -77,7 +77,7 @@ describe("tls/node-renewed-files", () => {
     assert.deepEqual(said, ["2"]);
   });
 
-  it("goes on with the old while the new are not there as a whole, and says each cause once", () => {
+  it("keeps the old value while the new files are incomplete, and reports each cause once", () => {
     const looks = (): void => {
       for (let n = 0; n < 10; n++) assert.equal(files.current(), "1");
     };

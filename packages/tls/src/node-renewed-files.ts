@@ -1,30 +1,30 @@
 /**
- * Files that are renewed while a process uses them, in whatever way: written over, exchanged by a rename, or behind a link that leads elsewhere.
- * They are looked at whenever somebody needs them, which takes some microseconds, and read when they have changed. A watch of the file system
- * would miss links above them and most network disks.
+ * Reloads files that change while the process runs, whether they are overwritten, replaced by a rename, or reached
+ * through a symlink that changes. Each use checks them, which takes microseconds, and rereads them if they have
+ * changed. A file system watch would miss symlinks in their path and most network disks.
  */
 import { readFileSync, statSync } from "node:fs";
 
-/** What was changed so lately may change again without a sign: some file systems count time in steps of two seconds. */
-const YOUNG_MS = 2_000;
+/** A file changed this recently may change again unnoticed: some file systems have two-second timestamps. */
+const RECENT_MS = 2_000;
 
 export type RenewedFilesOptions<T> = {
   readonly paths: readonly string[];
-  /** What the files hold already, a character for each byte, and what that is. */
+  /** The initial contents, one character per byte, and their parsed value. */
   readonly first: { readonly texts: readonly string[]; readonly value: T };
-  /** What new texts are. @throws why they are nothing that can be used. */
+  /** Parses new contents. @throws if they are unusable. */
   readonly read: (texts: readonly string[]) => T;
   readonly onRenewed: (value: T) => void;
-  /** Told why new files are not used, once for each cause in a row. */
+  /** Receives the reason why new files are not used, once until it changes. */
   readonly onFailure: (why: string) => void;
 };
 
 export class RenewedFiles<T> {
   readonly #options: RenewedFilesOptions<T>;
   #value: T;
-  /** What was read last, good or not. */
+  /** The contents read last, valid or not. */
   #text: string;
-  /** Of the files when that was; undefined where it cannot tell whether they changed since. */
+  /** The files' stamp at that read; undefined if it could miss a later change. */
   #stamp: string | undefined;
   #trouble: string | undefined;
 
@@ -34,16 +34,16 @@ export class RenewedFiles<T> {
     this.#text = options.first.texts.join("\0");
   }
 
-  /** What the files are, the same object until they are something new. Where they cannot be used it stays what it was. */
+  /** The current value: the same object until the files change. Unusable files leave it unchanged. */
   current(): T {
     const { paths } = this.#options;
-    const { stamp, isYoung } = stampOf(paths);
+    const { stamp, isRecent } = stampOf(paths);
     if (stamp === this.#stamp) return this.#value;
-    this.#stamp = isYoung ? undefined : stamp;
+    this.#stamp = isRecent ? undefined : stamp;
     try {
       const texts = paths.map((path) => readFileSync(path, "latin1"));
       if (stampOf(paths).stamp === stamp) this.#take(texts);
-      // They were changed meanwhile: what was read may be half of each.
+      // The files changed during the read, which may have mixed old and new contents.
       else this.#stamp = undefined;
     } catch (error) {
       this.#fail((error as Error).message);
@@ -67,20 +67,20 @@ export class RenewedFiles<T> {
   }
 }
 
-/** What differs once a file is another, or holds something else. The time of the last writing alone would not do: tools set it back. */
-function stampOf(paths: readonly string[]): { readonly stamp: string; readonly isYoung: boolean } {
+/** Changes when a file is replaced or modified. The modification time alone is not enough: tools reset it. */
+function stampOf(paths: readonly string[]): { readonly stamp: string; readonly isRecent: boolean } {
   const nowMs = Date.now();
   let stamp = "";
-  let isYoung = false;
+  let isRecent = false;
   for (const path of paths) {
     try {
       const { dev, ino, size, ctimeMs } = statSync(path);
       stamp += `${dev}:${ino}:${size}:${ctimeMs} `;
-      isYoung ||= Math.abs(nowMs - ctimeMs) < YOUNG_MS;
+      isRecent ||= Math.abs(nowMs - ctimeMs) < RECENT_MS;
     } catch {
-      // Reading it will say why.
+      // The read will report the error.
       stamp += "none ";
     }
   }
-  return { stamp, isYoung };
+  return { stamp, isRecent };
 }

@@ -10,7 +10,7 @@ const DAY_MS = 86_400_000;
 const NAMES = ["localhost", "127.0.0.1", "::1", "2001:db8::ff00:42:8329", "1::"];
 
 describe("tls/node-self-signed", () => {
-  it("makes certificates for hosts and addresses, good until then", () => {
+  it("creates certificates for hosts and addresses, valid until the given time", () => {
     for (const untilMs of [Date.now() + DAY_MS, Date.UTC(2049, 11, 31), Date.UTC(9999, 11, 31)]) {
       const certificate = new X509Certificate(selfSignedPair("ours", NAMES, untilMs).cert);
       assert.equal(certificate.subject, "O=ours");
@@ -23,12 +23,12 @@ describe("tls/node-self-signed", () => {
     }
   });
 
-  it("makes another one each time", () => {
+  it("creates a different certificate each time", () => {
     const serials = Array.from({ length: 20 }, () => new X509Certificate(selfSignedPair("x", [], Date.now()).cert));
     assert.equal(new Set(serials.map(({ serialNumber }) => serialNumber)).size, 20);
   });
 
-  it("lets those in who trust it by itself, and nobody else", async (t) => {
+  it("admits only clients that trust this very certificate", async (t) => {
     const pair = selfSignedPair("ours", ["127.0.0.1"], Date.now() + DAY_MS);
     const server = createServer(pair, (socket) => void socket.end("hello")).listen(0, "127.0.0.1");
     t.after(() => server.close());

@@ -1,4 +1,4 @@
-/** A certificate that nobody vouches for but its owner: it encrypts, and proves nothing. */
+/** Creates a self-signed certificate, which provides encryption but no authentication. */
 import { randomBytes } from "node:crypto";
 import { newEcPair, signCertificate } from "./node-certificate.ts";
 import type { KeyPair } from "./node-key-pair.ts";
@@ -7,7 +7,7 @@ const SERIAL_BYTES = 16;
 /** Clocks of others may be behind ours. */
 const EARLIER_MS = 3_600_000;
 
-/** @param names host names and IP addresses under which its owner is reached. */
+/** @param names the host names and IP addresses of its owner. */
 export function selfSignedPair(organization: string, names: readonly string[], untilMs: number): KeyPair {
   const { publicKey, privateKey } = newEcPair();
   const holder = { organization };

@@ -1,4 +1,4 @@
-/** The authorities that the system trusts, found where Go's programs look for them on Linux. */
+/** Loads the system's trusted CAs from where Go looks for them on Linux. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { certificatesIn } from "./pem.ts";
@@ -15,8 +15,8 @@ const DIRECTORIES = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The system's authorities: the first file that is there, and all files of the directories. `SSL_CERT_FILE` and `SSL_CERT_DIR` name others. */
-export function systemAuthorities(env: Environment = process.env): string[] {
+/** The first CA bundle that exists, and all files of the CA directories, or of `SSL_CERT_FILE` and `SSL_CERT_DIR`. */
+export function systemCas(env: Environment = process.env): string[] {
   const { SSL_CERT_FILE: file = "", SSL_CERT_DIR: directory = "" } = env;
   const texts: string[] = [];
   for (const path of file === "" ? FILES : [file]) {
@@ -39,7 +39,7 @@ function readText(path: string): string | undefined {
   }
 }
 
-/** Directories of authorities hold each file a second time, under a link with its hash for a name. */
+/** CA directories hold each file twice: also as a link named by its hash. */
 function namesIn(directory: string): string[] {
   try {
     return readdirSync(directory).filter((name) => !/^[0-9a-f]{8}\.\d+$/.test(name));

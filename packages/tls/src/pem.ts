@@ -1,7 +1,7 @@
-/** Blocks of PEM in a text, as people save them: with words around them, other ends of lines, no newline at the end, one file behind another. */
+/** Finds PEM blocks, tolerating surrounding text, other line endings, no final newline, and concatenated files. */
 
 export type PemBlock = {
-  /** What it says it is: CERTIFICATE, EC PRIVATE KEY. */
+  /** The label, such as CERTIFICATE or EC PRIVATE KEY. */
   readonly kind: string;
   readonly isEncrypted: boolean;
   readonly base64: string;
@@ -9,7 +9,7 @@ export type PemBlock = {
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----([^-]*(?:-(?!----)[^-]*)*)-----END \1-----/g;
 const HEADER = /^.*:.*$/gm;
-/** OpenSSL reads no line that is much longer. */
+/** OpenSSL rejects much longer lines. */
 const LINE = /.{1,64}/g;
 
 export function blocksIn(text: string): PemBlock[] {
@@ -20,7 +20,7 @@ export function blocksIn(text: string): PemBlock[] {
   }));
 }
 
-/** The certificates of a text, each once, in the form that every reader takes. */
+/** The certificates of a text, normalized and without duplicates. */
 export function certificatesIn(text: string): string[] {
   const certificates = blocksIn(text).filter(({ kind }) => kind === "CERTIFICATE");
   return [...new Set(certificates.map(({ kind, base64 }) => pemOf(kind, base64)))];
@@ -31,12 +31,12 @@ export function privateKeyIn(text: string): PemBlock | undefined {
   return blocksIn(text).find(({ kind }) => /(?:^| )PRIVATE KEY$/.test(kind));
 }
 
-/** True where a block begins and has no end, as in a file that is being written. */
-export function isCutShort(text: string): boolean {
+/** Whether a block has no END line, as in a file that is being written. */
+export function isTruncated(text: string): boolean {
   return [...text.matchAll(/-----BEGIN /g)].length > blocksIn(text).length;
 }
 
-/** A block as every reader takes it, without a newline at its end. */
+/** A normalized block, without a final newline. */
 export function pemOf(kind: string, base64: string): string {
   return `-----BEGIN ${kind}-----\n${(base64.match(LINE) ?? []).join("\n")}\n-----END ${kind}-----`;
 }

@@ -10,7 +10,7 @@ const pem = authority.revoke(...SERIALS);
 const der = Buffer.from(pem.replace(/-----.*-----|\s/g, ""), "base64").toString("latin1");
 
 describe("tls/revocation-list", () => {
-  it("reads lists in PEM and DER, several in one file, and one on which nobody is", () => {
+  it("reads lists in PEM and DER, several in one file, and an empty one", () => {
     const expected = new Set(["1", "80ff", "123456789abcdef0123456789abcdef"]);
     for (const file of [pem, der, `words around\r\n${pem.replaceAll("\n", "\r\n")}`]) {
       assert.deepEqual(revokedSerials(file), expected);
@@ -53,6 +53,6 @@ describe("tls/revocation-list", () => {
     for (const file of ["", "words", authority.ca, authority.issue("x").key, der.slice(0, -1), der.slice(1)]) {
       assert.throws(() => revokedSerials(file), /^Error: holds no revocation list, or a damaged one$/);
     }
-    assert.throws(() => revokedSerials(pem.slice(0, -30)), /^Error: is cut short/);
+    assert.throws(() => revokedSerials(pem.slice(0, -30)), /^Error: is truncated/);
   });
 });

@@ -1,12 +1,13 @@
 /**
- * Reads certificate revocation lists (RFC 5280, 5.1), in PEM or DER, and tells whether they revoke a certificate. A serial number is unique only
- * within its issuer. As with etcd, signatures and expiry are not checked: the operator vouches for the file.
+ * Reads certificate revocation lists (RFC 5280, 5.1), in PEM or DER, and tells whether they revoke a certificate. A
+ * serial number is unique only within its issuer. As with etcd, signatures and expiry are not checked: the operator
+ * vouches for the file.
  */
 import { type DerElement, elementsIn, Tag } from "./der.ts";
 import { contentOf, extensionIn, type Issuer, isSameIssuer, issuerOf, issuerOfCertificate, toHex } from "./issuer.ts";
-import { blocksIn, isCutShort } from "./pem.ts";
+import { blocksIn, isTruncated } from "./pem.ts";
 
-/** Serial numbers, as `serialOf` writes them. Without `issuers` they are revoked whoever issued them. */
+/** Serial numbers, as `serialOf` writes them. Without `issuers` they are revoked for any issuer. */
 export type RevokedSerials = ReadonlySet<string> & { readonly issuers?: ReadonlyMap<string, readonly Issuer[]> };
 
 type Entry = { readonly serial: string; readonly issuer: Issuer };
@@ -17,10 +18,10 @@ const LIST_EXTENSIONS = 0xa0;
 const CERTIFICATE_ISSUER = "551d1d";
 const DIRECTORY_NAME = 0xa4;
 
-/** @param text of a file, a character for each byte. @throws what is wrong with it, in words that follow its name. */
+/** @param text a file's content, one character per byte. @throws the problem, phrased to follow the file's name. */
 export function revokedSerials(text: string): RevokedSerials {
   const blocks = blocksIn(text).filter(({ kind }) => kind === PEM_KIND);
-  if (isCutShort(text)) throw new Error("is cut short: a block in it has no end");
+  if (isTruncated(text)) throw new Error("is truncated: a PEM block has no END line");
   const issuers = new Map<string, Issuer[]>();
   try {
     const lists = blocks.length > 0 ? blocks.map(({ base64 }) => bytesOf(atob(base64))) : [bytesOf(text)];
@@ -46,7 +47,7 @@ export function isRevoked(revoked: RevokedSerials, serial: string, certificate: 
   }
 }
 
-/** One spelling of a serial number. @param hex as Node shows it. */
+/** The canonical spelling of a serial number. @param hex as Node shows it. */
 export function serialOf(hex: string): string {
   return hex.toLowerCase().replace(/^0+(?=.)/, "");
 }
@@ -63,7 +64,7 @@ function entriesOf(bytes: Uint8Array): Entry[] {
   const fields = elementsIn(contentOf(content, Tag.Sequence));
   // Before the certificates come the version, which may be missing, the algorithm, the issuer, and one or two times.
   const first = fields.findIndex(isTime);
-  if (first < 0) throw new Error("no time of the list");
+  if (first < 0) throw new Error("the list has no issue time");
   const revoked = fields.slice(first).find((field) => !isTime(field));
   if (revoked?.tag !== Tag.Sequence) return [];
   let issuer = issuerOf(

@@ -65,7 +65,7 @@ describe("cli/node-systemd", () => {
     const env = { ...process.env, NOTIFY_SOCKET: address };
     const server = { ready: new Promise<void>(() => {}) };
     const starting = until(() => heard().length > 2, "three words", WITHIN_MS).then(() => server);
-    assert.equal(await tellSystemd(starting, { logger: logger([]), env, extendEveryMs: 10 }), server);
+    assert.equal(await notifySystemd(starting, { logger: logger([]), env, extendEveryMs: 10 }), server);
     assert.deepEqual([...new Set(heard())], ["EXTEND_TIMEOUT_USEC=60000000"]);
   });
 
@@ -73,9 +73,9 @@ describe("cli/node-systemd", () => {
     const lines: string[] = [];
     const env = { PATH: root, NOTIFY_SOCKET: join(root, "nobody") };
     const starting = until(() => lines.length > 0, "the line", WITHIN_MS).then(() => ({ ready: Promise.resolve() }));
-    await tellSystemd(starting, { logger: logger(lines), env, extendEveryMs: 10 });
+    await notifySystemd(starting, { logger: logger(lines), env, extendEveryMs: 10 });
     assert.equal(lines.length, 1);
-    assert.match(lines[0] ?? "", /"level":"warn".*cannot tell systemd.*ENOENT/);
+    assert.match(lines[0] ?? "", /"level":"warn".*cannot notify systemd.*ENOENT/);
   });
 });
 

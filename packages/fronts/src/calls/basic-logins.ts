@@ -1,6 +1,6 @@
 /**
- * Users who send their name and password with every request, as `curl --user` does. The first request logs them in, and later ones go on with
- * its token for as long as that is good: a password is made slow to check on purpose.
+ * HTTP Basic authentication, as sent by `curl --user`. The first request logs the user in, and later ones reuse its
+ * token while it is valid, because checking a password is slow by design.
  */
 import { type Digest, MessageCall, NO_CREDENTIALS, SharedWork, StatusCode } from "@quorate/api";
 import { base64Decode, type Cancel, toHex } from "@quorate/base";
@@ -12,9 +12,9 @@ import {
   encodeAuthenticateRequest,
   encodeUtf8,
 } from "@quorate/proto";
-import type { HttpMethods } from "./http-methods.ts";
+import type { HttpMethods } from "./http-call.ts";
 
-/** Beyond it who has been silent longest logs in again. */
+/** Above this, the least recently used token is evicted. */
 const MAX_LOGINS = 1_000;
 
 const BASIC = /^Basic +([A-Za-z0-9+/]+={0,2}) *$/i;
@@ -30,7 +30,7 @@ export type BasicUser = { readonly name: string; readonly password: string };
 export class BasicLogins {
   readonly #methods: HttpMethods;
   readonly #newSha256: () => Digest;
-  /** By a digest of name and password, the one that was used last at the end. Wrong guesses never get here, so they evict nobody. */
+  /** By digest of name and password, most recently used last. Failed logins are not cached, so they evict nothing. */
   readonly #tokens = new Map<string, string>();
   readonly #pending = new SharedWork<LoginOutcome>();
 
@@ -39,7 +39,7 @@ export class BasicLogins {
     this.#newSha256 = newSha256;
   }
 
-  /** Finds a token for a user: at once, or after a login. Returns a function that gives up. */
+  /** Finds a token for the user, in the cache or by logging in. Returns a function that cancels the login. */
   logIn(user: BasicUser, found: Found): Cancel {
     const digest = this.#newSha256();
     digest.update(encodeUtf8(`${user.name}:${user.password}`));
@@ -81,7 +81,7 @@ export class BasicLogins {
   #authenticate(user: BasicUser, found: Found): Cancel {
     const method = this.#methods.find(AuthService.authenticate.path);
     if (method === undefined) {
-      found({ kind: "failed", code: StatusCode.Unimplemented, message: "no logins here" });
+      found({ kind: "failed", code: StatusCode.Unimplemented, message: "authentication is not available" });
       return () => {};
     }
     let token = "";
@@ -101,7 +101,7 @@ export class BasicLogins {
   }
 }
 
-/** Name and password of the header Authorization; undefined where something else stands there. */
+/** Parses an Authorization header. Returns undefined unless it holds Basic credentials. */
 export function basicUserOf(authorization = ""): BasicUser | undefined {
   const bytes = base64Decode(BASIC.exec(authorization)?.[1] ?? "");
   const text = bytes && decodeUtf8(bytes);

@@ -1,15 +1,15 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { CallLine } from "./call-queue.ts";
+import { CallQueue } from "./call-queue.ts";
 
-describe("fronts/calls/call-line", () => {
-  it("lets calls beyond the limit wait, with what their clients have sent", () => {
-    const line = new CallLine(2);
+describe("fronts/calls/call-queue", () => {
+  it("queues calls over the limit and buffers their bodies", () => {
+    const queue = new CallQueue(2);
     const seen = [];
     const serve = (name) => {
-      const answer = { pause: () => seen.push(`${name} paused`), resume: () => seen.push(`${name} resumed`) };
-      return line.serve(answer, () => {
+      const stream = { pause: () => seen.push(`${name} paused`), resume: () => seen.push(`${name} resumed`) };
+      return queue.serve(stream, () => {
         seen.push(`${name} open`);
         return {
           data: (chunk) => seen.push(`${name} data ${chunk.length}`),

@@ -1,39 +1,42 @@
-/** Calls of the JSON gateway at a time. More wait in line, as in etcd, whose gateway is one client with `--max-concurrent-streams` calls. */
-import type { AnswerStream, BodyTaker } from "@quorate/http";
+/**
+ * Limits the concurrent calls of the JSON gateway. Further calls are queued, as in etcd, whose gateway is a single gRPC
+ * client limited by `--max-concurrent-streams`.
+ */
+import type { ResponseStream, StreamListener } from "@quorate/http";
 import { Semaphore } from "./semaphore.ts";
 
-export class CallLine {
+export class CallQueue {
   readonly #calls: Semaphore;
 
   constructor(maxCalls: number) {
     this.#calls = new Semaphore(maxCalls);
   }
 
-  /** @param open begins the call, at once or in its turn. What its client sends until then is held. */
-  serve(answer: AnswerStream, open: () => BodyTaker): BodyTaker {
-    let taker: BodyTaker | undefined;
+  /** @param open starts the call when it is admitted. Until then the request body is buffered. */
+  serve(stream: ResponseStream, open: () => StreamListener): StreamListener {
+    let listener: StreamListener | undefined;
     let hasEnd = false;
     const held: Uint8Array[] = [];
     const permit = this.#calls.acquire(1, () => {
-      taker = open();
-      for (const chunk of held.splice(0)) taker.data(chunk);
-      if (hasEnd) taker.end();
-      answer.resume();
+      listener = open();
+      for (const chunk of held.splice(0)) listener.data(chunk);
+      if (hasEnd) listener.end();
+      stream.resume();
     });
-    if (permit.isGranted) taker = open();
-    else answer.pause();
+    if (permit.isGranted) listener = open();
+    else stream.pause();
     return {
       data: (chunk) => {
-        if (taker === undefined) held.push(chunk);
-        else taker.data(chunk);
+        if (listener === undefined) held.push(chunk);
+        else listener.data(chunk);
       },
       end: () => {
         hasEnd = true;
-        taker?.end();
+        listener?.end();
       },
-      drained: () => taker?.drained(),
+      drained: () => listener?.drained(),
       over: () => {
-        taker?.over();
+        listener?.over();
         this.#calls.release(permit);
       },
     };

@@ -1,77 +1,80 @@
 /**
- * A call that came by plain HTTP, in whatever form its answers leave. It waits for room before a large answer is made, and long answers pass
- * through without ever being whole, where what takes them can do with pieces.
+ * A call that arrived over plain HTTP, whatever the format of its responses. It reserves memory before a large response
+ * is built, and streams long responses in slices if the writer supports that.
  */
+
 import {
   type CallSink,
   type Client,
+  type Identities,
   MessageCall,
   type ServedMethod,
   type StatusCode as ServiceCode,
 } from "@quorate/api";
 import type { Cancel, Timers } from "@quorate/base";
-import { type RunningWork, StatusCode } from "@quorate/grpc";
-import type { AnswerStream } from "@quorate/http";
-import { type AnswerRoom, isAdmitted, type Place } from "./response-budget.ts";
+import { type MethodObserver, type RunningWork, StatusCode } from "@quorate/grpc";
+import type { ResponseStream } from "@quorate/http";
+import type { AuthStore } from "@quorate/machine";
+import { isAdmitted, type Reservation, type ResponseBudget } from "./response-budget.ts";
 
-/** With so much on its way to the client no more is made for it, and services wait. */
-export const MAX_SENT_BYTES: number = 256 * 1024;
+/** With this much queued for the client, encoding stops and services wait. */
+export const MAX_QUEUED_BYTES: number = 256 * 1024;
 /** A response up to this size counts only against the limits of its connection. */
-const LITTLE_ANSWER_BYTES = 64 * 1024;
-/** Of answers that a client does not take; it is not listened to until it does. */
-const MAX_IGNORED_BYTES = 1024 * 1024;
-/** A timer cannot wait longer. */
+const SMALL_RESPONSE_BYTES = 64 * 1024;
+/** With more unread response bytes than this, the client's requests are not read until it catches up. */
+const MAX_UNREAD_BYTES = 1024 * 1024;
+/** The longest delay of a timer. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
-/** What makes an HTTP answer of a call's responses. */
-export interface CallAnswers extends CallSink {
-  /** Also for what happens on the way: a deadline. */
+/** Turns a call's responses into an HTTP response. */
+export interface ResponseWriter extends CallSink {
+  /** Also called for errors of the front, such as a deadline. */
   readonly end: (code: StatusCode, message: string) => void;
-  /** What was written has gone. */
-  onRoom: () => void;
-  /** More should wait for `onRoom`. */
+  /** Called when the queued output has been sent. */
+  onDrain: () => void;
+  /** Producers should wait for `onDrain`. */
   readonly isFull: boolean;
-  /** The service gets the call. */
+  /** The service has received the call. */
   started(): void;
-  /** A response of `byteLength` octets that `more` brings. */
+  /** Starts a response of `byteLength` bytes, which `more` supplies. */
   begin(byteLength: number): void;
   more(bytes: Uint8Array): void;
-  /** The client took what was sent. */
+  /** The client has read what was sent. */
   drained(): void;
-  /** Nobody waits for answers any more. */
+  /** The client is gone. */
   drop(): void;
 }
 
-export type HttpCallOptions = { readonly client: Client; readonly room: AnswerRoom };
+export type HttpCallOptions = { readonly client: Client; readonly budget: ResponseBudget };
 
 export class HttpCall extends MessageCall {
-  /** Perhaps requests are taken again. */
+  /** Called when requests may be accepted again. */
   onResume: () => void = () => {};
   #isPaused = false;
-  readonly #answers: CallAnswers;
-  readonly #room: AnswerRoom;
-  /** Of a call with one request. */
-  #answer: AnswerStream | undefined = undefined;
+  readonly #writer: ResponseWriter;
+  readonly #budget: ResponseBudget;
+  /** Set for a call with a single request. */
+  #stream: ResponseStream | undefined = undefined;
   /** Counts the call in the workload of its HTTP/2 connection. */
   #work: RunningWork | undefined = undefined;
-  /** Of a large answer. */
-  #place: Place | undefined = undefined;
-  /** Octets of an answer in slices that are still to come. */
+  /** Held by a large response. */
+  #reservation: Reservation | undefined = undefined;
+  /** Bytes of a sliced response that are still to come. */
   #bytesLeft = 0;
 
-  constructor(method: ServedMethod, answers: CallAnswers, { client, room }: HttpCallOptions) {
-    super(counting(method, answers), answers, { client, maxQueuedBytes: MAX_SENT_BYTES });
-    this.#answers = answers;
-    this.#room = room;
-    answers.onRoom = () => {
+  constructor(method: ServedMethod, writer: ResponseWriter, { client, budget }: HttpCallOptions) {
+    super(counting(method, writer), writer, { client, maxQueuedBytes: MAX_QUEUED_BYTES });
+    this.#writer = writer;
+    this.#budget = budget;
+    writer.onDrain = () => {
       this.drained();
       this.onResume();
     };
   }
 
-  /** The service takes no requests for now, or the client no answers: `take` must wait for `onResume`. */
+  /** The service accepts no requests now, or the client is not reading: `take` must wait for `onResume`. */
   get isPaused(): boolean {
-    return this.#isPaused || this.queuedBytes > MAX_IGNORED_BYTES;
+    return this.#isPaused || this.queuedBytes > MAX_UNREAD_BYTES;
   }
 
   override pause(): void {
@@ -87,10 +90,10 @@ export class HttpCall extends MessageCall {
    * Starts a call with one request when its connection has capacity.
    * @param take hands the request to the call.
    */
-  start(answer: AnswerStream, requestBytes: number, take: () => void): void {
-    this.#answer = answer;
-    if (answer.connection === undefined) return take();
-    answer.connection.schedule(requestBytes, (work) => {
+  start(stream: ResponseStream, requestBytes: number, take: () => void): void {
+    this.#stream = stream;
+    if (stream.connection === undefined) return take();
+    stream.connection.schedule(requestBytes, (work) => {
       this.#work = work;
       if (!this.isFinished) take();
       // A call that can be cancelled, such as a lock's, may wait for ever and does not count as work.
@@ -98,35 +101,35 @@ export class HttpCall extends MessageCall {
     });
   }
 
-  override waitsForRoom(byteLength = 0, again: () => void = () => {}): boolean {
-    const answer = this.#answer;
-    if (this.isFinished || answer === undefined || this.#place !== undefined) return false;
-    if (byteLength <= LITTLE_ANSWER_BYTES) return this.#work?.defersRead(byteLength, again) ?? false;
-    this.#place = this.#room.enter(byteLength, {
-      connection: answer.connection?.id,
-      again,
+  override waitsForRoom(byteLength = 0, retry: () => void = () => {}): boolean {
+    const stream = this.#stream;
+    if (this.isFinished || stream === undefined || this.#reservation !== undefined) return false;
+    if (byteLength <= SMALL_RESPONSE_BYTES) return this.#work?.defersRead(byteLength, retry) ?? false;
+    this.#reservation = this.#budget.reserve(byteLength, {
+      connection: stream.connection?.id,
+      retry,
       // What is still to be encoded counts too: the queue alone may be as long as before, although the client reads.
-      unreadBytes: () => (answer.queuedBytes() === 0 ? 0 : answer.queuedBytes() + this.queuedBytes + this.#bytesLeft),
-      abort: answer.abort,
+      unreadBytes: () => (stream.queuedBytes() === 0 ? 0 : stream.queuedBytes() + this.queuedBytes + this.#bytesLeft),
+      abort: stream.abort,
     });
-    return !isAdmitted(this.#place);
+    return !isAdmitted(this.#reservation);
   }
 
-  /** The client took the answer, or is gone. */
+  /** The client has read the response, or is gone. */
   over(): void {
     this.cancel();
-    const place = this.#place;
-    this.#place = undefined;
+    const reservation = this.#reservation;
+    this.#reservation = undefined;
     // Any other handler continues, and counts until it responds.
-    if (this.onCancel !== undefined || (place !== undefined && !isAdmitted(place))) this.#work?.finish();
-    if (place !== undefined) this.#room.leave(place);
+    if (this.onCancel !== undefined || (reservation !== undefined && !isAdmitted(reservation))) this.#work?.finish();
+    if (reservation !== undefined) this.#budget.release(reservation);
   }
 
-  /** Ends the call for a reason of the front. Unlike `fail`, it tells the service, which may hold watches for the call. */
+  /** Fails the call from the front. Unlike `fail`, it notifies the service, which may hold watches for it. */
   refuse(code: StatusCode, message: string): void {
     if (this.isFinished) return;
     this.cancel();
-    this.#answers.end(code, message);
+    this.#writer.end(code, message);
   }
 
   override respond(response: unknown): void {
@@ -143,19 +146,19 @@ export class HttpCall extends MessageCall {
     this.#work?.finish();
     if (this.isFinished) return;
     this.#bytesLeft = byteLength;
-    this.#answers.begin(byteLength);
+    this.#writer.begin(byteLength);
   }
 
   override writeSlice(bytes: Uint8Array): boolean {
     if (this.isFinished) return false;
     this.#bytesLeft -= bytes.length;
-    this.#answers.more(bytes);
-    if (this.#bytesLeft > 0) return !this.#answers.isFull;
+    this.#writer.more(bytes);
+    if (this.#bytesLeft > 0) return !this.#writer.isFull;
     this.end();
     return false;
   }
 
-  /** Ends the call where its client does not wait any longer. @param timeoutMs Infinity where it waits for ever. */
+  /** Ends the call when the client's deadline passes. @param timeoutMs Infinity for no deadline. */
   expireAfter(timeoutMs: number, timers: Timers): Cancel {
     if (!Number.isFinite(timeoutMs)) return () => {};
     return timers.after(Math.min(timeoutMs, MAX_TIMER_MS), () => {
@@ -164,22 +167,56 @@ export class HttpCall extends MessageCall {
   }
 }
 
-/** The method for one call, which counts once its service gets it: what is no request is no call. */
-function counting(method: ServedMethod, answers: CallAnswers): ServedMethod {
+/** Wraps a method so that a call is counted when its service receives it. Malformed requests are not counted. */
+function counting(method: ServedMethod, writer: ResponseWriter): ServedMethod {
   const { definition, onRequest, onCall } = method;
   return {
     definition,
     onRequest:
       onRequest &&
       ((request, call) => {
-        answers.started();
+        writer.started();
         onRequest(request, call);
       }),
     onCall:
       onCall &&
       ((call) => {
-        answers.started();
+        writer.started();
         onCall(call);
       }),
   };
+}
+
+/** What the HTTP fronts need of the registry: the gated methods, their observers, and authentication. */
+export type HttpMethods = {
+  /** Looks a method up by its gRPC path. */
+  find(path: string): ServedMethod | undefined;
+  observerOf?(path: string): MethodObserver | undefined;
+  readonly identities: Pick<Identities, "areAsked" | "confirm" | "identify">;
+  /** The current users and roles. */
+  readonly authStore: AuthStore;
+};
+
+/** Reports one HTTP call to the gRPC metrics observer: its start, its responses, and its status, exactly once. */
+export class CallReport {
+  readonly #observer: MethodObserver | undefined;
+  /** Returned by the observer at the start of the call, and passed back at its end. */
+  #started: number | undefined = undefined;
+
+  constructor(observer: MethodObserver | undefined) {
+    this.#observer = observer;
+  }
+
+  started(): void {
+    this.#started = this.#observer?.started();
+  }
+
+  sent(byteLength: number): void {
+    this.#observer?.sent(byteLength);
+  }
+
+  handled(code: StatusCode): void {
+    if (this.#started !== undefined) this.#observer?.handled(code, this.#started);
+    this.#started = undefined;
+  }
 }

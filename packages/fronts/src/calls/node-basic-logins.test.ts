@@ -6,7 +6,7 @@ import { describe, it } from "node:test";
 import { waitUntil } from "@quorate/testkit";
 import { openHttpLab } from "../testing/node-http-lab.ts";
 
-describe("server/fronts/basic-logins", () => {
+describe("fronts/calls/basic-logins", () => {
   it("drops the login of a client that has left", async (t) => {
     const lab = await openHttpLab(t);
     await lab.ok("/v3/auth/user/add", { name: "root", password: "p" });

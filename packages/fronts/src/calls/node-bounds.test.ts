@@ -1,5 +1,5 @@
 // @ts-nocheck: a test needs no annotations.
-/** What one client can make a member hold, and that others are served meanwhile: the same tests for every front. */
+/** On every front, one client can tie up only bounded memory, and others are still served. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -19,7 +19,7 @@ const gc = runInNewContext("gc");
 const MIB = 1024 * 1024;
 const LARGE = "x".repeat(1_400_000);
 const MEDIUM = "x".repeat(60_000);
-/** The limits of a connection, with the growth of base64 and of buffers. Without them each test holds 160 MiB or more. */
+/** A connection's limits, plus the growth of base64 and buffers. Without them each test holds 160 MiB or more. */
 const BOUND_MIB = 110;
 
 /** Buffers of this process, which runs the member and its clients. */
@@ -39,7 +39,7 @@ async function start(t, options) {
   t.after(() => probe.close());
   await probe.ok(KVService.range, get("small"));
   const before = liveMib();
-  /** What was allocated since the start, once the member takes no more from its clients. */
+  /** Bytes allocated since the start, once the member has stopped reading from its clients. */
   const heldMib = async () => {
     let [held, last] = [liveMib(), Number.NEGATIVE_INFINITY];
     while (held > last + 1) {
@@ -65,11 +65,11 @@ async function start(t, options) {
   return { lab, holdsAtMost, servesOthers };
 }
 
-/** With these, no stalled client is ever cut off: whoever is served is served beside it. */
+/** With these timers a stalled client is never disconnected, so other clients must be served alongside it. */
 const NO_TIMEOUTS = { timers: { ...nodeTimers, after: () => () => {} } };
 
 for (const { name, requests, open } of FRONTS) {
-  describe(`server/fronts/node-bounds: ${name}`, () => {
+  describe(`fronts/calls/node-bounds: ${name}`, () => {
     it("holds few large responses for a client that does not read, and serves others", async (t) => {
       const { lab, holdsAtMost, servesOthers } = await start(t, NO_TIMEOUTS);
       const client = open(t, lab.port);

@@ -1,13 +1,13 @@
 /**
- * The memory budget for large responses over plain HTTP, for all clients together. A read that does not fit waits and is repeated. No client
- * can keep the others waiting: a connection gets only a share of the budget, and a client that stops reading loses its response while
- * others wait.
+ * The memory budget for large responses over plain HTTP, for all clients together. A read that does not fit waits and
+ * is repeated. No client can keep the others waiting: a connection gets only a share of the budget, and a client that
+ * stops reading loses its response while others wait.
  */
 import type { Timers } from "@quorate/base";
 import { type Permit, Semaphore } from "../calls/semaphore.ts";
 
 const MIB = 1024 * 1024;
-/** Of all connections. One response counts for at most the second number, however long it is. */
+/** The budget of all connections, and the most that one response is charged, however long it is. */
 const MAX_HELD_BYTES = 256 * MIB;
 const MAX_COUNTED_BYTES = 64 * MIB;
 /** The same for one HTTP/2 connection. */
@@ -22,14 +22,14 @@ export type Recipient = {
   /** Identifies an HTTP/2 connection; other connections carry one request at a time. */
   readonly connection: object | undefined;
   /** Repeats the read, which fits now. */
-  readonly again: () => void;
+  readonly retry: () => void;
   /** Bytes that wait for the client; 0 if it has read all that was written. */
   readonly unreadBytes: () => number;
   readonly abort: () => void;
 };
 
 /** One response's part of the budget. */
-export type Place = {
+export type Reservation = {
   readonly recipient: Recipient;
   share: Permit | undefined;
   total: Permit | undefined;
@@ -37,12 +37,12 @@ export type Place = {
   stalledChecks: number;
 };
 
-export class AnswerRoom {
+export class ResponseBudget {
   readonly #timers: Timers;
   readonly #total: Semaphore;
   readonly #shares = new WeakMap<object, Semaphore>();
-  /** Those that hold a part of the total, or wait for one. */
-  readonly #places = new Set<Place>();
+  /** Reservations that hold a part of the total, or wait for one. */
+  readonly #reservations = new Set<Reservation>();
   #isChecking = false;
 
   constructor(timers: Timers, maxBytes: number = MAX_HELD_BYTES) {
@@ -50,22 +50,28 @@ export class AnswerRoom {
     this.#total = new Semaphore(maxBytes);
   }
 
-  /** Unless the place `isAdmitted` at once, the recipient's `again` is called when it is. */
-  enter(byteLength: number, recipient: Recipient): Place {
-    const place: Place = { recipient, share: undefined, total: undefined, lastUnreadBytes: 0, stalledChecks: 0 };
-    place.share = this.#shareOf(recipient)?.acquire(Math.min(byteLength, MAX_COUNTED_SHARE_BYTES), () => {
-      this.#acquireTotal(place, byteLength);
-      if (isAdmitted(place)) recipient.again();
+  /** Unless the reservation `isAdmitted` at once, the recipient's `retry` is called when it is. */
+  reserve(byteLength: number, recipient: Recipient): Reservation {
+    const reservation: Reservation = {
+      recipient,
+      share: undefined,
+      total: undefined,
+      lastUnreadBytes: 0,
+      stalledChecks: 0,
+    };
+    reservation.share = this.#shareOf(recipient)?.acquire(Math.min(byteLength, MAX_COUNTED_SHARE_BYTES), () => {
+      this.#acquireTotal(reservation, byteLength);
+      if (isAdmitted(reservation)) recipient.retry();
     });
-    if (place.share?.isGranted ?? true) this.#acquireTotal(place, byteLength);
-    return place;
+    if (reservation.share?.isGranted ?? true) this.#acquireTotal(reservation, byteLength);
+    return reservation;
   }
 
-  /** The response was sent, or nobody wants it any more. */
-  leave(place: Place): void {
-    this.#places.delete(place);
-    if (place.total !== undefined) this.#total.release(place.total);
-    if (place.share !== undefined) this.#shareOf(place.recipient)?.release(place.share);
+  /** The response was sent, or its client is gone. */
+  release(reservation: Reservation): void {
+    this.#reservations.delete(reservation);
+    if (reservation.total !== undefined) this.#total.release(reservation.total);
+    if (reservation.share !== undefined) this.#shareOf(reservation.recipient)?.release(reservation.share);
   }
 
   #shareOf({ connection }: Recipient): Semaphore | undefined {
@@ -74,9 +80,9 @@ export class AnswerRoom {
     return this.#shares.get(connection);
   }
 
-  #acquireTotal(place: Place, byteLength: number): void {
-    place.total = this.#total.acquire(Math.min(byteLength, MAX_COUNTED_BYTES), place.recipient.again);
-    this.#places.add(place);
+  #acquireTotal(reservation: Reservation, byteLength: number): void {
+    reservation.total = this.#total.acquire(Math.min(byteLength, MAX_COUNTED_BYTES), reservation.recipient.retry);
+    this.#reservations.add(reservation);
     this.#scheduleCheck();
   }
 
@@ -84,23 +90,24 @@ export class AnswerRoom {
     if (this.#isChecking || !this.#total.hasWaiters) return;
     this.#isChecking = true;
     this.#timers.after(STALL_CHECK_MS, () => {
-      for (const place of [...this.#places]) if (this.#total.hasWaiters) this.#check(place);
+      for (const reservation of [...this.#reservations]) if (this.#total.hasWaiters) this.#check(reservation);
       this.#isChecking = false;
       this.#scheduleCheck();
     });
   }
 
-  #check(place: Place): void {
-    if (!isAdmitted(place)) return;
-    const unreadBytes = place.recipient.unreadBytes();
-    place.stalledChecks = unreadBytes > 0 && unreadBytes === place.lastUnreadBytes ? place.stalledChecks + 1 : 0;
-    place.lastUnreadBytes = unreadBytes;
-    if (place.stalledChecks < MAX_STALLED_CHECKS) return;
-    place.recipient.abort();
-    this.leave(place);
+  #check(reservation: Reservation): void {
+    if (!isAdmitted(reservation)) return;
+    const unreadBytes = reservation.recipient.unreadBytes();
+    reservation.stalledChecks =
+      unreadBytes > 0 && unreadBytes === reservation.lastUnreadBytes ? reservation.stalledChecks + 1 : 0;
+    reservation.lastUnreadBytes = unreadBytes;
+    if (reservation.stalledChecks < MAX_STALLED_CHECKS) return;
+    reservation.recipient.abort();
+    this.release(reservation);
   }
 }
 
-export function isAdmitted({ total }: Place): boolean {
+export function isAdmitted({ total }: Reservation): boolean {
   return total?.isGranted === true;
 }

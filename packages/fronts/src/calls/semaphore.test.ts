@@ -23,7 +23,7 @@ describe("fronts/calls/semaphore", () => {
     assert.deepEqual(granted, ["c", "d", "e"], "any weight is granted when nothing is held");
   });
 
-  it("forgets waiters that give up", () => {
+  it("removes waiters that cancel", () => {
     const semaphore = new Semaphore(100);
     const granted = [];
     const first = semaphore.acquire(100, () => {});

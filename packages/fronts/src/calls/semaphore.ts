@@ -1,4 +1,4 @@
-/** A weighted semaphore that grants in order of arrival. A request for more than its capacity is granted when nothing else is held. */
+/** A weighted FIFO semaphore. A request for more than its capacity is granted when nothing else is held. */
 
 export type Permit = { readonly weight: number; isGranted: boolean; readonly onGranted: () => void };
 

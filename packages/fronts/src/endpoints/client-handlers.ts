@@ -1,31 +1,31 @@
-/** The handlers of the client port and of the metrics port: which path has which handler, behind the checks of `access.ts`. */
-import { fail, messageOf } from "@quorate/base";
+/** Routes the client port and the metrics port to their handlers, after the checks of `access.ts`. */
+import { fail, idToHex, messageOf } from "@quorate/base";
+import { redactCommandLine } from "@quorate/flags";
 import {
   type AccessCheck,
   type AccessRules,
-  type AnswerStream,
   accessCheck,
   asPost,
-  type BodyTaker,
   badRequest,
   type CorsHeaders,
+  getOnly,
   type Handler,
-  type HandlerResponse,
-  NO_BODY,
+  json,
+  jsonString,
   notFound,
+  type ResponseStream,
   redirectOf,
-  respondTo,
+  respondNow,
   type StreamedPaths,
   textLine,
 } from "@quorate/http";
 import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
-import { debugVarsHandler } from "./debug-vars.ts";
+import type { HandledServer, RaftStatus } from "./handled-server.ts";
 import { type HealthDeps, healthHandlers } from "./health-handlers.ts";
-import { versionHandler } from "./version-handler.ts";
 
 export type { AccessRules, CorsHeaders };
 
-/** What the client port serves beside gRPC. @param more pages that flags ask for. */
+/** The endpoints of the client port besides gRPC. @param more endpoints enabled by flags. */
 export function clientHandlers(
   deps: HealthDeps,
   rules: AccessRules,
@@ -41,17 +41,17 @@ export function clientHandlers(
   return controlAccess(route(handlers), accessCheck(rules));
 }
 
-/** A way in by plain HTTP: its paths, and what serves them. */
+/** A front over plain HTTP: its paths and their handler. */
 export type HttpFront = Pick<StreamedPaths, "owns" | "serve"> & {
   /** Whether a WebSocket may carry its requests. */
-  readonly takesWebSockets: boolean;
+  readonly acceptsWebSockets: boolean;
   readonly corsHeaders?: CorsHeaders;
 };
 
-/** Headers of refusals, which a page of another origin may read too. */
+/** Headers of error responses, which cross-origin pages may also read. */
 const REFUSAL_HEADERS: readonly string[] = ["allow", "retry-after", "www-authenticate"];
 
-/** What is served in pieces, behind the same rules. */
+/** The streaming endpoints of the client port, under the same access rules. */
 export function clientStreams(fronts: readonly HttpFront[], rules: AccessRules): StreamedPaths {
   const guarded = fronts.map((front) => {
     const { sent = [], read = [] } = front.corsHeaders ?? {};
@@ -61,59 +61,54 @@ export function clientStreams(fronts: readonly HttpFront[], rules: AccessRules):
   return {
     owns: (path) => find(path) !== undefined,
     serve: (request, given) => {
-      const answer = request.method === "HEAD" ? headOnly(given) : given;
+      const stream = request.method === "HEAD" ? headOnly(given) : given;
       const { front, check } = find(request.path) ?? fail(`${request.path} has an owner`);
       const admission = check(request);
-      if (admission.kind === "answered") return answerAtOnce(answer, admission.response);
+      if (admission.kind === "handled") return respondNow(stream, admission.response);
       const { cors } = admission;
-      const withCors: AnswerStream = {
-        ...answer,
-        head: (status, headers) => answer.head(status, [...cors, ...headers]),
+      const withCors: ResponseStream = {
+        ...stream,
+        head: (status, headers) => stream.head(status, [...cors, ...headers]),
       };
       const redirect = redirectOf(request);
-      if (redirect !== undefined) return answerAtOnce(withCors, redirect);
+      if (redirect !== undefined) return respondNow(withCors, redirect);
       return front.serve(request.isWebSocket === true ? asPost(request, admission.isTrusted) : request, withCors);
     },
     mayUpgrade: (request) => {
       const owner = find(request.path);
-      if (owner?.front.takesWebSockets !== true) return false;
+      if (owner?.front.acceptsWebSockets !== true) return false;
       return owner.check(request).kind === "admitted" && redirectOf(request) === undefined;
     },
   };
 }
 
-/** The response to HEAD is complete with its head, also where that to GET would never end. */
-function headOnly(answer: AnswerStream): AnswerStream {
-  const head: AnswerStream["head"] = (status, headers) => {
-    answer.head(status, headers);
-    answer.end();
+/** A response to HEAD ends after its headers, even if the response to GET would never end. */
+function headOnly(stream: ResponseStream): ResponseStream {
+  const head: ResponseStream["head"] = (status, headers) => {
+    stream.head(status, headers);
+    stream.end();
   };
-  return { ...answer, head, write: () => {}, end: () => {} };
+  return { ...stream, head, write: () => {}, end: () => {} };
 }
 
-function answerAtOnce(answer: AnswerStream, response: HandlerResponse): BodyTaker {
-  respondTo(answer, response);
-  return NO_BODY;
-}
-
-/** What `--listen-metrics-urls` serve. */
+/** The endpoints of `--listen-metrics-urls`. */
 export function metricsHandlers(deps: HealthDeps): Handler {
   return route(new Map<string, Handler>([...healthHandlers(deps), ["/metrics", metricsHandler(deps)]]));
 }
 
-/** Answers with the handler of exactly this path. */
+/** Routes by exact path. */
 export function route(handlers: ReadonlyMap<string, Handler>): Handler {
   return (request, respond) => {
     const handler = handlers.get(request.path);
     if (handler !== undefined) return handler(request, respond);
-    // Only OPTIONS may ask about the server as a whole (RFC 9112 section 3.2.4).
+    // Only OPTIONS may target the server as a whole (RFC 9112 section 3.2.4).
     if (request.path === "*")
       respond(request.method === "OPTIONS" ? { status: 200, headers: [], body: "" } : badRequest());
     else respond(redirectOf(request, handlers.has(`${request.path}/`)) ?? notFound());
   };
 }
 
-/** Any method will do, as in etcd. */
+/** Accepts any method, as etcd does. */
 function metricsHandler({ server, metrics, logger }: HealthDeps): Handler {
   return (_request, respond) => {
     metrics.scrape.inFlight++;
@@ -134,8 +129,52 @@ function metricsHandler({ server, metrics, logger }: HealthDeps): Handler {
 function controlAccess(handler: Handler, check: AccessCheck): Handler {
   return (request, respond) => {
     const admission = check(request);
-    if (admission.kind === "answered") return respond(admission.response);
+    if (admission.kind === "handled") return respond(admission.response);
     const { cors } = admission;
     handler(request, (response) => respond({ ...response, headers: [...cors, ...response.headers] }));
   };
+}
+
+/** The cluster version until the members have agreed on one. */
+const UNDECIDED = "not_decided";
+
+/** /version, on the client and peer ports, where members poll it. `disk` is present only while space is low. */
+export function versionHandler(
+  server: Pick<HandledServer, "serverVersion" | "clusterVersion" | "storageVersion" | "shortDisk">,
+): Handler {
+  return getOnly((_request, respond) => {
+    const storage = server.storageVersion();
+    const fields = [
+      `"etcdserver":${jsonString(server.serverVersion)}`,
+      `"etcdcluster":${jsonString(server.clusterVersion() ?? UNDECIDED)}`,
+    ];
+    if (storage !== undefined) fields.push(`"storage":${jsonString(storage)}`);
+    if (server.shortDisk?.() !== undefined) fields.push('"disk":"low"');
+    respond(json(200, `{${fields.join(",")}}`));
+  });
+}
+
+/** /debug/vars: the variables of Go's expvar that have an equivalent here. */
+function debugVarsHandler(server: HandledServer): Handler {
+  return getOnly((_request, respond) => {
+    const cmdline = `[${redactCommandLine(server.commandLine).map(jsonString).join(",")}]`;
+    respond({
+      status: 200,
+      headers: [["Content-Type", "application/json; charset=utf-8"]],
+      body: `{\n"cmdline": ${cmdline},\n"raft.status": ${formatRaftStatus(server.raftStatus())}\n}\n`,
+    });
+  });
+}
+
+/** Raft's status as etcd writes it: ids in hexadecimal. */
+export function formatRaftStatus(status: RaftStatus): string {
+  const progress = Array.from(
+    status.progress,
+    ([id, { match, next, state }]) => `"${idToHex(id)}":{"match":${match},"next":${next},"state":${jsonString(state)}}`,
+  );
+  return (
+    `{"id":"${idToHex(status.id)}","term":${status.term},"vote":"${idToHex(status.vote)}","commit":${status.commit},` +
+    `"lead":"${idToHex(status.lead)}","raftState":${jsonString(status.raftState)},"applied":${status.applied},` +
+    `"progress":{${progress.join(",")}},"leadtransferee":"${idToHex(status.leadTransferee)}"}`
+  );
 }

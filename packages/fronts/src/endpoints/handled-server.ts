@@ -1,6 +1,6 @@
 /**
- * What the handlers need of the server that they speak for. Ids are bigints; a failure is a code, whose sentence the handlers know. Callbacks come
- * once, at once or in a later turn, and always: the server puts a deadline on each.
+ * What the HTTP handlers need from the server. IDs are bigints, and failures are codes that the handlers turn into
+ * messages. Each callback is called exactly once, synchronously or later: the server puts a deadline on each.
  */
 import type { MemberStatus, PeerProgressReport } from "@quorate/control";
 import { type ClusterMember, MACHINE_ERROR_TEXTS } from "@quorate/machine";
@@ -8,14 +8,14 @@ import { type FailureCode, MEMBER_ERROR_TEXTS } from "@quorate/member";
 
 export type Alarm = { readonly memberId: bigint; readonly alarm: string };
 
-/** How a read went: undefined when all is well. */
+/** Receives undefined if the read succeeded. */
 export type ReadDone = (failure: FailureCode | undefined) => void;
 
 export type HashedRevision = {
   /** The store's revision now. */
   readonly revision: number;
   readonly hash: number;
-  /** -1 while nothing was compacted. */
+  /** -1 before the first compaction. */
   readonly compactRevision: number;
   /** Undefined for a server that claims 3.5. */
   readonly hashRevision: number | undefined;
@@ -36,7 +36,7 @@ export type TimeToLiveResult =
     }
   | LeaseFailure;
 
-/** `late`: what is committed was not applied within a second. `demoted`: this member does not lead, or no longer. */
+/** `late`: the committed entries were not applied within a second. `demoted`: this member is not the leader. */
 export type LeaseFailure = { readonly kind: "missing" | "late" | "demoted" };
 
 export type PromoteResult = { readonly kind: "promoted" } | { readonly kind: "failed"; readonly code: FailureCode };
@@ -45,7 +45,7 @@ export type DowngradeResult =
   | { readonly kind: "read"; readonly isEnabled: boolean }
   | { readonly kind: "failed"; readonly code: FailureCode };
 
-/** Where raft stands, for /debug/vars. `raftState` as raft prints it: StateLeader, StateFollower... */
+/** Raft's status, for /debug/vars. `raftState` is StateLeader, StateFollower and so on. */
 export type RaftStatus = {
   readonly id: bigint;
   readonly term: number;
@@ -54,7 +54,7 @@ export type RaftStatus = {
   readonly lead: bigint;
   readonly raftState: string;
   readonly applied: number;
-  /** Empty unless this member leads. */
+  /** Empty unless this member is the leader. */
   readonly progress: ReadonlyMap<bigint, { readonly match: number; readonly next: number; readonly state: string }>;
   readonly leadTransferee: bigint;
 };
@@ -69,13 +69,13 @@ export interface HandledServer {
   /** N.N.N for servers that claim 3.6 or later; undefined leaves it out. */
   storageVersion(): string | undefined;
   hasLeader(): boolean;
-  /** Calls back when the election that follows the loss of a leader is over or overdue; at once if there is no such election. */
+  /** Calls back when the election after the loss of a leader is over or overdue; at once if there is none. */
   afterElection?(done: () => void): void;
   isLearner(): boolean;
   alarms(): readonly Alarm[];
-  /** The directory whose disk has too little room; undefined where all is well. */
+  /** The directory whose disk is low on space, if any. */
   shortDisk?(): string | undefined;
-  /** Requests that grow the store are refused for want of room, or clients are sent elsewhere. */
+  /** Requests that grow the store are rejected for lack of disk space, or clients are directed to other members. */
   isRoomShort?(): boolean;
   /** What peers need for their memory guard and automatic defragmentation. */
   memberStatus?(): MemberStatus;
@@ -87,7 +87,7 @@ export interface HandledServer {
   linearizableRead(done: ReadDone): void;
   /** The text of /metrics. */
   metricsText(): string;
-  /** Makes a voter of a learner. @param token of the caller, out of the Authorization header. */
+  /** Promotes a learner to a voter. @param token the caller's, from the Authorization header. */
   promote(id: bigint, token: string | undefined, done: (result: PromoteResult) => void): void;
   /** Hashes the store at `revision`; 0 and less is the current one. */
   hashKv(revision: number, done: (result: HashResult) => void): void;
@@ -100,7 +100,7 @@ export interface HandledServer {
 
 const TEXTS: Readonly<Record<FailureCode, string>> = { ...MACHINE_ERROR_TEXTS, ...MEMBER_ERROR_TEXTS };
 
-/** etcd's sentence for a failure. */
+/** etcd's message for a failure. */
 export function failureText(code: FailureCode): string {
   return TEXTS[code];
 }

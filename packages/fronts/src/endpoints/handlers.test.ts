@@ -30,7 +30,7 @@ const LEARNER = 5594313560822288765n;
 const LEASE = 0x0568a20fb6ebd110n;
 const ANYBODY: AccessRules = { hostWhitelist: [], corsOrigins: ["*"] };
 
-/** A server in memory that is in the best of health, but for what a test says. */
+/** An in-memory server that is healthy unless a test overrides it. */
 function serverWith(changes: Partial<HandledServer> = {}): HandledServer {
   return {
     clusterId: 0xdfd396ec7b4c7b9en,
@@ -86,7 +86,7 @@ type Ask = {
   readonly body?: Uint8Array | string;
 };
 
-/** Asks a handler, which must answer at once and once. */
+/** Calls a handler, which must respond synchronously and exactly once. */
 function ask(handler: Handler, target: string, { method = "GET", headers = {}, body = "" }: Ask = {}): HandlerResponse {
   const answers: HandlerResponse[] = [];
   const handlerRequest: HandlerRequest = {
@@ -110,8 +110,8 @@ const onClient = (changes: Partial<HandledServer> = {}, rules = ANYBODY, logger:
   clientHandlers({ server: serverWith(changes), metrics: new Metrics({ isExtensive: false }), logger }, rules);
 const onPeer = (changes: Partial<HandledServer> = {}): Handler => peerHandlers(serverWith(changes));
 
-describe("server/client-handlers", () => {
-  it("tells versions, and of a cluster that has not decided", () => {
+describe("fronts/client-handlers", () => {
+  it("serves /version, also before the cluster version is decided", () => {
     const { body } = ask(onClient(), "/version");
     assert.equal(body, '{"etcdserver":"3.5.30","etcdcluster":"3.5.0"}');
     const { body: low } = ask(onPeer({ shortDisk: () => "/data" }), "/version");
@@ -120,7 +120,7 @@ describe("server/client-handlers", () => {
     assert.equal(undecided.body, '{"etcdserver":"3.5.30","etcdcluster":"not_decided","storage":"unknown"}');
   });
 
-  it("answers /health by alarms, then the leader, then a read", () => {
+  it("checks alarms, then the leader, then a read for /health", () => {
     const alarms = () => [
       { memberId: ID, alarm: "NOSPACE" },
       { memberId: LEARNER, alarm: "CORRUPT" },
@@ -156,7 +156,7 @@ describe("server/client-handlers", () => {
     }
   });
 
-  it("counts what /health and the checks answered, and logs what is wrong", () => {
+  it("counts the results of /health and of the checks, and logs failures", () => {
     const metrics = new Metrics({ isExtensive: false });
     const lines: string[] = [];
     const logger = {
@@ -171,7 +171,7 @@ describe("server/client-handlers", () => {
     assert.deepEqual(lines, ["Health check error; path: /readyz; reason: non_learner: not supported for learner"]);
   });
 
-  it("answers /livez and /readyz with lines where they are asked for or something is wrong", () => {
+  it("lists the checks of /livez and /readyz if verbose is set or one fails", () => {
     const corrupt = { alarms: () => [{ memberId: ID, alarm: "CORRUPT" }] };
     const full = { alarms: () => [{ memberId: ID, alarm: "NOSPACE" }] };
     const late: Partial<HandledServer> = { linearizableRead: (done) => done("Timeout") };
@@ -209,7 +209,7 @@ describe("server/client-handlers", () => {
     }
   });
 
-  it("waits for checks that answer later, and answers once", () => {
+  it("waits for asynchronous checks, and responds once", () => {
     let finish: (() => void) | undefined;
     const handler = onClient({ linearizableRead: (done) => (finish = () => done(undefined)) });
     const answers: HandlerResponse[] = [];
@@ -230,7 +230,7 @@ describe("server/client-handlers", () => {
     );
   });
 
-  it("turns other methods away, everywhere but at /metrics", () => {
+  it("rejects other methods everywhere but at /metrics", () => {
     for (const path of ["/version", "/health", "/livez", "/readyz/non_learner", "/debug/vars"]) {
       for (const method of ["POST", "PUT", "DELETE"]) {
         const answer = ask(onClient(), path, { method });
@@ -244,7 +244,7 @@ describe("server/client-handlers", () => {
     assert.equal(ask(onClient(), "/metrics", { method: "POST" }).status, 200);
   });
 
-  it("has no handler of what it does not serve", () => {
+  it("responds with 404 to unknown paths", () => {
     for (const path of [
       "/",
       "/foo",
@@ -267,7 +267,7 @@ describe("server/client-handlers", () => {
     assert.equal(ask(onMetricsPort, "/health", { method: "OPTIONS" }).status, 405);
   });
 
-  it("lists what expvar does, with raft's status", () => {
+  it("serves /debug/vars with raft's status", () => {
     const { body } = ask(onClient(), "/debug/vars");
     assert.equal(
       body,
@@ -289,7 +289,7 @@ describe("server/client-handlers", () => {
     assert.deepEqual([metrics.scrape.successes, metrics.scrape.failures, metrics.scrape.inFlight], [0, 1, 0]);
   });
 
-  it("turns unknown hosts away where there is a whitelist and no TLS", () => {
+  it("rejects unknown hosts if there is a whitelist and no TLS", () => {
     const handler = onClient({}, { hostWhitelist: ["foo.com", "::1"], corsOrigins: [] });
     for (const host of ["foo.com", "FOO.com", "foo.com:2379", "[::1]:2379", "::1"]) {
       assert.equal(ask(handler, "/version", { headers: { host } }).status, 200, host);
@@ -315,7 +315,7 @@ describe("server/client-handlers", () => {
     handler(secure, ({ status }) => assert.equal(status, 200));
   });
 
-  it("names origins that may ask, and answers OPTIONS with nothing", () => {
+  it("sends CORS headers to allowed origins, and an empty response to OPTIONS", () => {
     const some = onClient({}, { hostWhitelist: ["*"], corsOrigins: ["http://a.com"] });
     const originOf = (handler: Handler, origin?: string): string | undefined =>
       headerOf(
@@ -352,7 +352,7 @@ describe("server/client-handlers", () => {
   });
 });
 
-describe("server/peer-handlers", () => {
+describe("fronts/peer-handlers", () => {
   const clusterOf = (answer: HandlerResponse): string | undefined => headerOf(answer, "x-etcd-cluster-id");
 
   it("lists members with ids of 64 bits", () => {
@@ -366,7 +366,7 @@ describe("server/peer-handlers", () => {
     assert.equal(ask(onPeer(), "/members/x").status, 404);
   });
 
-  it("promotes, with the caller's token, and says why it did not", () => {
+  it("promotes a learner with the caller's token, and reports failures", () => {
     const asked: [bigint, string | undefined][] = [];
     const handler = onPeer({
       promote: (id, token, done) => {
@@ -401,7 +401,7 @@ describe("server/peer-handlers", () => {
     assert.equal(headerOf(ask(handler, "/members/promote/1"), "allow"), "POST");
   });
 
-  it("hashes the revision that a body on a GET names", () => {
+  it("hashes the revision given in the body of a GET", () => {
     const asked: number[] = [];
     const handler = onPeer({
       hashKv: (revision, done) => {
@@ -433,7 +433,7 @@ describe("server/peer-handlers", () => {
     }
   });
 
-  it("reads requests for a hash as Go does", () => {
+  it("parses hash requests as Go does", () => {
     const parse = (text: string): number | undefined => parseHashRequest(new TextEncoder().encode(text));
     for (const [text, revision] of [
       ['{"revision":7}', 7],
@@ -461,7 +461,7 @@ describe("server/peer-handlers", () => {
       assert.equal(parse(text), undefined, text);
   });
 
-  it("renews leases and tells how long they have", () => {
+  it("renews leases and reports their TTL", () => {
     const keepAlive = encodeLeaseKeepAliveRequest({ ID: LEASE });
     const renewed = ask(onPeer(), "/leases", { method: "POST", body: keepAlive });
     assert.equal(headerOf(renewed, "content-type"), "application/protobuf");
@@ -472,7 +472,7 @@ describe("server/peer-handlers", () => {
     });
     const timeToLive = encodeLeaseInternalRequest({ leaseTimeToLiveRequest: { ID: LEASE, keys: true } });
     const alive = ask(onPeer(), "/leases/internal", { method: "POST", body: timeToLive });
-    // As a leader of etcd's wrote it, with an empty header.
+    // As written by an etcd leader, with an empty header.
     const bytes = "0a150a001090a2afb7fba8d1b40518e70720e8072a016b";
     assert.equal(Buffer.from(alive.body as Uint8Array).toString("hex").length, bytes.length);
     assert.deepEqual(
@@ -494,7 +494,7 @@ describe("server/peer-handlers", () => {
     }
   });
 
-  it("refuses lease requests that are none", () => {
+  it("rejects malformed lease requests", () => {
     const keepAlive = encodeLeaseKeepAliveRequest({ ID: LEASE });
     const timeToLive = encodeLeaseInternalRequest({ leaseTimeToLiveRequest: { ID: LEASE, keys: false } });
     const wrong: readonly [string, Uint8Array][] = [
@@ -512,13 +512,13 @@ describe("server/peer-handlers", () => {
     assert.deepEqual([other.status, headerOf(other, "allow")], [405, "POST"]);
   });
 
-  it("takes no POST of a web page", () => {
+  it("rejects a POST from a web page", () => {
     const handler = onPeer({ promote: () => assert.fail("a page promoted a learner") });
     const answer = ask(handler, "/members/promote/1", { method: "POST", headers: { origin: "http://page.example" } });
     assert.equal(answer.status, 403);
   });
 
-  it("tells whether a downgrade is under way", () => {
+  it("reports whether a downgrade is in progress", () => {
     assert.equal(ask(onPeer(), "/downgrade/enabled").body, "false");
     const failed = ask(
       onPeer({ downgradeEnabled: (done) => done({ kind: "failed", code: "Timeout" }) }),
@@ -531,7 +531,7 @@ describe("server/peer-handlers", () => {
   });
 });
 
-describe("server/handlers beside a live etcd", () => {
+describe("fronts/handlers beside a live etcd", () => {
   // Divergence: etcd refuses HEAD. See docs/divergence.md.
   const methods = ["GET", "POST", "OPTIONS", "DELETE"];
 
@@ -585,7 +585,7 @@ describe("server/handlers beside a live etcd", () => {
     return request(port, method, path, { body, headers });
   }
 
-  /** The server in memory, with the ids and the hash of the live one. */
+  /** The in-memory server, with the IDs and the hash of the live one. */
   async function sameAs(etcd: LiveEtcd): Promise<HandledServer> {
     const members = await request(etcd.peerPort, "GET", "/members");
     const hash = await send(etcd.peerPort, "GET", "/members/hashkv", "{}");
@@ -667,7 +667,7 @@ describe("server/handlers beside a live etcd", () => {
     ];
   }
 
-  /** What must be equal: all but the time, the connection's own fields, and lengths where there is no body. */
+  /** What is compared: everything but the date, hop-by-hop headers, and the length of an absent body. */
   function comparable({ status, headers, body }: Reply): unknown {
     const { date: _date, connection: _connection, "keep-alive": _keepAlive, ...rest } = headers;
     return { status, headers: rest, body };

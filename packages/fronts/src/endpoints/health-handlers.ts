@@ -1,6 +1,6 @@
 /**
- * /health for people and balancers, /livez and /readyz for Kubernetes. A check calls back with undefined when all is well, or with the reason
- * why not. The checks of a handler run beside each other; their lines stand in the order in which they are listed.
+ * /health for operators and load balancers, /livez and /readyz for Kubernetes. A check calls back with undefined, or
+ * with the reason for its failure. Checks run concurrently, and are reported in the order listed.
  */
 import type { Logger } from "@quorate/base";
 import { getOnly, type Handler, type HandlerResponse, jsonString, plainText, textLine } from "@quorate/http";
@@ -58,7 +58,7 @@ function healthHandler({ server, metrics, logger }: HealthDeps): Handler {
       if (isHealthy) metrics.health.successes++;
       else metrics.health.failures++;
       if (!isHealthy) logger.warn(`serving /health false; reason: ${reason}`);
-      respond(healthAnswer(reason));
+      respond(healthResponse(reason));
     };
     const alarm = activeAlarm(server, request.query.getAll("exclude"));
     if (alarm !== undefined) return finish(alarm);
@@ -73,14 +73,14 @@ function healthHandler({ server, metrics, logger }: HealthDeps): Handler {
   });
 }
 
-/** @param reason "" where all is well. */
-export function healthAnswer(reason: string): HandlerResponse {
+/** @param reason "" if healthy. */
+export function healthResponse(reason: string): HandlerResponse {
   const isHealthy = reason === "";
   const body = `{"health":"${isHealthy}","reason":${jsonString(reason)}}`;
   return isHealthy ? plainText(body) : textLine(503, body);
 }
 
-/** The first alarm that the caller did not ask to overlook. */
+/** The first alarm that the caller did not exclude. */
 function activeAlarm(server: HandledServer, excluded: readonly string[]): string | undefined {
   const found = server.alarms().find(({ alarm }) => !excluded.includes(alarm));
   if (found === undefined) return undefined;

@@ -36,7 +36,7 @@ for (const [protocol, over] of [
     return { send: over(t, port), own: `http://${HOST}:${port}` };
   };
 
-  describe(`server/access over ${protocol}`, () => {
+  describe(`fronts/access over ${protocol}`, () => {
     it("refuses the writes of an unlisted origin, and hides responses from it", async (t) => {
       const { send } = await open(t, [APP]);
       for (const origin of ["https://other.example", "http://app.example", `${APP}.other.example`, "null", ""]) {
@@ -54,7 +54,7 @@ for (const [protocol, over] of [
       }
     });
 
-    it("serves listed origins, its own, and clients that are no browser", async (t) => {
+    it("serves listed origins, its own origin, and non-browser clients", async (t) => {
       const { send, own } = await open(t, ["https://App.example:443"]);
       const proxied = { origin: "https://public.example", "sec-fetch-site": "same-origin" };
       for (const [headers, allowed] of [[{ origin: APP }, APP], [{ origin: own }], [proxied], [{}]] as const) {
@@ -74,7 +74,7 @@ for (const [protocol, over] of [
       }
     });
 
-    it("lets a page send every header that the API reads, and read those of a refusal", async (t) => {
+    it("lets a page send every header that the API reads, and read those of an error", async (t) => {
       const { send } = await open(t, [APP]);
       const wanted = "grpc-metadata-hasleader,grpc-timeout,last-event-id";
       for (const path of ["/v3/watch", "/kv/a"]) {
@@ -113,7 +113,7 @@ for (const [protocol, over] of [
   });
 }
 
-describe("server/access", () => {
+describe("fronts/access", () => {
   it("sends 100 Continue over HTTP/2", async (t) => {
     const session = http2.connect(`http://${HOST}:${(await openHttpLab(t)).port}`);
     t.after(() => session.destroy());
@@ -123,21 +123,21 @@ describe("server/access", () => {
     assert.equal(headers[":status"], 204);
   });
 
-  it("lets no foreign page write with the browser's client certificate", () => {
+  it("rejects cross-origin writes that use the browser's client certificate", () => {
     const check = accessCheck({ hostWhitelist: [], corsOrigins: ["*", APP] });
     const kindOf = (method: string, headers: Fields): string => {
       const connection = { host: "member.example", isSecure: true, commonName: () => "alice" };
       return check({ ...parseTarget("/v3/kv/put")!, ...connection, method, header: (name) => headers[name] }).kind;
     };
     for (const [origin, kind] of [
-      ["https://other.example", "answered"],
-      ["http://member.example", "answered"],
+      ["https://other.example", "handled"],
+      ["http://member.example", "handled"],
       ["https://member.example", "admitted"],
       [APP, "admitted"],
     ] as const) {
       assert.equal(kindOf("POST", { origin, "content-type": "text/plain" }), kind, origin);
       assert.equal(kindOf("GET", { origin, "sec-websocket-key": "a" }), kind, origin);
-      // A browser asks first, and sends no certificate after a "*": this one is a proxy's.
+      // A browser sends a preflight, and no certificate after a "*", so this certificate is a proxy's.
       assert.equal(kindOf("POST", { origin, "content-type": "application/json" }), "admitted", origin);
     }
   });

@@ -1,8 +1,8 @@
 /**
- * The handlers of the peer port that are not rafthttp's: what members ask of each other beside raft messages. A member of etcd's own may be the
- * one who asks, so that every byte and status counts.
+ * The peer endpoints outside rafthttp: what members request from each other besides raft messages. The caller may be an
+ * etcd member, so statuses and bodies must match etcd's exactly.
  */
-
+import type { LeaseAnswer, LeaseKeeper } from "@quorate/api";
 import { idFromHex, idToHex, UINT64_MAX } from "@quorate/base";
 import { formatProgressReport, PROGRESS_REPORT_PATH, STATUS_PATH } from "@quorate/control";
 import {
@@ -21,18 +21,24 @@ import {
   decodeLeaseKeepAliveRequest,
   encodeLeaseInternalResponse,
   encodeLeaseKeepAliveResponse,
+  type LeaseTimeToLiveResponse,
   newResponseHeader,
 } from "@quorate/proto";
-import { route } from "./client-handlers.ts";
-import { failureText, type HandledServer, type HashedRevision, type LeaseFailure } from "./handled-server.ts";
-import { versionHandler } from "./version-handler.ts";
+import { route, versionHandler } from "./client-handlers.ts";
+import {
+  failureText,
+  type HandledServer,
+  type HashedRevision,
+  type LeaseFailure,
+  type TimeToLiveResult,
+} from "./handled-server.ts";
 
 const PROMOTE_PREFIX = "/members/promote/";
 const UNREADABLE = "error unmarshalling request";
-/** What can be said of a revision in JSON: an int64. */
+/** A revision in JSON is an int64. */
 const MAX_INT64 = 2 ** 63;
 
-/** What these handlers ask of the server. */
+/** What these handlers need from the server. */
 export type PeerHandledServer = Pick<
   HandledServer,
   | "clusterId"
@@ -66,7 +72,7 @@ export function peerHandlers(server: PeerHandledServer): Handler {
   return (request, respond) => {
     // No member sends an Origin, and a browser sends a plain POST of any page without a preflight.
     if (request.header("origin") !== undefined && mayWrite(request)) {
-      return respond(textLine(403, "the peer port takes no requests from web pages"));
+      return respond(textLine(403, "the peer port accepts no requests from web pages"));
     }
     const { path } = request;
     const handler = path.startsWith(PROMOTE_PREFIX)
@@ -82,7 +88,7 @@ function clusterHeader({ clusterId }: PeerHandledServer): Header {
   return ["X-Etcd-Cluster-Id", idToHex(clusterId)];
 }
 
-/** The members as a JSON array. Ids are numbers of 64 bits, which no JSON writer of JavaScript could write. */
+/** The members as a JSON array. IDs are 64-bit numbers, which JSON.stringify cannot write. */
 function formatMembers(server: PeerHandledServer): string {
   return `[${server
     .members()
@@ -145,13 +151,13 @@ function hashKvHandler(server: PeerHandledServer): Handler {
       if (result.kind === "hashed") {
         return respond(json(200, formatHash(result.hashed), [clusterHeader(server)]));
       }
-      // Members know these two by the sentence of the store, without the server's prefix.
+      // etcd members recognize ErrCompacted and ErrFutureRev by the mvcc message, without the server's prefix.
       respond(textLine(400, failureText(result.code).replace(/^etcdserver: (?=mvcc: )/, "")));
     });
   });
 }
 
-/** The revision that is asked for, 0 if none is named; undefined if the body is no such request. Go does not look at the case of names. */
+/** The requested revision: 0 if none is given, undefined for an invalid body. As in Go, names ignore case. */
 export function parseHashRequest(body: Uint8Array): number | undefined {
   let parsed: unknown;
   try {
@@ -179,13 +185,13 @@ function formatHash({ revision, hash, compactRevision, hashRevision }: HashedRev
   return `{${fields.join(",")}}`;
 }
 
-/** A follower passes on a keep-alive of one of its clients. */
+/** Serves a keep-alive that a follower forwards. */
 function leasesHandler(server: PeerHandledServer): Handler {
   return (request, respond) => {
     if (request.method !== "POST") return respond(methodNotAllowed("POST"));
-    const asked = decoded(decodeLeaseKeepAliveRequest, request.body);
-    if (asked === undefined) return respond(textLine(400, UNREADABLE));
-    const { ID } = asked;
+    const message = decoded(decodeLeaseKeepAliveRequest, request.body);
+    if (message === undefined) return respond(textLine(400, UNREADABLE));
+    const { ID } = message;
     server.renewLease(ID, (result) => {
       if (result.kind !== "renewed") return respond(leaseFailure(result, 400));
       respond(protobuf(encodeLeaseKeepAliveResponse({ header: undefined, ID, TTL: result.ttlSeconds })));
@@ -193,18 +199,18 @@ function leasesHandler(server: PeerHandledServer): Handler {
   };
 }
 
-/** A follower asks how long a lease has to live. */
+/** Serves a TimeToLive request that a follower forwards. */
 function leasesInternalHandler(server: PeerHandledServer): Handler {
   return (request, respond) => {
     if (request.method !== "POST") return respond(methodNotAllowed("POST"));
-    const asked = decoded(decodeLeaseInternalRequest, request.body)?.leaseTimeToLiveRequest;
+    const message = decoded(decodeLeaseInternalRequest, request.body)?.leaseTimeToLiveRequest;
     // Divergence: etcd panics where the inner request is missing. See docs/divergence.md.
-    if (asked === undefined) return respond(textLine(400, UNREADABLE));
-    const { ID, keys: wantsKeys } = asked;
+    if (message === undefined) return respond(textLine(400, UNREADABLE));
+    const { ID, keys: wantsKeys } = message;
     server.leaseTimeToLive(ID, wantsKeys, (result) => {
       if (result.kind !== "alive") return respond(leaseFailure(result, 500));
       const { ttlSeconds: TTL, grantedSeconds: grantedTTL, keys } = result;
-      // The header is there, and empty.
+      // The header is present but empty.
       const response = { header: newResponseHeader(), ID, TTL, grantedTTL, keys: [...keys] };
       respond(protobuf(encodeLeaseInternalResponse({ leaseTimeToLiveResponse: response })));
     });
@@ -245,4 +251,26 @@ function decoded<T>(decode: (bytes: Uint8Array) => T, body: Uint8Array): T | und
   } catch {
     return undefined;
   }
+}
+
+/** Adapts the lease keeper to the lease endpoints. */
+export function leaseHandlersOf(keeper: LeaseKeeper): Pick<HandledServer, "renewLease" | "leaseTimeToLive"> {
+  return {
+    renewLease: (id, done) =>
+      keeper.renew(id, (result) =>
+        done(result.kind === "ok" ? { kind: "renewed", ttlSeconds: result.value } : failureOf(result)),
+      ),
+    leaseTimeToLive: (id, wantsKeys, done) => keeper.timeToLive(id, wantsKeys, (result) => done(timeToLive(result))),
+  };
+}
+
+function failureOf({ code }: Extract<LeaseAnswer<never>, { readonly kind: "failed" }>): LeaseFailure {
+  if (code === "LeaseNotFound") return { kind: "missing" };
+  return { kind: code === "TimeoutWaitAppliedIndex" ? "late" : "demoted" };
+}
+
+function timeToLive(result: LeaseAnswer<LeaseTimeToLiveResponse>): TimeToLiveResult {
+  if (result.kind !== "ok") return failureOf(result);
+  const { TTL, grantedTTL, keys } = result.value;
+  return { kind: "alive", ttlSeconds: TTL, grantedSeconds: grantedTTL, keys };
 }

@@ -50,7 +50,7 @@ describe("fronts/grpc/flow-control", () => {
     for (const lab of open.splice(0)) await lab.close();
   });
 
-  it("keeps all events for a client that does not read, and goes on with the others", async () => {
+  it("keeps all events for a client that does not read, and still serves the others", async () => {
     const server = new WatchedMember();
     const lab = await startWatches(server);
     const slow = lab.stream(WatchMethods.watch);
@@ -69,7 +69,7 @@ describe("fronts/grpc/flow-control", () => {
     assert.equal(server.watchable.counts.synced, 2);
   });
 
-  it("stops reading requests of a client that reads no answers", async () => {
+  it("stops reading requests from a client that reads no responses", async () => {
     const server = new WatchedMember();
     const lab = await startWatches(server);
     const stream = lab.stream(WatchMethods.watch);
@@ -85,7 +85,7 @@ describe("fronts/grpc/flow-control", () => {
     assert.equal(server.watchable.counts.synced, 0);
   });
 
-  it("reads no more of an image than its client takes, and gives it up when the client goes", async () => {
+  it("reads a snapshot only as fast as its client does, and releases it when the client leaves", async () => {
     const server = new SingleMember();
     const image = new LabImage(new Uint8Array(32 * MEGABYTE), MEGABYTE);
     server.image = image;
@@ -94,7 +94,7 @@ describe("fronts/grpc/flow-control", () => {
     const stream = lab.stream(MaintenanceMethods.snapshot);
     stream.call.pause();
     stream.call.send({});
-    // Other calls on the connection go on meanwhile.
+    // Other calls on the connection continue meanwhile.
     for (let i = 0; i < 20; i++) await lab.ok(MaintenanceMethods.status, {});
     assert.ok(image.chunksRead > 0 && image.chunksRead < 10, `${image.chunksRead} chunks`);
     stream.call.cancel();

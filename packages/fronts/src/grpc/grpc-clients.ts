@@ -1,4 +1,4 @@
-/** Who calls, read from the metadata of gRPC: what etcd's clients say of themselves. */
+/** Identifies the caller from the gRPC metadata that etcd's clients send. */
 import type { Client, Credentials } from "@quorate/api";
 import { bytesFromLatin1 } from "@quorate/base";
 import { type Metadata, NO_METADATA } from "@quorate/grpc";
@@ -8,14 +8,14 @@ import { decodeUtf8 } from "@quorate/proto";
 
 const UNKNOWN_VERSION = "unknown";
 
-/** The version that a client claims; undefined where it is no text. */
+/** The API version that the client reports; undefined if it is not valid UTF-8. */
 export function clientApiVersion(metadata: Metadata): string | undefined {
   const version = metadata.get("client-api-version");
   if (version === undefined) return UNKNOWN_VERSION;
   return isAscii(version) ? version : decodeUtf8(bytesFromLatin1(version));
 }
 
-/** Calls of one client come in a row, and those that repeat their headers share one object of metadata: it is read once. */
+/** Caches the last caller: a client's calls arrive in bursts, and identical headers share one metadata object. */
 export class GrpcClients {
   #metadata: Metadata = NO_METADATA;
   #commonName: string | undefined = undefined;
@@ -39,7 +39,7 @@ function clientOf(metadata: Metadata, commonName: string | undefined): Client {
 
 function credentialsOf(metadata: Metadata, commonName: string | undefined): Credentials {
   const token = metadata.get("token") ?? metadata.get("authorization");
-  // A proxy of etcd's JSON API calls with a certificate of its own, which is not the client's.
+  // A grpc-gateway proxy presents its own certificate, not the client's.
   const isProxied = metadata.get("grpcgateway-accept") !== undefined;
   return { token: token?.replace(/^Bearer /, ""), commonName: isProxied ? undefined : commonName };
 }

@@ -5,7 +5,7 @@ import { SingleMember } from "@quorate/api/testing";
 import { bytesMethod, Metadata, StatusCode } from "@quorate/grpc";
 import { until } from "@quorate/testkit";
 import { GrpcLab } from "../testing/grpc-lab.ts";
-import type { CallObserver } from "./grpc-observer.ts";
+import type { CallObserver } from "./grpc.ts";
 
 const ECHO = bytesMethod("/test.Service/Echo", { isClientStreaming: false, isServerStreaming: false });
 const LIST = bytesMethod("/test.Service/List", { isClientStreaming: false, isServerStreaming: true });
@@ -15,7 +15,7 @@ const NO_LEARNER = `${StatusCode.Unavailable} etcdserver: rpc not supported for 
 const WANTS_LEADER = Metadata.of([["hasleader", "true"]]);
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
 
-/** Keeps every event as a line. */
+/** Records every event as a line of text. */
 class Counts implements CallObserver {
   readonly lines: string[] = [];
   #calls = 0;
@@ -42,7 +42,7 @@ class Counts implements CallObserver {
 
 type Talk = Call<Uint8Array, Uint8Array>;
 
-/** Talks are handed out to the test; one byte 1 in a request of Echo makes it one that learners serve. */
+/** Talk streams are handed to the test. Learners serve an Echo request that is the single byte 1. */
 async function start(server: SingleMember): Promise<{ lab: GrpcLab; counts: Counts; talks: Talk[]; gone: Talk[] }> {
   const counts = new Counts();
   const talks: Talk[] = [];
@@ -69,7 +69,7 @@ async function start(server: SingleMember): Promise<{ lab: GrpcLab; counts: Coun
 }
 
 describe("fronts/grpc/grpc", () => {
-  it("lists what it serves as metrics name it", async () => {
+  it("lists its methods by their metric labels", async () => {
     const { lab } = await start(new SingleMember());
     assert.deepEqual(lab.router.methods, [
       { service: "test.Service", name: "Echo", type: "unary" },
@@ -79,7 +79,7 @@ describe("fronts/grpc/grpc", () => {
     await lab.close();
   });
 
-  it("tells of every call once, with its messages and how it ended", async () => {
+  it("reports each call once, with its messages and its status", async () => {
     const { lab, counts, talks } = await start(new SingleMember());
     await lab.ok(ECHO, bytes(1, 2, 3));
     const expected = ["started 0", "received 0 3", "requested false unknown", "sent 0 3", "handled 0 0"];
@@ -108,7 +108,7 @@ describe("fronts/grpc/grpc", () => {
     await lab.close();
   });
 
-  it("refuses clients that want a leader when an election is overdue, and serves the others", async () => {
+  it("rejects require-leader calls when an election is overdue, and serves the others", async () => {
     const server = new SingleMember();
     const { lab, counts } = await start(server);
     assert.equal((await lab.call(ECHO, bytes(1), WANTS_LEADER)).status.code, StatusCode.OK);
@@ -122,7 +122,7 @@ describe("fronts/grpc/grpc", () => {
     await lab.close();
   });
 
-  it("cancels streams that want a leader at the third poll without one in a row", async () => {
+  it("cancels require-leader streams after three consecutive polls without a leader", async () => {
     const server = new SingleMember();
     const { lab, talks, gone } = await start(server);
     const wants = lab.stream(TALK, WANTS_LEADER);

@@ -1,7 +1,8 @@
 /**
- * The way in by gRPC: every method of the registry becomes one of gRPC's router. It says who calls, and tells the observer; what a call
- * comes to is decided behind the gates of the registry.
+ * The gRPC front: registers every method of the registry with the gRPC router, identifies the caller and notifies the
+ * observer. The registry's gates and services decide the outcome of a call.
  */
+
 import {
   type Call,
   type Client,
@@ -12,13 +13,20 @@ import {
   type ServicesDeps as ServicesOfApiDeps,
 } from "@quorate/api";
 import { fail } from "@quorate/base";
-import type { CallHandler, MethodDescriptor, MethodObserver, RequestHandler, Router, ServerCall } from "@quorate/grpc";
+import type {
+  CallHandler,
+  MethodDescriptor,
+  MethodObserver,
+  RequestHandler,
+  Router,
+  ServerCall,
+  StatusCode,
+} from "@quorate/grpc";
 import type { GrpcPeer } from "@quorate/http";
 import type { AuthStore } from "@quorate/machine";
 import { GrpcClients } from "./grpc-clients.ts";
-import { type CallObserver, type CallTracing, observerOf, silentObserver } from "./grpc-observer.ts";
 
-/** A registry whose methods are served by gRPC as soon as they are there. */
+/** A registry that serves each method over gRPC as soon as it is added. */
 export class ServiceRouter extends MethodRegistry {
   readonly #router: Router;
   readonly #server: EtcdServer;
@@ -39,7 +47,7 @@ export class ServiceRouter extends MethodRegistry {
     return this.#server.machine.parts.auth;
   }
 
-  /** Who is told of the calls of a method. */
+  /** The observer of a method's calls. */
   observerOf(path: string): MethodObserver | undefined {
     return this.#observers.get(path);
   }
@@ -72,7 +80,7 @@ export class ServiceRouter extends MethodRegistry {
     }
   }
 
-  /** A call of gRPC is one of the api once it says who calls: nothing is made for it. */
+  /** Setting the caller turns a gRPC call into an api call, without allocating a wrapper. */
   #received(call: ServerCall): Call<unknown, unknown> {
     call.client = this.#clients.of(call.metadata, call.peer as GrpcPeer);
     return call as ServerCall & { readonly client: Client };
@@ -81,13 +89,13 @@ export class ServiceRouter extends MethodRegistry {
 
 export type ServicesDeps = ServicesOfApiDeps & {
   readonly observer: CallObserver;
-  /** Undefined: no call is traced, and none costs anything for it. */
+  /** Undefined disables tracing, which then costs nothing. */
   readonly tracing?: CallTracing | undefined;
 };
 
 /** All services of a member, served by gRPC. */
 export class Services extends ServicesOfApi {
-  /** The methods, for other ways in. */
+  /** The methods, for the other fronts. */
   readonly served: Pick<ServiceRouter, "find" | "observerOf" | "identities" | "authStore">;
 
   constructor(router: Router, server: EtcdServer, deps: ServicesDeps) {
@@ -95,4 +103,39 @@ export class Services extends ServicesOfApi {
     super(registry, server, deps);
     this.served = registry;
   }
+}
+
+/** Observes calls, and must not throw. A method is its index in `Services.methods`, so a call allocates nothing. */
+export interface CallObserver {
+  /** Returns a value that is passed to `handled` for the same call. */
+  started(method: number): number;
+  handled(method: number, code: StatusCode, started: number): void;
+  received(method: number, byteLength: number): void;
+  sent(method: number, byteLength: number): void;
+  /** A call that this member may serve. @param clientVersion untrusted text; "unknown" if the client sent none. */
+  requested(isStream: boolean, clientVersion: string): void;
+}
+
+/** Creates spans for calls, if tracing is enabled. */
+export interface CallTracing {
+  /** Called right after the observer's `started`. @param work passes the call to its service. */
+  handle(path: string, call: ServerCall, work: () => void): void;
+}
+
+export const silentObserver: CallObserver = {
+  started: () => 0,
+  handled() {},
+  received() {},
+  sent() {},
+  requested() {},
+};
+
+/** Binds `observer` to one method. */
+function observerOf(method: number, observer: CallObserver): MethodObserver {
+  return {
+    started: () => observer.started(method),
+    handled: (code, started) => observer.handled(method, code, started),
+    received: (byteLength) => observer.received(method, byteLength),
+    sent: (byteLength) => observer.sent(method, byteLength),
+  };
 }

@@ -1,51 +1,51 @@
 /**
- * What the JSON gateway does with the body of a request: one value for most methods, any number of them, while they arrive, for those whose
- * clients stream. JSON that is none ends a stream of requests, and the answers go on: so does etcd.
+ * Reads request bodies for the JSON gateway: one value for most methods, a sequence of values for client-streaming
+ * ones. As in etcd, malformed JSON ends the stream of requests while the responses continue.
  */
 import { StatusCode } from "@quorate/api";
 import { type Cancel, EMPTY_BYTES, hasCode, type Timers } from "@quorate/base";
-import type { AnswerStream, BodyTaker } from "@quorate/http";
+import type { ResponseStream, StreamListener } from "@quorate/http";
 import type { HttpCall } from "../calls/http-call.ts";
 import { JsonError } from "./json-error.ts";
 import { JsonValues } from "./json-values.ts";
 
 /** Requests of a stream that are served in one turn. */
 const TURN_REQUESTS = 64;
-/** Of a body, before more of it is read. */
+/** Reading pauses above this many buffered bytes. */
 const MAX_UNREAD_BYTES = 64 * 1024;
-/** A single request is whole by then; streams of them have all the time. */
+/** The deadline for the body of a single request. Streams of requests have none. */
 export const REQUEST_TIMEOUT_MS = 60_000;
 
-export type IntakeDeps = {
-  readonly answer: AnswerStream;
+export type BodyReaderDeps = {
+  readonly stream: ResponseStream;
   readonly timers: Timers;
-  /** Of one value. */
+  /** The size limit of one value. */
   readonly maxJsonBytes: number;
 };
 
-export type Intake = Pick<BodyTaker, "data" | "end" | "over">;
+export type BodyReader = Pick<StreamListener, "data" | "end" | "over">;
 
-/** Takes the first value, or that there is none; what follows it is ignored. */
-export class OneRequest implements Intake {
+/** Reads the first value, or an empty request if there is none. The rest of the body is ignored. */
+export class UnaryBodyReader implements BodyReader {
   readonly #call: HttpCall;
-  readonly #answer: AnswerStream;
+  readonly #stream: ResponseStream;
   /** Undefined when no more is read. */
   #values: JsonValues | undefined;
-  readonly #stopWaiting: Cancel;
+  readonly #cancelTimeout: Cancel;
   #receivedBytes = 0;
 
-  constructor(call: HttpCall, { answer, timers, maxJsonBytes }: IntakeDeps) {
+  constructor(call: HttpCall, { stream, timers, maxJsonBytes }: BodyReaderDeps) {
     this.#call = call;
-    this.#answer = answer;
+    this.#stream = stream;
     this.#values = new JsonValues(maxJsonBytes);
-    this.#stopWaiting = timers.after(REQUEST_TIMEOUT_MS, answer.abort);
+    this.#cancelTimeout = timers.after(REQUEST_TIMEOUT_MS, stream.abort);
   }
 
   readonly data = (chunk: Uint8Array): void => {
     if (this.#values === undefined) return;
     this.#values.push(chunk);
     this.#receivedBytes += chunk.length;
-    this.#answer.connection?.hold(this.#receivedBytes);
+    this.#stream.connection?.hold(this.#receivedBytes);
     this.#read(false);
   };
 
@@ -53,7 +53,7 @@ export class OneRequest implements Intake {
 
   readonly over = (): void => {
     this.#values = undefined;
-    this.#stopWaiting();
+    this.#cancelTimeout();
   };
 
   #read(isLast: boolean): void {
@@ -63,7 +63,7 @@ export class OneRequest implements Intake {
       const request = values.next(isLast) ?? (isLast ? EMPTY_BYTES : undefined);
       if (request === undefined) return;
       this.over();
-      this.#call.start(this.#answer, request.length, () => this.#orRefuse(() => this.#call.take(request)));
+      this.#call.start(this.#stream, request.length, () => this.#orRefuse(() => this.#call.take(request)));
     });
   }
 
@@ -77,29 +77,29 @@ export class OneRequest implements Intake {
   }
 }
 
-/** Takes one value after the other, as fast as the service does, and a share in each turn. */
-export class ManyRequests implements Intake {
+/** Reads values one by one, as fast as the service accepts them and a bounded number per turn. */
+export class StreamBodyReader implements BodyReader {
   readonly #call: HttpCall;
-  readonly #deps: IntakeDeps;
+  readonly #deps: BodyReaderDeps;
   readonly #values: JsonValues;
   #hasEnd = false;
-  #isOver = false;
+  #isClosed = false;
   #isReading = false;
-  /** The body is held up: too much of it waits here. */
+  /** The body is paused because too much of it is buffered. */
   #isHeld = false;
   /** Requests of this turn. */
   #turnRequests = 0;
 
-  constructor(call: HttpCall, deps: IntakeDeps) {
+  constructor(call: HttpCall, deps: BodyReaderDeps) {
     this.#call = call;
     this.#deps = deps;
     this.#values = new JsonValues(deps.maxJsonBytes);
-    deps.answer.connection?.streamBody();
+    deps.stream.connection?.streamBody();
     call.onResume = () => this.#read();
   }
 
   readonly data = (chunk: Uint8Array): void => {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     this.#values.push(chunk);
     this.#read();
   };
@@ -110,29 +110,29 @@ export class ManyRequests implements Intake {
   };
 
   readonly over = (): void => {
-    this.#isOver = true;
+    this.#isClosed = true;
   };
 
   #read(): void {
-    // A service that takes requests again may say so while it is given one.
+    // A service may resume from within `take`.
     if (this.#isReading) return;
     this.#isReading = true;
     try {
-      while (!this.#isOver && !this.#call.isPaused && this.#turnRequests < TURN_REQUESTS && this.#readOne());
+      while (!this.#isClosed && !this.#call.isPaused && this.#turnRequests < TURN_REQUESTS && this.#readOne());
     } catch (error) {
       if (hasCode(error, "BadJson")) this.#finish();
       else refuse(this.#call, error);
     } finally {
       this.#isReading = false;
     }
-    const isFull = !this.#isOver && this.#values.unreadBytes > MAX_UNREAD_BYTES;
+    const isFull = !this.#isClosed && this.#values.unreadBytes > MAX_UNREAD_BYTES;
     if (isFull === this.#isHeld) return;
     this.#isHeld = isFull;
-    if (isFull) this.#deps.answer.pause();
-    else this.#deps.answer.resume();
+    if (isFull) this.#deps.stream.pause();
+    else this.#deps.stream.resume();
   }
 
-  /** @returns false where there is none. */
+  /** Returns false if no request is available. */
   #readOne(): boolean {
     const request = this.#values.next(this.#hasEnd);
     if (request === undefined) {
@@ -150,12 +150,12 @@ export class ManyRequests implements Intake {
   }
 
   #finish(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#call.takeEnd();
   }
 }
 
-/** Ends the call for a fault of its request. */
+/** Ends the call because its request is invalid. */
 function refuse(call: HttpCall, error: unknown): void {
   if (!(error instanceof JsonError)) throw error;
   call.refuse(error.code === "TooLarge" ? StatusCode.ResourceExhausted : StatusCode.InvalidArgument, error.message);

@@ -1,4 +1,4 @@
-/** Who calls, read from the headers of the JSON gateway: what gRPC's metadata would say, which any client may set as `Grpc-Metadata-...`. */
+/** Identifies the caller from HTTP headers. Any client may send gRPC metadata as `Grpc-Metadata-*` headers. */
 import type { Client, Credentials } from "@quorate/api";
 import { bytesFromLatin1 } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
@@ -10,7 +10,7 @@ type Headers = RequestHead["header"];
 const UNKNOWN_VERSION = "unknown";
 const BEARER = /^Bearer /i;
 
-/** @param commonName of a certificate that stands for a user. */
+/** @param commonName of the client certificate, if it authenticates a user. */
 export function jsonClientOf(header: Headers, commonName?: string): Client {
   return {
     caller: NOBODY,
@@ -20,7 +20,7 @@ export function jsonClientOf(header: Headers, commonName?: string): Client {
   };
 }
 
-/** The token, as it is or behind `Bearer`. */
+/** The token may have the prefix `Bearer`. */
 function credentialsOf(header: Headers, commonName: string | undefined): Credentials {
   const token = header("grpc-metadata-token") ?? header("authorization") ?? header("grpc-metadata-authorization");
   return { token: token?.replace(BEARER, ""), commonName };
@@ -35,7 +35,7 @@ const UNIT_MS: ReadonlyMap<string, number> = new Map([
   ["n", 1e-6],
 ]);
 
-/** How long the client waits, in milliseconds: Infinity where it does not say, undefined where what it says is no time. */
+/** The client's timeout in milliseconds: Infinity if it sent none, undefined if the header is malformed. */
 export function jsonTimeoutOf(header: Headers): number | undefined {
   const text = header("grpc-timeout");
   if (text === undefined) return Number.POSITIVE_INFINITY;

@@ -1,4 +1,4 @@
-/** What may be wrong with the JSON of a client: the sentence says what, and where. */
+/** Errors in a client's JSON. The message says what is wrong, and where. */
 import { CodedError } from "@quorate/base";
 
 export type JsonErrorCode = "BadJson" | "TooLarge" | "UnknownEnum";
@@ -11,7 +11,7 @@ export class JsonError extends CodedError<{ readonly code: JsonErrorCode }> {
   }
 }
 
-/** A request that is larger than the server takes, in the words that gRPC has for it. */
+/** The error for an oversized request, with gRPC's message. */
 export function tooLarge(bytes: number, maxBytes: number): JsonError {
   return new JsonError("TooLarge", `grpc: received message larger than max (${bytes} vs. ${maxBytes})`);
 }

@@ -1,9 +1,6 @@
-/**
- * Where a JSON value ends, found while it arrives. Only strings and brackets are looked at: whether what stands between them is JSON shows
- * when it is read.
- */
+/** Finds the end of a JSON value while it arrives, by its strings and brackets. The parser validates the rest. */
 
-/** Characters that mean something to JSON. */
+/** JSON's structural characters. */
 export const Char = {
   Quote: 0x22,
   Comma: 0x2c,
@@ -19,11 +16,11 @@ export const Char = {
 const NEAR_BYTES = 96;
 
 /** Space, tab, line feed, carriage return. */
-export function isBlank(character: number): boolean {
+export function isWhitespace(character: number): boolean {
   return character === 0x20 || character === 0x0a || character === 0x0d || character === 0x09;
 }
 
-/** Numbers, true, false, null, and whatever else is neither a string nor a bracket. */
+/** Whether a character can be part of a bare token: a number, true, false, null, or garbage. */
 export function isWord(character: number): boolean {
   switch (character) {
     case Char.Quote:
@@ -35,18 +32,18 @@ export function isWord(character: number): boolean {
     case Char.CloseObject:
       return false;
     default:
-      return !isBlank(character);
+      return !isWhitespace(character);
   }
 }
 
-/** The end of one value, whose first character is the first that it is shown. */
+/** Finds the end of one value. The first character passed in must be the value's first. */
 export class JsonExtent {
   #depth = 0;
   #isInString = false;
   #isEscaped = false;
   #isInWord = false;
 
-  /** Reads on from `at`. @returns the position behind the value, or -1 where it goes on. */
+  /** Scans from `at`. Returns the position after the value, or -1 if it continues beyond `text`. */
   find(text: Uint8Array, at: number): number {
     for (let i = at; i < text.length; i++) {
       if (this.#isInString) {
@@ -59,7 +56,7 @@ export class JsonExtent {
     return -1;
   }
 
-  /** A character outside of strings. @returns whether the value ends with it. */
+  /** Handles a character outside strings. Returns true if it ends the value. */
   #open(character: number): boolean {
     switch (character) {
       case Char.Quote:
@@ -79,7 +76,7 @@ export class JsonExtent {
     }
   }
 
-  /** @returns the position of the closing quote, or the end of the text where the string goes on. */
+  /** Returns the position of the closing quote, or the end of the text if the string continues. */
   #skipString(text: Uint8Array, at: number): number {
     let i = this.#isEscaped ? at + 1 : at;
     this.#isEscaped = false;
@@ -88,7 +85,7 @@ export class JsonExtent {
         this.#isInString = false;
         return i;
       }
-      // The character behind a backslash means nothing here; it may come later.
+      // Skips the character after the backslash, which may arrive in the next chunk.
       this.#isEscaped = i + 1 === text.length;
     }
     return text.length;

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { SingleMember } from "@quorate/api/testing";
 import { Router } from "@quorate/grpc";
-import { type AnswerStream, nodeTimers } from "@quorate/http";
+import { nodeTimers, type ResponseStream } from "@quorate/http";
 import { encodeUtf8, LeaseService } from "@quorate/proto";
 import { until } from "@quorate/testkit";
-import { AnswerRoom } from "../calls/response-budget.ts";
+import { ResponseBudget } from "../calls/response-budget.ts";
 import { ServiceRouter } from "../grpc/grpc.ts";
 import { JsonGateway } from "./json-gateway.ts";
 
@@ -20,7 +20,7 @@ const HEAD = {
 };
 
 describe("fronts/json/json-gateway", () => {
-  it("listens to no client that does not take its answers, and goes on when it does", async () => {
+  it("pauses the requests of a client that reads no responses, and resumes when it does", async () => {
     let served = 0;
     const registry = new ServiceRouter(new Router(), new SingleMember());
     registry.stream(LeaseService.leaseKeepAlive, { permission: "anybody" }, (call) => {
@@ -30,12 +30,12 @@ describe("fronts/json/json-gateway", () => {
       };
       call.onEnd = () => call.end();
     });
-    const deps = { timers: nodeTimers, room: new AnswerRoom(nodeTimers) };
+    const deps = { timers: nodeTimers, budget: new ResponseBudget(nodeTimers) };
     const gateway = new JsonGateway({ methods: registry, maxRequestBytes: 1_000, maxCalls: 1, ...deps });
     let queuedBytes = 0;
     let isPaused = false;
     let isEnded = false;
-    const answer: AnswerStream = {
+    const answer: ResponseStream = {
       head: (status) => assert.equal(status, 200),
       write: ({ length }) => (queuedBytes += length),
       end: () => (isEnded = true),

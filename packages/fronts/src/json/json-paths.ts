@@ -1,4 +1,4 @@
-/** Which path of the JSON gateway is which method, with etcd's names: one row each. Every path is asked by POST. */
+/** Maps the paths of etcd's JSON gateway to methods. All of them take POST. */
 import {
   AuthService,
   ClusterService,

@@ -59,7 +59,7 @@ describe("fronts/json/json-request", () => {
     it(`reads ${type} ${json}`, () => assert.equal(toHex(encode(type, json)), toHex(wire)));
   }
 
-  it("reads transactions: a zero that was chosen is there, and long parts have long lengths", () => {
+  it("reads transactions, with zero values in oneofs and multi-byte length prefixes", () => {
     const value = new Uint8Array(20_000).fill(7);
     const inner = proto.newTxnRequest({
       success: [
@@ -85,7 +85,7 @@ describe("fronts/json/json-request", () => {
     assert.deepEqual(requestUnion.value.filters, [1, 0, 1]);
   });
 
-  // As etcd 3.5.30 says it, but for what its first look at the text finds.
+  // The messages of etcd 3.5.30, except for errors that its first pass over the text finds.
   for (const { json, message } of [
     { json: "", message: "unexpected EOF" },
     { json: "null", message: "proto: syntax error (line 1:1): unexpected token null" },
@@ -207,7 +207,7 @@ describe("fronts/json/json-request", () => {
     assert.throws(() => encode("TxnRequest", '{"x":'.repeat(100_000)), JsonError);
   });
 
-  it("reads or refuses whatever is sent, and what it reads the codec takes", () => {
+  it("either rejects any input or produces a message that the codec decodes", () => {
     const txn = `{"compare":[{"key":"Zm9v","version":"0"}],"success":[{"request_put":{"key":"Zm9v","lease":"-5"}},{"request_txn":{}}]}`;
     const piece = fc.constantFrom(...'{}[],:"\\=0-', "null", "1e9", '"key"', '"success"', "\\u", "\u00ff");
     const change = fc.tuple(fc.nat(txn.length), fc.nat(6), piece);
@@ -230,5 +230,6 @@ describe("fronts/json/json-request", () => {
     });
   });
 
-  it("makes nothing of nothing", () => assert.deepEqual(encode("StatusRequest", "{}"), EMPTY_BYTES));
+  it("converts an empty object to an empty message", () =>
+    assert.deepEqual(encode("StatusRequest", "{}"), EMPTY_BYTES));
 });

@@ -1,47 +1,49 @@
 /**
- * JSON of a request into the wire format, by the rules of proto3's JSON: names in either spelling, 64-bit numbers as strings too, bytes in
- * base64, enums by name or number, unknown fields ignored. What is zero is not written, unless it was chosen in a oneof.
+ * Converts a JSON request to the wire format by the proto3 JSON mapping: both spellings of names, 64-bit numbers also
+ * as strings, bytes in base64, enums by name or number, unknown fields ignored. Zero values are omitted, except in a
+ * oneof.
  */
-
+import type { ServedMethod } from "@quorate/api";
+import type { MethodObserver } from "@quorate/grpc";
 import { decodeBase64, decodedSize } from "@quorate/http";
-import { MAX_DEPTH, sizeNumber, sizeString, Writer } from "@quorate/proto";
-import { unknownEnum } from "./json-error.ts";
+import { MAX_DEPTH, ProtoError, sizeNumber, sizeString, Writer } from "@quorate/proto";
+import { JsonError, tooLarge, unknownEnum } from "./json-error.ts";
 import { Char } from "./json-extent.ts";
 import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from "./json-schema.ts";
 import { JsonTokens } from "./json-tokens.ts";
 
 const VARINT = 0;
 const BYTES = 2;
-/** Room for a tag and a number, or a length. */
+/** The longest tag plus number or length. */
 const MAX_HEAD_BYTES = 16;
-/** Stands for the oneof of a message among the numbers of its fields: no message has two. */
-const CHOICE = 0;
+/** Stands for a message's oneof in the set of field numbers. No message has more than one. */
+const ONEOF = 0;
 const MAX_VARINT_BYTES = 10;
 
 type ScalarType = Exclude<FieldType, { readonly kind: "message" }>;
 
-/** The wire format of a message. @throws JsonError */
+/** Converts a message to the wire format. @throws JsonError */
 export function wireOf(json: Uint8Array, message: JsonMessage): Uint8Array {
   const encoder = new Encoder(json);
   encoder.message(message);
   return encoder.finish();
 }
 
-/** What became of a value; "unknown" is a name that its enum does not have. */
+/** The result of writing a value. "unknown" is a name that its enum does not have. */
 type Written = "value" | "zero" | "unknown" | "invalid";
 
 class Encoder {
   readonly #tokens: JsonTokens;
   #w: Writer;
   #depth = 0;
-  /** Lengths that are missing in front of nested messages, by where they belong. */
+  /** The length prefixes of nested messages, which `finish` inserts. */
   readonly #lengths: { readonly at: number; length: number }[] = [];
-  /** Octets that these will take. */
+  /** The total size of those prefixes. */
   #lengthBytes = 0;
 
   constructor(json: Uint8Array) {
     this.#tokens = new JsonTokens(json);
-    // JSON is nearly always longer than what it stands for.
+    // JSON is nearly always longer than its wire format.
     this.#w = new Writer(new Uint8Array(json.length + MAX_HEAD_BYTES));
   }
 
@@ -49,16 +51,16 @@ class Encoder {
     const tokens = this.#tokens;
     if (++this.#depth > MAX_DEPTH) tokens.failAt(tokens.next(), `messages are nested more than ${MAX_DEPTH} deep`);
     tokens.expect(Char.OpenObject);
-    if (!tokens.takes(Char.CloseObject)) {
+    if (!tokens.consume(Char.CloseObject)) {
       const seen = new Set<number>();
       do this.#member(message, seen);
-      while (tokens.takes(Char.Comma));
+      while (tokens.consume(Char.Comma));
       tokens.expect(Char.CloseObject);
     }
     this.#depth--;
   }
 
-  /** What was written, with the lengths in their places. */
+  /** Returns the output with the length prefixes inserted. */
   finish(): Uint8Array {
     const { bytes, pos } = this.#w;
     if (this.#lengths.length === 0) return bytes.subarray(0, pos);
@@ -84,27 +86,27 @@ class Encoder {
     if (field === undefined) return tokens.skip(this.#depth);
     if (seen.has(field.number)) tokens.failAt(start, `duplicate field ${JSON.stringify(name)}`);
     seen.add(field.number);
-    if (tokens.takesWord("null")) return;
-    if (field.isChoice) {
-      if (seen.has(CHOICE)) tokens.failAt(start, `error parsing ${JSON.stringify(name)}, its oneof is already set`);
-      seen.add(CHOICE);
+    if (tokens.consumeWord("null")) return;
+    if (field.isOneof) {
+      if (seen.has(ONEOF)) tokens.failAt(start, `error parsing ${JSON.stringify(name)}, its oneof is already set`);
+      seen.add(ONEOF);
     }
     if (field.isRepeated) this.#list(field);
-    else this.#value(field, field.isChoice);
+    else this.#value(field, field.isOneof);
   }
 
   #list(field: JsonField): void {
     const tokens = this.#tokens;
     tokens.expect(Char.OpenArray);
-    if (tokens.takes(Char.CloseArray)) return;
+    if (tokens.consume(Char.CloseArray)) return;
     do this.#value(field, true);
-    while (tokens.takes(Char.Comma));
+    while (tokens.consume(Char.Comma));
     tokens.expect(Char.CloseArray);
   }
 
-  /** @param isPresent it is written even if it is zero. */
+  /** @param isPresent write the value even if it is zero. */
   #value({ number, type, jsonName }: JsonField, isPresent: boolean): void {
-    this.#room(MAX_HEAD_BYTES);
+    this.#reserve(MAX_HEAD_BYTES);
     const start = this.#w.pos;
     if (type.kind === "message") {
       this.#w.number(number * 8 + BYTES);
@@ -151,8 +153,8 @@ class Encoder {
   }
 
   #bool(): Written {
-    const isTrue = this.#tokens.takesWord("true");
-    if (!isTrue && !this.#tokens.takesWord("false")) return "invalid";
+    const isTrue = this.#tokens.consumeWord("true");
+    if (!isTrue && !this.#tokens.consumeWord("false")) return "invalid";
     this.#w.bool(isTrue);
     return isTrue ? "value" : "zero";
   }
@@ -160,7 +162,7 @@ class Encoder {
   #string(): Written {
     const text = this.#tokens.text();
     if (text === undefined) return "invalid";
-    this.#room(sizeString(text));
+    this.#reserve(sizeString(text));
     this.#w.string(text);
     return text.length > 0 ? "value" : "zero";
   }
@@ -169,7 +171,7 @@ class Encoder {
     const text = this.#tokens.unwrappedBytes();
     const size = text === undefined ? -1 : decodedSize(text);
     if (text === undefined || size < 0) return "invalid";
-    this.#room(size + MAX_VARINT_BYTES);
+    this.#reserve(size + MAX_VARINT_BYTES);
     const w = this.#w;
     w.number(size);
     if (!decodeBase64(text, size, w.bytes, w.pos)) return "invalid";
@@ -177,7 +179,7 @@ class Encoder {
     return size > 0 ? "value" : "zero";
   }
 
-  /** An enum may hold any number: the server knows what to make of it. */
+  /** Enums are open: any number is passed on to the service. */
   #enum(names: readonly string[]): Written {
     const name = this.#tokens.text();
     if (name === undefined) return this.#integer(-(2n ** 31n), 2n ** 31n - 1n);
@@ -194,12 +196,36 @@ class Encoder {
     return value === 0n ? "zero" : "value";
   }
 
-  /** Makes room for `count` octets more. */
-  #room(count: number): void {
+  /** Ensures capacity for `count` more bytes. */
+  #reserve(count: number): void {
     const { bytes, pos } = this.#w;
     if (pos + count <= bytes.length) return;
     const larger = new Uint8Array(Math.max(pos + count, bytes.length * 2));
     larger.set(bytes.subarray(0, pos));
     this.#w = new Writer(larger, pos);
   }
+}
+
+export type JsonRequests = {
+  readonly message: JsonMessage;
+  /** The size limit of a request in the wire format. */
+  readonly maxBytes: number;
+  readonly observer: MethodObserver | undefined;
+};
+
+/** Returns the method with JSON requests. An empty body is an empty request. */
+export function withJsonRequests(method: ServedMethod, { message, maxBytes, observer }: JsonRequests): ServedMethod {
+  const { definition } = method;
+  const decodeRequest = (json: Uint8Array): unknown => {
+    const bytes = json.length === 0 ? json : wireOf(json, message);
+    if (bytes.length > maxBytes) throw tooLarge(bytes.length, maxBytes);
+    try {
+      const request = definition.decodeRequest(bytes);
+      observer?.received(bytes.length);
+      return request;
+    } catch (error) {
+      throw error instanceof ProtoError ? new JsonError("BadJson", error.message) : error;
+    }
+  };
+  return { ...method, definition: { ...definition, decodeRequest } };
 }

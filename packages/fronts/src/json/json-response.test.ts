@@ -11,7 +11,7 @@ import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from ".
 const decoder = new TextDecoder();
 const encoder = new TextEncoder();
 
-/** The JSON of a message that arrives in pieces of `cut` octets, made in pieces of about `maxBytes`. */
+/** The JSON of a message that arrives in pieces of `cut` bytes, produced in pieces of about `maxBytes`. */
 function jsonOf(type: string, wire: Uint8Array, cut: number = wire.length, maxBytes = 1_000): string {
   const response = new JsonResponse(jsonMessage(type), wire.length);
   const pieces: Uint8Array[] = [];
@@ -23,17 +23,17 @@ function jsonOf(type: string, wire: Uint8Array, cut: number = wire.length, maxBy
     take();
   }
   take();
-  assert.ok(response.isWhole);
+  assert.ok(response.isComplete);
   assert.equal(response.unreadBytes, 0);
   return decoder.decode(concatBytes(pieces));
 }
 
-/** Any JSON of a message, with every field of it in turn, as the gateway writes it. */
+/** Arbitrary JSON for a message, with its fields in order, as the gateway writes it. */
 function anyMessage(message: JsonMessage, depth: number): fc.Arbitrary<Record<string, unknown>> {
   const fields = [...message.byNumber.values()].filter(({ type }) => type.kind !== "message" || depth > 0);
-  const choices = fields.filter(({ isChoice }) => isChoice);
+  const choices = fields.filter(({ isOneof }) => isOneof);
   const record: Record<string, fc.Arbitrary<unknown>> = {};
-  for (const field of fields.filter(({ isChoice }) => !isChoice)) {
+  for (const field of fields.filter(({ isOneof }) => !isOneof)) {
     record[nameOf(field)] = field.isRepeated
       ? fc.array(anyValue(field.type, depth, true), { minLength: 1, maxLength: 3 })
       : anyValue(field.type, depth, false);
@@ -50,7 +50,7 @@ function nameOf({ label }: JsonField): string {
   return decoder.decode(label).slice(1, -2);
 }
 
-/** @param mayBeZero what is zero is left out elsewhere. */
+/** @param mayBeZero true where zero values are not omitted. */
 function anyValue(type: FieldType, depth: number, mayBeZero: boolean): fc.Arbitrary<unknown> {
   const least = mayBeZero ? 0 : 1;
   switch (type.kind) {
@@ -89,27 +89,27 @@ describe("fronts/json/json-response", () => {
     assert.equal(jsonOf("RangeResponse", new Uint8Array(0)), "{}");
   });
 
-  it("keeps any text text", () => {
+  it("preserves any string", () => {
     const names = ["__proto__", '"\\', "</script>&", "\u2028\u0000", "\u{1f600}"];
     const wire = proto.encodeAuthUserListResponse(proto.newAuthUserListResponse({ users: names }));
     assert.deepEqual(JSON.parse(jsonOf("AuthUserListResponse", wire)), { users: names });
   });
 
-  it("puts the answers of a stream on lines", () => {
+  it("writes each response of a stream as one line", () => {
     const wire = proto.encodeLeaseKeepAliveResponse(proto.newLeaseKeepAliveResponse({ ID: 5n }));
     const response = new JsonResponse(jsonMessage("LeaseKeepAliveResponse"), wire.length, { isLine: true });
     response.push(wire);
     assert.equal(decoder.decode(response.next(1_000)), '{"result":{"ID":"5"}}\n');
-    assert.ok(response.isWhole);
+    assert.ok(response.isComplete);
   });
 
-  it("gives away pieces of about the length that is asked for", () => {
+  it("returns pieces of about the requested length", () => {
     const kvs = Array.from({ length: 1_000 }, () => kv);
     const wire = proto.encodeRangeResponse(proto.newRangeResponse({ kvs }));
     const response = new JsonResponse(jsonMessage("RangeResponse"), wire.length);
     response.push(wire);
     const lengths: number[] = [];
-    while (!response.isWhole) lengths.push(response.next(500).length);
+    while (!response.isComplete) lengths.push(response.next(500).length);
     assert.ok(lengths.length > 50);
     assert.ok(lengths.every((length) => length < 600));
   });
@@ -125,7 +125,7 @@ describe("fronts/json/json-response", () => {
           fc.property(anyMessage(jsonMessage(type), 2), fc.integer({ min: 1, max: 50 }), (message, cut) => {
             const wire = wireOf(encoder.encode(JSON.stringify(message)), jsonMessage(type));
             assert.deepEqual(JSON.parse(jsonOf(type, wire, cut)), message);
-            // Whatever numbers and texts a request holds, its codec takes them.
+            // The codec accepts any numbers and strings in a request.
             if (requests.has(type)) codec[`decode${type}`]!(wire);
           }),
           { seed, numRuns: 8 },

@@ -1,15 +1,16 @@
 /**
- * The wire format of a response into JSON, while it arrives and a bounded piece at a time: an answer of any length is made at the pace at
- * which its client takes it. It relies on what the codec does: the elements of a repeated field stand together, and zeros are left out.
+ * Converts a response from the wire format to JSON incrementally, in bounded pieces, so that a response of any length
+ * is encoded as fast as its client reads. Relies on the codec keeping the elements of a repeated field together and
+ * omitting zero values.
  */
 import { assert, concatBytes, EMPTY_BYTES } from "@quorate/base";
 import { encodeUtf8, Reader } from "@quorate/proto";
-import { JsonText } from "./json-buffer.ts";
+import { JsonBuffer } from "./json-buffer.ts";
 import { Char } from "./json-extent.ts";
 import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from "./json-schema.ts";
 import { textOf } from "./long-text.ts";
 
-/** A tag and a number, or a length: with so much at hand neither is cut. */
+/** The longest tag plus number or length. With this much buffered, neither is truncated. */
 const MAX_HEAD_BYTES = 16;
 
 const LINE_START = '{"result":';
@@ -18,13 +19,13 @@ const LINE_END = "}\n";
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export type JsonForm = {
-  /** Of a stream: the JSON stands in a line that says so. */
+  /** For streams: wraps the JSON in `{"result":...}` and ends it with a newline. */
   readonly isLine?: boolean;
   /** Bytes that are UTF-8 are written as text. */
   readonly hasText?: boolean;
 };
 
-/** A message that was begun. */
+/** An open message. */
 type Frame = {
   readonly message: JsonMessage;
   /** Where it ends, counted from the beginning of the response. */
@@ -39,13 +40,13 @@ export class JsonResponse {
   readonly #byteLength: number;
   readonly #isLine: boolean;
   readonly #hasText: boolean;
-  readonly #text = new JsonText();
+  readonly #text = new JsonBuffer();
   readonly #frames: Frame[] = [];
   #r = new Reader(EMPTY_BYTES);
-  /** Octets of the response before those of the reader. */
+  /** Bytes of the response that precede the reader's buffer. */
   #before = 0;
 
-  /** @param byteLength of the whole response. */
+  /** @param byteLength the length of the whole response. */
   constructor(message: JsonMessage, byteLength: number, { isLine = false, hasText = false }: JsonForm = {}) {
     this.#byteLength = byteLength;
     this.#isLine = isLine;
@@ -54,31 +55,31 @@ export class JsonResponse {
     this.#begin(message, byteLength);
   }
 
-  /** All of it was read, and is in what `next` returned. */
-  get isWhole(): boolean {
+  /** The whole response has been converted and returned by `next`. */
+  get isComplete(): boolean {
     return this.#frames.length === 0 && this.#text.length === 0;
   }
 
-  /** Octets that arrived and were not read. */
+  /** Bytes received but not yet converted. */
   get unreadBytes(): number {
     return this.#r.bytes.length - this.#r.pos;
   }
 
-  /** More of the response, which must not change any more. */
+  /** Appends bytes of the response. The caller must not modify them afterwards. */
   push(bytes: Uint8Array): void {
     const { bytes: read, pos } = this.#r;
     this.#before += pos;
     this.#r = new Reader(pos === read.length ? bytes : concatBytes([read.subarray(pos), bytes]));
   }
 
-  /** The next piece, which ends with the value that makes it `maxBytes` long; it is empty where more has to arrive first. */
+  /** Returns the next piece, which ends with the value that reaches `maxBytes`. Empty if more input is needed. */
   next(maxBytes: number): Uint8Array {
     let frame = this.#frames.at(-1);
     while (frame !== undefined && this.#text.length < maxBytes && this.#step(frame)) frame = this.#frames.at(-1);
     return this.#text.take();
   }
 
-  /** Reads one field of the innermost message, or its end. @returns false where more has to arrive first. */
+  /** Reads one field of the innermost message, or its end. Returns false if more input is needed. */
   #step(frame: Frame): boolean {
     const r = this.#r;
     const start = r.pos;
@@ -100,7 +101,7 @@ export class JsonResponse {
       this.#begin(jsonMessage(type.type), this.#before + r.pos + length);
       return true;
     }
-    if ((type.kind === "bytes" || type.kind === "string") && !this.#isHere(start)) return false;
+    if ((type.kind === "bytes" || type.kind === "string") && !this.#hasArrived(start)) return false;
     if (type.kind === "bytes" && this.#hasText) this.#textOrBase64(frame, field);
     else {
       this.#label(frame, field);
@@ -109,14 +110,14 @@ export class JsonResponse {
     return true;
   }
 
-  /** Whether the octets behind the tag at `start` are all here; where not, the tag is read again later. */
-  #isHere(start: number): boolean {
+  /** Whether the whole value after the tag at `start` has arrived. If not, rewinds to the tag. */
+  #hasArrived(start: number): boolean {
     const r = this.#r;
-    const behindTag = r.pos;
+    const afterTag = r.pos;
     const length = r.uint32();
-    const isHere = length <= this.unreadBytes;
-    r.pos = isHere ? behindTag : start;
-    return isHere;
+    const hasArrived = length <= this.unreadBytes;
+    r.pos = hasArrived ? afterTag : start;
+    return hasArrived;
   }
 
   #begin(message: JsonMessage, end: number): void {
@@ -124,7 +125,7 @@ export class JsonResponse {
     this.#frames.push({ message, end, last: undefined });
   }
 
-  /** Everything between the value before and the next one. */
+  /** Writes the separators and the name between the previous value and the next. */
   #label(frame: Frame, field: JsonField, label = field.label): void {
     const { last } = frame;
     frame.last = field;
@@ -137,7 +138,7 @@ export class JsonResponse {
     if (field.isRepeated) this.#text.character(Char.OpenArray);
   }
 
-  /** Bytes under their name where they are text, and else in base64 under another one: neither is taken for the other. */
+  /** Writes bytes as text if they are UTF-8, else as base64 under another name, so that the two cannot be confused. */
   #textOrBase64(frame: Frame, field: JsonField): void {
     const bytes = this.#r.view();
     const text = textOf(bytes);

@@ -1,4 +1,4 @@
-/** The messages of the API as JSON has them: the generated table of fields, read once for each message that somebody sends. */
+/** The JSON schema of the API's messages, built from the generated field table on first use of each message. */
 import { assert } from "@quorate/base";
 import { ENUM_NAMES, encodeUtf8, MESSAGE_FIELDS, METHOD_MESSAGES } from "@quorate/proto";
 
@@ -6,31 +6,31 @@ import { ENUM_NAMES, encodeUtf8, MESSAGE_FIELDS, METHOD_MESSAGES } from "@quorat
 export type FieldType =
   | { readonly kind: "bool" | "string" | "bytes" | "int64" | "uint64" | "uint32" }
   | { readonly kind: "enum"; readonly names: readonly string[] }
-  /** Messages may hold themselves: a type is looked up when it is needed. */
+  /** Messages may be recursive, so the type is looked up on demand. */
   | { readonly kind: "message"; readonly type: string };
 
 export type JsonField = {
   readonly number: number;
   readonly type: FieldType;
   readonly isRepeated: boolean;
-  /** A member of a oneof: it is there although it is zero. */
-  readonly isChoice: boolean;
-  /** As it is in the .proto file, and as protobuf's JSON has it. */
+  /** A member of a oneof, which is written even if it is zero. */
+  readonly isOneof: boolean;
+  /** The name in the .proto file, and its lowerCamelCase JSON name. */
   readonly name: string;
   readonly jsonName: string;
-  /** What stands before its value: the name as it is in the .proto file, and a colon. */
+  /** The prefix of its value in a response: the quoted .proto name and a colon. */
   readonly label: Uint8Array;
 };
 
 export type JsonMessage = {
-  /** By the name of the .proto file, and by the same in lowerCamelCase. */
+  /** Keyed by both the .proto name and the JSON name. */
   readonly byName: ReadonlyMap<string, JsonField>;
   readonly byNumber: ReadonlyMap<number, JsonField>;
 };
 
 const messages = new Map<string, JsonMessage>();
 
-/** The message of a name, which is one of the .proto files. */
+/** The schema of a message, by its name in the .proto files. */
 export function jsonMessage(type: string): JsonMessage {
   const known = messages.get(type);
   if (known !== undefined) return known;
@@ -45,7 +45,7 @@ export function jsonMessage(type: string): JsonMessage {
       number: Number(number),
       type: typeOf(kind.replace(/[*?]$/, "")),
       isRepeated: kind.endsWith("*"),
-      isChoice: kind.endsWith("?"),
+      isOneof: kind.endsWith("?"),
       name,
       jsonName,
       label: encodeUtf8(`"${name}":`),
@@ -58,7 +58,7 @@ export function jsonMessage(type: string): JsonMessage {
   return message;
 }
 
-/** Request and response of a method, by its path on the wire. */
+/** The request and response schemas of a method, by its gRPC path. */
 export function messagesOf(path: string): { readonly request: JsonMessage; readonly response: JsonMessage } {
   const pair = METHOD_MESSAGES[path];
   assert(pair !== undefined, `${path} is in the table of methods`);
@@ -81,7 +81,7 @@ function typeOf(name: string): FieldType {
   }
 }
 
-/** As protobuf makes a JSON name: an underscore goes, and the letter behind it becomes a capital. */
+/** Protobuf's JSON name: drops each underscore and capitalizes the next letter. */
 function camelCase(name: string): string {
   return name.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase());
 }

@@ -1,6 +1,10 @@
-/** How the JSON gateway says that a call failed: the status of HTTP for each code of gRPC, and the error as JSON. */
+/**
+ * How the JSON gateway reports errors: the HTTP status for each gRPC code, and the JSON body. etcd 3.5 uses
+ * grpc-gateway v1, later versions use v2, and clients rely on the fields of each.
+ */
 import { StatusCode } from "@quorate/grpc";
-import { type HandlerResponse, json } from "@quorate/http";
+import { type HandlerResponse, json, textLine } from "@quorate/http";
+import type { JsonStyle } from "./json-writer.ts";
 
 const HTTP_STATUSES: Readonly<Record<StatusCode, number>> = {
   [StatusCode.OK]: 200,
@@ -30,8 +34,54 @@ export function errorJson(code: StatusCode, message: string): string {
   return `{"code":${code},"message":${JSON.stringify(message)}}`;
 }
 
-/** The answer to a call that failed before anything else was sent. */
-export function refusalOf(code: StatusCode, message: string): HandlerResponse {
+/** The response to a call that failed before anything was sent. */
+export function errorResponse(code: StatusCode, message: string): HandlerResponse {
   const status = httpStatusOf(code);
   return json(status, errorJson(code, message), status === 401 ? [["WWW-Authenticate", message]] : []);
+}
+
+export type GatewayStyle = JsonStyle & {
+  readonly notFound: HandlerResponse;
+  readonly methodNotAllowed: HandlerResponse;
+};
+
+const SUCCESS = { hasText: false, headers: [["Grpc-Metadata-Content-Type", "application/grpc"]] } as const;
+
+export const GATEWAY_V2: GatewayStyle = {
+  ...SUCCESS,
+  errorResponse,
+  notFound: errorResponse(StatusCode.NotFound, "Not Found"),
+  methodNotAllowed: errorResponse(StatusCode.Unimplemented, "Method Not Allowed"),
+};
+
+export const GATEWAY_V1: GatewayStyle = {
+  ...SUCCESS,
+  errorResponse: (code, message) => {
+    const { headers } = errorResponse(code, message);
+    return { ...json(v1StatusOf(code), JSON.stringify({ error: message, code, message })), headers };
+  },
+  streamErrorOf: (code, message) => {
+    const status = v1StatusOf(code);
+    return JSON.stringify({ grpc_code: code, http_code: status, message, http_status: STATUS_TEXTS[status] });
+  },
+  notFound: textLine(404, "Not Found"),
+  methodNotAllowed: textLine(405, "Method Not Allowed", [["Allow", "POST"]]),
+};
+
+const STATUS_TEXTS: Readonly<Record<number, string>> = {
+  400: "Bad Request",
+  401: "Unauthorized",
+  403: "Forbidden",
+  404: "Not Found",
+  408: "Request Timeout",
+  409: "Conflict",
+  429: "Too Many Requests",
+  500: "Internal Server Error",
+  501: "Not Implemented",
+  503: "Service Unavailable",
+  504: "Gateway Timeout",
+};
+
+function v1StatusOf(code: StatusCode): number {
+  return code === StatusCode.Canceled ? 408 : httpStatusOf(code);
 }

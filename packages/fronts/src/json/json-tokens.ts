@@ -1,18 +1,18 @@
-/** Reads JSON token by token out of bytes. Strings come as bytes, numbers as text: nothing loses digits, and no object is made of what users write. */
+/** A JSON tokenizer over bytes. Numbers stay text, so no digit is lost, and no object is built from user input. */
+
 import { MAX_DEPTH } from "@quorate/proto";
 import { JsonError } from "./json-error.ts";
-import { Char, endOfPlain, isBlank, isWord, JsonExtent } from "./json-extent.ts";
-import { endOfNumber, endOfString } from "./json-scalars.ts";
+import { Char, endOfPlain, isWhitespace, isWord, JsonExtent } from "./json-extent.ts";
 import { bytesOf } from "./long-text.ts";
 
-/** How much of a wrong token is repeated to the client. */
+/** How much of an invalid token an error message quotes. */
 const MAX_QUOTED_BYTES = 100;
 /** No 64-bit number has more digits. */
 const MAX_NUMBER_LENGTH = 40;
 const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
 const LINE_BREAKS = /[\r\n]/g;
 const LINE_FEED = 0x0a;
-const HALF_OF_A_PAIR = /\p{Surrogate}/u;
+const LONE_SURROGATE = /\p{Surrogate}/u;
 
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const lenient = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -25,10 +25,10 @@ export class JsonTokens {
     this.#text = text;
   }
 
-  /** The next character that is not blank; -1 at the end. */
+  /** The next character that is not whitespace; -1 at the end. */
   peek(): number {
     const text = this.#text;
-    while (this.#at < text.length && isBlank(text[this.#at]!)) this.#at++;
+    while (this.#at < text.length && isWhitespace(text[this.#at]!)) this.#at++;
     return text[this.#at] ?? -1;
   }
 
@@ -38,27 +38,28 @@ export class JsonTokens {
     return this.#at;
   }
 
-  /** Steps over `character` where it comes next. */
-  takes(character: number): boolean {
+  /** Skips `character` if it comes next. */
+  consume(character: number): boolean {
     if (this.peek() !== character) return false;
     this.#at++;
     return true;
   }
 
-  /** @throws JsonError where something else comes next. */
+  /** @throws JsonError if something else comes next. */
   expect(character: number): void {
-    if (!this.takes(character)) this.unexpected();
+    if (!this.consume(character)) this.unexpected();
   }
 
-  /** Steps over true, false or null where it comes next. */
-  takesWord(word: "true" | "false" | "null"): boolean {
+  /** Skips true, false or null if it comes next. */
+  consumeWord(word: "true" | "false" | "null"): boolean {
     const start = this.next();
     for (let i = 0; i < word.length; i++) if (this.#text[start + i] !== word.charCodeAt(i)) return false;
-    return this.#takesUpTo(start + word.length);
+    return this.#consumeUpTo(start + word.length);
   }
 
   /**
-   * A string without its line breaks, which base64 may have; perhaps a view of the text. Undefined if no string comes next.
+   * Reads a string without its line breaks, which base64 may have. The result may be a view of the input. Undefined if
+   * no string comes next.
    * @throws JsonError
    */
   unwrappedBytes(): Uint8Array | undefined {
@@ -66,7 +67,7 @@ export class JsonTokens {
     return this.#plain() ?? bytesOf(this.#escaped().replace(LINE_BREAKS, ""));
   }
 
-  /** A string; undefined where none comes next. @throws JsonError where it is not UTF-8. */
+  /** Reads a string; undefined if none comes next. @throws JsonError if it is not UTF-8. */
   text(): string | undefined {
     if (this.peek() !== Char.Quote) return undefined;
     const start = this.#at;
@@ -80,7 +81,7 @@ export class JsonTokens {
     }
   }
 
-  /** A whole number, or a string that holds one; undefined where something else came. */
+  /** Reads an integer, quoted or not; undefined for any other token. */
   integer(): bigint | undefined {
     return wholeNumber(this.text() ?? this.#word());
   }
@@ -93,32 +94,32 @@ export class JsonTokens {
     if (depth >= MAX_DEPTH) this.failAt(this.#at, `values are nested more than ${MAX_DEPTH} deep`);
     const close = first === Char.OpenObject ? Char.CloseObject : Char.CloseArray;
     this.#at++;
-    if (this.takes(close)) return;
+    if (this.consume(close)) return;
     do {
       if (first === Char.OpenObject) {
         this.#skipString();
         this.expect(Char.Colon);
       }
       this.skip(depth + 1);
-    } while (this.takes(Char.Comma));
+    } while (this.consume(Char.Comma));
     this.expect(close);
   }
 
-  /** The token at `at` as it stands there; of a long one the beginning. */
+  /** The source text of the token at `at`, truncated if it is long. */
   tokenAt(at: number): string {
     const isShort = isWord(this.#text[at] ?? 0) || this.#text[at] === Char.Quote;
     const end = isShort ? this.#endOf(at) : at + 1;
     return lenient.decode(this.#text.subarray(at, Math.min(end, at + MAX_QUOTED_BYTES)));
   }
 
-  /** @throws JsonError about the next token, which cannot stand there. */
+  /** @throws JsonError for the next token. */
   unexpected(): never {
     const at = this.next();
     if (at === this.#text.length) throw new JsonError("BadJson", "unexpected EOF");
     return this.failAt(at, `unexpected token ${this.tokenAt(at)}`, "syntax error ");
   }
 
-  /** @throws JsonError about what stands at `at`, in protobuf's words. */
+  /** @throws JsonError for the position `at`, in the format of Go's protojson. */
   failAt(at: number, what: string, kind = ""): never {
     let line = 1;
     let lineStart = 0;
@@ -139,18 +140,18 @@ export class JsonTokens {
 
   #skipWord(): void {
     const end = endOfNumber(this.#text, this.#at);
-    if (end >= 0 && this.#takesUpTo(end)) return;
-    if (!this.takesWord("true") && !this.takesWord("false") && !this.takesWord("null")) this.unexpected();
+    if (end >= 0 && this.#consumeUpTo(end)) return;
+    if (!this.consumeWord("true") && !this.consumeWord("false") && !this.consumeWord("null")) this.unexpected();
   }
 
   /** Moves to `end` if a word ends there. */
-  #takesUpTo(end: number): boolean {
+  #consumeUpTo(end: number): boolean {
     if (end < this.#text.length && isWord(this.#text[end]!)) return false;
     this.#at = end;
     return true;
   }
 
-  /** The octets of the string that comes next; undefined where it has escapes, or no end. */
+  /** The bytes of the next string; undefined if it has escapes or is unterminated. */
   #plain(): Uint8Array | undefined {
     const start = this.#at + 1;
     const end = endOfPlain(this.#text, start);
@@ -163,7 +164,7 @@ export class JsonTokens {
     const start = this.#at;
     const end = this.#endOf(start);
     const value = String(this.#parse(start, end));
-    if (HALF_OF_A_PAIR.test(value)) return this.failAt(start, "invalid escape code in string", "syntax error ");
+    if (LONE_SURROGATE.test(value)) return this.failAt(start, "invalid escape code in string", "syntax error ");
     this.#at = end;
     return value;
   }
@@ -182,7 +183,7 @@ export class JsonTokens {
     return end < 0 ? this.#text.length : end;
   }
 
-  /** A number, true, false or null as it stands there; "" where something else comes next. */
+  /** The source text of a number, true, false or null; "" if something else comes next. */
   #word(): string {
     const start = this.next();
     while (this.#at < this.#text.length && isWord(this.#text[this.#at]!)) this.#at++;
@@ -190,7 +191,7 @@ export class JsonTokens {
   }
 }
 
-/** The value of a JSON number that has no fraction, however it is written. */
+/** The value of a JSON number in any notation; undefined unless it is an integer. */
 function wholeNumber(text: string): bigint | undefined {
   const match = text.length > MAX_NUMBER_LENGTH ? null : NUMBER.exec(text);
   if (match === null) return undefined;
@@ -199,4 +200,54 @@ function wholeNumber(text: string): bigint | undefined {
   const shift = Number(exponent) - fraction.length;
   if (shift >= 0) return shift > MAX_NUMBER_LENGTH ? undefined : BigInt(sign + digits + "0".repeat(shift));
   return /[1-9]/.test(digits.slice(shift)) ? undefined : BigInt(`${sign}0${digits.slice(0, shift)}`);
+}
+
+// The rest checks the syntax of strings and numbers without building their values, for fields that are ignored.
+
+const MINUS = 0x2d;
+const PLUS = 0x2b;
+const DOT = 0x2e;
+const ZERO = 0x30;
+const LETTER_E = 0x65;
+const LETTER_U = 0x75;
+const LOWER_CASE = 0x20;
+const FIRST_PRINTABLE = 0x20;
+const ESCAPES = charactersOf('"\\/bfnrt');
+const HEX_DIGITS = charactersOf("0123456789abcdefABCDEF");
+
+/** The position after the string that starts at `at`, or -1 if it is malformed. */
+function endOfString(text: Uint8Array, at: number): number {
+  for (let i = at + 1; i < text.length; i++) {
+    const character = text[i]!;
+    if (character === Char.Quote) return i + 1;
+    if (character < FIRST_PRINTABLE) return -1;
+    if (character === Char.Backslash && !isEscape(text, ++i)) return -1;
+  }
+  return -1;
+}
+
+/** The position after the number that starts at `at`, or -1 if there is none. */
+function endOfNumber(text: Uint8Array, at: number): number {
+  const start = text[at] === MINUS ? at + 1 : at;
+  let end = text[start] === ZERO ? start + 1 : endOfDigits(text, start);
+  if (end >= 0 && text[end] === DOT) end = endOfDigits(text, end + 1);
+  if (end < 0 || ((text[end] ?? 0) | LOWER_CASE) !== LETTER_E) return end;
+  const hasSign = text[end + 1] === MINUS || text[end + 1] === PLUS;
+  return endOfDigits(text, hasSign ? end + 2 : end + 1);
+}
+
+function endOfDigits(text: Uint8Array, at: number): number {
+  let end = at;
+  while (end < text.length && text[end]! >= ZERO && text[end]! <= ZERO + 9) end++;
+  return end > at ? end : -1;
+}
+
+function isEscape(text: Uint8Array, at: number): boolean {
+  if (text[at] !== LETTER_U) return ESCAPES.has(text[at]);
+  for (let i = at + 1; i <= at + 4; i++) if (!HEX_DIGITS.has(text[i])) return false;
+  return true;
+}
+
+function charactersOf(text: string): ReadonlySet<number | undefined> {
+  return new Set(Array.from(text, (character) => character.charCodeAt(0)));
 }

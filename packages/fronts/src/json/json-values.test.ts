@@ -6,7 +6,7 @@ import { JsonValues } from "./json-values.ts";
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** What comes out of a body that arrives in these pieces. */
+/** The values of a body that arrives in these pieces. */
 function valuesOf(pieces: readonly Uint8Array[], maxBytes = 1_000): string[] {
   const values = new JsonValues(maxBytes);
   const found: string[] = [];
@@ -42,7 +42,7 @@ describe("fronts/json/json-values", () => {
     });
   }
 
-  it("refuses a value beyond its bound as soon as it is there", () => {
+  it("rejects a value as soon as it exceeds the limit", () => {
     const body = encoder.encode(`{"a":"${"x".repeat(20)}`);
     assert.throws(
       () => valuesOf([body], 20),

@@ -1,11 +1,11 @@
-/** Cuts the body of a request into its JSON values, one after the other, while it arrives. */
+/** Splits a request body into JSON values while it arrives. */
 import { EMPTY_BYTES } from "@quorate/base";
 import { tooLarge } from "./json-error.ts";
-import { isBlank, JsonExtent } from "./json-extent.ts";
+import { isWhitespace, JsonExtent } from "./json-extent.ts";
 
 export class JsonValues {
   readonly #maxBytes: number;
-  /** What was not looked at, from `#at` of the first on. */
+  /** Unscanned input, starting at `#at` of the first chunk. */
   readonly #chunks: Uint8Array[] = [];
   #at = 0;
   #chunkBytes = 0;
@@ -15,30 +15,30 @@ export class JsonValues {
   #value: Uint8Array = EMPTY_BYTES;
   #length = 0;
 
-  /** @param maxBytes of one value. */
+  /** @param maxBytes the size limit of one value. */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 
-  /** Octets that were not looked at. */
+  /** Bytes not yet scanned. */
   get unreadBytes(): number {
     return this.#chunkBytes - this.#at;
   }
 
-  /** More of the body, which must not change any more. */
+  /** Appends a chunk of the body. The caller must not modify it afterwards. */
   push(chunk: Uint8Array): void {
     this.#chunks.push(chunk);
     this.#chunkBytes += chunk.length;
   }
 
   /**
-   * The next value; undefined where it is not whole, or there is none.
-   * @param isLast nothing follows: what is there is taken as it is.
+   * Returns the next value; undefined if there is none, or it is incomplete.
+   * @param isLast the body has ended, so an incomplete value is returned as it is.
    * @throws JsonError `TooLarge`.
    */
   next(isLast: boolean): Uint8Array | undefined {
     for (let chunk = this.#chunks[0]; chunk !== undefined; chunk = this.#chunks[0]) {
-      if (this.#extent === undefined) while (this.#at < chunk.length && isBlank(chunk[this.#at]!)) this.#at++;
+      if (this.#extent === undefined) while (this.#at < chunk.length && isWhitespace(chunk[this.#at]!)) this.#at++;
       if (this.#at < chunk.length) {
         this.#extent ??= new JsonExtent();
         const end = this.#extent.find(chunk, this.#at);

@@ -1,59 +1,58 @@
 /**
- * The answers of a call on their way to a client of the JSON gateway. Messages become JSON at the pace at which the client takes them, and no
- * turn makes more than a share of it. It owns the HTTP answer: its status, its head, and how it ends.
+ * Writes a call's responses as JSON. Messages are encoded as fast as the client reads, and a bounded amount per turn.
+ * Owns the HTTP response: its status, its headers and its end.
  */
 import { concatBytes, type Timers } from "@quorate/base";
 import { type MethodObserver, StatusCode } from "@quorate/grpc";
-import { type AnswerStream, type HandlerResponse, type Header, respondTo } from "@quorate/http";
+import { type HandlerResponse, type Header, type ResponseStream, respondTo } from "@quorate/http";
 import { encodeUtf8 } from "@quorate/proto";
-import { CallReport } from "../calls/call-report.ts";
-import { type CallAnswers, MAX_SENT_BYTES } from "../calls/http-call.ts";
+import { CallReport, MAX_QUEUED_BYTES, type ResponseWriter } from "../calls/http-call.ts";
 import { JsonResponse } from "./json-response.ts";
 import type { JsonMessage } from "./json-schema.ts";
 import { errorJson } from "./json-status.ts";
 
-/** JSON that is handed on at a time, and that one turn makes. */
+/** Bytes of JSON per write, and per turn. */
 const PIECE_BYTES = 64 * 1024;
 const TURN_BYTES = 256 * 1024;
 
-/** What a response that waits takes besides its octets: of small ones it is nearly all. */
+/** The overhead of a queued response, which dominates for small ones. */
 const RESPONSE_BYTES = 1024;
 
 const JSON_TYPE: Header = ["Content-Type", "application/json"];
 /** Keeps nginx from holding events back. */
 const UNBUFFERED: Header = ["X-Accel-Buffering", "no"];
 
-/** What JSON of a call looks like to its clients. */
+/** How responses and errors are presented to clients. */
 export type JsonStyle = {
-  /** Bytes that are text stand there as text, and others behind a name that says so. */
+  /** Bytes that are valid UTF-8 are written as text, others as base64 under a name ending in `_base64`. */
   readonly hasText: boolean;
-  /** Of an answer that goes well. */
+  /** Headers of a successful response. */
   readonly headers: readonly Header[];
-  /** What a call that failed is answered with. */
-  readonly refusalOf: (code: StatusCode, message: string) => HandlerResponse;
+  /** The response to a failed call. */
+  readonly errorResponse: (code: StatusCode, message: string) => HandlerResponse;
   /** The JSON of an error in a stream; by default code and message. */
   readonly streamErrorOf?: (code: StatusCode, message: string) => string;
 };
 
-export type JsonAnswersOptions = {
+export type JsonWriterOptions = {
   readonly message: JsonMessage;
   /** Each message is a line of its own. */
   readonly isStream: boolean;
-  readonly answer: AnswerStream;
+  readonly stream: ResponseStream;
   readonly timers: Timers;
   readonly style: JsonStyle;
-  /** Told of the call as of one of gRPC. */
+  /** Counts the call like a gRPC call. */
   readonly observer: MethodObserver | undefined;
 };
 
 type End = { readonly code: StatusCode; readonly message: string };
 
-export class JsonAnswers implements CallAnswers {
-  /** What was written has gone. Nobody who writes is told so before they are done. */
-  onRoom: () => void = () => {};
-  readonly #options: JsonAnswersOptions;
+export class JsonWriter implements ResponseWriter {
+  /** Called when the queued output has been sent, never in the middle of a write. */
+  onDrain: () => void = () => {};
+  readonly #options: JsonWriterOptions;
   #responses: JsonResponse[] = [];
-  /** Octets of them that are no JSON yet. */
+  /** Bytes of queued responses that are not yet encoded. */
   #unreadBytes = 0;
   /** The pieces of a stream's next line, and their size. */
   #line: Uint8Array[] = [];
@@ -62,11 +61,11 @@ export class JsonAnswers implements CallAnswers {
   /** A piece of the first response was sent. */
   #isInside = false;
   #end: End | undefined = undefined;
-  #isOver = false;
+  #isClosed = false;
   readonly #report: CallReport;
   #cancelTurn: (() => void) | undefined = undefined;
 
-  constructor(options: JsonAnswersOptions) {
+  constructor(options: JsonWriterOptions) {
     this.#options = options;
     this.#report = new CallReport(options.observer);
   }
@@ -84,11 +83,11 @@ export class JsonAnswers implements CallAnswers {
   };
 
   readonly queuedBytes = (): number =>
-    this.#unreadBytes + this.#lineBytes + this.#responses.length * RESPONSE_BYTES + this.#options.answer.queuedBytes();
+    this.#unreadBytes + this.#lineBytes + this.#responses.length * RESPONSE_BYTES + this.#options.stream.queuedBytes();
 
-  /** More should wait for `onRoom`, which is called in time. */
+  /** Producers should wait for `onDrain`, which is certain to follow. */
   get isFull(): boolean {
-    return this.#cancelTurn !== undefined || this.#options.answer.queuedBytes() >= MAX_SENT_BYTES;
+    return this.#cancelTurn !== undefined || this.#options.stream.queuedBytes() >= MAX_QUEUED_BYTES;
   }
 
   started(): void {
@@ -101,7 +100,7 @@ export class JsonAnswers implements CallAnswers {
     this.#responses.push(new JsonResponse(message, byteLength, { isLine: isStream, hasText: style.hasText }));
   }
 
-  /** The next octets of the message that was begun last; they must not change any more. */
+  /** Appends bytes to the message begun last. The caller must not modify them afterwards. */
   more(bytes: Uint8Array): void {
     this.#responses.at(-1)?.push(bytes);
     this.#unreadBytes += bytes.length;
@@ -110,11 +109,11 @@ export class JsonAnswers implements CallAnswers {
 
   drained(): void {
     this.#send();
-    if (this.#options.answer.queuedBytes() < MAX_SENT_BYTES) this.onRoom();
+    if (this.#options.stream.queuedBytes() < MAX_QUEUED_BYTES) this.onDrain();
   }
 
   drop(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#responses = [];
     this.#line = [];
     this.#cancelTurn?.();
@@ -122,11 +121,11 @@ export class JsonAnswers implements CallAnswers {
   }
 
   #send(): void {
-    if (this.#isOver || this.#cancelTurn !== undefined) return;
-    const { answer, timers } = this.#options;
+    if (this.#isClosed || this.#cancelTurn !== undefined) return;
+    const { stream, timers } = this.#options;
     let made = 0;
     for (let response = this.#responses[0]; response !== undefined; response = this.#responses[0]) {
-      if (answer.queuedBytes() >= MAX_SENT_BYTES) return;
+      if (stream.queuedBytes() >= MAX_QUEUED_BYTES) return;
       if (made >= TURN_BYTES) {
         this.#cancelTurn = timers.nextTurn(() => {
           this.#cancelTurn = undefined;
@@ -139,27 +138,27 @@ export class JsonAnswers implements CallAnswers {
       this.#unreadBytes -= unreadBytes - response.unreadBytes;
       if (json.length === 0) break;
       made += json.length;
-      if (this.#options.isStream) this.#putLine(json, response.isWhole);
-      else this.#put(json, response.isWhole);
-      if (this.#isOver) return;
-      if (response.isWhole) this.#responses.shift();
+      if (this.#options.isStream) this.#putLine(json, response.isComplete);
+      else this.#put(json, response.isComplete);
+      if (this.#isClosed) return;
+      if (response.isComplete) this.#responses.shift();
     }
     if (this.#end !== undefined) this.#finish(this.#end);
   }
 
   /** A piece of a message. */
   #put(json: Uint8Array, isLast: boolean): void {
-    const { answer, style } = this.#options;
+    const { stream, style } = this.#options;
     this.#isInside = !isLast;
-    // A short answer has its length in front of it.
+    // A response that fits one piece gets a Content-Length.
     const length: readonly Header[] = isLast ? [["Content-Length", String(json.length)]] : [];
     if (!this.#hasHead) this.#head(200, [JSON_TYPE, ...style.headers, ...length]);
-    answer.write(json, isLast);
+    stream.write(json, isLast);
   }
 
   /** A line is written whole, as one HTTP chunk: some clients, such as etcd3gw, parse each chunk as a message. */
   #putLine(json: Uint8Array, isLast: boolean): void {
-    const { answer, style } = this.#options;
+    const { stream, style } = this.#options;
     this.#line.push(json);
     this.#lineBytes += json.length;
     if (!isLast) return;
@@ -167,28 +166,28 @@ export class JsonAnswers implements CallAnswers {
     this.#line = [];
     this.#lineBytes = 0;
     if (!this.#hasHead) this.#head(200, [JSON_TYPE, UNBUFFERED, ...style.headers]);
-    answer.write(line, true);
+    stream.write(line, true);
   }
 
   #finish({ code, message }: End): void {
-    const { isStream, answer, style } = this.#options;
-    this.#isOver = true;
-    // An answer that was begun cannot take back its status.
-    if (this.#isInside || (code !== StatusCode.OK && this.#hasHead && !isStream)) return answer.abort();
+    const { isStream, stream, style } = this.#options;
+    this.#isClosed = true;
+    // The status cannot be changed once the response has begun.
+    if (this.#isInside || (code !== StatusCode.OK && this.#hasHead && !isStream)) return stream.abort();
     if (code !== StatusCode.OK) {
       const errorOf = style.streamErrorOf ?? errorJson;
       const line = isStream ? encodeUtf8(`{"error":${errorOf(code, message)}}\n`) : undefined;
       if (line === undefined || !this.#hasHead) {
-        const refusal = style.refusalOf(code, message);
-        return respondTo(answer, line === undefined ? refusal : { ...refusal, body: line });
+        const refusal = style.errorResponse(code, message);
+        return respondTo(stream, line === undefined ? refusal : { ...refusal, body: line });
       }
-      answer.write(line, true);
+      stream.write(line, true);
     } else if (!this.#hasHead) this.#head(200, []);
-    answer.end();
+    stream.end();
   }
 
   #head(status: number, headers: readonly Header[]): void {
     this.#hasHead = true;
-    this.#options.answer.head(status, headers);
+    this.#options.stream.head(status, headers);
   }
 }

@@ -1,4 +1,4 @@
-/** UTF-8 of texts that may be long: from some length on the runtime's own code is many times as fast as a loop, which short ones are better off with. */
+/** UTF-8 conversion: the runtime's codec is many times faster for long text, a plain loop for short text. */
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
 
 const LONG = 256;
@@ -6,7 +6,7 @@ const LONG = 256;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** Undefined where the bytes are no UTF-8. */
+/** Returns undefined for invalid UTF-8. */
 export function textOf(bytes: Uint8Array): string | undefined {
   if (bytes.length < LONG) return decodeUtf8(bytes);
   try {

@@ -30,7 +30,7 @@ class Lab extends HttpLab {
   }
 }
 
-/** A POST that goes on while its answer comes. */
+/** A POST whose body stays open while its response arrives. */
 class Stream {
   readonly request: http.ClientRequest;
   response: http.IncomingMessage | undefined = undefined;
@@ -70,7 +70,7 @@ class Stream {
   }
 }
 
-/** Waits until a count stands still, since nobody takes what it stands for. */
+/** Waits until a counter stops growing because of backpressure. */
 async function halt(count: () => number): Promise<void> {
   let before = -1;
   while (before !== count()) {
@@ -79,7 +79,7 @@ async function halt(count: () => number): Promise<void> {
   }
 }
 
-/** Node's own WebSocket, in a process of its own: this one may have none. What it says comes in lines. */
+/** Runs Node's own WebSocket client in a child process, since this one may lack it. It prints one message per line. */
 function webSocket(
   t: TestContext,
   port: number,
@@ -103,8 +103,8 @@ function webSocket(
   return { lines, leave: () => void child.stdin.write("x") };
 }
 
-describe("server/node-json-gateway", () => {
-  it("takes the put by which the scripts of Kubernetes see that etcd is up, over every protocol of the port", async (t) => {
+describe("fronts/node-json-gateway", () => {
+  it("serves the put that Kubernetes' scripts use as a health check, over every protocol of the port", async (t) => {
     const authority = createCertificateAuthority("gateway");
     const { cert, key } = authority.issue("server");
     const body = '{"key": "X3Rlc3Q=", "value": ""}';
@@ -151,7 +151,7 @@ describe("server/node-json-gateway", () => {
     assert.deepEqual([succeeded, responses], [true, [{ response_delete_range: deleted }]]);
   });
 
-  it("serves every method that the registry has, by POST alone", async (t) => {
+  it("serves every method of the registry, by POST only", async (t) => {
     const lab = await Lab.start(t);
     for (const [path, method] of JSON_PATHS) {
       const { status, headers, body } = await request(lab.port, "GET", path);
@@ -160,7 +160,7 @@ describe("server/node-json-gateway", () => {
         [501, "application/json", '{"code":12,"message":"Method Not Allowed"}'],
         path,
       );
-      // Whoever observes an election hears of it for as long as the client listens.
+      // An election is observed for as long as the client stays connected.
       if (method.isClientStreaming || path === "/v3/election/observe") continue;
       const name = Buffer.from(path).toString("base64");
       const reply = await lab.post(path, path.startsWith("/v3/election/") ? JSON.stringify({ name }) : "");
@@ -168,7 +168,7 @@ describe("server/node-json-gateway", () => {
     }
   });
 
-  it("says what failed as etcd does", async (t) => {
+  it("reports errors as etcd does", async (t) => {
     const lab = await Lab.start(t);
     for (const { path, body, status, code, message } of [
       { path: "/v3/kv/put", body: "{}", status: 400, code: 3, message: "etcdserver: key is not provided" },
@@ -218,7 +218,7 @@ describe("server/node-json-gateway", () => {
     assert.equal((await lab.post("/v3/lease/leases", "{}")).status, 200);
   });
 
-  it("waits as long as the client says", async (t) => {
+  it("honors the client's timeout", async (t) => {
     const lab = await Lab.start(t);
     lab.member.isHeld = true;
     const late = await lab.post("/v3/kv/put", '{"key":"eA=="}', { "Grpc-Timeout": "5m" });
@@ -228,7 +228,7 @@ describe("server/node-json-gateway", () => {
     assert.equal((await lab.post("/v3/kv/put", '{"key":"eA=="}', { "Grpc-Timeout": "99999999H" })).status, 200);
   });
 
-  it("keeps the rules of the port for hosts and origins", async (t) => {
+  it("applies the port's host and origin rules", async (t) => {
     const lab = await Lab.start(t, { rules: { hostWhitelist: ["good"], corsOrigins: ["http://page"] } });
     assert.equal((await lab.post("/v3/kv/range", "{}")).status, 421);
     const asked = { Host: "good:1", Origin: "http://page" };
@@ -240,7 +240,7 @@ describe("server/node-json-gateway", () => {
     assert.equal(strange.headers["access-control-allow-origin"], undefined);
   });
 
-  it("watches while requests go on, and after their end", async (t) => {
+  it("streams watch events while the request body is open, and after it ends", async (t) => {
     const lab = await Lab.start(t);
     const stream = lab.stream(t, "/v3/watch");
     stream.send(`{"create_request":{"key":"${base64("a")}"}}{"create_req`);
@@ -263,7 +263,7 @@ describe("server/node-json-gateway", () => {
     await until(() => lab.services.pump.size === 0, "the watch ends with its client");
   });
 
-  it("says nothing to a watch that is no JSON, and goes on with the others of its stream", async (t) => {
+  it("ignores malformed JSON on a watch stream, and keeps its existing watches", async (t) => {
     const lab = await Lab.start(t);
     const stream = lab.stream(t, "/v3/watch");
     stream.send('{"create_request":{"key":"YQ=="}} {"create_request":x} {"create_request":{"key":"YQ=="}}');
@@ -286,7 +286,7 @@ describe("server/node-json-gateway", () => {
     assert.deepEqual((await stream.lines(2))[1], { error });
   });
 
-  it("renews leases one after the other, and ends when the client has", async (t) => {
+  it("renews leases in sequence, and ends the stream when the client does", async (t) => {
     const lab = await Lab.start(t);
     await lab.ok("/v3/lease/grant", { TTL: "60", ID: 7 });
     const { status, body } = await lab.post("/v3/lease/keepalive", '{"ID":7}{"ID":"8"}\n{"ID":7}'.repeat(100));
@@ -308,7 +308,7 @@ describe("server/node-json-gateway", () => {
     assert.deepEqual([none.status, none.body], [200, ""]);
   });
 
-  it("sends a snapshot as fast as its client takes it", async (t) => {
+  it("sends a snapshot as fast as its client reads it", async (t) => {
     const lab = await Lab.start(t);
     const image = new LabImage(new Uint8Array(24 * 1024 * 1024).fill(5), 64 * 1024);
     lab.member.image = image;
@@ -385,7 +385,7 @@ describe("server/node-json-gateway", () => {
     assert.ok(kvs.every((kv) => kv.value === value));
   });
 
-  it("serves those who offer HTTP/2 on the way like anybody else", async (t) => {
+  it("ignores an h2c upgrade offer and serves the request", async (t) => {
     const { port } = await Lab.start(t);
     const offer = "Host: a\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n";
     const socket = connect(port, HOST);
@@ -399,7 +399,7 @@ describe("server/node-json-gateway", () => {
     assert.equal(text.match(/^HTTP\/1\.1 200 OK/gm)?.length, 2);
   });
 
-  it("speaks with the WebSockets of browsers, in messages of text", async (t) => {
+  it("serves browser WebSockets with text messages", async (t) => {
     const lab = await Lab.start(t, { rules: { hostWhitelist: [], corsOrigins: ["http://page"] } });
     const watcher = webSocket(t, lab.port, "/v3/watch", `{"create_request":{"key":"${base64("a")}"}}`);
     await until(() => watcher.lines.length > 0, "the watch");
@@ -417,7 +417,7 @@ describe("server/node-json-gateway", () => {
     assert.equal(reader.lines[1], "closed 1000");
   });
 
-  it("opens WebSockets for nobody's pages but those that may ask", async (t) => {
+  it("opens WebSockets only for allowed origins", async (t) => {
     const { port } = await Lab.start(t, { rules: { hostWhitelist: [], corsOrigins: ["http://page"] } });
     const upgrade = {
       Connection: "Upgrade",
@@ -494,7 +494,7 @@ describe("server/node-json-gateway", () => {
       if (!isDeepStrictEqual(ours, theirs)) differences.push({ path, body, ours, theirs });
     }
     assert.deepEqual(differences, []);
-    // The second begins before what was compacted.
+    // The second watch starts at a compacted revision.
     const creates = `{"create_request":{"key":"${key}","start_revision":3,"prev_kv":true}}{"create_request":{"key":"${key}","start_revision":1}}`;
     const [ours, theirs] = await Promise.all(
       [lab.port, etcd.clientPort].map(async (port) => {
@@ -513,7 +513,7 @@ describe("server/node-json-gateway", () => {
     }
   });
 
-  /** What must be equal: all but ids, terms, and the words about what is wrong with JSON. */
+  /** What is compared: everything but IDs, terms, and the text of JSON errors. */
   function comparable({ status, headers, body }: Reply): unknown {
     const lines = body.trimEnd().split("\n");
     const messages = lines.map((line) => (line.startsWith("{") ? withoutIds(line) : line));
@@ -526,7 +526,7 @@ describe("server/node-json-gateway", () => {
       // A second may have passed.
       if (name === "TTL") return Math.ceil(Number(value) / 10);
       if (name !== "message") return value;
-      // Which blank stands there depends on the build of etcd.
+      // The space character used here depends on the build of etcd.
       const text = String(value).replace("\u00a0", " ");
       return /^invalid character|^proto: syntax/.test(text) ? "some" : text;
     });

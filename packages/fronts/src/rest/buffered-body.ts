@@ -1,37 +1,37 @@
-/** The body of a request that is needed whole, in bounded time and size. */
+/** Buffers a request body that is needed whole, with limits on time and size. */
 import { type Cancel, EMPTY_BYTES, type Timers } from "@quorate/base";
-import type { AnswerStream } from "@quorate/http";
-import { type Intake, REQUEST_TIMEOUT_MS } from "../json/json-body.ts";
+import type { ResponseStream } from "@quorate/http";
+import { type BodyReader, REQUEST_TIMEOUT_MS } from "../json/json-body.ts";
 
 /**
- * Of a body that is too large, before it is refused: many clients miss an answer that comes while they still send, by HTTP/2 nearly all. Nothing
- * of it is kept.
+ * How much of an oversized body is read and discarded before it is rejected. Many clients, and nearly all HTTP/2
+ * clients, miss a response that arrives while they are still sending.
  */
 const MAX_DISCARDED_BYTES = 64 * 1024 * 1024;
 
-export type WholeBodyOptions = {
-  readonly answer: AnswerStream;
+export type BufferedBodyOptions = {
+  readonly stream: ResponseStream;
   readonly timers: Timers;
   readonly maxBytes: number;
-  /** Undefined where it is too large. */
+  /** Receives undefined if the body is too large. */
   readonly onBody: (body: Uint8Array | undefined) => void;
 };
 
-export class WholeBody implements Intake {
-  readonly #options: WholeBodyOptions;
-  readonly #stopWaiting: Cancel;
+export class BufferedBody implements BodyReader {
+  readonly #options: BufferedBodyOptions;
+  readonly #cancelTimeout: Cancel;
   /** One buffer, because a body may arrive one byte at a time. */
   #buffer: Uint8Array = EMPTY_BYTES;
   #size = 0;
-  #isOver = false;
+  #isClosed = false;
 
-  constructor(options: WholeBodyOptions) {
+  constructor(options: BufferedBodyOptions) {
     this.#options = options;
-    this.#stopWaiting = options.timers.after(REQUEST_TIMEOUT_MS, options.answer.abort);
+    this.#cancelTimeout = options.timers.after(REQUEST_TIMEOUT_MS, options.stream.abort);
   }
 
   readonly data = (chunk: Uint8Array): void => {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     this.#size += chunk.length;
     if (!this.#isTooLarge) this.#append(chunk);
     else if (this.#size <= MAX_DISCARDED_BYTES) this.#keep(EMPTY_BYTES);
@@ -39,13 +39,13 @@ export class WholeBody implements Intake {
   };
 
   readonly end = (): void => {
-    if (!this.#isOver) this.#done(this.#isTooLarge ? undefined : this.#buffer.subarray(0, this.#size));
+    if (!this.#isClosed) this.#done(this.#isTooLarge ? undefined : this.#buffer.subarray(0, this.#size));
   };
 
   readonly over = (): void => {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#buffer = EMPTY_BYTES;
-    this.#stopWaiting();
+    this.#cancelTimeout();
   };
 
   get #isTooLarge(): boolean {
@@ -65,7 +65,7 @@ export class WholeBody implements Intake {
 
   #keep(buffer: Uint8Array): void {
     this.#buffer = buffer;
-    this.#options.answer.connection?.hold(buffer.length);
+    this.#options.stream.connection?.hold(buffer.length);
   }
 
   #done(body: Uint8Array | undefined): void {

@@ -11,11 +11,11 @@ import { request, until } from "@quorate/testkit";
 import { HOST, openHttpLab } from "../testing/node-http-lab.ts";
 
 const ALL_OCTETS = Uint8Array.from({ length: 256 }, (_, i) => i);
-/** Every octet encoded, so that nothing on the way tidies the path. */
+/** Encodes every byte, so that nothing on the way normalizes the path. */
 const pathOf = (key) =>
   `/kv/${Array.from(Buffer.from(key), (octet) => `%${octet.toString(16).padStart(2, "0")}`).join("")}`;
 
-/** What fetch takes for a folder, however it is written. */
+/** Segments that fetch normalizes, however they are encoded. */
 const isFolder = (key) => [".", ".."].includes(Buffer.from(key).toString());
 
 async function open(t, options) {
@@ -58,8 +58,8 @@ function listen(t, lab, path, headers = {}) {
   return source;
 }
 
-describe("server/node-rest", () => {
-  it("has a path for every key, and gives back every value as it was", async (t) => {
+describe("fronts/node-rest", () => {
+  it("has a path for every key, and returns every value unchanged", async (t) => {
     const { lab, ask, put, list } = await open(t);
     const names = ["/registry/a", "a//b", "a/../b", "a/./b", "ü", "a+b", "a b", "a?b#c", "%41", "/", "\0", ".", ".."];
     const keys = [ALL_OCTETS, Uint8Array.of(0xff), ...names.map((name) => Buffer.from(name))];
@@ -84,10 +84,10 @@ describe("server/node-rest", () => {
     );
     await put("/kv//slash", "1");
     assert.equal((await ask("GET", "/kv/%2Fslash")).text, "1");
-    assert.equal((await ask("GET", "/kv/slash")).text, '{"code":5,"message":"there is no key \\"slash\\""}\n');
+    assert.equal((await ask("GET", "/kv/slash")).text, '{"code":5,"message":"key \\"slash\\" not found"}\n');
   });
 
-  it("answers with the value, and says the rest in headers", async (t) => {
+  it("responds with the value as the body and its metadata in headers", async (t) => {
     const { lab, ask, put } = await open(t);
     await lab.ok("/v3/lease/grant", { TTL: "60", ID: 255 });
     const first = await put("/kv/a", "<b>1</b>");
@@ -119,7 +119,7 @@ describe("server/node-rest", () => {
     assert.equal((await ask("GET", "/kv/a?rev=2")).status, 410);
   });
 
-  it("reads and writes under conditions, and says what is there where they do not hold", async (t) => {
+  it("supports conditional reads and writes, and reports the key's state if a condition fails", async (t) => {
     const { ask, put } = await open(t);
     await put("/kv/a", "1", { "If-None-Match": "*" });
     for (const { method, path = "/kv/a", status, ...headers } of [
@@ -174,26 +174,26 @@ describe("server/node-rest", () => {
     );
   });
 
-  it("refuses what it does not understand, and says what would be right", async (t) => {
+  it("rejects invalid requests with a message that says what is expected", async (t) => {
     const { ask, put } = await open(t, { limits: { maxRequestBytes: 1_000 } });
     for (const [method, path, status, message, headers] of [
       ["GET", "/kv/", 400, /key is not provided/],
-      ["GET", "/kv/a?prefx", 400, /"prefx" means nothing here, where prefix, .* may be/],
-      ["GET", "/kv/a?limit=2", 400, /"limit" means nothing here/],
-      ["GET", "/kv/a?rev=x", 400, /rev is a whole number/],
+      ["GET", "/kv/a?prefx", 400, /unknown parameter "prefx"; expected prefix, /],
+      ["GET", "/kv/a?limit=2", 400, /unknown parameter "limit"/],
+      ["GET", "/kv/a?rev=x", 400, /rev must be a positive integer/],
       ["GET", "/kv/a?rev=99", 400, /future revision/],
-      ["GET", "/kv/a?rev=1&rev=2", 400, /rev is there twice/],
-      ["GET", "/kv/a?prefix=perhaps", 400, /true or false/],
-      ["GET", "/kv/a?prefix&after=b", 400, /begins with the prefix/],
+      ["GET", "/kv/a?rev=1&rev=2", 400, /duplicate parameter rev/],
+      ["GET", "/kv/a?prefix=perhaps", 400, /true, false or empty/],
+      ["GET", "/kv/a?prefix&after=b", 400, /a key with the prefix/],
       ["GET", "/kv/a?after=%zz", 400, /hexadecimal/],
-      ["GET", "/kv/a", 400, /an ETag in its quotes/, { "If-None-Match": "5" }],
+      ["GET", "/kv/a", 400, /a quoted ETag/, { "If-None-Match": "5" }],
       ["GET", "/kv/a?watch", 400, /Last-Event-ID/, { "Last-Event-ID": "x" }],
       ["GET", "/kv/a", 400, /Grpc-Timeout/, { "Grpc-Timeout": "5" }],
-      ["PUT", "/kv/a?prefix", 400, /"prefix" means nothing here, where lease may be/],
-      ["PUT", "/kv/a?lease=7fff", 400, /hexadecimal behind 0x/],
+      ["PUT", "/kv/a?prefix", 400, /unknown parameter "prefix"; expected lease$/],
+      ["PUT", "/kv/a?lease=7fff", 400, /hexadecimal with 0x/],
       ["PUT", "/kv/a?lease=7", 404, /lease not found/],
       ["PUT", "/kv/a", 400, /one ETag/, { "If-Match": '"1", "2"' }],
-      ["PUT", "/kv/a", 413, /at most 1000 octets/, { body: "x".repeat(1_001) }],
+      ["PUT", "/kv/a", 413, /exceeds 1000 bytes/, { body: "x".repeat(1_001) }],
       ["DELETE", "/kv/a?prefix", 400, /not a prefix/, { "If-Match": "*" }],
       ["PUT", "/kv/a", 400, /Content-Range is not supported/, { body: "x", "Content-Range": "bytes 0-0/5" }],
       ["DELETE", "/kv/a", 400, /Content-Range is not supported/, { "Content-Range": "bytes 0-0/5" }],
@@ -215,7 +215,7 @@ describe("server/node-rest", () => {
     await put("/kv/a", "1", { "Content-Encoding": "identity" });
   });
 
-  it("tells of changes as events, and goes on where a client stopped", async (t) => {
+  it("streams changes as events, and resumes after Last-Event-ID", async (t) => {
     const { lab, ask, put } = await open(t);
     const source = listen(t, lab, "/kv/a?watch&prefix");
     await until(() => source.lastEventId === "1", "the place before the first event");
@@ -240,7 +240,7 @@ describe("server/node-rest", () => {
     assert.equal(next.lastEventId, "4");
   });
 
-  it("says now and then how far a quiet watch has come, so that its place is not compacted", async (t) => {
+  it("sends the progress of an idle watch, so that its resume position is not compacted", async (t) => {
     const ticks = [];
     const every = (_ms, tick) => {
       ticks.push(tick);
@@ -256,7 +256,7 @@ describe("server/node-rest", () => {
     assert.deepEqual(source.events, []);
   });
 
-  it("tells a client whose place was compacted so, and goes on with what is left", async (t) => {
+  it("reports a compacted resume position, and resumes at the oldest revision", async (t) => {
     const { lab, put } = await open(t);
     for (const value of ["1", "2", "3"]) await put("/kv/a", value);
     await lab.ok("/v3/kv/compaction", { revision: "3" });
@@ -271,7 +271,7 @@ describe("server/node-rest", () => {
     );
   });
 
-  it("keeps little for a client that does not read, and tells it everything once it does", async (t) => {
+  it("buffers little for a client that does not read, and sends everything once it does", async (t) => {
     const { lab, put } = await open(t);
     const outgoing = http.get({ host: HOST, port: lab.port, path: "/kv/a?watch", agent: false });
     t.after(() => outgoing.destroy());
@@ -303,7 +303,7 @@ describe("server/node-rest", () => {
     assert.equal((await ask("GET", "/kv/a?watch")).status, 503);
   });
 
-  it("lets users do what they may, by token or by name and password", async (t) => {
+  it("enforces permissions, by token or by name and password", async (t) => {
     const { lab, ask, put } = await open(t);
     await put("/kv/a/1", "1");
     await put("/kv/b", "2");
@@ -414,7 +414,7 @@ describe("server/node-rest", () => {
     assert.equal(source.events.length, count);
   });
 
-  it("keeps the rules of the port, and waits as long as the client says", async (t) => {
+  it("applies the port's access rules and the client's timeout", async (t) => {
     const { lab } = await open(t, { rules: { hostWhitelist: ["good"], corsOrigins: ["http://page"] } });
     assert.equal((await request(lab.port, "GET", "/kv/a")).status, 421);
     const headers = { Host: "good", Origin: "http://page" };
@@ -431,7 +431,7 @@ describe("server/node-rest", () => {
     lab.member.release();
   });
 
-  it("speaks HTTP/2 too, where HEAD has no body either", async (t) => {
+  it("serves HTTP/2 too, where HEAD has no body either", async (t) => {
     const { lab, put } = await open(t);
     await put("/kv/a", "1");
     const session = http2.connect(`http://${HOST}:${lab.port}`);
@@ -449,7 +449,7 @@ describe("server/node-rest", () => {
       assert.equal(headers[":status"], method === "PUT" ? 204 : 200);
       assert.equal(Buffer.concat(await stream.toArray()).length, length);
     }
-    // Clients of HTTP/2 lose an answer that comes before they have sent everything.
+    // HTTP/2 clients lose a response that arrives before they have sent everything.
     for (const [path, status] of [
       ["/kv/b", 413],
       ["/kv/b?lase=1", 400],
@@ -462,7 +462,7 @@ describe("server/node-rest", () => {
   });
 });
 
-/** A path as it is: fetch would change it. */
+/** Requests a raw path, which fetch would normalize. */
 async function raw(lab, key) {
   const { status, body } = await request(lab.port, "GET", `/kv/${Buffer.from(key)}`);
   return { status, bytes: Buffer.from(body) };

@@ -1,19 +1,18 @@
-/** The one response of a call, collected: for answers of HTTP whose head says what stands in it. */
+/** Collects the single response of a call, for HTTP responses whose headers depend on its content. */
 import { concatBytes } from "@quorate/base";
 import { type MethodObserver, StatusCode } from "@quorate/grpc";
-import { CallReport } from "../calls/call-report.ts";
-import type { CallAnswers } from "../calls/http-call.ts";
+import { CallReport, type ResponseWriter } from "../calls/http-call.ts";
 
-/** @param response is empty where the call failed. */
+/** @param response empty if the call failed. */
 export type OnResponse = (code: StatusCode, message: string, response: Uint8Array) => void;
 
-export class WholeAnswers implements CallAnswers {
-  onRoom: () => void = () => {};
+export class ResponseCollector implements ResponseWriter {
+  onDrain: () => void = () => {};
   readonly isFull = false;
   readonly #report: CallReport;
   readonly #onResponse: OnResponse;
   #parts: Uint8Array[] = [];
-  #isOver = false;
+  #isClosed = false;
 
   constructor(observer: MethodObserver | undefined, onResponse: OnResponse) {
     this.#report = new CallReport(observer);
@@ -28,8 +27,8 @@ export class WholeAnswers implements CallAnswers {
   };
 
   readonly end = (code: StatusCode, message: string): void => {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#report.handled(code);
     const parts = this.#parts;
     this.#parts = [];
@@ -51,7 +50,7 @@ export class WholeAnswers implements CallAnswers {
   drained(): void {}
 
   drop(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#parts = [];
     this.#report.handled(StatusCode.Canceled);
   }

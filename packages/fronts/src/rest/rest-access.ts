@@ -1,6 +1,6 @@
 /**
- * Ends watches under /kv/ when their user is deleted, changes the password, or may no longer read the keys. Nothing else ends them: neither
- * the expiry of a token nor a change of other users and roles.
+ * Ends watches under /kv/ when their user is deleted, changes the password, or may no longer read the keys. Nothing
+ * else ends them: neither the expiry of a token nor a change of other users and roles.
  */
 import { type Cancel, EMPTY_BYTES, equalBytes, type Timers } from "@quorate/base";
 import type { AuthStore } from "@quorate/machine";

@@ -1,7 +1,7 @@
-/** Which call a question under /kv/ becomes, and what makes HTTP of its responses. */
+/** Translates an operation under /kv/ into a gRPC call, and chooses the writer of its responses. */
 import type { Timers } from "@quorate/base";
 import { type MethodObserver, StatusCode } from "@quorate/grpc";
-import { type AnswerStream, type HandlerResponse, respondTo } from "@quorate/http";
+import { type HandlerResponse, type ResponseStream, respondTo } from "@quorate/http";
 import {
   encodeDeleteRangeRequest,
   encodePutRequest,
@@ -18,18 +18,18 @@ import {
   type RequestOpRequest,
   WatchService,
 } from "@quorate/proto";
-import type { CallAnswers } from "../calls/http-call.ts";
+import type { ResponseWriter } from "../calls/http-call.ts";
 import { messagesOf } from "../json/json-schema.ts";
-import { JsonAnswers, type JsonStyle } from "../json/json-writer.ts";
-import { WholeAnswers } from "./response-collector.ts";
-import type { Question, Write } from "./rest-operation.ts";
-import { answerToRead, answerToWrite, LIST_HEADERS } from "./rest-responses.ts";
-import { restRefusal } from "./rest-status.ts";
-import { EventAnswers } from "./sse-writer.ts";
+import { type JsonStyle, JsonWriter } from "../json/json-writer.ts";
+import { ResponseCollector } from "./response-collector.ts";
+import type { RestOperation, Write } from "./rest-operation.ts";
+import { LIST_HEADERS, readResponse, writeResponse } from "./rest-responses.ts";
+import { restFailure } from "./rest-status.ts";
+import { SseWriter } from "./sse-writer.ts";
 
-/** The way back to a client, and who counts. */
-export type Back = {
-  readonly answer: AnswerStream;
+/** What a response writer needs. */
+export type WriterOptions = {
+  readonly stream: ResponseStream;
   readonly timers: Timers;
   readonly observer: MethodObserver | undefined;
   /** Whether a watch may still send events. */
@@ -38,58 +38,59 @@ export type Back = {
 };
 
 export type RestCall = {
-  /** Of the method, in gRPC. */
+  /** The gRPC path of the method. */
   readonly path: string;
   /** In the wire format. */
   readonly request: Uint8Array;
-  readonly answersTo: (back: Back) => CallAnswers;
+  readonly newWriter: (options: WriterOptions) => ResponseWriter;
 };
 
-const LIST_STYLE: JsonStyle = { hasText: true, headers: LIST_HEADERS, refusalOf: restRefusal };
+const LIST_STYLE: JsonStyle = { hasText: true, headers: LIST_HEADERS, errorResponse: restFailure };
 
-/** @param value to be written, where one is. */
-export function callOf(question: Question, value: Uint8Array): RestCall {
-  switch (question.kind) {
+/** @param value the body of a put. */
+export function callOf(operation: RestOperation, value: Uint8Array): RestCall {
+  switch (operation.kind) {
     case "get": {
-      const answersTo = onlyResponse((response) => answerToRead(question, response));
-      return { path: KVService.range.path, request: encodeRangeRequest(question.request), answersTo };
+      const newWriter = onlyResponse((response) => readResponse(operation, response));
+      return { path: KVService.range.path, request: encodeRangeRequest(operation.request), newWriter };
     }
     case "put":
     case "delete": {
-      const { path, request } = writeOf(question, value);
-      return { path, request, answersTo: onlyResponse((response) => answerToWrite(question, path, response)) };
+      const { path, request } = writeOf(operation, value);
+      return { path, request, newWriter: onlyResponse((response) => writeResponse(operation, path, response)) };
     }
     case "list": {
       const { path } = KVService.range;
-      return { path, request: encodeRangeRequest(question.request), answersTo: inText(path) };
+      return { path, request: encodeRangeRequest(operation.request), newWriter: jsonWithText(path) };
     }
     case "deleteAll": {
       const { path } = KVService.deleteRange;
-      return { path, request: encodeDeleteRangeRequest(question.request), answersTo: inText(path) };
+      return { path, request: encodeDeleteRangeRequest(operation.request), newWriter: jsonWithText(path) };
     }
     case "watch": {
-      const { request: value } = question;
+      const { request: value } = operation;
       const request = newWatchRequest({ requestUnion: { kind: "createRequest", value } });
-      const answersTo = (back: Back): CallAnswers => new EventAnswers({ ...back, startRevision: value.startRevision });
-      return { path: WatchService.watch.path, request: encodeWatchRequest(request), answersTo };
+      const newWriter = (options: WriterOptions): ResponseWriter =>
+        new SseWriter({ ...options, startRevision: value.startRevision });
+      return { path: WatchService.watch.path, request: encodeWatchRequest(request), newWriter };
     }
   }
 }
 
-function onlyResponse(answerTo: (response: Uint8Array) => HandlerResponse): RestCall["answersTo"] {
-  return ({ answer, observer }) =>
-    new WholeAnswers(observer, (code, message, response) => {
-      respondTo(answer, code === StatusCode.OK ? answerTo(response) : restRefusal(code, message));
+function onlyResponse(toResponse: (response: Uint8Array) => HandlerResponse): RestCall["newWriter"] {
+  return ({ stream, observer }) =>
+    new ResponseCollector(observer, (code, message, response) => {
+      respondTo(stream, code === StatusCode.OK ? toResponse(response) : restFailure(code, message));
     });
 }
 
-/** The response in etcd's JSON, but for keys and values, which are text where they can be. */
-function inText(path: string): RestCall["answersTo"] {
+/** Responds with etcd's JSON, except that keys and values are text if they are valid UTF-8. */
+function jsonWithText(path: string): RestCall["newWriter"] {
   const { response: message } = messagesOf(path);
-  return (back) => new JsonAnswers({ ...back, message, isStream: false, style: LIST_STYLE });
+  return (options) => new JsonWriter({ ...options, message, isStream: false, style: LIST_STYLE });
 }
 
-/** Put or DeleteRange, or with conditions Txn: where one does not hold the key is read instead, so that the client hears what is there. */
+/** A Put or DeleteRange; with conditions a Txn, which reads the key if one fails, to report its state. */
 function writeOf(write: Write, value: Uint8Array): Pick<RestCall, "path" | "request"> {
   const { key, compare } = write;
   const isPlain = compare.length === 0;

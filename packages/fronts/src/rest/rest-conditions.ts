@@ -1,10 +1,13 @@
-/** If-Match and If-None-Match, whose ETags are the revisions at which keys changed last: judged against a key, or as comparisons of a transaction. */
+/**
+ * If-Match and If-None-Match. An ETag is a key's mod revision. Conditions are checked against a key that was read, or
+ * become the comparisons of a transaction.
+ */
 
 import type { RequestHead } from "@quorate/http";
 import { type Compare, CompareResult, CompareTarget, newCompare } from "@quorate/proto";
-import { RestError } from "./rest-error.ts";
+import { RestError } from "./rest-status.ts";
 
-/** "any": whatever is there. */
+/** "any" is the wildcard `*`. */
 type Revisions = "any" | readonly number[];
 
 export type Conditions = { readonly match: Revisions | undefined; readonly noneMatch: Revisions | undefined };
@@ -12,7 +15,7 @@ export type Conditions = { readonly match: Revisions | undefined; readonly noneM
 /** A list may have empty elements (RFC 9110, section 5.6.1.2). */
 const ETAGS = /^[\s,]*(?:W\/)?"[^"]*"(?:\s*,[\s,]*(?:W\/)?"[^"]*")*[\s,]*$/;
 const ETAG = /(W\/)?"([^"]*)"/g;
-/** Of an ETag that is none of ours: no key has come so far. */
+/** Stands for an ETag that we did not issue. No key reaches this revision. */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
 export function etagOf(modRevision: number): string {
@@ -22,30 +25,30 @@ export function etagOf(modRevision: number): string {
 /** @throws RestError */
 export function conditionsOf(header: RequestHead["header"]): Conditions {
   const match = revisionsOf("If-Match", header("if-match"), false);
-  // Whether something is the same is a weaker question than whether it may be written over.
+  // If-None-Match uses weak comparison. If-Match guards writes, and uses strong comparison.
   return { match, noneMatch: revisionsOf("If-None-Match", header("if-none-match"), true) };
 }
 
-/** Which condition a key does not meet. @param modRevision 0 where there is no such key. */
-export function unmet({ match, noneMatch }: Conditions, modRevision: number): "match" | "noneMatch" | undefined {
+/** Returns the condition that a key fails. @param modRevision 0 if the key does not exist. */
+export function violated({ match, noneMatch }: Conditions, modRevision: number): "match" | "noneMatch" | undefined {
   if (match !== undefined && !names(match, modRevision)) return "match";
   return noneMatch !== undefined && names(noneMatch, modRevision) ? "noneMatch" : undefined;
 }
 
-/** A list or a watch always exists and has no ETag. Conditions that could never hold there are a mistake. @throws RestError */
+/** A list or watch always exists and has no ETag: rejects conditions that could never hold. @throws RestError */
 export function checkWithoutEtag({ match, noneMatch }: Conditions): void {
   if ((match !== undefined && match !== "any") || noneMatch === "any") {
-    throw new RestError("If-Match and If-None-Match are about one key, not a list or a watch");
+    throw new RestError("If-Match and If-None-Match apply to one key, not a list or a watch");
   }
 }
 
-/** `unmet` for the key as it will be when a transaction comes to it. @throws RestError */
+/** The equivalent of `failedCondition` as comparisons of a transaction. @throws RestError */
 export function comparesOf({ match, noneMatch }: Conditions, key: Uint8Array): Compare[] {
   const { EQUAL, NOT_EQUAL, GREATER } = CompareResult;
   const compares: Compare[] = [];
   if (match === "any") compares.push(versionIs(key, GREATER));
   else if (match !== undefined) {
-    if (match.length > 1) throw new RestError("If-Match takes one ETag where something is written");
+    if (match.length > 1) throw new RestError("If-Match takes only one ETag in a write");
     for (const revision of match) compares.push(revisionIs(key, EQUAL, revision));
   }
   if (noneMatch === "any") compares.push(versionIs(key, EQUAL));
@@ -57,7 +60,7 @@ function names(revisions: Revisions, modRevision: number): boolean {
   return revisions === "any" ? modRevision > 0 : revisions.includes(modRevision);
 }
 
-/** A key that is not there has version 0. */
+/** A missing key has version 0. */
 function versionIs(key: Uint8Array, result: Compare["result"]): Compare {
   return newCompare({ key, result, target: CompareTarget.VERSION, targetUnion: { kind: "version", value: 0 } });
 }
@@ -66,12 +69,12 @@ function revisionIs(key: Uint8Array, result: Compare["result"], value: number): 
   return newCompare({ key, result, target: CompareTarget.MOD, targetUnion: { kind: "modRevision", value } });
 }
 
-function revisionsOf(name: string, value: string | undefined, takesWeak: boolean): Revisions | undefined {
+function revisionsOf(name: string, value: string | undefined, acceptsWeak: boolean): Revisions | undefined {
   if (value === undefined) return undefined;
   const text = value.trim();
   if (text === "*") return "any";
-  if (!ETAGS.test(text)) throw new RestError(`${name} is * or an ETag in its quotes, such as "5"`);
+  if (!ETAGS.test(text)) throw new RestError(`${name} must be * or a quoted ETag, such as "5"`);
   return Array.from(text.matchAll(ETAG), ([, weak, tag = ""]) =>
-    /^[1-9]\d{0,14}$/.test(tag) && (takesWeak || weak === undefined) ? Number(tag) : NEVER,
+    /^[1-9]\d{0,14}$/.test(tag) && (acceptsWeak || weak === undefined) ? Number(tag) : NEVER,
   );
 }

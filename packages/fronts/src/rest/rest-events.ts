@@ -1,6 +1,6 @@
 /**
- * What a watch tells as server-sent events. The id of an event is where a client goes on that lost its connection, so it stands at the last event
- * of a revision only: whoever heard half of a revision hears all of it again.
+ * Formats watch responses as server-sent events. A reconnecting client resumes after the last event id, so only the
+ * last event of a revision has one: a client that received half a revision receives all of it again.
  */
 import { concatBytes } from "@quorate/base";
 import { type Event, EventType, encodeKeyValue, encodeUtf8, type WatchResponse } from "@quorate/proto";
@@ -10,7 +10,7 @@ import { jsonMessage } from "../json/json-schema.ts";
 const EVENT_END: Uint8Array = encodeUtf8("\n\n");
 
 /** The events of a response, one piece each. Only a fragment's last revision may continue in the next response. */
-export function* piecesOf({
+export function* encodeEvents({
   events,
   fragment,
 }: Pick<WatchResponse, "events" | "fragment">): Generator<Uint8Array, void> {
@@ -24,12 +24,12 @@ export function* piecesOf({
   }
 }
 
-/** No event, but where to go on: behind `revision`. */
-export function placeOf(revision: number): Uint8Array {
+/** An id without an event: tells the client to resume after `revision`. */
+export function resumeId(revision: number): Uint8Array {
   return encodeUtf8(`id: ${revision}\n\n`);
 }
 
-/** What the client wants to hear is gone. Its next connection begins with what is left. */
+/** The requested revision was compacted. The client's next connection starts at the oldest remaining one. */
 export function compactedEvent(compactRevision: number): Uint8Array {
   const data = `{"compact_revision":"${compactRevision}"}`;
   return encodeUtf8(`event: compacted\nid: ${compactRevision - 1}\ndata: ${data}\n\n`);

@@ -1,65 +1,64 @@
-/** One request under /kv/ from its head to the end of its answer: its body, who sends it, and the call that it becomes. */
+/** One request under /kv/, from start to end: reads the body, authenticates, and makes the call. */
 import { type Client, StatusCode, statusOf } from "@quorate/api";
 import { type Cancel, EMPTY_BYTES, type Timers } from "@quorate/base";
-import { type AnswerStream, type BodyTaker, type RequestHead, respondTo } from "@quorate/http";
+import { type RequestHead, type ResponseStream, respondTo, type StreamListener } from "@quorate/http";
 import { watchedRange } from "@quorate/mvcc";
 import { encodeWatchRequest, newWatchProgressRequest, newWatchRequest, type WatchCreateRequest } from "@quorate/proto";
 import { type BasicLogins, basicUserOf } from "../calls/basic-logins.ts";
-import { type CallAnswers, HttpCall } from "../calls/http-call.ts";
-import type { HttpMethods } from "../calls/http-methods.ts";
-import type { AnswerRoom } from "../calls/response-budget.ts";
+import { HttpCall, type HttpMethods, type ResponseWriter } from "../calls/http-call.ts";
+import type { ResponseBudget } from "../calls/response-budget.ts";
 import { jsonClientOf } from "../json/json-client.ts";
-import { WholeBody } from "./buffered-body.ts";
+import { BufferedBody } from "./buffered-body.ts";
 import type { Grant, WatchGrants } from "./rest-access.ts";
 import { callOf } from "./rest-calls.ts";
-import type { Question } from "./rest-operation.ts";
-import { refusedWith, restRefusal } from "./rest-status.ts";
+import type { RestOperation } from "./rest-operation.ts";
+import { httpError, restFailure } from "./rest-status.ts";
 
 export type RestDeps = {
   readonly methods: HttpMethods;
   readonly logins: BasicLogins;
-  /** Octets of a value. */
+  /** The size limit of a value. */
   readonly maxRequestBytes: number;
   readonly timers: Timers;
-  /** For the large answers of all that is served by plain HTTP. */
-  readonly room: AnswerRoom;
+  /** Shared by all HTTP fronts. */
+  readonly budget: ResponseBudget;
 };
 
-export type Asked = {
-  readonly question: Question;
+export type ParsedRequest = {
+  readonly operation: RestOperation;
   readonly head: RequestHead;
-  readonly answer: AnswerStream;
-  /** Infinity where the client waits for ever. */
+  readonly stream: ResponseStream;
+  /** Infinity for no deadline. */
   readonly timeoutMs: number;
 };
 
-/** How often a watch is asked how far it has come. What stands between often cuts connections that are silent for a minute. */
+/** The interval of progress requests on a watch. Proxies often close connections that are idle for a minute. */
 const PROGRESS_MS = 25_000;
 const PROGRESS: Uint8Array = encodeWatchRequest(
   newWatchRequest({ requestUnion: { kind: "progressRequest", value: newWatchProgressRequest() } }),
 );
 
-export class RestExchange implements BodyTaker {
-  readonly #asked: Asked;
+export class RestExchange implements StreamListener {
+  readonly #parsed: ParsedRequest;
   readonly #deps: RestDeps;
   readonly #grants: WatchGrants;
   #grant: Grant | undefined;
-  readonly #body: WholeBody | undefined;
+  readonly #body: BufferedBody | undefined;
   #call: HttpCall | undefined;
-  #answers: CallAnswers | undefined;
+  #writer: ResponseWriter | undefined;
   #cancelLogin: Cancel = () => {};
   #cancelExpiry: Cancel = () => {};
-  #stopAsking: Cancel = () => {};
-  #isOver = false;
+  #stopProgress: Cancel = () => {};
+  #isClosed = false;
 
-  constructor(asked: Asked, deps: RestDeps, grants: WatchGrants) {
-    this.#asked = asked;
+  constructor(parsed: ParsedRequest, deps: RestDeps, grants: WatchGrants) {
+    this.#parsed = parsed;
     this.#deps = deps;
     this.#grants = grants;
-    if (asked.question.kind !== "put") this.#identify(EMPTY_BYTES);
+    if (parsed.operation.kind !== "put") this.#identify(EMPTY_BYTES);
     else {
       const { timers, maxRequestBytes: maxBytes } = deps;
-      this.#body = new WholeBody({ answer: asked.answer, timers, maxBytes, onBody: (body) => this.#take(body) });
+      this.#body = new BufferedBody({ stream: parsed.stream, timers, maxBytes, onBody: (body) => this.#take(body) });
     }
   }
 
@@ -67,52 +66,52 @@ export class RestExchange implements BodyTaker {
 
   readonly end = (): void => this.#body?.end();
 
-  readonly drained = (): void => this.#answers?.drained();
+  readonly drained = (): void => this.#writer?.drained();
 
   readonly over = (): void => {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#cancelLogin();
     this.#cancelExpiry();
-    this.#stopAsking();
+    this.#stopProgress();
     this.#grant?.close();
     this.#body?.over();
     this.#call?.over();
-    this.#answers?.drop();
+    this.#writer?.drop();
   };
 
   #take(value: Uint8Array | undefined): void {
     if (value !== undefined) return this.#identify(value);
-    const message = `a value has at most ${this.#deps.maxRequestBytes} octets`;
-    respondTo(this.#asked.answer, refusedWith(413, StatusCode.ResourceExhausted, message));
+    const message = `the value exceeds ${this.#deps.maxRequestBytes} bytes`;
+    respondTo(this.#parsed.stream, httpError(413, StatusCode.ResourceExhausted, message));
   }
 
-  /** Goes on in the name of whom a token, or else a name and a password, or else a certificate stands for. */
+  /** Authenticates by token, else by name and password, else by client certificate. */
   #identify(value: Uint8Array): void {
-    const { header, commonName } = this.#asked.head;
+    const { header, commonName } = this.#parsed.head;
     const { methods, logins } = this.#deps;
     const client = jsonClientOf(header, commonName?.());
     const user = methods.identities.areAsked ? basicUserOf(header("authorization")) : undefined;
-    if (user === undefined) return this.#ask(client, value);
+    if (user === undefined) return this.#dispatch(client, value);
     this.#cancelLogin = logins.logIn(user, (outcome) => {
-      if (this.#isOver) return;
-      if (outcome.kind === "failed") respondTo(this.#asked.answer, restRefusal(outcome.code, outcome.message));
-      else this.#ask({ ...client, credentials: { token: outcome.token, commonName: undefined } }, value);
+      if (this.#isClosed) return;
+      if (outcome.kind === "failed") respondTo(this.#parsed.stream, restFailure(outcome.code, outcome.message));
+      else this.#dispatch({ ...client, credentials: { token: outcome.token, commonName: undefined } }, value);
     });
   }
 
-  #ask(client: Client, value: Uint8Array): void {
-    const { question } = this.#asked;
-    if (question.kind === "watch") this.#watch(client, question.request);
+  #dispatch(client: Client, value: Uint8Array): void {
+    const { operation } = this.#parsed;
+    if (operation.kind === "watch") this.#watch(client, operation.request);
     else this.#openCall(client, value);
   }
 
-  /** Finds out whose watch it is, so that it ends with that user's access. */
+  /** Resolves the watch's user, so that the watch ends when that user loses access. */
   #watch(client: Client, { key, rangeEnd }: WatchCreateRequest): void {
     this.#deps.methods.identities.identify(client, (caller) => {
-      if (this.#isOver) return;
+      if (this.#isClosed) return;
       if (caller === undefined) {
         const { code, message } = statusOf("InvalidAuthToken");
-        return respondTo(this.#asked.answer, restRefusal(code, message));
+        return respondTo(this.#parsed.stream, restFailure(code, message));
       }
       const range = watchedRange({ key, rangeEnd: rangeEnd.length === 0 ? undefined : rangeEnd });
       const watcher = { user: caller.user, usesPassword: client.credentials.token !== undefined, range };
@@ -125,24 +124,24 @@ export class RestExchange implements BodyTaker {
   }
 
   #openCall(client: Client, value: Uint8Array): void {
-    const { question, head, answer, timeoutMs } = this.#asked;
-    const { methods, timers, room } = this.#deps;
-    const { path, request, answersTo } = callOf(question, value);
+    const { operation, head, stream, timeoutMs } = this.#parsed;
+    const { methods, timers, budget } = this.#deps;
+    const { path, request, newWriter } = callOf(operation, value);
     const method = methods.find(path);
-    if (method === undefined) return respondTo(answer, restRefusal(StatusCode.Unimplemented, `unknown method ${path}`));
+    if (method === undefined) return respondTo(stream, restFailure(StatusCode.Unimplemented, `unknown method ${path}`));
     const observer = methods.observerOf?.(path);
     const isPermitted = (): boolean => this.#grant?.check() ?? true;
-    const answers = answersTo({ answer, timers, observer, isPermitted, isHeadOnly: head.method === "HEAD" });
-    const call = new HttpCall(method, answers, { client, room });
-    this.#answers = answers;
+    const writer = newWriter({ stream, timers, observer, isPermitted, isHeadOnly: head.method === "HEAD" });
+    const call = new HttpCall(method, writer, { client, budget });
+    this.#writer = writer;
     this.#call = call;
     this.#cancelExpiry = call.expireAfter(timeoutMs, timers);
     const take = (): void => {
       observer?.received(request.length);
       call.take(request);
     };
-    if (question.kind !== "watch") return call.start(answer, request.length, take);
-    this.#stopAsking = timers.every(PROGRESS_MS, () => {
+    if (operation.kind !== "watch") return call.start(stream, request.length, take);
+    this.#stopProgress = timers.every(PROGRESS_MS, () => {
       if (!call.isPaused) call.take(PROGRESS);
     });
     call.open();

@@ -1,29 +1,28 @@
-/** The way in by paths: under /kv/ a key is a path, and what HTTP says of it is what becomes of the key. Behind it are the gates of all other ways in. */
+/** The REST front: keys as paths under /kv/. Its calls pass the same gates as those of the other fronts. */
+
 import { StatusCode } from "@quorate/grpc";
 import {
-  type AnswerStream,
-  type BodyTaker,
   type HandlerResponse,
   type RequestHead,
+  type ResponseStream,
   respondTo,
   type StreamHandler,
+  type StreamListener,
 } from "@quorate/http";
 import type { CorsHeaders, HttpFront } from "../endpoints/client-handlers.ts";
 import { jsonTimeoutOf } from "../json/json-client.ts";
-import { WholeBody } from "./buffered-body.ts";
+import { BufferedBody } from "./buffered-body.ts";
 import { WatchGrants } from "./rest-access.ts";
-import { checkContent } from "./rest-content.ts";
-import { RestError } from "./rest-error.ts";
 import { type RestDeps, RestExchange } from "./rest-exchange.ts";
-import { PREFIX, questionOf } from "./rest-operation.ts";
-import { refusedWith } from "./rest-status.ts";
+import { PREFIX, parseOperation } from "./rest-operation.ts";
+import { httpError, RestError } from "./rest-status.ts";
 
-/** No POST: a page of another origin can send one in the name of a browser's user without asking first. */
+/** No POST: a cross-origin page can send one with the user's credentials, without a preflight. */
 const METHODS: readonly string[] = ["GET", "HEAD", "PUT", "DELETE"];
 const ALLOW = ["Allow", [...METHODS, "OPTIONS"].join(", ")] as const;
 
 export class RestFront implements HttpFront {
-  readonly takesWebSockets = false;
+  readonly acceptsWebSockets = false;
   readonly corsHeaders: CorsHeaders = {
     sent: ["if-match", "if-none-match"],
     read: ["etag", "kv-revision", "kv-create-revision", "kv-mod-revision", "kv-version", "kv-lease"],
@@ -40,30 +39,48 @@ export class RestFront implements HttpFront {
     return path.startsWith(PREFIX);
   }
 
-  readonly serve: StreamHandler = (head, answer) => {
+  readonly serve: StreamHandler = (head, stream) => {
     const isHead = head.method === "HEAD";
-    return this.#open(head, isHead ? { ...answer, write: () => {} } : answer);
+    return this.#open(head, isHead ? { ...stream, write: () => {} } : stream);
   };
 
-  #open(head: RequestHead, answer: AnswerStream): BodyTaker {
+  #open(head: RequestHead, stream: ResponseStream): StreamListener {
     if (!METHODS.includes(head.method)) {
-      return this.#refuse(answer, refusedWith(405, StatusCode.Unimplemented, `${ALLOW[1]} are served here`, [ALLOW]));
+      return this.#refuse(stream, httpError(405, StatusCode.Unimplemented, `allowed methods: ${ALLOW[1]}`, [ALLOW]));
     }
     try {
       const timeoutMs = jsonTimeoutOf(head.header);
       if (timeoutMs === undefined) throw new RestError(`invalid Grpc-Timeout: ${head.header("grpc-timeout")}`);
       checkContent(head);
-      return new RestExchange({ question: questionOf(head), head, answer, timeoutMs }, this.#deps, this.#grants);
+      return new RestExchange({ operation: parseOperation(head), head, stream, timeoutMs }, this.#deps, this.#grants);
     } catch (error) {
       if (!(error instanceof RestError)) throw error;
-      return this.#refuse(answer, refusedWith(error.status, StatusCode.InvalidArgument, error.message, error.headers));
+      return this.#refuse(stream, httpError(error.status, StatusCode.InvalidArgument, error.message, error.headers));
     }
   }
 
-  /** Answers when the request is whole, as to a value that is too large. */
-  #refuse(answer: AnswerStream, response: HandlerResponse): BodyTaker {
-    const onBody = (): void => respondTo(answer, response);
-    const { data, end, over } = new WholeBody({ answer, timers: this.#deps.timers, maxBytes: 0, onBody });
+  /** Responds after the whole request has arrived, as for an oversized value. */
+  #refuse(stream: ResponseStream, response: HandlerResponse): StreamListener {
+    const onBody = (): void => respondTo(stream, response);
+    const { data, end, over } = new BufferedBody({ stream, timers: this.#deps.timers, maxBytes: 0, onBody });
     return { data, end, over, drained: () => {} };
   }
+}
+
+/** Rejects a write whose headers say that the body is not the whole value as it is to be stored. @throws RestError */
+function checkContent({ method, header }: RequestHead): void {
+  if (method !== "PUT" && method !== "DELETE") return;
+  // RFC 9110, section 14.5.
+  if (header("content-range") !== undefined) {
+    throw new RestError(`Content-Range is not supported: ${method} applies to the whole value`);
+  }
+  // RFC 9110, section 15.5.16.
+  if (method === "PUT" && isEncoded(header("content-encoding"))) {
+    const message = "Content-Encoding is not supported: the body is stored as it is sent";
+    throw new RestError(message, 415, [["Accept-Encoding", "identity"]]);
+  }
+}
+
+function isEncoded(codings = ""): boolean {
+  return codings.split(",").some((coding) => !["", "identity"].includes(coding.trim().toLowerCase()));
 }

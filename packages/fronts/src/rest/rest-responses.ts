@@ -1,4 +1,4 @@
-/** What HTTP says of a key: its value as it is, and all else in headers. A value is somebody's text, and nothing here lets a browser run it. */
+/** The HTTP response for one key: the raw value, which browsers must never run, and its metadata in headers. */
 import { EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { StatusCode } from "@quorate/grpc";
 import { type HandlerResponse, type Header, NO_SNIFF } from "@quorate/http";
@@ -13,34 +13,34 @@ import {
   type RangeResponse,
   type ResponseHeader,
 } from "@quorate/proto";
-import { etagOf, unmet } from "./rest-conditions.ts";
-import type { Question, Write } from "./rest-operation.ts";
-import { refusedWith } from "./rest-status.ts";
+import { etagOf, violated } from "./rest-conditions.ts";
+import type { RestOperation, Write } from "./rest-operation.ts";
+import { httpError } from "./rest-status.ts";
 
-type Read = Extract<Question, { readonly kind: "get" }>;
+type Read = Extract<RestOperation, { readonly kind: "get" }>;
 
-/** Whoever keeps an answer asks whether it is still right before it is used again. */
+/** Caches must revalidate before they reuse a response. */
 const NO_CACHE: Header = ["Cache-Control", "no-cache"];
 /** A Range header is ignored, as RFC 9110 allows. */
 const NO_RANGES: Header = ["Accept-Ranges", "none"];
-/** Of answers in JSON. */
+/** Headers of JSON responses. */
 export const LIST_HEADERS: readonly Header[] = [NO_SNIFF, NO_CACHE];
 
-/** @param response of Range. */
-export function answerToRead({ request, conditions }: Read, response: Uint8Array): HandlerResponse {
+/** @param response an encoded RangeResponse. */
+export function readResponse({ request, conditions }: Read, response: Uint8Array): HandlerResponse {
   const { header, kvs } = decodeRangeResponse(response);
   const kv = kvs[0];
   // Conditions are ignored if the request fails without them (RFC 9110, section 13.2.1).
   if (kv === undefined) return missing(request.key, header);
-  const fault = unmet(conditions, kv.modRevision);
+  const fault = violated(conditions, kv.modRevision);
   if (fault === "match") return conflict(header, kv);
   if (fault === "noneMatch") return { status: 304, headers: headersOf(header, kv), body: EMPTY_BYTES };
   const type: Header = ["Content-Type", "application/octet-stream"];
   return { status: 200, headers: [type, NO_SNIFF, NO_RANGES, ...headersOf(header, kv)], body: kv.value };
 }
 
-/** @param path of the method that was called. @param response as it came. */
-export function answerToWrite({ kind, key }: Write, path: string, response: Uint8Array): HandlerResponse {
+/** @param path the gRPC path of the method that was called. @param response its encoded response. */
+export function writeResponse({ kind, key }: Write, path: string, response: Uint8Array): HandlerResponse {
   if (path === KVService.put.path) return stored(decodePutResponse(response).header);
   if (path === KVService.deleteRange.path) {
     const { header, deleted } = decodeDeleteRangeResponse(response);
@@ -60,7 +60,7 @@ function rangeOf(value: object | undefined): RangeResponse | undefined {
   return value !== undefined && "kvs" in value ? (value as RangeResponse) : undefined;
 }
 
-/** The key has changed last at the revision of its write. */
+/** After a put, the key's mod revision is the revision of the response. */
 function stored(header: ResponseHeader | undefined): HandlerResponse {
   const { status, headers, body } = done(header);
   return { status, headers: [["ETag", etagOf(header?.revision ?? 0)], ...headers], body };
@@ -72,19 +72,19 @@ function done(header: ResponseHeader | undefined): HandlerResponse {
 
 function missing(key: Uint8Array, header: ResponseHeader | undefined): HandlerResponse {
   const name = JSON.stringify(decodeUtf8(key) ?? latin1FromBytes(key));
-  return refusedWith(404, StatusCode.NotFound, `there is no key ${name}`, [NO_CACHE, revisionOf(header)]);
+  return httpError(404, StatusCode.NotFound, `key ${name} not found`, [NO_CACHE, revisionOf(header)]);
 }
 
-/** @param kv the key as it is; undefined where there is none. */
+/** @param kv the current key; undefined if it does not exist. */
 function conflict(header: ResponseHeader | undefined, kv: KeyValue | undefined): HandlerResponse {
   const [state, headers] =
     kv === undefined
-      ? ["there is no such key", [revisionOf(header)]]
+      ? ["the key does not exist", [revisionOf(header)]]
       : [`the ETag of the key is ${etagOf(kv.modRevision)}`, headersOf(header, kv)];
-  return refusedWith(412, StatusCode.FailedPrecondition, `the condition does not hold: ${state}`, headers);
+  return httpError(412, StatusCode.FailedPrecondition, `precondition failed: ${state}`, headers);
 }
 
-/** The store's, as the answer has it. */
+/** The store's revision. */
 function revisionOf(header: ResponseHeader | undefined): Header {
   return ["Kv-Revision", String(header?.revision ?? 0)];
 }

@@ -1,10 +1,12 @@
-/** How a request under /kv/ is refused: as the JSON gateway does it, but for failures that HTTP has a word of its own for. */
+/** Errors under /kv/. Their responses are those of the JSON gateway, except where HTTP has a more specific status. */
+
 import { type ServiceErrorCode, statusOf } from "@quorate/api";
+import { CodedError } from "@quorate/base";
 import type { StatusCode } from "@quorate/grpc";
 import { type HandlerResponse, type Header, json, NO_SNIFF } from "@quorate/http";
 import { errorJson, httpStatusOf } from "../json/json-status.ts";
 
-/** Sentences are all that a call says besides a code, which many failures share. */
+/** Keyed by message, because many errors share a gRPC code and a call reports nothing else. */
 const STATUSES: ReadonlyMap<string, number> = new Map(
   (
     [
@@ -20,19 +22,33 @@ const STATUSES: ReadonlyMap<string, number> = new Map(
   ).map(([code, status]) => [statusOf(code).message, status]),
 );
 
-/** Browsers ask their user then, and curl takes --user. */
+/** Makes browsers prompt for a password; curl has --user. */
 const CHALLENGE: Header = ["WWW-Authenticate", 'Basic realm="keys", charset="UTF-8"'];
 
-export function restRefusal(code: StatusCode, message: string): HandlerResponse {
-  return refusedWith(STATUSES.get(message) ?? httpStatusOf(code), code, message);
+export function restFailure(code: StatusCode, message: string): HandlerResponse {
+  return httpError(STATUSES.get(message) ?? httpStatusOf(code), code, message);
 }
 
-/** @param status of HTTP. */
-export function refusedWith(
+/** @param status the HTTP status. */
+export function httpError(
   status: number,
   code: StatusCode,
   message: string,
   headers: readonly Header[] = [],
 ): HandlerResponse {
   return json(status, `${errorJson(code, message)}\n`, [NO_SNIFF, ...(status === 401 ? [CHALLENGE] : []), ...headers]);
+}
+
+/** An invalid request. The message says what is wrong and what is expected. */
+export class RestError extends CodedError<{ readonly code: "BadRequest" }> {
+  override readonly name = "RestError";
+  /** The HTTP status. */
+  readonly status: number;
+  readonly headers: readonly Header[];
+
+  constructor(message: string, status = 400, headers: readonly Header[] = []) {
+    super(message, { code: "BadRequest" });
+    this.status = status;
+    this.headers = headers;
+  }
 }

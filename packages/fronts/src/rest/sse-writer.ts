@@ -1,33 +1,32 @@
-/** The responses of a watch on their way to a client that takes server-sent events. It owns the HTTP answer. */
+/** Writes the responses of a watch as server-sent events. Owns the HTTP response. */
 import { type Cancel, concatBytes, type Timers } from "@quorate/base";
 import { type MethodObserver, StatusCode } from "@quorate/grpc";
-import { type AnswerStream, type Header, respondTo } from "@quorate/http";
+import { type Header, type ResponseStream, respondTo } from "@quorate/http";
 import { decodeWatchResponse, type WatchResponse } from "@quorate/proto";
-import { CallReport } from "../calls/call-report.ts";
-import { type CallAnswers, MAX_SENT_BYTES } from "../calls/http-call.ts";
-import { compactedEvent, piecesOf, placeOf } from "./rest-events.ts";
-import { restRefusal } from "./rest-status.ts";
+import { CallReport, MAX_QUEUED_BYTES, type ResponseWriter } from "../calls/http-call.ts";
+import { compactedEvent, encodeEvents, resumeId } from "./rest-events.ts";
+import { restFailure } from "./rest-status.ts";
 
 const HEADERS: readonly Header[] = [
   ["Content-Type", "text/event-stream"],
   ["Cache-Control", "no-store"],
-  // nginx would keep events until it has many.
+  // Keeps nginx from buffering events.
   ["X-Accel-Buffering", "no"],
 ];
 
-/** What is encoded and written in one turn; the event that crosses it is still whole. */
+/** Bytes encoded and written in one turn. An event is never split. */
 const TURN_BYTES = 64 * 1024;
 
-/** A refused watch has its status in words alone, as Go prints one. */
+/** A rejected watch carries its status only as text, in Go's format. */
 const REFUSAL = /^rpc error: code = (\w+) desc = (.*)$/;
 
-export type EventAnswersOptions = {
-  readonly answer: AnswerStream;
+export type SseWriterOptions = {
+  readonly stream: ResponseStream;
   readonly timers: Timers;
-  /** The first revision that is asked for; 0: the next one. */
+  /** The first requested revision; 0 for the next one. */
   readonly startRevision: number;
   readonly observer: MethodObserver | undefined;
-  /** Asked before each response is accepted. If it returns false, it has ended the call. */
+  /** Called before each response is accepted. If it returns false, it has ended the call. */
   readonly isPermitted: () => boolean;
   /** For HEAD: the response ends after its headers. */
   readonly isHeadOnly: boolean;
@@ -36,56 +35,56 @@ export type EventAnswersOptions = {
 /** A response that has not been written completely. */
 type Pending = { readonly pieces: Iterator<Uint8Array, void>; readonly byteLength: number };
 
-export class EventAnswers implements CallAnswers {
-  onRoom: () => void = () => {};
+export class SseWriter implements ResponseWriter {
+  onDrain: () => void = () => {};
   readonly isFull = false;
-  readonly #options: EventAnswersOptions;
+  readonly #options: SseWriterOptions;
   readonly #report: CallReport;
   #pending: Pending[] = [];
   #pendingBytes = 0;
   #cancelTurn: Cancel | undefined = undefined;
   #afterPending: () => void = () => {};
   #hasHead = false;
-  #isOver = false;
+  #isClosed = false;
 
-  constructor(options: EventAnswersOptions) {
+  constructor(options: SseWriterOptions) {
     this.#options = options;
     this.#report = new CallReport(options.observer);
   }
 
-  readonly queuedBytes = (): number => this.#pendingBytes + this.#options.answer.queuedBytes();
+  readonly queuedBytes = (): number => this.#pendingBytes + this.#options.stream.queuedBytes();
 
   readonly message = (bytes: Uint8Array): void => {
-    if (this.#isOver || !this.#options.isPermitted()) return;
+    if (this.#isClosed || !this.#options.isPermitted()) return;
     this.#report.sent(bytes.length);
     const response = decodeWatchResponse(bytes);
     if (response.canceled) this.#cancelled(response);
     else if (response.created) this.#begin(response);
-    else if (response.events.length > 0) this.#enqueue(piecesOf(response), bytes.length);
-    else this.#write(placeOf(response.header?.revision ?? 0));
+    else if (response.events.length > 0) this.#enqueue(encodeEvents(response), bytes.length);
+    else this.#write(resumeId(response.header?.revision ?? 0));
   };
 
   readonly end = (code: StatusCode, message: string): void => {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     this.#close();
     this.#report.handled(code);
-    const { answer } = this.#options;
-    // Whoever listened already comes again, and hears then what is the matter.
-    if (this.#hasHead) answer.end();
-    else respondTo(answer, restRefusal(code, message));
+    const { stream } = this.#options;
+    // A client that was already streaming reconnects, and gets the error then.
+    if (this.#hasHead) stream.end();
+    else respondTo(stream, restFailure(code, message));
   };
 
   started(): void {
     this.#report.started();
   }
 
-  /** Responses of a watch come whole. */
+  /** Watch responses are never sliced. */
   begin(): void {}
   more(): void {}
 
   drained(): void {
     this.#send();
-    if (this.queuedBytes() < MAX_SENT_BYTES) this.onRoom();
+    if (this.queuedBytes() < MAX_QUEUED_BYTES) this.onDrain();
   }
 
   drop(): void {
@@ -93,13 +92,13 @@ export class EventAnswers implements CallAnswers {
     this.#report.handled(StatusCode.Canceled);
   }
 
-  /** Says at once where the client stands: it may lose its connection before the first event. */
+  /** Sends the resume position at once: the client may lose its connection before the first event. */
   #begin({ header }: WatchResponse): void {
-    const { answer, startRevision, isHeadOnly } = this.#options;
+    const { stream, startRevision, isHeadOnly } = this.#options;
     this.#hasHead = true;
-    answer.head(200, HEADERS);
+    stream.head(200, HEADERS);
     if (isHeadOnly) return this.#endSoon(StatusCode.OK, "");
-    this.#write(placeOf(startRevision > 0 ? startRevision - 1 : (header?.revision ?? 0)));
+    this.#write(resumeId(startRevision > 0 ? startRevision - 1 : (header?.revision ?? 0)));
   }
 
   #cancelled({ compactRevision, cancelReason }: WatchResponse): void {
@@ -125,12 +124,12 @@ export class EventAnswers implements CallAnswers {
     this.#send();
   }
 
-  /** One revision may have any number of events: they are encoded as the client reads them, a share in each turn. */
+  /** A revision may have any number of events, so they are encoded as the client reads, a bounded amount per turn. */
   #send(): void {
-    const { answer, timers } = this.#options;
-    if (this.#isOver || this.#cancelTurn !== undefined || answer.queuedBytes() >= MAX_SENT_BYTES) return;
+    const { stream, timers } = this.#options;
+    if (this.#isClosed || this.#cancelTurn !== undefined || stream.queuedBytes() >= MAX_QUEUED_BYTES) return;
     const pieces = this.#takePieces();
-    if (pieces.length > 0) answer.write(concatBytes(pieces), true);
+    if (pieces.length > 0) stream.write(concatBytes(pieces), true);
     if (this.#pending.length === 0) return this.#afterPending();
     this.#cancelTurn = timers.nextTurn(() => {
       this.#cancelTurn = undefined;
@@ -155,7 +154,7 @@ export class EventAnswers implements CallAnswers {
   }
 
   #close(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#pending = [];
     this.#pendingBytes = 0;
     this.#cancelTurn?.();

@@ -1,4 +1,4 @@
-/** Services behind a real port, with a client on a real socket: what tests of the gRPC front talk through. */
+/** Services on a real port, with a client on a real socket, for tests of the gRPC front. */
 
 import type { EtcdServer } from "@quorate/api";
 import { GrpcServer, type Metadata, type MethodDescriptor, Router } from "@quorate/grpc";

@@ -1,4 +1,4 @@
-/** All services of one member in memory behind gRPC and the plain HTTP fronts, on a port as the server has it. */
+/** The services of one in-memory member, served by gRPC and the HTTP fronts on one port, as in the server. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { Services } from "@quorate/api";
@@ -16,18 +16,18 @@ import {
 import { newSha256, sha1 } from "@quorate/storage";
 import { type Reply, request } from "@quorate/testkit";
 import { BasicLogins } from "../calls/basic-logins.ts";
-import { AnswerRoom } from "../calls/response-budget.ts";
+import { ResponseBudget } from "../calls/response-budget.ts";
 import { type AccessRules, clientStreams } from "../endpoints/client-handlers.ts";
 import { ServiceRouter } from "../grpc/grpc.ts";
 import { JsonGateway } from "../json/json-gateway.ts";
 import { RestFront } from "../rest/rest-front.ts";
 
 export const HOST = "127.0.0.1";
-/** Of the gateway. */
+/** The gateway's request size limit. */
 export const MAX_REQUEST_BYTES: number = 2 * 1024 * 1024;
 const ANYBODY: AccessRules = { hostWhitelist: [], corsOrigins: ["*"] };
 
-/** What is served by none of them. */
+/** The handler of all other paths. */
 const other: Handler = ({ method, body }, respond) => respond(textLine(200, `${method} ${body.length}`));
 
 export type HttpLabOptions = SingleMemberOptions & {
@@ -42,7 +42,7 @@ export class HttpLab {
   readonly member: SingleMember;
   readonly services: Services;
   readonly port: number;
-  /** Passwords that were looked at. */
+  /** The passwords that were verified. */
   readonly verified: string[];
 
   constructor({ member, services, port, verified }: Parts & { readonly verified: string[] }) {
@@ -56,7 +56,7 @@ export class HttpLab {
     return request(this.port, "POST", path, { body, headers });
   }
 
-  /** An answer that goes well, as an object. */
+  /** The parsed response of a call that must succeed. */
   async ok(path: string, message: unknown, headers: Record<string, string> = {}): Promise<Record<string, unknown>> {
     const { status, body } = await this.post(path, JSON.stringify(message), headers);
     assert.equal(status, 200, body);
@@ -87,7 +87,7 @@ export async function openHttpLab(
     unixSeconds: () => 0,
     random: () => 0,
   });
-  const deps = { methods: registry, timers, room: new AnswerRoom(timers) };
+  const deps = { methods: registry, timers, budget: new ResponseBudget(timers) };
   const gateway = new JsonGateway({ ...deps, maxRequestBytes: MAX_REQUEST_BYTES, maxCalls: 1_000 });
   const { maxRequestBytes } = member.limits;
   const keys = new RestFront({ ...deps, maxRequestBytes, logins: new BasicLogins(registry, newSha256) });

@@ -1,6 +1,6 @@
 /**
- * The certificate of a member that was given none and is to speak TLS all the same, in files where etcd has them. It is kept from start to start for
- * whoever trusts it by itself, and made anew once it has ended or its files are no good.
+ * The self-signed certificate of `--auto-tls` and `--peer-auto-tls`, in the files where etcd keeps it. It is reused
+ * across restarts, for clients that pin it, and regenerated if it has expired or its files are invalid.
  */
 import { X509Certificate } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
@@ -11,11 +11,11 @@ import { type KeyPair, readKeyPair, selfSignedPair } from "@quorate/tls";
 
 const ORGANIZATION = "quorate";
 const YEAR_MS = 365 * 86_400_000;
-/** X.509 has no later time. */
+/** The latest time that X.509 can express. */
 const LAST_MS = Date.UTC(9_999, 11, 31);
 
-/** @throws where the files cannot be read, or written. */
-export function ownCertificate({ folder, names, validYears }: OwnCertificate, logger: StructuredLogger): KeyPair {
+/** @throws if the files cannot be read or written. */
+export function autoCertificate({ folder, names, validYears }: OwnCertificate, logger: StructuredLogger): KeyPair {
   const paths = { cert: resolve(folder, "cert.pem"), key: resolve(folder, "key.pem") };
   const kept = readKept(paths);
   if (kept !== undefined) return kept;
@@ -25,7 +25,7 @@ export function ownCertificate({ folder, names, validYears }: OwnCertificate, lo
   });
   const pair = selfSignedPair(ORGANIZATION, names, untilMs);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  // The key comes first: a certificate without its key would only be made anew.
+  // The key is written first: a certificate without its key would only be regenerated.
   for (const name of ["key", "cert"] as const) {
     const passing = join(folder, `${name}.tmp`);
     writeFileSync(passing, pair[name], { mode: name === "key" ? 0o600 : 0o644 });
@@ -35,7 +35,7 @@ export function ownCertificate({ folder, names, validYears }: OwnCertificate, lo
   return pair;
 }
 
-/** What an earlier start has left, where it is still of use. */
+/** The pair of an earlier start, if it is still valid. */
 function readKept(paths: Readonly<Record<keyof KeyPair, string>>): KeyPair | undefined {
   const texts = { cert: readIfThere(paths.cert), key: readIfThere(paths.key) };
   const pair = readKeyPair(texts.cert, texts.key);

@@ -1,16 +1,16 @@
-/** The other end of a connection: whom its certificate names. */
+/** Describes the remote end of a connection: its address and its certificate's name. */
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { commonNameOf } from "@quorate/tls";
 
-/** The other end of a connection, as the port describes it. */
+/** The remote end of a connection. */
 export type GrpcPeer = {
-  /** The name in its certificate, where certificates stand for users. */
+  /** The common name of its certificate, if client certificate authentication is enabled. */
   readonly commonName?: string | undefined;
   readonly address?: string | undefined;
 };
 
-/** Nobody is named by a certificate that was not verified. */
+/** An unverified certificate identifies nobody. */
 export function grpcPeerOf(socket: Socket): GrpcPeer {
   const isVerified = socket instanceof TLSSocket && socket.authorized;
   const commonName = isVerified ? commonNameOf(socket.getPeerCertificate().subject) || undefined : undefined;

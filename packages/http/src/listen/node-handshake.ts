@@ -5,7 +5,7 @@ import type { StructuredLogger } from "@quorate/telemetry";
 import { type HandshakeOptions, handshakeOf } from "@quorate/tls";
 import { renewedTls } from "./node-renewed-tls.ts";
 
-/** How every https port for clients shakes hands: one context for all. */
+/** The handshake options of the https client ports, which share one context. */
 export function clientHandshakeOf(
   { clientTls }: { readonly clientTls?: TlsConfig | undefined },
   logger: StructuredLogger,
@@ -17,7 +17,7 @@ export function clientHandshakeOf(
   return { ...handshakeOf({ requestCert, minVersion, maxVersion, ciphers }, [], serving), rules };
 }
 
-/** `--cipher-suites` speaks of TLS 1.2, as in Go: the suites of 1.3 are always there. node:tls would take a list without them at its word. */
+/** As in Go, `--cipher-suites` applies to TLS 1.2 only. node:tls would disable TLS 1.3 suites that it lacks. */
 export function withTls13(ciphers: string | undefined): string | undefined {
   if (ciphers === undefined) return undefined;
   return [...TLS13_SUITES, ...ciphers.split(":").filter((suite) => !TLS13_SUITES.includes(suite))].join(":");

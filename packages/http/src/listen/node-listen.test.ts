@@ -7,11 +7,11 @@ import { networkInterfaces, tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { parseUrls } from "@quorate/flags";
-import { bindAddress, checkPortsFree, eachOnce, listenOn } from "./node-listen.ts";
+import { bindAddress, checkPortsFree, listenOn, uniqueUrls } from "./node-listen.ts";
 
 const hasIpv6 = Object.values(networkInterfaces()).some((found) => found?.some(({ address }) => address === "::1"));
 
-/** Whether somebody answers there who listens at the host of a URL. */
+/** Whether a server that listens on the host `listened` accepts a connection to `asked`. */
 async function answers(t: TestContext, listened: string, asked: string): Promise<boolean> {
   const parsed = parseUrls(`http://${listened}:0`);
   assert.ok("value" in parsed);
@@ -28,12 +28,12 @@ async function answers(t: TestContext, listened: string, asked: string): Promise
 }
 
 describe("http/listen/node-listen", () => {
-  it("listens for localhost where 127.0.0.1 is, whatever else has the name", async (t) => {
+  it("listens on 127.0.0.1 for localhost, whatever else the name resolves to", async (t) => {
     assert.equal(await bindAddress("localhost"), "127.0.0.1");
     assert.equal(await answers(t, "localhost", "127.0.0.1"), true);
   });
 
-  it("listens on addresses of both kinds where it is told all, by either name", {
+  it("listens on both address families for 0.0.0.0 and for [::]", {
     skip: hasIpv6 ? false : "there is no IPv6 here",
   }, async (t) => {
     for (const all of ["0.0.0.0", "[::]"]) {
@@ -42,7 +42,7 @@ describe("http/listen/node-listen", () => {
     assert.equal(await answers(t, "127.0.0.1", "::1"), false);
   });
 
-  it("takes the socket of a process that has ended, and nothing else that is there", async (t) => {
+  it("replaces the stale socket of an exited process, and no other file", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), "quorate-listen-"));
     t.after(() => rmSync(folder, { recursive: true }));
     const path = join(folder, "a.sock");
@@ -61,15 +61,15 @@ describe("http/listen/node-listen", () => {
     await new Promise((done) => server.close(done));
     assert.equal(existsSync(path), false);
     writeFileSync(path, "a file");
-    await assert.rejects(checkPortsFree([url!]), { code: "ListenFailed", message: /a file that is no socket/ });
+    await assert.rejects(checkPortsFree([url!]), { code: "ListenFailed", message: /is not a socket/ });
     assert.equal(readFileSync(path, "utf8"), "a file");
   });
 
-  it("takes a URL that is given twice once", () => {
+  it("deduplicates URLs", () => {
     const parsed = parseUrls("http://127.0.0.1:1,http://127.0.0.1:1,http://127.0.0.1:2");
     assert.ok("value" in parsed);
     assert.deepEqual(
-      eachOnce(parsed.value).map(({ port }) => port),
+      uniqueUrls(parsed.value).map(({ port }) => port),
       [1, 2],
     );
   });

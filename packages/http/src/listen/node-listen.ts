@@ -1,4 +1,4 @@
-/** Ports by URL: what a URL means to listen on, and whether it is free. Nothing is written before every port was found free. */
+/** Turns listen URLs into addresses, and checks that they are free before anything is written to disk. */
 import { once } from "node:events";
 import { lstatSync, rmSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
@@ -6,24 +6,24 @@ import { hasCode, messageOf, StartError } from "@quorate/base";
 import { addressOfUrl, type MemberUrl } from "@quorate/flags";
 import { addressOf } from "./node-addresses.ts";
 
-/** @throws StartError `ListenFailed` for the first port that is taken. It may still be lost to somebody else before it is used. */
+/** @throws StartError `ListenFailed` for the first port in use. Another process may still take one later. */
 export async function checkPortsFree(urls: readonly MemberUrl[]): Promise<void> {
-  for (const url of eachOnce(urls)) {
+  for (const url of uniqueUrls(urls)) {
     const probe = createServer((socket) => socket.destroy());
     await listenOn(probe, url);
     await new Promise((done) => probe.close(done));
   }
 }
 
-/** What is given twice is one. */
-export function eachOnce(urls: readonly MemberUrl[]): MemberUrl[] {
+/** Removes duplicates. */
+export function uniqueUrls(urls: readonly MemberUrl[]): MemberUrl[] {
   return [...new Map(urls.map((url) => [url.text, url])).values()];
 }
 
-/** URLs of one host and port, or of one socket: they differ in their scheme, or not at all. */
+/** URLs with the same host and port, or the same socket. They differ at most in their scheme. */
 export type AddressUrls = readonly [MemberUrl, ...MemberUrl[]];
 
-/** Each scheme of an address once. */
+/** Groups URLs by address, each scheme once. */
 export function byAddress(urls: readonly MemberUrl[]): AddressUrls[] {
   const groups = new Map<string, [MemberUrl, ...MemberUrl[]]>();
   for (const url of urls) {
@@ -36,29 +36,29 @@ export function byAddress(urls: readonly MemberUrl[]): AddressUrls[] {
 }
 
 /**
- * Where a URL's host means to listen, as Go has it: `localhost` on IPv4 wherever it has such an address, and none, `0.0.0.0` or `[::]` on all
- * addresses of both kinds, which is what undefined says to Node.
+ * The address to bind for a URL's host, as in Go: `localhost` is IPv4 if it has such an address. An empty host,
+ * `0.0.0.0` and `[::]` mean all addresses of both families, which for Node is undefined.
  */
 export async function bindAddress(host: string): Promise<string | undefined> {
   return /^[0:.]*$/.test(host) ? undefined : addressOf(host);
 }
 
-/** What `listen` of a server takes: a port and an address, or the path of a socket. */
-export type ListenPlace =
+/** The argument of a server's `listen`: a port and an address, or the path of a socket. */
+export type ListenAddress =
   | readonly [port: number, address: string | undefined]
   | readonly [path: string, none?: undefined];
 
-/** Where a URL listens; the socket that an ended process left there is gone. @throws where somebody is there. */
-export async function listenPlace({ host, port, socket }: MemberUrl): Promise<ListenPlace> {
+/** Where a URL listens. Removes a stale socket file. @throws if the socket is in use. */
+export async function listenAddress({ host, port, socket }: MemberUrl): Promise<ListenAddress> {
   if (socket === undefined) return [port, await bindAddress(host)];
   await clearSocket(socket);
   return [socket];
 }
 
-/** @returns the port that it is: the system's choice where the URL says 0. @throws StartError `ListenFailed`. */
+/** Returns the bound port, which the system chooses if the URL has port 0. @throws StartError `ListenFailed`. */
 export async function listenOn(server: Server, url: MemberUrl): Promise<number> {
   try {
-    const [at, address] = await listenPlace(url);
+    const [at, address] = await listenAddress(url);
     if (typeof at === "string") server.listen(at);
     else server.listen(at, address);
     await once(server, "listening");
@@ -73,11 +73,11 @@ export function listenFailed(url: MemberUrl, error: unknown): StartError {
   return new StartError("ListenFailed", `listen ${network} ${addressOfUrl(url)}: ${messageOf(error)}`, error);
 }
 
-/** Ports are free once their process has ended; sockets are files, and stay. One where nobody answers is removed. */
+/** Unlike a port, a socket file outlives its process. It is removed if nothing listens on it. */
 async function clearSocket(path: string): Promise<void> {
   const found = lstatSync(path, { throwIfNoEntry: false });
   if (found === undefined) return;
-  if (!found.isSocket()) throw new Error("there is a file that is no socket");
+  if (!found.isSocket()) throw new Error("the file exists and is not a socket");
   const probe = connect(path);
   try {
     await once(probe, "connect");

@@ -1,6 +1,7 @@
 /**
- * The certificates of one side, clients or peers, as their files hold them now, and the list of those that are revoked. New ones that are no good are told
- * of, and the old ones go on: so it is while a certificate is there already and its key is not, or a file is half written.
+ * The current certificates and revocation list for clients or for peers, reloaded when their files change. Invalid new
+ * files are logged and the old ones stay in use, which covers a certificate that arrives before its key, and a
+ * half-written file.
  */
 
 import { findTlsFault, NO_TEXTS, type OwnCertificate, type TlsConfig, type TlsTexts } from "@quorate/flags";
@@ -13,18 +14,18 @@ import {
   type RevokedSerials,
   revokedSerials,
 } from "@quorate/tls";
-import { ownCertificate } from "./node-auto-tls.ts";
+import { autoCertificate } from "./node-auto-tls.ts";
 
-/** What a member shows and trusts where others come to it, and where it goes to them. */
+/** The credentials with which a member accepts connections, and those with which it dials. */
 export type RenewedTls = {
   readonly serving: CredentialSource;
   readonly dialling: CredentialSource;
-  /** What certificates have to be besides; undefined where nothing more is asked of them. */
+  /** Additional checks of certificates; undefined if there are none. */
   readonly rules: CertificateRules | undefined;
 };
 
 export function renewedTls(config: TlsConfig, logger: StructuredLogger): RenewedTls {
-  if (config.own !== undefined) return madeTls(config.own, logger);
+  if (config.own !== undefined) return autoTls(config.own, logger);
   const own = renewed(config, ["cert", "key"], logger);
   const dialling = config.clientCert === undefined ? own : renewed(config, ["clientCert", "clientKey"], logger);
   const authorities = renewed(config, ["ca"], logger);
@@ -35,12 +36,12 @@ export function renewedTls(config: TlsConfig, logger: StructuredLogger): Renewed
   };
 }
 
-/** A certificate that the member makes itself, at the first look: by then the data directory is its own. Who is dialled asks for none. */
-function madeTls(own: OwnCertificate, logger: StructuredLogger): RenewedTls {
+/** A self-signed certificate, made on first use, after the data directory is locked. Dialed peers request none. */
+function autoTls(own: OwnCertificate, logger: StructuredLogger): RenewedTls {
   let made: Credentials | undefined;
   return {
     serving: () => {
-      made ??= ownCertificate(own, logger);
+      made ??= autoCertificate(own, logger);
       return made;
     },
     dialling: () => TRUSTS_NOBODY,
@@ -48,7 +49,7 @@ function madeTls(own: OwnCertificate, logger: StructuredLogger): RenewedTls {
   };
 }
 
-/** It is not asked either: whoever has a certificate of its own making looks at no other. */
+/** Never consulted: a member with a self-signed certificate verifies no others. */
 const TRUSTS_NOBODY: Credentials = { ca: "" };
 
 function rulesOf(config: TlsConfig, logger: StructuredLogger): CertificateRules | undefined {
@@ -68,15 +69,14 @@ function revocations({ files }: TlsConfig, crl: string, logger: StructuredLogger
     paths: [files.crl],
     first: { texts: [crl], value: revokedSerials(crl) },
     read: ([text = ""]) => revokedSerials(text),
-    onRenewed: ({ size }) =>
-      logger.info("uses a renewed revocation list from now on", { file: files.crl, revoked: size }),
+    onRenewed: ({ size }) => logger.info("reloaded the revocation list", { file: files.crl, revoked: size }),
     onFailure: (error) =>
-      logger.warn("cannot use a renewed revocation list yet; the old one goes on", { file: files.crl, error }),
+      logger.warn("cannot reload the revocation list; keeping the old one", { file: files.crl, error }),
   });
   return () => list.current();
 }
 
-/** Files that belong together: they change together, or not yet. */
+/** Files that belong together are reloaded together, or not at all. */
 function renewed(config: TlsConfig, names: readonly (keyof TlsTexts)[], logger: StructuredLogger): () => Texts {
   const given = names.filter((name) => config[name] !== undefined);
   const paths = given.map((name) => config.files[name]);
@@ -89,9 +89,8 @@ function renewed(config: TlsConfig, names: readonly (keyof TlsTexts)[], logger: 
       if (fault !== undefined) throw new Error(`${config.files[fault.in]} ${fault.what}`);
       return texts;
     },
-    onRenewed: () => logger.info("uses renewed certificates from now on", { files: paths }),
-    onFailure: (error) =>
-      logger.warn("cannot use renewed certificates yet; the old ones go on", { files: paths, error }),
+    onRenewed: () => logger.info("reloaded certificates", { files: paths }),
+    onFailure: (error) => logger.warn("cannot reload certificates; keeping the old ones", { files: paths, error }),
   });
   return () => files.current();
 }

@@ -1,23 +1,23 @@
-/** Tells of connections that were turned away: each cause once for each address, and never many lines at once, whoever tries again and again. */
+/** Logs rejected connections: each cause once per address, and at a limited rate however often clients retry. */
 
-import { RateBound, type StructuredLogger } from "@quorate/telemetry";
+import { RateLimiter, type StructuredLogger } from "@quorate/telemetry";
 import { LogDeduplicator } from "@quorate/tls";
 
 const MAX_LINES = 10;
 const PERIOD_MS = 1_000;
 
-export type RefusalLines = (remoteAddress: string, why: string) => void;
+export type RejectionLog = (remoteAddress: string, why: string) => void;
 
-/** @param port what was knocked at, in etcd's words. @param now a clock that only goes forward. */
-export function refusalLines(logger: StructuredLogger, port: "client" | "peer", now: () => number): RefusalLines {
-  const memory = new LogDeduplicator();
-  const bound = new RateBound(MAX_LINES, PERIOD_MS);
+/** @param port the kind of endpoint, as etcd's message names it. @param now a monotonic clock. */
+export function rejectionLog(logger: StructuredLogger, port: "client" | "peer", now: () => number): RejectionLog {
+  const seen = new LogDeduplicator();
+  const limiter = new RateLimiter(MAX_LINES, PERIOD_MS);
   return (remoteAddress, why) => {
     const nowMs = now();
-    if (!memory.isNews(remoteAddress, why, nowMs)) return;
-    const suppressed = bound.admit(nowMs);
+    if (!seen.isNews(remoteAddress, why, nowMs)) return;
+    const suppressed = limiter.admit(nowMs);
     if (suppressed === undefined) return;
-    // A port for both kinds of addresses sees those of IPv4 in the clothes of IPv6.
+    // A dual-stack socket reports IPv4 clients as IPv4-mapped IPv6 addresses.
     const remote = remoteAddress.replace(/^::ffff:(?=\d+\.)/, "");
     logger.warn(`rejected connection on ${port} endpoint`, { "remote-addr": remote, error: why, suppressed });
   };

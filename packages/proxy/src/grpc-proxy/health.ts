@@ -1,6 +1,6 @@
 /** /health and /proxy/health: whether requests through the proxy succeed. */
 import { messageOf } from "@quorate/base";
-import { healthAnswer } from "@quorate/fronts";
+import { healthResponse } from "@quorate/fronts";
 import { StatusCode } from "@quorate/grpc";
 import { getOnly, type Handler } from "@quorate/http";
 import { KVService, newRangeRequest, newWatchCreateRequest, newWatchRequest, WatchService } from "@quorate/proto";

@@ -4,7 +4,7 @@ import {
   EXPOSITION_CONTENT_TYPE,
   Exposition,
   type GrpcMetrics,
-  type ProcessFigures,
+  type ProcessStats,
   writeProcessFamilies,
 } from "@quorate/telemetry";
 
@@ -17,7 +17,7 @@ const UNUSED = [
   ["gauge", "cache_misses_total", "Reads not served from the cache."],
 ] as const;
 
-export function ownMetrics(calls: GrpcMetrics, figures: () => ProcessFigures): Handler {
+export function ownMetrics(calls: GrpcMetrics, figures: () => ProcessStats): Handler {
   return (_request, respond) => {
     const out = new Exposition();
     for (const [type, name, help] of UNUSED) out.family(`etcd_grpc_proxy_${name}`, type, help).sample(0);

@@ -8,10 +8,10 @@ import {
   createHandlerServer,
   createHttpHandler,
   type Handler,
+  listenAddress,
   listenFailed,
   listenOn,
-  listenPlace,
-  refusalLines,
+  rejectionLog,
 } from "@quorate/http";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { ClientSide } from "./request.ts";
@@ -36,7 +36,7 @@ export class ProxyPorts {
     this.#logger = logger;
     const isSecure = side.tls !== undefined;
     const tls = clientHandshakeOf({ clientTls: side.tls }, logger);
-    const onRefused = refusalLines(logger, "client", () => performance.now());
+    const onRefused = rejectionLog(logger, "client", () => performance.now());
     this.#server = new GrpcServer({
       router,
       turn,
@@ -74,7 +74,7 @@ export class ProxyPorts {
   async #listenClients(): Promise<number> {
     const { listen } = this.#side;
     try {
-      const [at, host] = await listenPlace(listen);
+      const [at, host] = await listenAddress(listen);
       return (await this.#server.listen(at, host)).port;
     } catch (error) {
       throw listenFailed(listen, error);

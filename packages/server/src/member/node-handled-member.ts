@@ -17,7 +17,7 @@ import {
   type FeatureGate,
   type Metrics,
   type MetricsSources,
-  type PeerFigures,
+  type PeerSample,
   ProcessReader,
   renderMetrics,
 } from "@quorate/telemetry";
@@ -156,8 +156,8 @@ function copyCounts({ raft: member, storage, transport, machine, memberId }: Mem
   }
 }
 
-function peerFiguresOf({ machine, memberId, transport }: MemberServer): PeerFigures[] {
-  const figures: PeerFigures[] = [];
+function peerFiguresOf({ machine, memberId, transport }: MemberServer): PeerSample[] {
+  const figures: PeerSample[] = [];
   for (const { id } of machine.parts.cluster.list()) {
     const stats = id === memberId ? undefined : transport.stats(id);
     if (stats !== undefined) figures.push({ id, isActive: transport.activeSince(id) !== undefined, stats });

@@ -33,10 +33,9 @@ import type { SlowLines } from "@quorate/telemetry";
 import type { DiskWatch } from "../disk/disk-watch.ts";
 import { DiskGuard } from "../disk/node-disk-guard.ts";
 import { EtcdCopy } from "../etcd-backend/node-etcd-copy.ts";
-import { memberFigures } from "../metrics/member-figures.ts";
-import { timed, timedExport } from "../metrics/observers.ts";
+import { memberObserver, timed, timedExport } from "../metrics/observers.ts";
 import { ServiceTimes } from "../metrics/service-times.ts";
-import { TickLines } from "../metrics/tick-log.ts";
+import { TickLog } from "../metrics/tick-log.ts";
 import type { PeerRequest } from "../peers/node-peer-client.ts";
 import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
 import { NodeBackends, readerOf } from "./node-backends.ts";
@@ -68,7 +67,7 @@ export type MemberServerOptions = PeerLinksOptions & {
 };
 
 export type MemberServerDeps = Omit<PeerLinksDeps, "host"> & {
-  readonly slow: SlowLines;
+  readonly slow: SlowLog;
   /** Called after each step of the member. */
   readonly afterStep: () => void;
   readonly onLeadChanged: () => void;
@@ -187,7 +186,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.controller.start();
     this.#checkpoints.start();
     const { member, metrics, logger } = { ...this.#options, ...this.#deps };
-    const lines = new TickLines(member.tickMs, logger);
+    const lines = new TickLog(member.tickMs, logger);
     this.#ticker = setInterval(() => {
       const { isLeader, readFigures } = this.raft;
       const alarms = this.machine.parts.alarms.list();
@@ -366,7 +365,7 @@ function partsOf(options: MemberServerOptions, opened: OpenedMember, deps: Membe
       timers: nodeTimers,
       schedule: (turn) => void setImmediate(turn),
       logger,
-      figures: memberFigures(metrics, slow, logger),
+      figures: memberObserver(metrics, slow, logger),
     },
   );
   return { host, links, backends };

@@ -4,11 +4,11 @@ import type { MethodName } from "@quorate/api";
 import type { CallObserver } from "@quorate/fronts";
 import { StatusCode } from "@quorate/grpc";
 import { KVService, LeaseService, WatchService } from "@quorate/proto";
-import { type Metrics, Operation, type SlowLines, type TurnClock } from "@quorate/telemetry";
+import { type Metrics, Operation, type SlowLog, type TurnClock } from "@quorate/telemetry";
 
 export type CallObserverDeps = {
   readonly clock: TurnClock;
-  readonly slow: SlowLines;
+  readonly slow: SlowLog;
   readonly methods: () => readonly MethodName[];
 };
 
@@ -47,7 +47,7 @@ export function callObserver(metrics: Metrics, { clock, slow, methods }: CallObs
       const nowMs = clock.now();
       grpc.handled(index, code, (nowMs - started) / MS);
       if (isRange) server.requestSeconds.observe(Operation.Range, code === StatusCode.OK, (nowMs - started) / MS);
-      if (isUnary) slow.answered(path, nowMs - started, nowMs);
+      if (isUnary) slow.callHandled(path, nowMs - started, nowMs);
       else if (UNREADABLE.includes(code)) {
         if (path === WatchService.watch.path) network.watchReceiveFailuresTotal++;
         if (path === LeaseService.leaseKeepAlive.path) network.leaseKeepAliveReceiveFailuresTotal++;

@@ -85,7 +85,7 @@ export class CallTrace {
     return counts;
   }
 
-  /** The latest first. */
+  /** Newest first. */
   #lines(calls: readonly EndedCall[]): string[] {
     return calls.toReversed().map(({ method, code, tookMs, endedMs }) => {
       const status = Object.entries(StatusCode).find(([, value]) => value === code)?.[0] ?? String(code);

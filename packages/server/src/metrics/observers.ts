@@ -1,12 +1,23 @@
-/** Records the timings that storage and the transport report as metrics. */
+/** Observers that record the timings of the member, storage and the transport in the metrics. */
+
 import type { ImageExport } from "@quorate/api";
+import { formatGoDuration } from "@quorate/flags";
+import type { MemberFigures } from "@quorate/member";
 import type { PeerObserver, SnapshotStore } from "@quorate/rafthttp";
 import type { BackendObserver, LogObserver } from "@quorate/storage";
-import type { Histogram, Metrics, SlowLines } from "@quorate/telemetry";
+import {
+  type Histogram,
+  type Metrics,
+  Operation,
+  type OperationTimes,
+  operationOf,
+  type SlowLog,
+  type StructuredLogger,
+} from "@quorate/telemetry";
 
 const MS = 1_000;
 
-export function logObserver({ disk }: Metrics, slow: SlowLines): LogObserver {
+export function logObserver({ disk }: Metrics, slow: SlowLog): LogObserver {
   return {
     written: (seconds) => disk.walWriteSeconds.observe(seconds),
     synced: (seconds) => {
@@ -73,25 +84,82 @@ export function peerObserver({ network, disk }: Metrics): PeerObserver {
   return {
     roundTrip: (peer, seconds) => network.peer(peer).roundTripSeconds.observe(seconds),
     snapshotStarted: (peer, direction) => {
-      const figures = network.peer(peer);
-      if (direction === "send") figures.snapshotSendsInflight++;
-      else figures.snapshotReceivesInflight++;
+      const counters = network.peer(peer);
+      if (direction === "send") counters.snapshotSendsInflight++;
+      else counters.snapshotReceivesInflight++;
     },
-    snapshotEnded: (peer, direction, isWhole, seconds) => {
-      const figures = network.peer(peer);
+    snapshotEnded: (peer, direction, hasSucceeded, seconds) => {
+      const counters = network.peer(peer);
       if (direction === "send") {
-        figures.snapshotSendsInflight--;
-        if (isWhole) figures.snapshotSendSuccesses++;
-        else figures.snapshotSendFailures++;
-        if (isWhole) figures.snapshotSendSeconds.observe(seconds);
+        counters.snapshotSendsInflight--;
+        if (hasSucceeded) counters.snapshotSendSuccesses++;
+        else counters.snapshotSendFailures++;
+        if (hasSucceeded) counters.snapshotSendSeconds.observe(seconds);
         disk.backendSnapshotSeconds.observe(seconds);
       } else {
-        figures.snapshotReceivesInflight--;
-        if (isWhole) figures.snapshotReceiveSuccesses++;
-        else figures.snapshotReceiveFailures++;
-        if (isWhole) figures.snapshotReceiveSeconds.observe(seconds);
-        if (isWhole) disk.snapDbSaveSeconds.observe(seconds);
+        counters.snapshotReceivesInflight--;
+        if (hasSucceeded) counters.snapshotReceiveSuccesses++;
+        else counters.snapshotReceiveFailures++;
+        if (hasSucceeded) counters.snapshotReceiveSeconds.observe(seconds);
+        if (hasSucceeded) disk.snapDbSaveSeconds.observe(seconds);
       }
     },
   };
+}
+
+export function memberObserver(metrics: Metrics, slow: SlowLog, logger: StructuredLogger): MemberFigures {
+  const times = new ApplyTimes(metrics.server.applySeconds);
+  let startedMs = 0;
+  return {
+    applying: () => {
+      startedMs = performance.now();
+    },
+    // etcd does not count compacting an already compacted revision as a failure.
+    requestApplied: (kind, failure) => times.count(operationOf(kind), failure === undefined || failure === "Compacted"),
+    applied: (entries) => {
+      const nowMs = performance.now();
+      times.endBatch(entries, (nowMs - startedMs) / MS);
+      if (slow.applied(entries, nowMs - startedMs, nowMs)) metrics.server.slowApplyTotal++;
+    },
+    compacted: (milliseconds) => {
+      logger.info("finished scheduled compaction", { took: formatGoDuration(milliseconds) });
+      metrics.mvcc.compactionTotalMs.observe(milliseconds);
+      metrics.mvcc.lastCompactionSeconds = Math.floor(Date.now() / MS);
+    },
+  };
+}
+
+const SERIES = 2 * Object.keys(Operation).length;
+
+/** Apply durations by operation. Only a whole run of entries is timed, and its entries share that time equally. */
+class ApplyTimes {
+  readonly #times: OperationTimes;
+  /** Entries of this batch, at index 2 * operation, plus 1 for those that succeeded. */
+  readonly #counts = new Uint32Array(SERIES);
+  #total = 0;
+  #seconds = 0;
+
+  constructor(times: OperationTimes) {
+    this.#times = times;
+  }
+
+  count(operation: Operation, hasSucceeded: boolean): void {
+    this.#counts[2 * operation + Number(hasSucceeded)]!++;
+    this.#total++;
+  }
+
+  /** @param entries how many the run finished. 0 means a slice of a long entry, whose time accumulates. */
+  endBatch(entries: number, seconds: number): void {
+    this.#seconds += seconds;
+    if (entries === 0) return;
+    const each = this.#seconds / entries;
+    this.#seconds = 0;
+    for (let series = 0; this.#total > 0; series++) {
+      const count = this.#counts[series]!;
+      if (count === 0) continue;
+      this.#times.observe(series >> 1, series % 2 === 1, each, count);
+      this.#counts[series] = 0;
+      this.#total -= count;
+    }
+  }
 }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { AlarmType } from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
-import { TickLines } from "./tick-log.ts";
+import { TickLog } from "./tick-log.ts";
 
 function lab() {
   const written = [];
@@ -11,7 +11,7 @@ function lab() {
     { level: "info", format: "json" },
     { sink: { write: (line) => void written.push(JSON.parse(line)) }, wallMs: () => 0 },
   );
-  const lines = new TickLines(100, logger);
+  const lines = new TickLog(100, logger);
   const tick = (nowMs, changes = {}) => lines.ticked({ nowMs, isLeader: true, slowReads: 0, alarms: [], ...changes });
   return { tick, messages: () => written.splice(0).map(({ msg }) => msg), written };
 }

@@ -3,13 +3,13 @@ import { idToHex } from "@quorate/base";
 import { formatGoDuration } from "@quorate/flags";
 import { RETRY_READ_INDEX_MS } from "@quorate/member";
 import { type AlarmMember, AlarmType } from "@quorate/proto";
-import { RateBound, type StructuredLogger } from "@quorate/telemetry";
+import { RateLimiter, type StructuredLogger } from "@quorate/telemetry";
 
 /** Rate-limited, so that logging does not add to an overload. */
 const MAX_LINES = 1;
 const WINDOW_MS = 1_000;
 
-export type Ticked = {
+export type TickState = {
   readonly nowMs: number;
   readonly isLeader: boolean;
   /** Read index requests that were retried since the start. */
@@ -17,12 +17,12 @@ export type Ticked = {
   readonly alarms: readonly AlarmMember[];
 };
 
-export class TickLines {
+export class TickLog {
   readonly #heartbeatMs: number;
   readonly #logger: StructuredLogger;
-  readonly #heartbeats = new RateBound(MAX_LINES, WINDOW_MS);
-  readonly #reads = new RateBound(MAX_LINES, WINDOW_MS);
-  #last: Ticked | undefined;
+  readonly #heartbeats = new RateLimiter(MAX_LINES, WINDOW_MS);
+  readonly #reads = new RateLimiter(MAX_LINES, WINDOW_MS);
+  #last: TickState | undefined;
 
   constructor(heartbeatMs: number, logger: StructuredLogger) {
     this.#heartbeatMs = heartbeatMs;
@@ -30,7 +30,7 @@ export class TickLines {
   }
 
   /** Returns true if a leader sent its heartbeats late. */
-  ticked(now: Ticked): boolean {
+  ticked(now: TickState): boolean {
     const last = this.#last;
     this.#last = now;
     if (last === undefined) return false;

@@ -7,7 +7,6 @@ import type { Server as HttpServer } from "node:http";
 import type { Socket } from "node:net";
 import { addressOfUrl } from "@quorate/flags";
 import {
-  AnswerRoom,
   BasicLogins,
   clientHandlers,
   clientStreams,
@@ -16,6 +15,7 @@ import {
   JsonGateway,
   metricsHandlers,
   peerHandlers,
+  ResponseBudget,
   RestFront,
 } from "@quorate/fronts";
 import { GrpcServer, type GrpcServerOptions, type Router, type Turn } from "@quorate/grpc";
@@ -28,21 +28,21 @@ import {
   createHttpHandler,
   createHttpStreams,
   createPeerListener,
-  eachOnce,
   grpcPeerOf,
   type Handler,
-  type HandlerBounds,
+  type HandlerOptions,
+  listenAddress,
   listenFailed,
   listenOn,
-  listenPlace,
   nodeProfiler,
   nodeTimers,
   profileHandlers,
-  type RefusalLines,
-  refusalLines,
+  type RejectionLog,
+  rejectionLog,
   type StreamedPaths,
   type Traces,
   traceHandlers,
+  uniqueUrls,
 } from "@quorate/http";
 import { memberBehavior } from "@quorate/machine";
 import { checkPeerNames, createPeerServer, type TlsOptions as PeerTls, type Transport } from "@quorate/rafthttp";
@@ -84,7 +84,7 @@ export class Ports {
   readonly #peerServers: HttpServer[] = [];
   /** Shared by all https client ports. */
   readonly #handshake: HandshakeOptions | undefined;
-  readonly #onRefused: RefusalLines;
+  readonly #onRefused: RejectionLog;
   /** The client listeners, with the port numbers that were actually bound. */
   readonly #clientPorts: { readonly address: string; readonly secure: boolean; readonly traffic: Traffic }[] = [];
 
@@ -92,7 +92,7 @@ export class Ports {
     this.#options = options;
     this.#deps = deps;
     this.#handshake = clientHandshakeOf(options, deps.logger);
-    this.#onRefused = refusalLines(deps.logger, "client", () => performance.now());
+    this.#onRefused = rejectionLog(deps.logger, "client", () => performance.now());
   }
 
   /**
@@ -114,7 +114,7 @@ export class Ports {
     }
     // As in etcd, a certificate for another host is refused here and on peer ports, but not on client ports.
     const metrics = { handler: metricsHandlers(health), streams: undefined };
-    for (const url of eachOnce(options.listenMetricsUrls)) {
+    for (const url of uniqueUrls(options.listenMetricsUrls)) {
       const port = await this.#listenHandlers([url], metrics, checkPeerNames);
       logger.info("serving metrics", { address: addressOfUrl(url, port) });
     }
@@ -154,8 +154,8 @@ export class Ports {
 
   async #listenPeers(transport: Transport, health: HealthDeps): Promise<void> {
     const { logger, peerTls } = this.#deps;
-    const onRefused = refusalLines(logger, "peer", () => performance.now());
-    for (const url of eachOnce(this.#options.listenPeerUrls)) {
+    const onRefused = rejectionLog(logger, "peer", () => performance.now());
+    for (const url of uniqueUrls(this.#options.listenPeerUrls)) {
       const { secure: isSecure } = url;
       const handler = createPeerListener(peerHandlers(health.server), isSecure);
       const server = createPeerServer(
@@ -181,7 +181,7 @@ export class Ports {
       ...(traces === undefined ? [] : traceHandlers(traces)),
     ]);
     if (methods === undefined) return { handler, streams: undefined };
-    const deps = { methods, timers: nodeTimers, room: new AnswerRoom(nodeTimers) };
+    const deps = { methods, timers: nodeTimers, budget: new ResponseBudget(nodeTimers) };
     const limits = { maxRequestBytes: maxRequestBytes + GRPC_OVERHEAD_BYTES, maxCalls: maxConcurrentStreams };
     const hasV1Errors = memberBehavior(health.server.serverVersion).hasGatewayV1Errors;
     const gateway = new JsonGateway({ ...deps, ...limits, hasV1Errors });
@@ -221,7 +221,7 @@ export class Ports {
     });
   }
 
-  #boundsOf({ streams }: HttpEndpoints): HandlerBounds {
+  #boundsOf({ streams }: HttpEndpoints): HandlerOptions {
     const { takesCommonNames } = this.#options.auth;
     const maxRequestBytes = this.#options.maxRequestBytes + GRPC_OVERHEAD_BYTES;
     return {
@@ -240,7 +240,7 @@ export class Ports {
     for (const server of [secure, plain]) if (server !== undefined) this.#grpcServers.push(server);
     const server = secure ?? plain;
     try {
-      const place = await listenPlace(urls[0]);
+      const place = await listenAddress(urls[0]);
       return (await server?.listen(place[0], place[1]))?.port ?? urls[0].port;
     } catch (error) {
       throw listenFailed(urls[0], error);

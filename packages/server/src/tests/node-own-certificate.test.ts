@@ -36,13 +36,13 @@ describe("server/node-own-certificate", () => {
 
   it("reuses a generated certificate while it is valid, and replaces it otherwise", () => {
     const terms = own("kept/fixtures/peer", 3);
-    const made = ownCertificate(terms, logger);
+    const made = autoCertificate(terms, logger);
     const paths = { cert: join(terms.folder, "cert.pem"), key: join(terms.folder, "key.pem") };
     assert.equal(statSync(paths.key).mode & 0o777, 0o600);
     const years = (Date.parse(new X509Certificate(made.cert).validTo) - Date.now()) / YEAR_MS;
     assert.ok(years > 2.99 && years <= 3, `${years}`);
     const said = lines.length;
-    assert.deepEqual(ownCertificate(terms, logger), made);
+    assert.deepEqual(autoCertificate(terms, logger), made);
     assert.equal(lines.length, said);
     const expired = selfSignedPair("quorate", [], Date.now() - 1_000);
     for (const spoil of [
@@ -54,9 +54,9 @@ describe("server/node-own-certificate", () => {
         writeFileSync(paths.key, expired.key);
       },
     ]) {
-      const before = ownCertificate(terms, logger).cert;
+      const before = autoCertificate(terms, logger).cert;
       spoil();
-      const again = ownCertificate(terms, logger);
+      const again = autoCertificate(terms, logger);
       assert.notEqual(again.cert, before);
       assert.equal(readFileSync(paths.cert, "utf8"), again.cert);
     }

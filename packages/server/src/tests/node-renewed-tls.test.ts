@@ -81,7 +81,7 @@ describe("server/node-renewed-tls", () => {
     for (let n = 0; n < 5; n++) assert.equal(await shown(), "CN=second");
     writeFileSync(join(folder, "key"), third.key);
     assert.equal(await shown(), "CN=third");
-    assert.equal(member.log.split("cannot use renewed certificates yet").length - 1, 1);
+    assert.equal(member.log.split("cannot reload certificates").length - 1, 1);
     assert.match(member.log, /clients\/key holds a private key that does not belong to the certificate/);
 
     const stranger = next.issue("client");

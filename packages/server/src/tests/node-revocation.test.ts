@@ -79,7 +79,7 @@ describe("server/node-revocation", () => {
     assert.equal(await ask(t, port, good), "HTTP/1.1 200 OK");
     write("clients.crl", "half of a");
     assert.match(await ask(t, port, bad), /alert certificate revoked/);
-    await member.logged("cannot use a renewed revocation list yet; the old one goes on");
+    await member.logged("cannot reload the revocation list; keeping the old one");
     assert.match(member.log, /closed a connection whose certificate was revoked/);
   });
 

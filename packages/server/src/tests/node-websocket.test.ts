@@ -104,7 +104,7 @@ describe("server/node-websocket", () => {
     await until(() => messages.length === 2_000, "all responses");
   });
 
-  it("names the limit to a request that is too large, and closes for a message beyond its own", async (t) => {
+  it("reports the limit for an oversized request, and closes for an oversized message", async (t) => {
     const lab = await openHttpLab(t);
     const large = await open(t, lab, "/v3/kv/put");
     large.ws.send(`{"key":"YQ==","value":"${"A".repeat(MAX_REQUEST_BYTES * 1.5)}"}`);
@@ -146,7 +146,7 @@ describe("server/node-websocket", () => {
     assert.match(await put(t, lab, { headers: { cookie } }), /"revision"/);
   });
 
-  it("takes the cookie of a listed origin and of the member's own, and refuses all others", async (t) => {
+  it("accepts the cookie of a listed origin and of the member's own, and refuses all others", async (t) => {
     const lab = await openHttpLab(t, { rules: { hostWhitelist: [], corsOrigins: ["https://app.example:443"] } });
     const cookie = `token=${await logIn(lab)}`;
     for (const origin of ["https://app.example", `http://${HOST}:${lab.port}`]) {
@@ -158,7 +158,7 @@ describe("server/node-websocket", () => {
     }
   });
 
-  it("names its version to a client of another one", async (t) => {
+  it("reports its WebSocket version to a client of another version", async (t) => {
     const { port } = await openHttpLab(t);
     const headers = { ...HANDSHAKE, "Sec-WebSocket-Version": "14" };
     const reply = await request(port, "GET", "/v3/watch", { headers });

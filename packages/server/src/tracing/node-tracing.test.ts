@@ -11,7 +11,7 @@ const TRACE = "0af7651916cd43dd8448eb211c80319c";
 const CALLER = "b7ad6b7169203331";
 const TRACED = { metadata: Metadata.of([["traceparent", `00-${TRACE}-${CALLER}-01`]]) };
 
-/** A collector that keeps what it gets. */
+/** A collector that records the spans it receives. */
 async function startCollector() {
   const exports = [];
   const router = new Router();
@@ -28,7 +28,7 @@ function textsOf(attributes) {
   return Object.fromEntries(attributes.map(({ key, value }) => [key, value.value.value]));
 }
 
-/** A span by its name, and what the test says of it. */
+/** A span's name and the properties that the test checks. */
 function described({ name, kind, parentSpanId, status, attributes }, names) {
   const parent = toHex(parentSpanId);
   return { name, kind, parent: names.get(parent) ?? parent, ...(status && { status }), ...textsOf(attributes) };
@@ -46,7 +46,7 @@ describe("server/tracing/node-tracing", () => {
   });
   after(() => collector.close());
 
-  it("sends the calls that their callers trace, and what they waited for", async () => {
+  it("exports the calls that their callers sample, with their waits", async () => {
     const cluster = await LabCluster.start({ mode: "inside", size: 1, flags: flags(collector.port) });
     const [member] = cluster.members;
     const { client } = member;

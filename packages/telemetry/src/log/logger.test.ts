@@ -39,7 +39,7 @@ describe("telemetry/log/logger", () => {
     });
   }
 
-  it("has zap's console form", () => {
+  it("writes zap's console format", () => {
     const { logger, lines } = recording("info", "console");
     logger.named("raft").info("became leader", { term: 2, id: "8e9e05c52164694d" });
     logger.info("no fields\nsecond line");
@@ -62,7 +62,7 @@ describe("telemetry/log/logger", () => {
     });
   }
 
-  it("hands out urgent lines at once", () => {
+  it("marks errors and above as urgent", () => {
     const { logger, urgent } = recording();
     for (const one of LOG_LEVELS) logger[one]("x");
     assert.deepEqual(urgent, [false, false, false, true, true, true]);
@@ -85,7 +85,7 @@ describe("telemetry/log/logger", () => {
     });
   }
 
-  it("cuts off a field that runs in circles", () => {
+  it("truncates a cyclic field", () => {
     const circle: { self?: LogFields } = {};
     circle.self = circle as LogFields;
     const { logger, lines } = recording();

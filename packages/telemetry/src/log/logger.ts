@@ -1,6 +1,7 @@
 /**
- * Log lines with fields, in the shape that etcd's tooling reads: level, time, logger, caller, message, then the fields in the order
- * given. Passwords in URLs are redacted, and characters that a terminal would obey are escaped. Formatting only; where lines go is the sink's business (node-log.ts).
+ * Formats structured log entries as etcd's tooling expects them: level, time, logger, caller, message, then the fields
+ * in order. Passwords in URLs are redacted, and terminal control characters are escaped. The sink decides where entries
+ * go (node-log.ts).
  */
 import type { Logger } from "@quorate/base";
 import { printable, redactText } from "@quorate/flags";
@@ -11,8 +12,8 @@ export const LOG_LEVELS = ["debug", "info", "warn", "error", "panic", "fatal"] a
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
 /**
- * What a field may hold. Ids are hex texts already, as etcd prints them; a bigint prints as a decimal number; errors print their
- * message; a field that is undefined is left out.
+ * The value of a field. IDs are passed as hex strings, as etcd prints them. A bigint prints in decimal, an error prints
+ * its message, and undefined fields are omitted.
  */
 export type LogValue = string | number | bigint | boolean | undefined | Error | readonly LogValue[] | LogFields;
 export type LogFields = { readonly [name: string]: LogValue };
@@ -24,47 +25,43 @@ export type LogOptions = {
   readonly format: LogFormat;
   /** stderr, stdout, or paths of files. */
   readonly outputs: readonly string[];
-  /** Of the files among the outputs; without it they grow. */
+  /** Applies to the outputs that are files. Without it they grow without limit. */
   readonly rotation?: LogRotation;
 };
 
-/** A logger with fields, a drop-in for the plain one. Nothing here throws; panic and fatal lines do not end the process by themselves. */
+/** A `Logger` with fields. It never throws, and `panic` and `fatal` do not exit the process. */
 export interface StructuredLogger extends Logger {
   debug(line: string, fields?: LogFields): void;
   info(line: string, fields?: LogFields): void;
   warn(line: string, fields?: LogFields): void;
   error(line: string, fields?: LogFields): void;
   panic(line: string, fields?: LogFields): void;
-  /** Written before this returns: the process may end at once. */
+  /** Written synchronously, so the process may exit right after. */
   fatal(line: string, fields?: LogFields): void;
-  /** False where a line of this level would be dropped: ask before computing costly fields. */
+  /** Whether this level is logged. Check it before computing expensive fields. */
   enabled(level: LogLevel): boolean;
-  /** The same log with another "caller", the file that speaks. */
+  /** Returns a logger with another "caller", the source file of the entries. */
   from(caller: string): StructuredLogger;
-  /** The same log with a "logger" of this name, as etcd names raft's lines. */
+  /** Returns a logger with this "logger" name, such as etcd's "raft". */
   named(name: string): StructuredLogger;
 }
 
 /** Where lines go. */
 export type LogSink = {
-  /** Takes a finished line with its newline. Must not throw. `urgent`: out before it returns. */
+  /** Receives a formatted line with its newline. Must not throw. An `urgent` line is written before this returns. */
   readonly write: (line: string, urgent: boolean) => void;
 };
 
 export type LoggerDeps = { readonly sink: LogSink; readonly wallMs: () => number };
 
-/** Who speaks. */
-type Speaker = { readonly caller: string; readonly logger: string };
+/** The "caller" and "logger" of an entry. */
+type Origin = { readonly caller: string; readonly logger: string };
 
 export function createLogger(options: Pick<LogOptions, "level" | "format">, deps: LoggerDeps): StructuredLogger {
-  return speakingAs({ caller: "server", logger: "" }, options, deps);
+  return loggerFor({ caller: "server", logger: "" }, options, deps);
 }
 
-function speakingAs(
-  speaker: Speaker,
-  options: Pick<LogOptions, "level" | "format">,
-  deps: LoggerDeps,
-): StructuredLogger {
+function loggerFor(origin: Origin, options: Pick<LogOptions, "level" | "format">, deps: LoggerDeps): StructuredLogger {
   const floor = LOG_LEVELS.indexOf(options.level);
   const format = options.format === "json" ? formatJson : formatConsole;
   const enabled = (level: LogLevel): boolean => LOG_LEVELS.indexOf(level) >= floor;
@@ -72,7 +69,7 @@ function speakingAs(
     (level: LogLevel, urgent: boolean) =>
     (line: string, fields?: LogFields): void => {
       if (!enabled(level)) return;
-      deps.sink.write(`${format({ level, ms: deps.wallMs(), speaker, line, fields })}\n`, urgent);
+      deps.sink.write(`${format({ level, ms: deps.wallMs(), origin, line, fields })}\n`, urgent);
     };
   return {
     debug: at("debug", false),
@@ -82,35 +79,35 @@ function speakingAs(
     panic: at("panic", true),
     fatal: at("fatal", true),
     enabled,
-    from: (caller) => speakingAs({ ...speaker, caller }, options, deps),
+    from: (caller) => loggerFor({ ...origin, caller }, options, deps),
     named: (name) =>
-      speakingAs({ ...speaker, logger: speaker.logger === "" ? name : `${speaker.logger}.${name}` }, options, deps),
+      loggerFor({ ...origin, logger: origin.logger === "" ? name : `${origin.logger}.${name}` }, options, deps),
   };
 }
 
 type LogEntry = {
   readonly level: LogLevel;
   readonly ms: number;
-  readonly speaker: Speaker;
+  readonly origin: Origin;
   readonly line: string;
   readonly fields: LogFields | undefined;
 };
 
-function formatJson({ level, ms, speaker, line, fields }: LogEntry): string {
-  const name = speaker.logger === "" ? "" : `,"logger":${JSON.stringify(speaker.logger)}`;
-  const head = `{"level":"${level}","ts":"${formatTime(ms)}"${name},"caller":${JSON.stringify(speaker.caller)}`;
+function formatJson({ level, ms, origin, line, fields }: LogEntry): string {
+  const name = origin.logger === "" ? "" : `,"logger":${JSON.stringify(origin.logger)}`;
+  const head = `{"level":"${level}","ts":"${formatTime(ms)}"${name},"caller":${JSON.stringify(origin.caller)}`;
   return `${head},"msg":${quoted(line)}${members(fields, ",", ":")}}`;
 }
 
 /** zap's console form: tab separated, the fields as one JSON object with spaces. */
-function formatConsole({ level, ms, speaker, line, fields }: LogEntry): string {
-  const name = speaker.logger === "" ? "" : `${speaker.logger}\t`;
+function formatConsole({ level, ms, origin, line, fields }: LogEntry): string {
+  const name = origin.logger === "" ? "" : `${origin.logger}\t`;
   const rest = members(fields, ", ", ": ").replace(/^, /, "");
   const plain = printable(redactText(line));
-  return `${formatTime(ms)}\t${level}\t${name}${speaker.caller}\t${plain}${rest === "" ? "" : `\t{${rest}}`}`;
+  return `${formatTime(ms)}\t${level}\t${name}${origin.caller}\t${plain}${rest === "" ? "" : `\t{${rest}}`}`;
 }
 
-/** Go's layout 2006-01-02T15:04:05.000000Z0700, in UTC; a clock of milliseconds leaves the last three digits 0. */
+/** Go's layout 2006-01-02T15:04:05.000000Z0700, in UTC. With a millisecond clock the last three digits are 0. */
 function formatTime(ms: number): string {
   const whole = Math.floor(ms);
   const micros = Math.floor((ms - whole) * 1_000);
@@ -131,7 +128,7 @@ function quoted(text: string): string {
   return printable(JSON.stringify(redactText(text)));
 }
 
-/** Deeper values are cut off: a field is something to read, and must not run in circles. */
+/** Deeper values are truncated, which keeps fields readable and ends cycles. */
 const MAX_DEPTH = 8;
 
 function valueText(value: LogValue, depth: number): string {
@@ -140,7 +137,7 @@ function valueText(value: LogValue, depth: number): string {
     case "string":
       return quoted(value);
     case "number":
-      // JSON has no NaN and no Infinity; zap writes them as texts.
+      // JSON has no NaN or Infinity; zap writes them as strings.
       return Number.isFinite(value) ? `${value}` : JSON.stringify(`${value}`);
     case "bigint":
     case "boolean":

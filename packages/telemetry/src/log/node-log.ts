@@ -1,29 +1,28 @@
 /**
- * Log lines to standard error, standard output and files. Lines of one turn leave in one write; an urgent line takes all before it
- * along at once. Writing never throws. It does not wait on the reader of a pipe for long either: a full pipe keeps a bounded backlog,
- * and what does not fit is counted and told when there is room again. (Behind a terminal, or a socket, it waits, as etcd does.)
+ * Writes the log to standard error, standard output and files. The lines of one turn are batched into one write; an
+ * urgent line flushes the batch at once. Writing never throws, and never blocks for long on a pipe: a full pipe has a
+ * bounded backlog, and dropped lines are counted and reported later. On a terminal or a socket it blocks, as etcd does.
  */
+import { closeSync, constants, fstatSync, openSync, writeSync } from "node:fs";
 
-import { closeSync, openSync, writeSync } from "node:fs";
 import { CodedError, messageOf } from "@quorate/base";
 import { createLogger, type LogOptions, type LogSink, type StructuredLogger } from "./logger.ts";
-import { reopenPipe } from "./node-reopen-pipe.ts";
 import { RotatingFile } from "./node-rotating-file.ts";
 import type { LogRotation } from "./rotation.ts";
 
-/** Bytes that wait for a reader; lines beyond are dropped. */
+/** The backlog for a slow reader. Further lines are dropped. */
 const MAX_BACKLOG_BYTES = 1024 * 1024;
 /** A turn that logs more than this is written before it ends. */
 const FLUSH_BYTES = 64 * 1024;
-/** How long an urgent line waits for room, and between two tries. */
+/** How long an urgent line waits for a full pipe, and the interval between attempts. */
 const URGENT_WAIT_MS = 500;
 const URGENT_RETRY_MS = 10;
-/** How long a full pipe is left alone. */
+/** The delay before a write to a full pipe is retried. */
 const RETRY_MS = 50;
 
 export type NodeLog = {
   readonly logger: StructuredLogger;
-  /** Writes what waits, as far as the readers take it. Call it before the process ends. */
+  /** Writes the buffered lines, as far as the readers accept them. Call it before the process exits. */
   readonly flush: () => void;
   /** Flushes and closes the files. */
   readonly close: () => void;
@@ -31,7 +30,7 @@ export type NodeLog = {
 
 export type LogOpenError = { readonly code: "LogOpenFailed"; readonly path: string };
 
-/** Opens every output. Throws `LogOpenFailed` where a file cannot be opened. */
+/** Opens every output. Throws `LogOpenFailed` if a file cannot be opened. */
 export function openLog(options: LogOptions): NodeLog {
   const outputs: LogOutput[] = [];
   for (const target of options.outputs) {
@@ -67,17 +66,17 @@ export function openLog(options: LogOptions): NodeLog {
 
 /** Where bytes go. */
 type LogTarget = {
-  /** Says how many it took. @throws EAGAIN where there is no room now. */
+  /** Returns the number of bytes written. @throws EAGAIN if the target is full. */
   readonly write: (bytes: Uint8Array) => number;
   readonly close: () => void;
 };
 
-/** One target and what waits for it. Invariant: #pendingBytes is the length of #pending in bytes, roughly (one per character). */
+/** One target and its backlog. #pendingBytes approximates the size of #pending, at one byte per character. */
 class LogOutput {
   readonly #target: LogTarget;
   #pending: string[] = [];
   #pendingBytes = 0;
-  /** The rest of a write that was cut short; goes out before #pending. */
+  /** The remainder of a short write, which goes out before #pending. */
   #rest: Buffer | undefined;
   #dropped = 0;
   #scheduled = false;
@@ -88,7 +87,7 @@ class LogOutput {
     const standard = target === "stderr" ? 2 : target === "stdout" ? 1 : undefined;
     if (standard !== undefined) this.#target = standardTarget(standard);
     else if (rotation === undefined) this.#target = descriptorTarget(openFile(target), true);
-    // A line for people, as the one about lines that were dropped: no logger knows of this.
+    // Plain text, like the notice of dropped lines: there is no logger at this level.
     else {
       const onFailure = (why: string): void => this.write(`${why}\n`, false);
       this.#target = new RotatingFile(target, rotation, { wallMs: Date.now, onFailure });
@@ -109,7 +108,7 @@ class LogOutput {
     else this.#schedule();
   }
 
-  /** Writes what waits. Where the reader takes nothing, tries again for `waitMs` and then leaves the rest to a timer. */
+  /** Writes the backlog. If the reader accepts nothing, retries for `waitMs` and then leaves the rest to a timer. */
   flush(waitMs: number): void {
     for (let waited = 0; !this.#closed && !this.#writeAll(); waited += URGENT_RETRY_MS) {
       if (waited >= waitMs) {
@@ -146,7 +145,7 @@ class LogOutput {
     this.#retry.unref();
   }
 
-  /** True when nothing waits any more. */
+  /** Returns true if the backlog is empty. */
   #writeAll(): boolean {
     while (this.#rest !== undefined || this.#pending.length > 0) {
       const bytes = this.#rest ?? this.#takePending();
@@ -181,7 +180,7 @@ function standardTarget(fd: number): LogTarget {
   return descriptorTarget(own ?? fd, own !== undefined);
 }
 
-/** @param isOwn it is closed with the log. */
+/** @param isOwn whether to close the descriptor with the log. */
 function descriptorTarget(fd: number, isOwn: boolean): LogTarget {
   return {
     write: (bytes) => writeSync(fd, bytes),
@@ -191,7 +190,7 @@ function descriptorTarget(fd: number, isOwn: boolean): LogTarget {
   };
 }
 
-/** As etcd opens it: whom the umask lets read it may, so that collectors of logs can. */
+/** As in etcd, only the umask restricts the mode, so that log collectors can read the file. */
 function openFile(path: string): number {
   return openSync(path, "a");
 }
@@ -202,4 +201,18 @@ function pause(ms: number): void {
 
 function isCode(error: unknown, code: string): boolean {
   return error instanceof Error && (error as { code?: unknown }).code === code;
+}
+
+/**
+ * Reopens the pipe of a standard stream in non-blocking mode, which only Linux supports. The flag does not affect other
+ * holders of the pipe. Returns undefined if `fd` is not a pipe or cannot be reopened; writes then block.
+ * @param descriptors the directory in which the system lists open descriptors.
+ */
+export function reopenPipe(fd: number, descriptors = "/proc/self/fd"): number | undefined {
+  try {
+    if (!fstatSync(fd).isFIFO()) return undefined;
+    return openSync(`${descriptors}/${fd}`, constants.O_WRONLY | constants.O_NONBLOCK);
+  } catch {
+    return undefined;
+  }
 }

@@ -30,7 +30,7 @@ describe("telemetry/log/node-rotating-file", () => {
     const deps = { wallMs: () => 0, onFailure: (why: string): void => void failures.push(why) };
     return { file: new RotatingFile(join(folder, "a.log"), { ...ROTATION, ...rotation }, deps), folder, failures };
   };
-  /** What each file of a folder holds, by its name. */
+  /** The contents of each file of a directory, by name. */
   const held = (folder: string): Record<string, string> =>
     Object.fromEntries(
       readdirSync(folder)
@@ -38,7 +38,7 @@ describe("telemetry/log/node-rotating-file", () => {
         .map((name) => [name, readFileSync(join(folder, name), "latin1")]),
     );
 
-  it("puts a file aside that would grow too large, also one that was there before", async () => {
+  it("rotates a file that would grow too large, including a preexisting one", async () => {
     const { file, folder } = open();
     for (const text of ["1234", "567890", "x", "a line that is longer than a file\n", "y"]) {
       assert.equal(file.write(bytes(text)), text.length);
@@ -57,7 +57,7 @@ describe("telemetry/log/node-rotating-file", () => {
     });
   });
 
-  it("compresses old files, keeps the newest ones, and the mode of all", async () => {
+  it("compresses backups, keeps the newest, and preserves their mode", async () => {
     const { file, folder } = open({ compresses: true, maxBackups: 2 });
     assert.equal(statSync(join(folder, "a.log")).mode & 0o777, 0o600);
     chmodSync(join(folder, "a.log"), 0o640);
@@ -70,7 +70,7 @@ describe("telemetry/log/node-rotating-file", () => {
     for (const name of names) assert.equal(statSync(join(folder, name)).mode & 0o777, 0o640);
   });
 
-  it("goes on writing where a file cannot be put aside, and tells it", async () => {
+  it("keeps writing if rotation fails, and reports the failure", async () => {
     const { file, folder, failures } = open();
     file.write(bytes("1234567890"));
     rmSync(folder, { recursive: true });
@@ -82,17 +82,17 @@ describe("telemetry/log/node-rotating-file", () => {
     file.close();
   });
 
-  it("rotates the file among the outputs of a log, between lines", () => {
+  it("rotates a log's file outputs at line boundaries", () => {
     const folder = join(root, "outputs");
     mkdirSync(folder);
     const path = join(folder, "a.log");
     const log = openLog({ level: "info", format: "json", outputs: [path], rotation: { ...ROTATION, maxBytes: 1_000 } });
-    // An error is written at once, with all that waits.
+    // An error is written at once, with the backlog.
     for (let n = 0; n < 50; n++) log.logger.error(`line ${n}`);
     log.close();
     const names = readdirSync(folder).sort();
     assert.ok(names.length > 4, `${names}`);
-    // By name the file in use comes last.
+    // The active file sorts last by name.
     const texts = names.map((name) => readFileSync(join(folder, name), "utf8"));
     for (const text of texts) assert.ok(text.length <= 1_000 && text.endsWith("}\n"), text);
     const lines = texts.join("").trimEnd().split("\n");

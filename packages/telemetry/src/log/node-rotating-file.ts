@@ -1,6 +1,6 @@
 /**
- * A log file that is put aside when it is full. Writing goes on whatever happens: a file that cannot be put aside grows on, and is tried again when
- * as much has come again. Old files are compressed and removed beside it.
+ * A log file that is rotated when it is full. Writing always continues: if rotation fails the file keeps growing, and
+ * rotation is retried after another `maxBytes`. Backups are compressed and removed in the background.
  */
 import {
   chownSync,
@@ -19,14 +19,14 @@ import { basename, dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
 import { messageOf } from "@quorate/base";
-import { BackupNames, cleaningOf, compressedName, type LogRotation } from "./rotation.ts";
+import { BackupNames, compressedName, type LogRotation, planCleanup } from "./rotation.ts";
 
-/** Whom lumberjack lets read a log that it makes; one that is there keeps its mode. */
+/** The mode of a log that lumberjack creates. An existing file keeps its mode. */
 const OWNER_ONLY = 0o600;
 
 export type RotatingFileDeps = {
   readonly wallMs: () => number;
-  /** Told what went wrong beside the writing. */
+  /** Receives failures of rotation and cleanup. */
   readonly onFailure: (why: string) => void;
 };
 
@@ -36,12 +36,12 @@ export class RotatingFile {
   readonly #deps: RotatingFileDeps;
   readonly #names: BackupNames;
   #fd: number;
-  /** Bytes since the last try to put it aside. */
+  /** Bytes written since the last rotation attempt. */
   #size: number;
   #cleaning: Promise<void> | undefined;
   #isDirty = false;
 
-  /** @throws where the file cannot be opened. */
+  /** @throws if the file cannot be opened. */
   constructor(path: string, rotation: LogRotation, deps: RotatingFileDeps) {
     this.#path = path;
     this.#rotation = rotation;
@@ -53,7 +53,7 @@ export class RotatingFile {
     this.#clean();
   }
 
-  /** Writes what it can, and says how much that was. @throws as `writeSync` does. */
+  /** Returns the number of bytes written. @throws as `writeSync` does. */
   write(bytes: Uint8Array): number {
     if (this.#size > 0 && this.#size + bytes.length > this.#rotation.maxBytes) this.#rotate();
     const written = writeSync(this.#fd, bytes);
@@ -86,7 +86,7 @@ export class RotatingFile {
     this.#clean();
   }
 
-  /** Two files of one millisecond have two names. */
+  /** Backups made in the same millisecond get different names. */
   #freeName(): string {
     for (let ms = this.#deps.wallMs(); ; ms++) {
       const path = join(dirname(this.#path), this.#names.nameAt(ms));
@@ -94,7 +94,7 @@ export class RotatingFile {
     }
   }
 
-  /** One at a time; what comes meanwhile is looked at by one more. */
+  /** One cleanup runs at a time. Requests during it cause one more run. */
   #clean(): void {
     this.#isDirty = true;
     this.#cleaning ??= this.#cleanAll().finally(() => {
@@ -116,13 +116,13 @@ export class RotatingFile {
   async #cleanOnce(): Promise<void> {
     const folder = dirname(this.#path);
     const backups = this.#names.among(await readdir(folder));
-    const { remove, compress } = cleaningOf(backups, this.#rotation, this.#deps.wallMs());
+    const { remove, compress } = planCleanup(backups, this.#rotation, this.#deps.wallMs());
     for (const name of remove) await rm(join(folder, name), { force: true });
     for (const name of compress) await compressFile(join(folder, name));
   }
 }
 
-/** Only root can give a file away. Anyone else may have written to the old file through its group, and owns the new one. */
+/** Only root can change the owner. Another user, who wrote to the old file through its group, owns the new one. */
 function keepOwner(path: string, uid: number, gid: number): void {
   try {
     chownSync(path, uid, gid);
@@ -131,7 +131,7 @@ function keepOwner(path: string, uid: number, gid: number): void {
   }
 }
 
-/** What an earlier try has left is replaced: it may have another owner. */
+/** Replaces the output of an earlier attempt, which may have another owner. */
 async function compressFile(path: string): Promise<void> {
   const target = compressedName(path);
   const { mode } = await stat(path);

@@ -1,6 +1,6 @@
-/** A bound on lines that one cause could write without end: so many in a while, and the next one says how many were left out. */
+/** Limits the rate of a repeating log message, and counts the suppressed ones. */
 
-export class RateBound {
+export class RateLimiter {
   readonly #maxLines: number;
   readonly #windowMs: number;
   #windowStartMs = Number.NEGATIVE_INFINITY;
@@ -13,7 +13,7 @@ export class RateBound {
     this.#windowMs = windowMs;
   }
 
-  /** Undefined where the line is to be left out; else how many were since the last one that was written. */
+  /** Returns undefined if the line must be suppressed, else the number suppressed since the last one written. */
   admit(nowMs: number): number | undefined {
     if (nowMs - this.#windowStartMs >= this.#windowMs) {
       this.#windowStartMs = nowMs;

@@ -2,16 +2,13 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createLogger } from "./logger.ts";
-import { RecentLines } from "./recent-logs.ts";
+import { RecentLogs } from "./recent-logs.ts";
 
-describe("telemetry/log/recent-lines", () => {
-  it("remembers the last lines, and passes all of them on", () => {
+describe("telemetry/log/recent-logs", () => {
+  it("keeps the latest lines, and forwards all of them", () => {
     const written = [];
     const sink = { write: (line) => written.push(line) };
-    const recent = new RecentLines(
-      createLogger({ level: "debug", format: "json" }, { sink, wallMs: () => 0 }),
-      () => 0,
-    );
+    const recent = new RecentLogs(createLogger({ level: "debug", format: "json" }, { sink, wallMs: () => 0 }), () => 0);
     const logger = recent.logger.from("here").named("raft");
     logger.debug("a trifle");
     for (let i = 0; i < 1_000; i++) logger.warn(`line ${i}`, { i });

@@ -1,12 +1,12 @@
-/** The last lines of a log, from info on, for /debug/events: who asks by HTTP may have no way to the log itself. */
+/** Keeps the latest log entries of level info and above for /debug/events, whose user may have no access to the log. */
 import { createLogger, LOG_LEVELS, type LogLevel, type StructuredLogger } from "./logger.ts";
 
 const MAX_LINES = 500;
-/** Of one; the rest is cut off. */
+/** Longer lines are truncated. */
 const MAX_LINE_LENGTH = 2_000;
 
-export class RecentLines {
-  /** Says what `logger` says, and remembers it. */
+export class RecentLogs {
+  /** Logs to the wrapped logger, and keeps a copy. */
   readonly logger: StructuredLogger;
   readonly #lines: string[] = [];
 
@@ -18,13 +18,13 @@ export class RecentLines {
     this.logger = both(logger, createLogger({ level: "info", format: "console" }, { sink: { write }, wallMs }));
   }
 
-  /** The page, in plain text: the latest first. */
+  /** The text of the endpoint, newest first. */
   describe(): string {
     return this.#lines.toReversed().join("");
   }
 }
 
-/** What is said goes to both; the second one hears it first, since the first may end the process. */
+/** Logs to both. The second comes first, since the first may exit the process. */
 function both(first: StructuredLogger, second: StructuredLogger): StructuredLogger {
   const at =
     (level: LogLevel): StructuredLogger[LogLevel] =>

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { BackupNames, cleaningOf, type LogRotation } from "./rotation.ts";
+import { BackupNames, type LogRotation, planCleanup } from "./rotation.ts";
 
 const DAY_MS = 86_400_000;
 const AT = Date.UTC(2026, 10, 4, 18, 30, 0, 7);
@@ -19,7 +19,7 @@ describe("telemetry/log/rotation", () => {
     assert.equal(new BackupNames("a.b.log", false).nameAt(AT), "a.b-2026-11-04T18-30-00.007.log");
   });
 
-  it("finds its own files again, by either clock, and no others", () => {
+  it("recognizes its own backups, in UTC or local time, and no other files", () => {
     for (const isLocalTime of [false, true]) {
       const names = new BackupNames("server.log", isLocalTime);
       const [older, newer] = [names.nameAt(AT - 1), names.nameAt(AT)];
@@ -37,14 +37,14 @@ describe("telemetry/log/rotation", () => {
     }
   });
 
-  it("keeps as many as it is told, for as long as it is told, and compresses what stays", () => {
+  it("applies the count and age limits, and compresses the remaining backups", () => {
     const backups = [
       { name: "a", atMs: AT },
       { name: "b.gz", atMs: AT - DAY_MS },
       { name: "b", atMs: AT - DAY_MS },
       { name: "c", atMs: AT - 3 * DAY_MS },
     ];
-    const cleaning = (terms: Partial<LogRotation>) => cleaningOf(backups, { ...KEEP, ...terms }, AT);
+    const cleaning = (terms: Partial<LogRotation>) => planCleanup(backups, { ...KEEP, ...terms }, AT);
     assert.deepEqual(cleaning({}), { remove: [], compress: [] });
     assert.deepEqual(cleaning({ maxBackups: 2 }), { remove: ["c"], compress: [] });
     assert.deepEqual(cleaning({ maxBackups: 1, compresses: true }), { remove: ["b.gz", "b", "c"], compress: ["a"] });

@@ -1,13 +1,13 @@
-/** When a log file is put aside, what it is called then, and which of those go: the rules and names of lumberjack, which etcd rotates with. */
+/** The names and retention of rotated log files. They follow lumberjack, which etcd uses. */
 
 export type LogRotation = {
-  /** A file that would grow beyond this is put aside. */
+  /** A file that would grow beyond this is rotated. */
   readonly maxBytes: number;
-  /** Infinity: however old. */
+  /** Infinity for no age limit. */
   readonly maxAgeMs: number;
-  /** Infinity: however many. */
+  /** Infinity for no count limit. */
   readonly maxBackups: number;
-  /** Names tell the local time; otherwise UTC. */
+  /** Names use local time instead of UTC. */
   readonly isLocalTime: boolean;
   readonly compresses: boolean;
 };
@@ -15,7 +15,7 @@ export type LogRotation = {
 const COMPRESSED = ".gz";
 const STAMP = /^(\d{4})-(\d{2})-(\d{2})T(\d{2})-(\d{2})-(\d{2})\.(\d{3})$/;
 
-/** A file that was put aside, compressed or not. */
+/** A rotated file, compressed or not. */
 type Backup = { readonly name: string; readonly atMs: number };
 
 export class BackupNames {
@@ -23,7 +23,7 @@ export class BackupNames {
   readonly #extension: string;
   readonly #isLocalTime: boolean;
 
-  /** @param fileName of the log, without its folder. */
+  /** @param fileName the log's name, without its directory. */
   constructor(fileName: string, isLocalTime: boolean) {
     const dot = fileName.lastIndexOf(".");
     this.#extension = dot < 0 ? "" : fileName.slice(dot);
@@ -31,15 +31,15 @@ export class BackupNames {
     this.#isLocalTime = isLocalTime;
   }
 
-  /** What the file is called that is put aside at this time. */
+  /** The name of a backup made at this time. */
   nameAt(ms: number): string {
-    // A time whose UTC reads like the local time of this one.
+    // Shifts the time so that its UTC representation is the local time.
     const shown = this.#isLocalTime ? ms - new Date(ms).getTimezoneOffset() * 60_000 : ms;
     const stamp = new Date(shown).toISOString().slice(0, -1).replaceAll(":", "-");
     return `${this.#prefix}${stamp}${this.#extension}`;
   }
 
-  /** Those among the files of a folder that were put aside, the newest first. */
+  /** The backups among the files of a directory, newest first. */
   among(names: readonly string[]): Backup[] {
     const backups: Backup[] = [];
     for (const name of names) {
@@ -60,11 +60,11 @@ export class BackupNames {
   }
 }
 
-export type Cleaning = { readonly remove: readonly string[]; readonly compress: readonly string[] };
+export type CleanupPlan = { readonly remove: readonly string[]; readonly compress: readonly string[] };
 
-/** What happens to files that were put aside. @param backups the newest first. */
-export function cleaningOf(backups: readonly Backup[], rotation: LogRotation, nowMs: number): Cleaning {
-  // A file and what it is being compressed to count as one.
+/** Decides which backups to remove and which to compress. @param backups newest first. */
+export function planCleanup(backups: readonly Backup[], rotation: LogRotation, nowMs: number): CleanupPlan {
+  // A file and its partly written compressed copy count as one.
   const kept = new Set<string>();
   const remove: string[] = [];
   const compress: string[] = [];

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createLogger } from "./logger.ts";
-import { SlowLines } from "./slow-log.ts";
+import { SlowLog } from "./slow-log.ts";
 
 function lab(limits: { readonly applyMs: number; readonly unaryMs: number }): {
-  slow: SlowLines;
+  slow: SlowLog;
   lines: () => object[];
 } {
   const written: string[] = [];
@@ -16,16 +16,16 @@ function lab(limits: { readonly applyMs: number; readonly unaryMs: number }): {
       assert.deepEqual([level, caller, typeof ts], ["warn", "server", "string"]);
       return rest;
     });
-  return { slow: new SlowLines(limits, logger), lines };
+  return { slow: new SlowLog(limits, logger), lines };
 }
 
-describe("telemetry/log/slow-lines", () => {
-  it("warns of what takes longer than allowed, and of nothing else", () => {
+describe("telemetry/log/slow-log", () => {
+  it("warns only about work that exceeds its threshold", () => {
     const { slow, lines } = lab({ applyMs: 100, unaryMs: 300 });
     assert.equal(slow.applied(5, 100, 0), false);
     assert.equal(slow.applied(7, 150.5, 0), true);
-    slow.answered("/etcdserverpb.KV/Put", 300, 0);
-    slow.answered("/etcdserverpb.KV/Put", 301, 0);
+    slow.callHandled("/etcdserverpb.KV/Put", 300, 0);
+    slow.callHandled("/etcdserverpb.KV/Put", 301, 0);
     slow.synced(1_000, 0);
     slow.synced(1_250, 0);
     assert.deepEqual(lines(), [
@@ -35,7 +35,7 @@ describe("telemetry/log/slow-lines", () => {
     ]);
   });
 
-  it("leaves lines out when there are too many, counts them, and still says that it was slow", () => {
+  it("suppresses and counts excess lines, and still reports the work as slow", () => {
     const { slow, lines } = lab({ applyMs: 1, unaryMs: 1 });
     for (let i = 0; i < 100; i++) assert.equal(slow.applied(1, 2, i), true);
     slow.applied(1, 2, 1_000);

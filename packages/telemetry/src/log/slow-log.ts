@@ -1,12 +1,12 @@
-/** Warnings of what took longer than an operator wants, in etcd's words, so many and no more. */
+/** etcd's warnings about slow applies, syncs and requests, at a limited rate. */
 import { formatGoDuration } from "@quorate/flags";
 import type { StructuredLogger } from "./logger.ts";
-import { RateBound } from "./rate-limiter.ts";
+import { RateLimiter } from "./rate-limiter.ts";
 
-/** Of each kind: enough to see what goes on, and nothing that a slow disk could fill itself with. */
+/** The limit per kind: enough for a diagnosis, too few to load a slow disk further. */
 const MAX_LINES = 10;
 const WINDOW_MS = 1_000;
-/** A sync of the log that takes longer is worth a warning (etcd: warnSyncDuration). */
+/** A slower WAL sync is logged (etcd: warnSyncDuration). */
 const SYNC_MS = 1_000;
 
 export type SlowLimits = {
@@ -16,19 +16,19 @@ export type SlowLimits = {
   readonly unaryMs: number;
 };
 
-export class SlowLines {
+export class SlowLog {
   readonly #limits: SlowLimits;
   readonly #logger: StructuredLogger;
-  readonly #applies = new RateBound(MAX_LINES, WINDOW_MS);
-  readonly #calls = new RateBound(MAX_LINES, WINDOW_MS);
-  readonly #syncs = new RateBound(MAX_LINES, WINDOW_MS);
+  readonly #applies = new RateLimiter(MAX_LINES, WINDOW_MS);
+  readonly #calls = new RateLimiter(MAX_LINES, WINDOW_MS);
+  readonly #syncs = new RateLimiter(MAX_LINES, WINDOW_MS);
 
   constructor(limits: SlowLimits, logger: StructuredLogger) {
     this.#limits = limits;
     this.#logger = logger;
   }
 
-  /** A run of entries was applied in one go. True where that was slow. */
+  /** Reports a batch of applied entries. Returns true if it was slow. */
   applied(entries: number, tookMs: number, nowMs: number): boolean {
     const { applyMs } = this.#limits;
     if (tookMs <= applyMs) return false;
@@ -43,7 +43,7 @@ export class SlowLines {
     return true;
   }
 
-  /** The log was synced. */
+  /** Reports a WAL sync. */
   synced(tookMs: number, nowMs: number): void {
     if (tookMs <= SYNC_MS) return;
     const suppressed = this.#syncs.admit(nowMs);
@@ -55,8 +55,8 @@ export class SlowLines {
     });
   }
 
-  /** A unary call was answered. */
-  answered(path: string, tookMs: number, nowMs: number): void {
+  /** Reports a completed unary call. */
+  callHandled(path: string, tookMs: number, nowMs: number): void {
     const { unaryMs } = this.#limits;
     if (tookMs <= unaryMs) return;
     const suppressed = this.#calls.admit(nowMs);

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { Exposition, formatNumber } from "./exposition.ts";
 import { Histogram } from "./histogram.ts";
 
-describe("server/exposition", () => {
+describe("telemetry/exposition", () => {
   it("writes numbers as Go does", () => {
     const cases: readonly [number, string][] = [
       [0, "0"],
@@ -26,7 +26,7 @@ describe("server/exposition", () => {
     for (const [value, text] of cases) assert.equal(formatNumber(value), text);
   });
 
-  it("lists families by name, each with its head", () => {
+  it("sorts families by name, each with HELP and TYPE", () => {
     const text = new Exposition().gauge("b", "Two.", 2).counter("a", "One.", 1).text();
     assert.equal(text, "# HELP a One.\n# TYPE a counter\na 1\n# HELP b Two.\n# TYPE b gauge\nb 2\n");
   });
@@ -48,7 +48,7 @@ describe("server/exposition", () => {
     ]);
   });
 
-  it("escapes what a label may not hold", () => {
+  it("escapes label values", () => {
     const text = new Exposition().family("a", "gauge", "A.").sample(1, ["x", 'a"b\\c\nd']).text();
     assert.equal(text.split("\n")[2], 'a{x="a\\"b\\\\c\\nd"} 1');
   });

@@ -1,15 +1,15 @@
 /**
- * Writes the text format of Prometheus, version 0.0.4: a HELP and a TYPE line for each family, then a line for each series. Numbers are
- * written as Go writes them, because the bounds of buckets are labels and labels are compared as text.
+ * Writes the Prometheus text format 0.0.4: a HELP and a TYPE line per family, then one line per series. Numbers are
+ * formatted as in Go, because bucket bounds are labels and labels are compared as text.
  */
 import type { Histogram } from "./histogram.ts";
 
-/** Its type as etcd 3.5 gives it. OpenMetrics is not offered, nor by that version. */
+/** The content type that etcd 3.5 sends. Like that version, we do not offer OpenMetrics. */
 export const EXPOSITION_CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
 
 export type MetricType = "counter" | "gauge" | "histogram" | "summary";
 
-/** Name and value in turn: `["To", "1a", "From", "2b"]`. Names are written in the order given. */
+/** Alternating names and values: `["To", "1a", "From", "2b"]`. They are written in this order. */
 export type Labels = readonly string[];
 
 const NO_LABELS: Labels = [];
@@ -57,7 +57,7 @@ export class Exposition {
     return this.sample(count, labels, "_count");
   }
 
-  /** Everything, families by name as etcd lists them. */
+  /** The whole exposition, with families sorted by name as in etcd. */
   text(): string {
     return this.#families
       .filter(({ samples }) => samples !== "")
@@ -67,7 +67,7 @@ export class Exposition {
   }
 }
 
-/** A number as Go's strconv writes it with format 'g': with an exponent, of two digits at least, below 1e-4 and from 1e6 on. */
+/** Formats like Go's strconv with 'g': below 1e-4 and from 1e6 up, with an exponent of at least two digits. */
 export function formatNumber(value: number): string {
   if (Number.isNaN(value)) return "NaN";
   if (!Number.isFinite(value)) return value > 0 ? "+Inf" : "-Inf";

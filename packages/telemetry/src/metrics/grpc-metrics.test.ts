@@ -10,7 +10,7 @@ function lines(metrics: GrpcMetrics, name: string): string[] {
   return out.text().match(new RegExp(`^${name}{.*$`, "gm")) ?? [];
 }
 
-describe("server/grpc-metrics", () => {
+describe("telemetry/grpc-metrics", () => {
   it("lists every method of the main services with every code before any call", () => {
     const metrics = new GrpcMetrics(false);
     const started = lines(metrics, "grpc_server_started_total");
@@ -58,8 +58,11 @@ describe("server/grpc-metrics", () => {
     metrics.sent(watch);
     metrics.handled(watch, StatusCode.Canceled, 0.02);
     const put = metrics.indexOf("/etcdserverpb.KV/Put");
-    metrics.unary(put, StatusCode.OK, 0.004);
-    metrics.unary(put, StatusCode.InvalidArgument, 0.004);
+    for (const code of [StatusCode.OK, StatusCode.InvalidArgument]) {
+      metrics.started(put);
+      metrics.handled(put, code, 0.004);
+    }
+    metrics.sent(put);
     const value = (name: string, ...parts: string[]): string | undefined =>
       lines(metrics, name)
         .find((line) => parts.every((part) => line.includes(`"${part}"`)))
@@ -77,7 +80,7 @@ describe("server/grpc-metrics", () => {
     assert.equal(value("grpc_server_handled_total", "Put", "Internal"), "0");
   });
 
-  it("knows no method that etcd does not have", () => {
+  it("rejects a method that etcd does not have", () => {
     assert.throws(() => new GrpcMetrics(false).indexOf("/etcdserverpb.KV/Steal"), /not a method that is counted/);
   });
 });

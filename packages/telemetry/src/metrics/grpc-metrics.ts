@@ -1,6 +1,6 @@
 /**
- * How many calls of each gRPC method were started and how they ended: plain arrays, indexed by method and code. A service looks its index up
- * once, when it registers a method, and counts by it. Names and labels are those of go-grpc-prometheus.
+ * Counts gRPC calls in plain arrays, indexed by method and status code. Callers look a method's index up once. Names
+ * and labels are those of go-grpc-prometheus.
  */
 import { assert } from "@quorate/base";
 import { type MethodDescriptor, StatusCode } from "@quorate/grpc";
@@ -23,7 +23,7 @@ const HANDLING_BOUNDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10
 const CODE_NAMES = Object.keys(StatusCode);
 const CODES = CODE_NAMES.length;
 
-/** Listed from the start; the others once they were called. */
+/** These are listed from the start, the others after their first call. */
 const LISTED_SERVICES = [
   KVService,
   WatchService,
@@ -61,11 +61,6 @@ export class GrpcMetrics {
     this.#handlingSeconds = isExtensive ? this.#methods.map(() => new Histogram(HANDLING_BOUNDS)) : undefined;
   }
 
-  /** True if `handled` wants to know how long a call took. */
-  get measuresTime(): boolean {
-    return this.#handlingSeconds !== undefined;
-  }
-
   /** The index of a method by its path, "/package.Service/Method". It must be one of etcd's. */
   indexOf(path: string): number {
     const index = this.#methods.findIndex((method) => method.path === path);
@@ -85,23 +80,15 @@ export class GrpcMetrics {
     this.#sent[method]!++;
   }
 
-  /** A call ended. @param seconds since it started; only looked at when `measuresTime`. */
+  /** Counts a finished call. @param seconds its duration, used only if metrics are extensive. */
   handled(method: number, code: StatusCode, seconds = 0): void {
     this.#handled[method * CODES + code]!++;
     this.#handlingSeconds?.[method]?.observe(seconds);
   }
 
-  /** One unary call as a whole: a message came, one went if all was well, and it ended. */
-  unary(method: number, code: StatusCode, seconds = 0): void {
-    this.#started[method]!++;
-    this.#received[method]!++;
-    if (code === StatusCode.OK) this.#sent[method]!++;
-    this.handled(method, code, seconds);
-  }
-
   writeTo(out: Exposition): void {
-    this.#writeByMethod(out, "grpc_server_started_total", "Calls that were started.", this.#started);
-    out.family("grpc_server_handled_total", "counter", "Calls that ended, by how.");
+    this.#writeByMethod(out, "grpc_server_started_total", "RPCs started.", this.#started);
+    out.family("grpc_server_handled_total", "counter", "RPCs completed, by status code.");
     for (let i = 0; i < this.#methods.length; i++) {
       if (!this.#isShown(i)) continue;
       const { labels } = this.#methods[i]!;
@@ -109,10 +96,10 @@ export class GrpcMetrics {
         out.sample(this.#handled[i * CODES + code]!, ["grpc_code", CODE_NAMES[code]!, ...labels]);
       }
     }
-    this.#writeByMethod(out, "grpc_server_msg_received_total", "Messages that came in calls.", this.#received);
-    this.#writeByMethod(out, "grpc_server_msg_sent_total", "Messages that went out in calls.", this.#sent);
+    this.#writeByMethod(out, "grpc_server_msg_received_total", "RPC messages received.", this.#received);
+    this.#writeByMethod(out, "grpc_server_msg_sent_total", "RPC messages sent.", this.#sent);
     if (this.#handlingSeconds === undefined) return;
-    out.family("grpc_server_handling_seconds", "histogram", "Seconds from the start of a call to its end.");
+    out.family("grpc_server_handling_seconds", "histogram", "RPC latency in seconds.");
     for (let i = 0; i < this.#methods.length; i++) {
       if (this.#isShown(i)) out.buckets(this.#handlingSeconds[i]!, this.#methods[i]!.labels);
     }

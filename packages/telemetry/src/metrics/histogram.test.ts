@@ -4,8 +4,8 @@ import fc from "fast-check";
 import { formatNumber } from "./exposition.ts";
 import { exponentialBounds, Histogram } from "./histogram.ts";
 
-describe("server/histogram", () => {
-  it("counts what lies at or below each bound and above the one before, as a naive model does", () => {
+describe("telemetry/histogram", () => {
+  it("counts values into the same buckets as a naive model", () => {
     const bounds = [-1, 0, 0.5, 3, 100];
     fc.assert(
       fc.property(
@@ -26,7 +26,7 @@ describe("server/histogram", () => {
     );
   });
 
-  it("puts what is beyond all bounds, and what is no number, where it shows", () => {
+  it("counts values above all bounds, and NaN", () => {
     const histogram = new Histogram([1, 2]);
     histogram.observe(Number.POSITIVE_INFINITY);
     histogram.observe(3);

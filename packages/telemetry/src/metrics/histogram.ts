@@ -1,11 +1,8 @@
-/**
- * A histogram with fixed buckets. An observation is a walk over a few numbers and two additions: nothing is allocated, so that it can stand
- * in the path of every request. What it holds is read when Prometheus scrapes.
- */
+/** A histogram with fixed buckets. An observation allocates nothing, so it is cheap enough for every request. */
 import { assert } from "@quorate/base";
 
 export class Histogram {
-  /** Upper bounds of the buckets, inclusive and rising; what lies above the last one falls into a bucket without bound. */
+  /** The inclusive upper bounds of the buckets, ascending. Larger values go to the +Inf bucket. */
   readonly bounds: readonly number[];
   /** Observations by bucket, not cumulative; one more than there are bounds. */
   readonly counts: Float64Array;
@@ -22,7 +19,7 @@ export class Histogram {
   observe(value: number, times = 1): void {
     const { bounds } = this;
     let i = 0;
-    // From below: what is worth measuring is mostly fast, and lands in one of the first buckets.
+    // Scans upward, since most observations fall into the first buckets.
     while (i < bounds.length && value > bounds[i]!) i++;
     this.counts[i]! += times;
     this.sum += value * times;
@@ -30,7 +27,7 @@ export class Histogram {
   }
 }
 
-/** `count` bounds from `start` on, each `factor` times the one before, multiplied up as Prometheus' client for Go does. */
+/** `count` bounds starting at `start`, computed by repeated multiplication as Prometheus' Go client does. */
 export function exponentialBounds(start: number, factor: number, count: number): readonly number[] {
   assert(start > 0 && factor > 1, "bounds must rise");
   const bounds: number[] = [];

@@ -1,15 +1,15 @@
-/** Counters and histograms whose label is only known when something happens, each with a bound on how many series there may be. */
+/** Counters and histograms with dynamic labels, each with a bounded number of series. */
 import type { Exposition } from "./exposition.ts";
 import { Histogram } from "./histogram.ts";
 
-/** What is counted once there is no room for another series. */
+/** The label used once the series limit is reached. */
 const OTHER = "other";
 
-/** A counter for each of a few texts. What others may choose, such as a client's version, cannot make it grow beyond its bound. */
+/** A counter per label value. Untrusted values, such as a client's version, cannot grow it beyond its limit. */
 export class LabelledCounter {
   readonly #maxSeries: number;
   readonly #series = new Map<string, { count: number }>();
-  /** The series that was counted last: mostly it is the next one too, and then no map is asked. */
+  /** The series counted last. It is usually the next one too, which saves a map lookup. */
   #last: { count: number } = { count: 0 };
   #lastLabel: string | undefined;
 
@@ -42,7 +42,7 @@ export class LabelledCounter {
 
 type Timed = { readonly succeeded: Histogram; readonly failed: Histogram };
 
-/** Durations by operation and whether it went well. Operations are those of the caller's table, by index. */
+/** Durations by operation and success. An operation is an index into the caller's table. */
 export class OperationTimes {
   readonly #operations: readonly string[];
   readonly #times: readonly Timed[];
@@ -50,12 +50,6 @@ export class OperationTimes {
   constructor(operations: readonly string[], bounds: readonly number[]) {
     this.#operations = operations;
     this.#times = operations.map(() => ({ succeeded: new Histogram(bounds), failed: new Histogram(bounds) }));
-  }
-
-  /** The histogram of one operation, to be kept by who observes often. */
-  of(operation: string, hasSucceeded: boolean): Histogram | undefined {
-    const times = this.#times[this.#operations.indexOf(operation)];
-    return hasSucceeded ? times?.succeeded : times?.failed;
   }
 
   observe(operation: number, hasSucceeded: boolean, seconds: number, count = 1): void {
@@ -93,10 +87,10 @@ export class CheckCounter {
   }
 
   writeTo(out: Exposition): void {
-    out.family("etcd_server_healthcheck", "gauge", "1 if the check passed when it was asked last.");
+    out.family("etcd_server_healthcheck", "gauge", "1 if the check passed the last time it ran.");
     for (const { kind, name, isLastGood } of this.#checks.values())
       out.sample(isLastGood ? 1 : 0, ["name", name, "type", kind]);
-    out.family("etcd_server_healthchecks_total", "counter", "Checks that were asked for, by their result.");
+    out.family("etcd_server_healthchecks_total", "counter", "Health checks run, by result.");
     for (const { kind, name, passed, failed } of this.#checks.values()) {
       if (passed > 0) out.sample(passed, ["name", name, "status", "success", "type", kind]);
       if (failed > 0) out.sample(failed, ["name", name, "status", "error", "type", kind]);

@@ -1,16 +1,16 @@
 /**
- * What a server counts: one object, in groups of plain numbers and histograms that whoever does the work writes to directly
- * (`metrics.mvcc.putTotal++`). It knows nothing of where it is written to, nor of text: families.ts turns it into the exposition. What is
- * known elsewhere already, such as an index or a size, is not kept here but read at each scrape (sources.ts).
+ * The server's metrics: groups of plain numbers and histograms that the code updates directly
+ * (`metrics.mvcc.putTotal++`). render.ts turns them into text. Values that exist elsewhere, such as an index or a size,
+ * are not kept here but read at each scrape (sources.ts).
  */
 import type { InternalRaftRequestBody } from "@quorate/proto";
 import { GrpcMetrics } from "./grpc-metrics.ts";
 import { exponentialBounds, Histogram } from "./histogram.ts";
 import { CheckCounter, LabelledCounter, OperationTimes } from "./labelled.ts";
 
-/** Versions of clients that are told apart; a client sends what it likes. */
+/** The number of distinct client versions, which are untrusted input. */
 const MAX_CLIENT_VERSIONS = 32;
-/** Reasons for a refused promotion; they are error texts of ours. */
+/** The number of distinct reasons for a failed promotion, which are our own error messages. */
 const MAX_PROMOTE_REASONS = 16;
 
 /** etcd's usual buckets: 1 ms to 8 s. */
@@ -20,7 +20,7 @@ const OPERATION_BOUNDS = exponentialBounds(0.0001, 2, 20);
 const ROUND_TRIP_BOUNDS = exponentialBounds(0.0001, 2, 16);
 const TRANSFER_BOUNDS = exponentialBounds(0.1, 2, 10);
 
-/** What is applied or asked for, by the name that etcd's label has. The value is the index that times are observed by. */
+/** Operations by etcd's label value. The number is the index for `OperationTimes`. */
 export const Operation = {
   Range: 0,
   Put: 1,
@@ -77,7 +77,7 @@ class ServerMetrics {
   readIndexesFailedTotal = 0;
   slowReadIndexesTotal = 0;
   slowApplyTotal = 0;
-  /** Snapshots of a leader that are being taken over now. */
+  /** Snapshots from the leader that are being applied. */
   snapshotApplyInProgress = 0;
   learnerPromoteSuccesses = 0;
   readonly learnerPromoteFailures: LabelledCounter = new LabelledCounter(MAX_PROMOTE_REASONS);
@@ -86,7 +86,7 @@ class ServerMetrics {
   /** Time to serve a request, by operation. */
   readonly requestSeconds: OperationTimes = new OperationTimes(OPERATIONS, MILLISECONDS_AND_UP);
   readonly rangeSeconds: OperationTimes = new OperationTimes(["Range"], OPERATION_BOUNDS);
-  /** gRPC requests and streams by the version that the client says it has; "unknown" if it says none. */
+  /** gRPC requests and streams by the version that the client reports, or "unknown". */
   readonly unaryRequests: LabelledCounter = new LabelledCounter(MAX_CLIENT_VERSIONS);
   readonly streamRequests: LabelledCounter = new LabelledCounter(MAX_CLIENT_VERSIONS);
   readonly watchSendLoop: Histogram = new Histogram(MILLISECONDS_AND_UP);
@@ -96,7 +96,7 @@ class ServerMetrics {
 }
 
 class HealthMetrics {
-  /** Answers of /health. */
+  /** Responses of /health. */
   successes = 0;
   failures = 0;
   /** Checks of /livez and /readyz. */
@@ -111,9 +111,9 @@ class DiskMetrics {
   readonly backendDefragSeconds: Histogram = new Histogram(exponentialBounds(0.1, 2, 13));
   readonly backendSnapshotSeconds: Histogram = new Histogram(exponentialBounds(0.01, 2, 17));
   defragInflight = 0;
-  /** Files of raft's snapshots. */
+  /** Raft snapshot files. */
   readonly snapSaveSeconds: Histogram = new Histogram(MILLISECONDS_AND_UP);
-  /** Images of the backend that a leader sent. */
+  /** Backend snapshots received from the leader. */
   readonly snapDbFsyncSeconds: Histogram = new Histogram(MILLISECONDS_AND_UP);
   readonly snapDbSaveSeconds: Histogram = new Histogram(TRANSFER_BOUNDS);
 }
@@ -149,11 +149,11 @@ class LeaseMetrics {
   revokedTotal = 0;
   renewedTotal = 0;
   expiredTotal = 0;
-  /** Times to live of the leases that were granted, in seconds. */
+  /** The TTLs of granted leases, in seconds. */
   readonly ttlSeconds: Histogram = new Histogram(exponentialBounds(1, 2, 24));
 }
 
-/** Traffic with one peer beyond what its connection counts itself. */
+/** Metrics of one peer, besides those that the transport keeps. */
 export class PeerMetrics {
   disconnectedTotal = 0;
   receiveFailuresTotal = 0;
@@ -176,7 +176,7 @@ class NetworkMetrics {
   leaseKeepAliveReceiveFailuresTotal = 0;
   readonly #peers = new Map<bigint, PeerMetrics>();
 
-  /** Those of one member, made when they are first asked for. Members are few; those that left keep theirs, as in etcd. */
+  /** A peer's metrics, created on first use. Members are few; removed ones keep their metrics, as in etcd. */
   peer(id: bigint): PeerMetrics {
     let peer = this.#peers.get(id);
     if (peer === undefined) {
@@ -191,7 +191,7 @@ class NetworkMetrics {
   }
 }
 
-/** Answers of /metrics itself. */
+/** Responses of /metrics itself. */
 class ScrapeMetrics {
   successes = 0;
   failures = 0;

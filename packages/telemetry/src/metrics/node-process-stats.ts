@@ -1,7 +1,7 @@
-/** Asks Node and the operating system what this process uses. Figures that only Linux has are undefined elsewhere. */
+/** Reads this process's resource usage from Node and the system. Linux-only values are undefined elsewhere. */
 import { readdirSync, readFileSync } from "node:fs";
 import { type IntervalHistogram, monitorEventLoopDelay } from "node:perf_hooks";
-import type { EventLoopDelay, ProcessFigures } from "./sources.ts";
+import type { EventLoopDelay, ProcessStats } from "./sources.ts";
 
 const PAGE_BYTES = 4096;
 /** "unlimited", as etcd shows it: the largest 64-bit number. */
@@ -12,12 +12,12 @@ export class ProcessReader {
   readonly #startTimeSeconds = performance.timeOrigin / 1000;
   readonly #kernel: string;
 
-  /** @param kernel the folder in which Linux tells of this process. */
+  /** @param kernel the procfs directory of this process. */
   constructor(kernel = "/proc/self") {
     this.#kernel = kernel;
   }
 
-  read(): ProcessFigures {
+  read(): ProcessStats {
     const { user, system } = process.cpuUsage();
     const limits = readText(`${this.#kernel}/limits`);
     const [networkReceivedBytes, networkSentBytes] = networkBytes(readText(`${this.#kernel}/net/dev`));
@@ -48,8 +48,8 @@ const QUANTILES = [0.5, 0.99, 0.999] as const;
 const NANOSECONDS = 1e9;
 
 /**
- * Node's sampler gives the time between two firings of a timer, so what is beyond the timer's own interval is the delay. Quantiles
- * cover the window under way and the one before it: a peak does not vanish because somebody else scraped.
+ * Node's sampler reports the time between two firings of a timer, so the delay is what exceeds the timer's interval.
+ * Quantiles cover the current and the previous window, so that another scraper cannot hide a peak.
  */
 class EventLoopDelayReader {
   readonly #sampler: IntervalHistogram = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
@@ -95,12 +95,12 @@ function readText(path: string): string | undefined {
   try {
     return readFileSync(path, "latin1");
   } catch {
-    // Not Linux, or not allowed: the figure is left out.
+    // Not Linux, or not permitted: the value is omitted.
     return undefined;
   }
 }
 
-/** On macOS, too; Windows has no such folder. */
+/** Also works on macOS. Windows has no such directory. */
 function countFds(): number | undefined {
   try {
     return readdirSync("/dev/fd").length;

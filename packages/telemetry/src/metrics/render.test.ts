@@ -6,7 +6,7 @@ import { request, skipWithoutEtcd } from "@quorate/testkit";
 import { EXPOSITION_CONTENT_TYPE } from "./exposition.ts";
 import { Metrics, Operation } from "./metrics.ts";
 import { renderMetrics } from "./render.ts";
-import type { MetricsSources, ProcessFigures } from "./sources.ts";
+import type { MetricsSources, ProcessStats } from "./sources.ts";
 
 const PEER = 0x4da2fe8b2af6917dn;
 
@@ -40,7 +40,7 @@ const SOURCES: MetricsSources = {
   ],
 };
 
-const FIGURES: ProcessFigures = {
+const FIGURES: ProcessStats = {
   runtimeVersion: "node20.20.2",
   cpuSeconds: 1.5,
   startTimeSeconds: 1795559975.1,
@@ -57,7 +57,7 @@ const FIGURES: ProcessFigures = {
 type Sample = { readonly name: string; readonly labels: Readonly<Record<string, string>>; readonly value: number };
 type Family = { readonly type: string; readonly samples: Sample[] };
 
-/** Reads the text format strictly: what it does not know is an error. */
+/** A strict parser of the text format: anything unknown is an error. */
 function parse(text: string): Map<string, Family> {
   const families = new Map<string, Family>();
   let current: { name: string; family: Family } | undefined;
@@ -117,7 +117,11 @@ function busyMetrics(): Metrics {
   for (const histogram of [peer.roundTripSeconds, peer.snapshotSendSeconds, peer.snapshotReceiveSeconds]) {
     histogram.observe(0.3);
   }
-  metrics.grpc.unary(metrics.grpc.indexOf("/etcdserverpb.KV/Put"), StatusCode.OK, 0.01);
+  const put = metrics.grpc.indexOf("/etcdserverpb.KV/Put");
+  metrics.grpc.started(put);
+  metrics.grpc.received(put);
+  metrics.grpc.sent(put);
+  metrics.grpc.handled(put, StatusCode.OK, 0.01);
   return metrics;
 }
 
@@ -130,7 +134,7 @@ function labelNames({ samples }: Family): string[] {
   return [...new Set(names)].sort();
 }
 
-describe("server/metrics", () => {
+describe("telemetry/metrics", () => {
   it("has every name of the list with its type and labels, and no other", () => {
     const shown = Array.from(page(busyMetrics()), ([name, family]) =>
       [name, family.type, labelNames(family).join(",")].filter((part) => part !== "").join(" "),
@@ -158,7 +162,7 @@ describe("server/metrics", () => {
     assert.ok(histograms > 30);
   });
 
-  it("shows what was counted and what the server says of itself", () => {
+  it("exports the counters and the server's state", () => {
     const metrics = busyMetrics();
     metrics.server.proposalsFailedTotal += 2;
     metrics.mvcc.putTotal = 41;
@@ -213,10 +217,10 @@ describe("server/metrics", () => {
   });
 });
 
-/** Of the store of the old API, which this server does not have. See docs/divergence.md. */
+/** Metrics of the v2 store, which this server does not have. See docs/divergence.md. */
 const ABSENT: ReadonlySet<string> = new Set(["etcd_debugging_store_reads_total", "etcd_debugging_store_writes_total"]);
 
-/** Name, type and labels of every family: etcd's list but for `ABSENT` and Go's runtime, and one of ours. */
+/** Name, type and labels of every family: etcd's, except `ABSENT` and the Go runtime's, and one of ours. */
 const NAMES = `
 etcd_cluster_version gauge cluster_version
 etcd_debugging_auth_revision gauge

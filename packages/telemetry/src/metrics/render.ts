@@ -1,55 +1,72 @@
-/** The page of metrics as a whole. */
-import { writeControlFamilies } from "./control-families.ts";
+/** Renders /metrics. */
+import { MEMORY_KINDS, MEMORY_LEVELS } from "@quorate/control";
 import { Exposition } from "./exposition.ts";
 import type { Metrics } from "./metrics.ts";
 import { writePeerFamilies, writeServerFamilies } from "./server-families.ts";
-import type { MetricsSources, ProcessFigures } from "./sources.ts";
+import type { ControlStats, MetricsSources, ProcessStats } from "./sources.ts";
 import { writeStoreFamilies } from "./store-families.ts";
 
-/** The text that Prometheus reads. Reads everything at once, in this turn. */
-export function renderMetrics(metrics: Metrics, sources: MetricsSources, figures: ProcessFigures): string {
+/** Returns the exposition. All values are read in the same turn. */
+export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: ProcessStats): string {
   const out = new Exposition();
   writeServerFamilies(out, metrics, sources);
   writeStoreFamilies(out, metrics, sources);
   writePeerFamilies(out, metrics, sources);
   metrics.grpc.writeTo(out);
   if (sources.control !== undefined) writeControlFamilies(out, sources.control());
-  writeProcessFamilies(out, figures);
+  writeProcessFamilies(out, stats);
   writeScrapeFamilies(out, metrics);
   return out.text();
 }
 
-/** What every program of ours says of its process. */
-export function writeProcessFamilies(out: Exposition, figures: ProcessFigures): void {
+/** The process metrics that all our programs export. */
+export function writeProcessFamilies(out: Exposition, stats: ProcessStats): void {
   const gauge = (name: string, help: string, value: number | undefined): void => {
     if (value !== undefined) out.gauge(name, help, value);
   };
   const counter = (name: string, help: string, value: number | undefined): void => {
     if (value !== undefined) out.counter(name, help, value);
   };
-  out.family("etcd_server_go_version", "gauge", "1 for the version of the runtime, which is not Go.");
-  out.sample(1, ["server_go_version", figures.runtimeVersion]);
-  gauge("os_fd_used", "File descriptors in use.", figures.openFds);
-  gauge("os_fd_limit", "File descriptors that there may be.", figures.maxFds);
-  counter("process_cpu_seconds_total", "Processor time, user and system.", figures.cpuSeconds);
-  gauge("process_start_time_seconds", "When the process began, in seconds since 1970.", figures.startTimeSeconds);
-  gauge("process_resident_memory_bytes", "Memory in use.", figures.residentBytes);
-  gauge("process_virtual_memory_bytes", "Address space in use.", figures.virtualBytes);
-  gauge("process_virtual_memory_max_bytes", "Address space that there may be.", figures.virtualMaxBytes);
-  gauge("process_open_fds", "File descriptors in use.", figures.openFds);
-  gauge("process_max_fds", "File descriptors that there may be.", figures.maxFds);
-  const { networkReceivedBytes: received, networkSentBytes: sent } = figures;
-  counter("process_network_receive_bytes_total", "Bytes that came over the network of this process.", received);
-  counter("process_network_transmit_bytes_total", "Bytes that went over the network of this process.", sent);
-  const { quantiles, sum, count } = figures.eventLoopDelay;
-  out.family("quorate_event_loop_delay_seconds", "summary", "How late timers of the event loop were.");
+  out.family("etcd_server_go_version", "gauge", "1 for the version of the runtime, which is Node.js and not Go.");
+  out.sample(1, ["server_go_version", stats.runtimeVersion]);
+  gauge("os_fd_used", "File descriptors in use.", stats.openFds);
+  gauge("os_fd_limit", "The limit on open file descriptors.", stats.maxFds);
+  counter("process_cpu_seconds_total", "Processor time, user and system.", stats.cpuSeconds);
+  gauge("process_start_time_seconds", "Start time of the process, in seconds since 1970.", stats.startTimeSeconds);
+  gauge("process_resident_memory_bytes", "Resident memory in bytes.", stats.residentBytes);
+  gauge("process_virtual_memory_bytes", "Address space in use.", stats.virtualBytes);
+  gauge("process_virtual_memory_max_bytes", "The limit on address space, in bytes.", stats.virtualMaxBytes);
+  gauge("process_open_fds", "File descriptors in use.", stats.openFds);
+  gauge("process_max_fds", "The limit on open file descriptors.", stats.maxFds);
+  const { networkReceivedBytes: received, networkSentBytes: sent } = stats;
+  counter("process_network_receive_bytes_total", "Bytes received over the network.", received);
+  counter("process_network_transmit_bytes_total", "Bytes sent over the network.", sent);
+  const { quantiles, sum, count } = stats.eventLoopDelay;
+  out.family("quorate_event_loop_delay_seconds", "summary", "Event loop delay in seconds.");
   for (const { quantile, seconds } of quantiles) out.sample(seconds, ["quantile", String(quantile)]);
   out.sample(sum, [], "_sum").sample(count, [], "_count");
 }
 
 function writeScrapeFamilies(out: Exposition, { scrape }: Metrics): void {
   const name = "promhttp_metric_handler_requests";
-  out.gauge(`${name}_in_flight`, "Scrapes under way.", scrape.inFlight);
-  out.family(`${name}_total`, "counter", "Scrapes by the status of their answer.");
+  out.gauge(`${name}_in_flight`, "Scrapes in progress.", scrape.inFlight);
+  out.family(`${name}_total`, "counter", "Scrapes by HTTP status.");
   out.sample(scrape.successes, ["code", "200"]).sample(scrape.failures, ["code", "500"]).sample(0, ["code", "503"]);
+}
+
+/** Metrics of the memory guard and of automatic defragmentation. etcd has neither. */
+function writeControlFamilies(
+  out: Exposition,
+  { memory, indexBytes, raftLogBytes, level, isRefusing, autoDefrags }: ControlStats,
+): void {
+  out.family("quorate_memory_used_bytes", "gauge", "Memory in use, including garbage and the reserve for deletions.");
+  for (const kind of MEMORY_KINDS) out.sample(memory[kind].usedBytes, ["kind", kind]);
+  out.family("quorate_memory_limit_bytes", "gauge", "The limit of the JavaScript heap and of the process.");
+  for (const kind of MEMORY_KINDS) out.sample(memory[kind].limitBytes, ["kind", kind]);
+  out.gauge("quorate_memory_index_bytes", "Memory allocated for the key index.", indexBytes);
+  out.gauge("quorate_memory_raft_log_bytes", "Size of the raft log in memory.", raftLogBytes);
+  out.gauge("quorate_memory_level", "This member's memory: 0 ok, 1 high, 2 exhausted.", MEMORY_LEVELS.indexOf(level));
+  out.gauge("quorate_memory_refusing_writes", "1 while this member or another voter lacks memory.", Number(isRefusing));
+  out.family("quorate_auto_defrag_total", "counter", "Automatic defragmentations by result.");
+  out.sample(autoDefrags.succeeded, ["result", "success"]).sample(autoDefrags.failed, ["result", "failure"]);
 }

@@ -1,7 +1,7 @@
-/** What metrics need to ask of a server at a scrape: a port of functions that answer at once, from memory. */
+/** The values that a scrape reads from the server. All are synchronous and come from memory. */
 import type { MemoryLevel, MemorySample } from "@quorate/control";
 
-export type PeerFigures = {
+export type PeerSample = {
   readonly id: bigint;
   readonly isActive: boolean;
   /** As the transport counts them. */
@@ -33,11 +33,11 @@ export interface MetricsSources {
   alarms(): readonly { readonly memberId: bigint; readonly alarm: string }[];
   authRevision(): number;
 
-  /** Bytes; what is in force, after the default was put in. */
+  /** The effective quota, after the default is applied. */
   quotaBytes(): number;
-  /** On the fullest disk that this member writes to; undefined while nobody has looked. */
+  /** Free space on the fullest disk that this member writes to; undefined before the first check. */
   diskFreeBytes?(): number | undefined;
-  control?(): ControlFigures;
+  control?(): ControlStats;
   backendSizeBytes(): number;
   backendSizeInUseBytes(): number;
   openReadTransactions(): number;
@@ -50,15 +50,15 @@ export interface MetricsSources {
   watchers(): number;
   /** Watchers that are behind the store. */
   slowWatchers(): number;
-  /** Events that found no room yet. */
+  /** Events waiting for a full watch stream. */
   pendingEvents(): number;
 
   /** Every member but this one. */
-  peers(): readonly PeerFigures[];
+  peers(): readonly PeerSample[];
 }
 
-/** What the operating system says of this process; undefined where it does not say. */
-export type ProcessFigures = {
+/** The resource usage of this process. Values that the operating system does not report are undefined. */
+export type ProcessStats = {
   readonly runtimeVersion: string;
   readonly cpuSeconds: number;
   /** Since 1970. */
@@ -73,14 +73,14 @@ export type ProcessFigures = {
   readonly eventLoopDelay: EventLoopDelay;
 };
 
-/** How late the event loop was, in seconds. Quantiles are of the last minutes, sum and count of the whole time. */
+/** Event loop delay in seconds. Quantiles cover the last minutes; sum and count cover the life of the process. */
 export type EventLoopDelay = {
   readonly quantiles: readonly { readonly quantile: number; readonly seconds: number }[];
   readonly sum: number;
   readonly count: number;
 };
 
-export type ControlFigures = {
+export type ControlStats = {
   readonly memory: MemorySample;
   readonly indexBytes: number;
   readonly raftLogBytes: number;

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { TurnClock } from "./turn-clock.ts";
 
 describe("telemetry/metrics/turn-clock", () => {
-  it("asks for the time once in a callback, and anew in the next", async () => {
+  it("reads the clock once per callback", async () => {
     let looks = 0;
     const clock = new TurnClock(() => ++looks);
     assert.deepEqual([clock.now(), clock.now(), clock.now()], [1, 1, 1]);

@@ -1,6 +1,6 @@
 /**
- * A clock for what happens in crowds: it looks at the real one once in each callback of the event loop. What begins and ends in one
- * callback took no time by it, which is right to within what a callback lasts.
+ * A cached clock for hot paths: it reads the real one once per event loop callback. Work that starts and ends in one
+ * callback measures as zero, so the error is at most the length of a callback.
  */
 
 export class TurnClock {

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { endBySignal } from "./node-end-by-signal.ts";
 
 describe("telemetry/process/node-end-by-signal", () => {
-  // That others end by the signal itself, node-run.test.ts sees from outside.
+  // node-run.test.ts checks from outside that other processes die from the signal itself.
   for (const self of [
     { pid: 1, platform: "linux" },
     { pid: 4711, platform: "win32" },

@@ -1,8 +1,8 @@
-/** The end of a process that a signal asked for: by that signal, so that a supervisor sees it. */
+/** Terminates the process with the signal that stopped it, so that a supervisor sees the cause. */
 
 /**
- * Who cannot end by a signal exits with 0, as etcd does: the first process of a container, whose own signals the kernel drops, and every process
- * on Windows, where a signal to oneself reads as a failure. @param self the process.
+ * Exits with 0, as etcd does, where that is impossible: as PID 1 of a container, whose own signals the kernel drops,
+ * and on Windows, where signalling oneself looks like a failure.
  */
 export function endBySignal(
   signal: NodeJS.Signals,

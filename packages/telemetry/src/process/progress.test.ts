@@ -18,7 +18,7 @@ function told(isTerminal: boolean, tell: (progress: Progress) => void): string {
 }
 
 describe("telemetry/process/progress", () => {
-  it("writes a line for each tenth, and one that changes on a terminal", () => {
+  it("writes a line for each tenth, or updates one line on a terminal", () => {
     const tell = (progress: Progress): void => {
       for (const done of [0.01, 0.014, 0.09, 0.25]) progress.report("copying", done * GIGABYTE, GIGABYTE);
       progress.say("copied");
@@ -27,7 +27,7 @@ describe("telemetry/process/progress", () => {
     assert.equal(told(true, tell), "\rcopying: 1 %\rcopying: 9 %\rcopying: 25 %\ncopied\n");
   });
 
-  it("says nothing of what is short", () => {
+  it("prints nothing for short tasks", () => {
     assert.equal(
       told(true, (progress) => progress.report("copying", 1, 1_000_000)),
       "",

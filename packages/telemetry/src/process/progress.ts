@@ -1,7 +1,7 @@
-/** Tells people how far a long piece of work is: on a terminal one line that changes, elsewhere a line for every tenth of it. */
+/** Shows the progress of a long task: one updated line on a terminal, otherwise a line for each tenth. */
 import { printableLines } from "@quorate/flags";
 
-/** What is shorter is done before anybody could read it. */
+/** A smaller task is done before its progress could be read. */
 const LONG_BYTES = 64 * 1024 * 1024;
 
 export type ProgressOutput = { readonly isTerminal: boolean; readonly write: (text: string) => void };
@@ -15,7 +15,7 @@ export class Progress {
     this.#output = output;
   }
 
-  /** So many bytes of `what` are done. */
+  /** Reports that `done` bytes of `what` are complete. */
   report(what: string, done: number, total: number): void {
     if (total < LONG_BYTES) return;
     const { isTerminal, write } = this.#output;
@@ -27,7 +27,7 @@ export class Progress {
     this.#isLineOpen = isTerminal;
   }
 
-  /** A line of its own. */
+  /** Prints a separate line. */
   say(line: string): void {
     this.#output.write(`${this.#isLineOpen ? "\n" : ""}${printableLines(line)}\n`);
     this.#isLineOpen = false;

@@ -1,6 +1,6 @@
 /**
- * Sends spans to a collector, a batch at a time. A collector that is slow or gone costs spans, which are counted, and nothing else: what waits is bounded,
- * and nobody waits for it.
+ * Sends spans to a collector in batches. A slow or unreachable collector only causes dropped spans, which are counted:
+ * the queue is bounded, and nothing waits for it.
  */
 import { performance } from "node:perf_hooks";
 import type { MemberUrl } from "@quorate/flags";
@@ -10,17 +10,17 @@ import type { StructuredLogger } from "../log/logger.ts";
 import { type Attributes, exportRequest } from "./otlp.ts";
 import type { Span } from "./spans.ts";
 
-/** Bounds and times of OpenTelemetry's own exporters. */
-const MAX_WAITING = 2_048;
+/** The defaults of OpenTelemetry's own exporters. */
+const MAX_QUEUED = 2_048;
 const BATCH = 512;
 const EVERY_MS = 5_000;
 const TIMEOUT_MS = 10_000;
-/** How long a member that stops waits for the collector. */
-const FAREWELL_MS = 1_000;
+/** How long shutdown waits for the collector. */
+const SHUTDOWN_TIMEOUT_MS = 1_000;
 
 export type ExporterOptions = {
   readonly collector: Pick<MemberUrl, "host" | "port">;
-  /** Who made the spans. */
+  /** Describes the producer of the spans. */
   readonly resource: Attributes;
 };
 
@@ -42,15 +42,15 @@ export class SpanExporter {
   }
 
   readonly add = (span: Span): void => {
-    if (this.#waiting.length >= MAX_WAITING) this.#deps.lost(1);
+    if (this.#waiting.length >= MAX_QUEUED) this.#deps.lost(1);
     else if (this.#waiting.push(span) >= BATCH) this.#send();
   };
 
-  /** Sends what is left, if the collector takes it soon. */
+  /** Flushes the remaining spans, with a short timeout. */
   async close(): Promise<void> {
     clearInterval(this.#timer);
     const rest = this.#waiting.splice(0);
-    if (rest.length > 0) await new Promise<void>((done) => this.#export(rest, FAREWELL_MS, done));
+    if (rest.length > 0) await new Promise<void>((done) => this.#export(rest, SHUTDOWN_TIMEOUT_MS, done));
     this.#client?.close();
   }
 
@@ -75,7 +75,7 @@ export class SpanExporter {
     });
   }
 
-  /** Says it once for each time that the collector goes. */
+  /** Warns once per outage of the collector. */
   #lose(spans: number, error: string): void {
     this.#deps.lost(spans);
     if (!this.#hasFailed) this.#deps.logger.warn("cannot send traces to the collector", { error });

@@ -1,4 +1,4 @@
-/** Spans in the words of OTLP. */
+/** Converts spans to OTLP messages. */
 import { EMPTY_BYTES } from "@quorate/base";
 import {
   type ExportTraceServiceRequest,
@@ -23,7 +23,7 @@ const MICROSECONDS = 1_000;
 const NANOSECONDS = 1_000n;
 const ERROR = 2;
 
-/** @param resource who made the spans. @param epochMs when the monotonic clock was at 0. */
+/** @param resource describes the spans' producer. @param epochMs the wall time at monotonic time 0. */
 export function exportRequest(
   spans: readonly Span[],
   resource: Attributes,
@@ -37,7 +37,7 @@ export function exportRequest(
 
 function spanOf(span: Span, epochMs: number): TraceSpan {
   const { traceId, spanId, parentId: parentSpanId = EMPTY_BYTES, name, failure } = span;
-  // A number holds microseconds since 1970 exactly, and no nanoseconds.
+  // A number holds microseconds since 1970 exactly, but not nanoseconds.
   const nanos = (ms: number): bigint => BigInt(Math.round((epochMs + ms) * MICROSECONDS)) * NANOSECONDS;
   return newTraceSpan({
     ...{ traceId, spanId, parentSpanId, name },

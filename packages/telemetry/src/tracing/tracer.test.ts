@@ -16,7 +16,7 @@ function newTracer(samplesPerMillion) {
 }
 
 describe("telemetry/tracing/tracer", () => {
-  it("reads what a caller says of its trace", () => {
+  it("parses a caller's trace context", () => {
     const { traceId, spanId, isSampled } = parseTraceparent(`00-${TRACE}-${SPAN}-01`);
     assert.deepEqual([toHex(traceId), toHex(spanId), isSampled], [TRACE, SPAN, true]);
     assert.equal(parseTraceparent(`00-${TRACE}-${SPAN}-02`).isSampled, false);
@@ -35,7 +35,7 @@ describe("telemetry/tracing/tracer", () => {
     it(`reads nothing from ${text}`, () => assert.equal(parseTraceparent(text), undefined));
   }
 
-  it("traces what its caller traces, and a part of what nobody speaks of", () => {
+  it("follows the caller's sampling decision, and samples a fraction of the other calls", () => {
     const isTraced = (tracer, caller) => tracer.call("a", caller) !== undefined;
     const [sampled, other] = [parseTraceparent(`00-${TRACE}-${SPAN}-01`), parseTraceparent(`00-${TRACE}-${SPAN}-00`)];
     assert.deepEqual(
@@ -51,7 +51,7 @@ describe("telemetry/tracing/tracer", () => {
     assert.ok(traced > 900 && traced < 1_100, `${traced} of 4000`);
   });
 
-  it("puts what a call waits for below it, also what it asks for after a wait", () => {
+  it("records waits as child spans, including those that follow another wait", () => {
     const { tracer, ended } = newTracer(1e6);
     const call = tracer.call("call", undefined);
     const waiting = [];
@@ -70,7 +70,7 @@ describe("telemetry/tracing/tracer", () => {
       );
       waiting.push(read);
     });
-    // Of another call, or none.
+    // A wait of another call, or of none.
     const done = () => {};
     assert.equal(
       tracer.waiting("other", done, () => undefined),

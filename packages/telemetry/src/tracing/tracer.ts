@@ -1,12 +1,12 @@
 /**
- * Collects the spans of calls that are traced: those whose caller traces them, and so many of a million others. What is done for a call is known by
- * `run`: whoever works within it may ask for a span below. Only a member that traces has one of these.
+ * Collects the spans of sampled calls: those that the caller samples, and a configured fraction of the others. `run`
+ * sets the current span, and code within it can create child spans. A member has a tracer only if tracing is enabled.
  */
 import type { Random } from "@quorate/base";
 import type { Caller, Span } from "./spans.ts";
 
 export type TracerOptions = {
-  /** Of calls whose callers say nothing. */
+  /** The sampling rate of calls without a trace context. */
   readonly samplesPerMillion: number;
 };
 
@@ -14,7 +14,7 @@ export type TracerDeps = {
   readonly random: Random;
   /** Monotonic milliseconds, with fractions. */
   readonly now: () => number;
-  /** Takes spans that have ended. */
+  /** Receives finished spans. */
   readonly ended: (span: Span) => void;
 };
 
@@ -39,7 +39,7 @@ export class Tracer {
     return this.#begin(name, caller?.traceId ?? this.#newId(TRACE_ID_BYTES), caller?.spanId, true);
   }
 
-  /** What `work` asks for is asked for by this span. */
+  /** Runs `work` with `span` as the current span. */
   run(span: Span | undefined, work: () => void): void {
     const outer = this.#current;
     this.#current = span;
@@ -50,18 +50,18 @@ export class Tracer {
     }
   }
 
-  /** `done` for work at hand that waits: a span below tells how long, and what follows is part of that work again. */
+  /** Wraps the callback `done`: a child span measures the wait, and `done` runs in the current span again. */
   waiting<T>(
     name: string,
     done: (result: T) => void,
     failureOf: (result: T) => string | undefined,
   ): (result: T) => void {
-    const asker = this.#current;
-    if (asker === undefined) return done;
-    const span = this.#begin(name, asker.traceId, asker.spanId, false);
+    const parent = this.#current;
+    if (parent === undefined) return done;
+    const span = this.#begin(name, parent.traceId, parent.spanId, false);
     return (result) => {
       this.end(span, failureOf(result));
-      this.run(asker, () => done(result));
+      this.run(parent, () => done(result));
     };
   }
 
@@ -77,7 +77,7 @@ export class Tracer {
     return { ...ids, name, isServer, startMs, endMs: startMs, attributes: [], failure: undefined };
   }
 
-  /** Never all zeros, which would mean none. */
+  /** Never all zeros, which is an invalid ID. */
   #newId(length: number): Uint8Array {
     const id = Uint8Array.from({ length }, () => this.#deps.random.below(0x100));
     return id.some((byte) => byte !== 0) ? id : this.#newId(length);

@@ -1,7 +1,9 @@
-/** The resolver of this process, and its adapter for Node's sockets. Whatever connects to a host by name passes `lookup` as an option. */
+/** The process's resolver, and its adapter for Node's sockets. Every connection by host name passes `lookup`. */
+
 import { isIP, type LookupFunction } from "node:net";
 import { networkInterfaces } from "node:os";
 import { NameResolver } from "./node-resolver.ts";
+import type { SrvLookup } from "./srv.ts";
 
 export const systemResolver: NameResolver = new NameResolver();
 
@@ -17,7 +19,7 @@ export const lookup: LookupFunction = (host, { all = false }, done) => {
   );
 };
 
-/** Of addresses of both families, those of a family that this machine has (AI_ADDRCONFIG): Node would abandon a slow attempt for a hopeless one. */
+/** Prefers the families that this machine has (AI_ADDRCONFIG): Node would abandon a slow attempt for a hopeless one. */
 function reachable(addresses: readonly string[]): readonly string[] {
   if (new Set(addresses.map(isIP)).size === 1) return addresses;
   const families = ownFamilies();
@@ -32,4 +34,10 @@ function ownFamilies(): Set<number> {
     // Some sandboxes hide the interfaces.
     return new Set();
   }
+}
+
+/** Looks up SRV records with the system's search domains. @param servers address:port; default: the system's. */
+export function newSrvLookup(servers: readonly string[] = []): SrvLookup {
+  const resolver = new NameResolver({ servers });
+  return (name) => resolver.srvOf(name);
 }

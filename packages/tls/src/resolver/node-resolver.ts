@@ -1,7 +1,8 @@
 /**
- * Resolves names so that one that gets no answer delays nothing else. Node's `lookup` calls getaddrinfo on libuv's thread pool, two at a time and
- * without a way to cancel, so one silent name can block all others. Like Go, we read the hosts file and query DNS ourselves, without threads.
- * getaddrinfo remains for sources that only it knows. Nothing is cached: a restarted member may have a new address.
+ * Resolves names so that one that gets no answer delays nothing else. Node's `lookup` calls getaddrinfo on libuv's
+ * thread pool, two at a time and without a way to cancel, so one silent name can block all others. Like Go, we read the
+ * hosts file and query DNS ourselves, without threads. getaddrinfo remains for sources that only it knows. Nothing is
+ * cached: a restarted member may have a new address.
  */
 import type { SrvRecord } from "node:dns";
 import { lookup, Resolver } from "node:dns/promises";
@@ -26,7 +27,7 @@ export type NameResolverOptions = {
   readonly servers?: readonly string[];
 };
 
-/** The timeout doubles with each try. The first is short, so that a second name server is reached within a peer's dial timeout. */
+/** The timeout doubles per try. The first is short, to reach a second name server within a peer's dial timeout. */
 const QUERY_LIMITS = { timeout: 1_000, tries: 4 };
 /** The answers which say that a name has no such record. All other failures are temporary. */
 const NO_RECORD: readonly string[] = ["ENOTFOUND", "ENODATA", "EBADNAME"];
@@ -51,7 +52,7 @@ export class NameResolver {
     });
   }
 
-  /** At least one address, IPv4 first. @throws with the code ENOTFOUND if the name does not exist, and EAI_AGAIN if nobody could tell. */
+  /** At least one address, IPv4 first. @throws ENOTFOUND if the name does not exist, EAI_AGAIN if that is unknown. */
   async addressesOf(host: string): Promise<string[]> {
     if (isIP(host) !== 0) return [host];
     const found = [...new Set(await this.#find(host))];
@@ -98,7 +99,7 @@ export class NameResolver {
       if (records.length > 0) return records;
       trouble ??= answers.map(codeOf).find((code) => !NO_RECORD.includes(code));
     }
-    const why = trouble === undefined ? "no such host" : `the name servers gave no answer (${trouble})`;
+    const why = trouble === undefined ? "no such host" : `no response from the name servers (${trouble})`;
     const code = trouble === undefined ? "ENOTFOUND" : "EAI_AGAIN";
     throw Object.assign(new Error(`lookup ${wanted}: ${why}`), { code });
   }
@@ -114,7 +115,7 @@ function shared<T>(running: Map<string, Promise<T>>, key: string, start: () => P
   return promise;
 }
 
-/** The current content of a file, parsed on first use and after each change. A file that was never readable counts as empty. */
+/** A file's current content, parsed on first use and after each change. One that was never readable is empty. */
 function parsedFile<T>(path: string, parse: (text: string) => T): () => T {
   const file = new RenewedFiles<T | undefined>({
     paths: [path],

@@ -1,4 +1,4 @@
-/** SRV records as etcd uses them: which names are asked for, and what comes back. Who asks is a port, so that tests need no name server of others. */
+/** The names and records of etcd's DNS discovery. The lookup is a port, so that tests need no external name server. */
 
 export type SrvRecord = {
   readonly name: string;
@@ -7,20 +7,20 @@ export type SrvRecord = {
   readonly weight: number;
 };
 
-/** The records of a name. Rejects where there are none, or nobody answers. */
+/** The records of a name. Rejects if there are none, or no name server responds. */
 export type SrvLookup = (name: string) => Promise<readonly SrvRecord[]>;
 
-/** Who lists their members in DNS. */
+/** A domain that lists a cluster's members. */
 export type SrvDomain = {
   readonly domain: string;
   /** Suffix of the service, for several clusters in one domain; "" for none. */
   readonly serviceName: string;
 };
 
-/** What members are found for: clients, or each other. */
+/** Whether the records are for clients or for peers. */
 export type SrvService = "etcd-client" | "etcd-server";
 
-/** The name under which the members are that use TLS, or that do not. */
+/** The SRV name of the members that use TLS, or of those that do not. */
 export function srvName(service: SrvService, { domain, serviceName }: SrvDomain, isSecure: boolean): string {
   const suffix = serviceName === "" ? "" : `-${serviceName}`;
   return `_${service}${isSecure ? "-ssl" : ""}${suffix}._tcp.${domain}`;

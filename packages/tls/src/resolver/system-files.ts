@@ -1,4 +1,4 @@
-/** Parses the files that configure name resolution on Linux: hosts(5), resolv.conf(5) and nsswitch.conf(5). Lines that make no sense are ignored. */
+/** Parses Linux's hosts(5), resolv.conf(5) and nsswitch.conf(5). Invalid lines are ignored. */
 import { canonicalAddress } from "../certificate-names.ts";
 
 export type HostsFile = {
