@@ -6,7 +6,6 @@
  *     client RST, deadline, connection lost --> cancelled (onCancel) --> finished
  */
 import { assert } from "@quorate/base";
-import { ANSWER_HEAD, GZIP_ANSWER_HEAD, trailersOf, trailersOnly } from "./answer-fields.ts";
 import type { CallContext } from "./call-context.ts";
 import { type Deadline, newDeadline } from "./deadlines.ts";
 import type { Exchange } from "./exchange.ts";
@@ -17,6 +16,7 @@ import type { Stream } from "./http2/stream.ts";
 import { Inbox, type Recipient } from "./inbox.ts";
 import { type Metadata, NO_METADATA } from "./metadata.ts";
 import { areTrailersLegal, type RequestHead } from "./request-head.ts";
+import { ANSWER_HEAD, GZIP_ANSWER_HEAD, trailersOf, trailersOnly } from "./response-fields.ts";
 import type { MethodOf } from "./server-method.ts";
 import { OK, type Status, StatusCode } from "./status.ts";
 import { LARGE_ANSWER_BYTES, SMALL_ANSWER_BYTES, type Waiting } from "./workload.ts";

@@ -3,7 +3,6 @@
  * the time of everything that is open. Knows nothing of sockets.
  */
 
-import { trailersOnly } from "./answer-fields.ts";
 import type { CallContext } from "./call-context.ts";
 import type { Deadlines } from "./deadlines.ts";
 import type { Exchange } from "./exchange.ts";
@@ -19,6 +18,7 @@ import type { BufferPool } from "./http2/output.ts";
 import type { KeepaliveOptions } from "./http2/ping-policy.ts";
 import type { Stream } from "./http2/stream.ts";
 import { parseRequestHead, type RequestHead } from "./request-head.ts";
+import { trailersOnly } from "./response-fields.ts";
 import type { Router, ServerMethod } from "./router.ts";
 import { ServerCall } from "./server-call.ts";
 import { type Status, StatusCode } from "./status.ts";

@@ -44,7 +44,7 @@ import type { EtcdServer, ReadPace, Settled } from "../etcd-server.ts";
 import type { MethodDefinition, MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
 import { KvEncoder, sizeRead } from "./encoding.ts";
-import { AnswerRows, respondInParts } from "./long-answer.ts";
+import { AnswerRows, respondInParts } from "./long-response.ts";
 import { awaitPhysicalCompaction } from "./physical-compaction.ts";
 import { decodePut, PlainPut } from "./plain-put.ts";
 import { decodeTxn, PlainTxn } from "./plain-txn.ts";
