@@ -1,6 +1,6 @@
 /**
- * What the services need of the member that they speak for. The one implementation is put together in node-server.ts; tests of a
- * service run against that, or against a member in memory. Callbacks are called once, in a later turn or at once.
+ * What the services need from their member. The server has the one implementation; tests use that or an in-memory
+ * member. Callbacks are called once, synchronously or later.
  */
 
 import type { AppliedPosition, Timers } from "@quorate/base";
@@ -17,13 +17,13 @@ export type { Settled } from "@quorate/member";
 
 /** How long reads hold the event loop, in units of mvcc's budgets, ten of which take about a microsecond. */
 export type ReadPace = {
-  /** What all reads may do in the turn in which they come; slices have half of it. */
+  /** The budget of all new reads in a turn. Slices of long reads get half as much. */
   readonly turnUnits: number;
-  /** What one read may do before it is the next one's turn. */
+  /** The budget of one slice of a read. */
   readonly sliceUnits: number;
 };
 
-/** Bounds and switches that requests are judged by. Sizes in bytes, times in milliseconds. */
+/** The limits and options that apply to requests. Sizes are in bytes, times in milliseconds. */
 export type ServiceLimits = {
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;
@@ -33,13 +33,13 @@ export type ServiceLimits = {
   readonly strictReconfigCheck: boolean;
   readonly requestTimeoutMs: number;
   readonly electionTimeoutMs: number;
-  /** What may wait on one watch stream, where it is not what mvcc has. */
+  /** Overrides mvcc's limits for one watch stream. */
   readonly watchStream?: Partial<WatchStreamOptions>;
-  /** Of long reads, where it is not the usual one. */
+  /** Overrides the pace of long reads. */
   readonly readPace?: ReadPace;
 };
 
-/** Where raft stands. Live: read it when it is needed. */
+/** A live view of raft's state: read it when it is needed. */
 export interface RaftView {
   readonly term: number;
   /** 0n for none. */
@@ -57,27 +57,27 @@ export interface CommitProgress {
   readonly finishedCommits: number;
 }
 
-/** A request for the peer port of whoever leads. */
+/** A request to the leader's peer port. */
 export type LeaderRequest = {
   readonly path: string;
   readonly contentType: string;
   readonly body: Uint8Array;
-  /** Of who asked: an etcd that leads judges it again. */
+  /** The caller's token, which an etcd leader checks again. */
   readonly token?: string | undefined;
 };
 
-/** An answer of another member's peer port. */
+/** A response of another member's peer port. */
 export type PeerAnswer = { readonly status: number; readonly body: Uint8Array };
 
-/** Told why work could not be done, in the words of who did it. */
+/** Receives the error of a failed operation. */
 export type Failed = (error: unknown) => void;
 
 /** The backend as a file: its exact length, then its bytes at the reader's pace. */
 export type ImageExport = {
   readonly byteLength: number;
-  /** Calls back once, with the next chunk, or with undefined behind the last. The next one is asked for after that. */
+  /** Calls back once with the next chunk, or with undefined after the last. Only one read may be pending. */
   readonly read: (next: (chunk: Uint8Array | undefined) => void, failed: Failed) => void;
-  /** Gives up an image that is not read to its end. */
+  /** Releases an image that was not read to its end. */
   readonly close: () => void;
 };
 
@@ -88,23 +88,23 @@ export interface EtcdServer {
   readonly version: string;
   readonly limits: ServiceLimits;
   readonly raft: RaftView;
-  /** The machine and its parts: store, lessor, cluster, alarms. Another one after a snapshot was installed: do not keep it. */
+  /** The state machine: store, lessor, cluster and alarms. Installing a snapshot replaces it, so do not keep it. */
   readonly machine: Machine;
-  /** Watches; goes on over a snapshot. */
+  /** The watches, which survive the installation of a snapshot. */
   readonly watchable: WatchableStore;
   /** Replaced together with `machine`. */
   readonly backend: CommitProgress;
   /** Bytes of the backend, in all and in use. */
   readonly backendSize: { readonly sizeBytes: number; readonly sizeInUseBytes: number };
-  /** Too little room is left, on the disks of most members, for anything that grows. */
+  /** Most members have too little disk space for requests that grow the store. */
   readonly isDiskLow: boolean;
   /** Whether this member or another voter is near its memory limit, so that requests that add data are refused. */
   readonly isMemoryLow?: boolean;
-  /** Undefined where tokens are the simple ones that the machine keeps. */
+  /** Undefined if tokens are the simple ones that the machine keeps. */
   readonly signedTokens: SignedTokens | undefined;
-  /** Undefined where nothing is measured. */
+  /** Undefined if nothing is measured. */
   readonly observer?: ServiceObserver;
-  /** What services wait with: they have no other clock than this and `now`. */
+  /** The services' timers. They have no clock besides these and `now`. */
   readonly timers: Timers;
   /** Monotonic milliseconds. */
   now(): number;
@@ -112,23 +112,25 @@ export interface EtcdServer {
   nextId(): bigint;
   /** Sends a request through the log. Its bytes are encoded before this returns. */
   propose(caller: Caller, body: InternalRaftRequestBody, settle: (settled: Settled) => void): void;
-  /** `propose` for a put that is encoded already, in the form of the codec: what most requests are. The bytes are copied. */
+  /** `propose` for a put that is already in its canonical encoding, as most requests are. The bytes are copied. */
   proposePut(caller: Caller, request: Uint8Array, settle: (settled: Settled) => void): void;
   /** `proposePut` for a transaction. */
   proposeTxn(caller: Caller, request: Uint8Array, settle: (settled: Settled) => void): void;
-  /** Calls back once the local store holds everything that was committed when this was called: a linearizable read may go on. */
+  /** For linearizable reads: calls back once the local store has everything committed before the call. */
   confirmRead(confirmed: Confirmed): void;
-  /** Sends a change of membership through the log; a change that is refused when it is applied comes back as its code. */
+  /** Proposes a membership change. If it is rejected on apply, the callback receives the error code. */
   changeMembership(change: ConfChange, confirmed: Confirmed): void;
-  /** Hands leadership over; calls back when the target leads, or with what went wrong. */
+  /** Transfers leadership. Calls back when the target is the leader, or with the error. */
   moveLeader(target: bigint, confirmed: Confirmed): void;
-  /** Calls back once everything that is committed now, or else everything up to `index`, is applied here, or with `TimeoutWaitAppliedIndex`. */
+  /**
+   * Waits until `index`, or else the current commit index, is applied here. May fail with `TimeoutWaitAppliedIndex`.
+   */
   whenApplied(timeoutMs: number, confirmed: Confirmed, index?: number): void;
-  /** Progress of a learner in the leader's eyes: its match index and the leader's own. Undefined where this member does not lead. */
+  /** A learner's match index and the leader's own. Undefined unless this member is the leader. */
   learnerProgress(id: bigint): { readonly match: number; readonly leaderMatch: number } | undefined;
   /** When the connection to a peer came up, on the clock of `now`; undefined while there is none. */
   activeSince(id: bigint): number | undefined;
-  /** A request to the peer port of the leader; undefined where there is no leader, or it did not answer in time. */
+  /** Sends a request to the leader's peer port. The response is undefined if there is no leader, or on a timeout. */
   askLeader(request: LeaderRequest, answer: (answer: PeerAnswer | undefined) => void): void;
   /** Reclaims the backend's free space beside reads and writes. */
   defragment(done: () => void, failed: Failed): void;

@@ -1,4 +1,4 @@
-/** Public surface of api: etcd's services, and what they ask of the member that they speak for. Start at call.ts and methods.ts. */
+/** Public surface of api: etcd's services, and what they need from their member. Start at call.ts and methods.ts. */
 export { type AuthDeps, AuthService } from "./auth/auth-service.ts";
 export type { Passwords, SignedTokens } from "./auth/ports.ts";
 export { SharedWork } from "./auth/shared-work.ts";

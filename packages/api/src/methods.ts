@@ -1,6 +1,6 @@
 /**
- * Every method of etcd, and what a call of it needs. The compiler refuses a method without a row, and the registry one without needs, so
- * nothing is served that nobody has thought about. That a client may want a leader is the same for all, and stands in none of the rows.
+ * Every etcd method and its requirements. The compiler rejects a method without a row, and the registry one without
+ * requirements, so nothing is served by accident. The leader requirement applies to all methods, and is in no row.
  */
 import { memberBehavior, putCost, quotaCost, txnCost } from "@quorate/machine";
 import type {
@@ -22,8 +22,10 @@ import { PlainPut } from "./kv/plain-put.ts";
 import { PlainTxn } from "./kv/plain-txn.ts";
 
 /**
- * Who may call while users are asked for: anybody; anybody but the holder of an invalid token; a user who said who they are, though a service may ask for more, such as a right to the keys of a
- * lease; who may read or write the keys in question, of a stream those of each request; or root. Otherwise everybody may do everything.
+ * Who may call while auth is enabled. `anybody`: no check. `guest`: anybody without an invalid token. `user`: any
+ * authenticated user, though a service may require more, such as permission for a lease's keys. `keys`: whoever may
+ * read or write the request's keys, checked per request on a stream. `root`: the root role. With auth disabled,
+ * everything is allowed.
  */
 export type Permission = "anybody" | "guest" | "user" | "keys" | "root";
 
@@ -31,7 +33,7 @@ export type Needs<Req> = {
   readonly permission: Permission;
   /** Which requests a learner serves too; without it none. */
   readonly onLearner?: (request: Req) => boolean;
-  /** Octets that a request adds to the database, which its quota must have left. */
+  /** The bytes that a request adds to the database, which must fit into the quota. */
   readonly growth?: (request: Req) => number;
   /** Which requests are refused while memory is low; without it none. */
   readonly needsMemory?: (request: Req) => boolean;

@@ -1,4 +1,4 @@
-/** All services of a member, registered, and what drives them: the one list of what is served. */
+/** Registers all services of a member, and drives them. This is the one list of what is served. */
 import type { Sha1 } from "@quorate/machine";
 import { type AuthDeps, AuthService } from "./auth/auth-service.ts";
 import { ClusterService } from "./cluster/cluster-service.ts";
@@ -63,7 +63,7 @@ export class Services {
     this.pump.flush();
   }
 
-  /** Calls back when the election that follows the loss of a leader is over or overdue; at once if there is no such election. */
+  /** Calls back when the election after the loss of a leader is over or overdue; at once if there is none. */
   afterElection(done: () => void): void {
     this.#registry.leaderGate.afterElection(done);
   }

@@ -10,7 +10,8 @@ import { CLIENT, frame, RawClient, resets, SERVER, UNARY, uint32 } from "./testi
 const CALM = ErrorCode.EnhanceYourCalm;
 
 describe("grpc/abuse", () => {
-  // What a rapid reset costs the server (CVE-2023-44487, CVE-2025-8671): as many handlers as may run at once, and to read its frames.
+  // The cost of a rapid reset (CVE-2023-44487, CVE-2025-8671) is bounded: the handlers that may run at once, plus
+  // reading its frames.
   for (const { how, end } of [
     { how: "resets", end: (id: number) => frame(FrameType.RstStream, 0, id, uint32(8)) },
     { how: "provokes resets of", end: (id: number) => frame(FrameType.WindowUpdate, 0, id, uint32(0)) },
@@ -45,7 +46,7 @@ describe("grpc/abuse", () => {
     assert.deepEqual([n, why], [51, `${CALM}: too many faulty streams`]);
   });
 
-  it("ends a CONTINUATION flood by frames, by octets and by time", () => {
+  it("ends a CONTINUATION flood by frames, by bytes and by time", () => {
     const flood = new RawClient();
     flood.send(frame(FrameType.Headers, 0, 1, [0x82]));
     assert.equal(flood.until(100, () => [frame(FrameType.Continuation, 0, 1)]).n, 9);
@@ -78,7 +79,7 @@ describe("grpc/abuse", () => {
     assert.equal(updates.until(5_000, () => [frame(FrameType.WindowUpdate, 0, 0, uint32(1))]).n, 1_001);
   });
 
-  it("answers the fourth idle ping with too_many_pings, and none after an answer", () => {
+  it("responds to the fourth idle ping with too_many_pings, and resets the count after a response", () => {
     const attacker = new RawClient();
     const ping = frame(FrameType.Ping, 0, 0, new Uint8Array(8));
     assert.deepEqual(
@@ -114,7 +115,7 @@ describe("grpc/abuse", () => {
     assert.equal(attacker.calls.length, 1);
   });
 
-  it("gives up connections without SETTINGS", () => {
+  it("closes connections that send no SETTINGS", () => {
     const silent = new RawClient({}, false);
     silent.tick(10_000);
     assert.equal(silent.why, "nothing");
@@ -177,7 +178,7 @@ describe("grpc/abuse", () => {
     }
   });
 
-  it("takes the same meaning from the same octets, however they are cut", () => {
+  it("decodes the same bytes identically, however they are split", () => {
     withSeed("abuse", ({ prng }) => {
       const script = new RawClient({}, false);
       const parts: Uint8Array[] = [PREFACE, frame(FrameType.Settings, 0, 0), frame(FrameType.Settings, Flag.Ack, 0)];
@@ -206,7 +207,7 @@ describe("grpc/abuse", () => {
     });
   });
 
-  it("throws for no octets whatever, and frees every stream when it ends", () => {
+  it("never throws for any input, and frees every stream when it closes", () => {
     withSeed("abuse", ({ prng }) => {
       for (let round = 0; round < 400; round++) {
         const attacker = new RawClient();

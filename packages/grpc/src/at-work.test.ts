@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { ErrorCode, Flag, FrameType, PREFACE, readUint32 } from "./http2/frame.ts";
-import { type Holdings, newHoldings } from "./http2/holdings.ts";
-import { DEFAULT_LIMITS, type Limits } from "./http2/limits.ts";
+import { DEFAULT_LIMITS, type Limits, newSharedUsage, type SharedUsage } from "./http2/limits.ts";
 import { BIDI, CLIENT, frame, RawClient, resets, SERVER, uint32 } from "./testing/raw-client.ts";
 
-/** An honest client that starts many uploads at once, and sends on each, in turns, what its windows allow. */
+/** A well-behaved client that starts many uploads at once, and sends on each in turn what its windows allow. */
 class Uploads extends RawClient {
   answered = 0;
   mostHeld = 0;
@@ -18,7 +17,7 @@ class Uploads extends RawClient {
   constructor(
     limits: Partial<Limits>,
     { count, bytes }: { readonly count: number; readonly bytes: number },
-    holdings?: Holdings,
+    holdings?: SharedUsage,
   ) {
     super(limits, false, holdings);
     this.send(PREFACE, frame(FrameType.Settings, 0, 0));
@@ -30,7 +29,7 @@ class Uploads extends RawClient {
     }
   }
 
-  /** Sends until nothing may go any more. */
+  /** Sends until all windows are used up. */
   run(each: () => void): void {
     for (let hasMoved = true; hasMoved; ) {
       hasMoved = false;
@@ -66,7 +65,7 @@ class Uploads extends RawClient {
     else this.#left.set(id, left);
   }
 
-  /** Does what the server's frames say; true when there were any. */
+  /** Handles the server's frames. Returns true if there were any. */
   listen(): boolean {
     const frames = this.frames();
     for (const { type, flags, id, payload } of frames) {
@@ -90,7 +89,7 @@ class Uploads extends RawClient {
 }
 
 describe("grpc/at-work", () => {
-  it("takes calls that are cancelled for what they cost, however many", () => {
+  it("accepts any number of cancelled calls, at bounded cost", () => {
     const client = new RawClient();
     const { why } = client.until(20_000, (i) => {
       client.call(2 * i - 1);
@@ -99,7 +98,7 @@ describe("grpc/at-work", () => {
       return [];
     });
     assert.equal(why, "nothing");
-    // Reads without a leader: their clients gave up, their handlers wait on.
+    // Reads without a leader: their clients have cancelled, and their handlers still wait.
     for (let id = 50_001; id < 56_001; id += 2) {
       client.call(id);
       client.send(frame(FrameType.RstStream, 0, id, uint32(8)));
@@ -108,7 +107,7 @@ describe("grpc/at-work", () => {
     assert.deepEqual([client.calls.length, client.why], [3_001, "nothing"]);
   });
 
-  it("takes RST_STREAM behind a good answer for the goodbye that it is: grpc-js up to 1.9 sends it with every call", () => {
+  it("accepts RST_STREAM after a successful response, which grpc-js up to 1.9 sends for every call", () => {
     const client = new RawClient();
     const { why } = client.until(20_000, (i) => {
       client.call(2 * i - 1);
@@ -119,7 +118,7 @@ describe("grpc/at-work", () => {
     assert.equal(why, "nothing");
   });
 
-  it("forgets calls that ended while their answers were made in slices, however their handlers notice", () => {
+  it("releases calls that end during a sliced response, however their handlers notice", () => {
     const client = new RawClient({ maxRunningCalls: 1 });
     for (let id = 1; id < 9; id += 2) {
       client.call(id);
@@ -133,7 +132,7 @@ describe("grpc/at-work", () => {
     assert.equal(client.calls.length, 1);
   });
 
-  it("refuses calls one by one when too many wait, and loses none that does", () => {
+  it("refuses calls when the queue is full, and loses none that are queued", () => {
     const client = new RawClient({ maxRunningCalls: 2, maxWaitingCalls: 3 });
     for (let id = 1; id < 15; id += 2) client.call(id);
     assert.deepEqual(resets(client.frames()), [`11:${ErrorCode.RefusedStream}`, `13:${ErrorCode.RefusedStream}`]);
@@ -144,7 +143,7 @@ describe("grpc/at-work", () => {
     assert.deepEqual([client.calls.length, client.core.connection.streams.size, client.why], [5, 0, "nothing"]);
   });
 
-  it("keeps a stream whose client opens no window, for hours, and brings everything when it does", () => {
+  it("keeps a stream whose client opens no window for hours, and delivers everything when it does", () => {
     const client = new RawClient();
     client.send(frame(FrameType.Settings, 0, 0, [0, 4, 0, 0, 0, 1]));
     client.call(1, SERVER.path);
@@ -160,7 +159,7 @@ describe("grpc/at-work", () => {
     assert.equal(client.why, "nothing");
   });
 
-  it("holds the answers that a client asked for and does not take up to a bound, and its later calls wait", () => {
+  it("bounds the responses that a client does not read, and queues its later calls", () => {
     const client = new RawClient({ maxAnswerBytes: 1_000_000, windowUpdateSlack: 1e6 });
     for (let id = 1; id < 101; id += 2) {
       client.call(id);
@@ -178,7 +177,7 @@ describe("grpc/at-work", () => {
     assert.deepEqual([client.calls.length, queue.bytes, client.why], [50, 0, "nothing"]);
   });
 
-  it("makes large reads again when there is room, and small ones at once", () => {
+  it("retries large reads when there is capacity, and serves small ones at once", () => {
     const client = new RawClient({ maxAnswerBytes: 1_000_000, windowUpdateSlack: 1e6 });
     for (let id = 1; id < 41; id += 2) client.call(id);
     const sizes = client.calls.map((_call, n) => (n === 19 ? 10 : 100_000));
@@ -206,7 +205,7 @@ describe("grpc/at-work", () => {
     assert.ok(reads > 20 && reads <= 40);
   });
 
-  it("lets little answers out beside large ones", () => {
+  it("interleaves small responses with large ones", () => {
     const client = new RawClient();
     client.send(frame(FrameType.Settings, 0, 0, [0, 4, ...uint32(10_000_000)]));
     for (let id = 1; id < 401; id += 2) client.call(id);
@@ -218,7 +217,7 @@ describe("grpc/at-work", () => {
     assert.ok(client.frames().some(({ id, type }) => id === 401 && type === FrameType.Data));
   });
 
-  it("does not listen to a stream whose client takes no answers", () => {
+  it("stops reading a stream whose client reads no responses", () => {
     const client = new RawClient();
     client.open(1, BIDI.path);
     const call = client.calls[0]!;
@@ -238,8 +237,8 @@ describe("grpc/at-work", () => {
     assert.equal(call.queuedBytes, 0);
   });
 
-  it("lets few calls of a connection run where others have many, and refuses at once what would wait too long", () => {
-    const holdings = { ...newHoldings(), running: 50_000, waiting: 199_997 };
+  it("limits a connection's running calls while others have many, and refuses calls that would wait too long", () => {
+    const holdings = { ...newSharedUsage(), running: 50_000, waiting: 199_997 };
     const client = new RawClient({}, true, holdings);
     for (let id = 1; id < 2 * 105; id += 2) client.call(id);
     assert.equal(client.calls.length, 100);
@@ -248,10 +247,10 @@ describe("grpc/at-work", () => {
     client.frames();
     assert.equal(client.calls.length, 100, "the next one goes on");
     client.core.connection.close({ code: 0, message: "gone" });
-    assert.deepEqual(holdings, { bytes: 0, answerBytes: 0, running: 50_000, waiting: 199_997 });
+    assert.deepEqual(holdings, { bytes: 0, responseBytes: 0, running: 50_000, waiting: 199_997 });
   });
 
-  it("makes uploads wait for each other when too much is held, and finishes them all", () => {
+  it("queues uploads when too much is buffered, and finishes them all", () => {
     const client = new Uploads({ maxHeldBytes: 1_000_000 }, { count: 300, bytes: 50_000 });
     client.run(() => client.answer());
     assert.deepEqual([client.answered, client.why], [300, "nothing"]);
@@ -260,9 +259,9 @@ describe("grpc/at-work", () => {
     assert.equal(client.core.connection.intake.initialWindow, DEFAULT_LIMITS.streamWindowBytes);
   });
 
-  it("makes uploads wait sooner where other connections hold much, and counts for nobody once it ended", () => {
+  it("queues uploads sooner while other connections buffer much, and stops counting a closed connection", () => {
     const others = 100_000_000;
-    const holdings = { ...newHoldings(), bytes: others };
+    const holdings = { ...newSharedUsage(), bytes: others };
     const client = new Uploads({}, { count: 300, bytes: 50_000 }, holdings);
     client.run(() => {});
     const held = holdings.bytes - others;
@@ -273,7 +272,7 @@ describe("grpc/at-work", () => {
     assert.equal(holdings.bytes, others, "whoever still works on its calls");
   });
 
-  it("lets small requests and streams on beside uploads that wait", () => {
+  it("serves small requests and streams while uploads wait", () => {
     const client = new Uploads({ maxHeldBytes: 1_000_000 }, { count: 100, bytes: 50_000 });
     client.open(1_001, CLIENT.path);
     const stream = client.calls[0]!;

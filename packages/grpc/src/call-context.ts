@@ -1,8 +1,10 @@
 /** What the calls of one connection share. */
+
 import type { Deadlines } from "./deadlines.ts";
-import type { Exchange } from "./exchange.ts";
 import type { Gzip } from "./gzip.ts";
+import type { HeaderField } from "./hpack/header-field.ts";
 import type { Connection } from "./http2/connection.ts";
+import type { ErrorCode } from "./http2/frame.ts";
 import type { RequestHead } from "./request-head.ts";
 import type { Workload } from "./workload.ts";
 
@@ -14,6 +16,16 @@ export type CallContext = {
   readonly now: () => number;
   readonly maxReceiveBytes: number;
   readonly httpRequestTimeoutMs: number;
-  /** Who is at the other end; the host's to define. */
+  /** Describes the remote end, in a form that the host defines. */
   readonly peer: unknown;
 };
+
+/** What a server's connection carries on a stream: a gRPC call, or a plain HTTP request. */
+export interface Exchange {
+  /** Payload [start, end) of a DATA frame. */
+  onData(bytes: Uint8Array, start: number, end: number, isEnd: boolean): void;
+  /** The request ended in trailers. */
+  onTrailers(fields: readonly HeaderField[]): void;
+  onReset(code: ErrorCode, isByPeer: boolean): void;
+  onDrained(): void;
+}

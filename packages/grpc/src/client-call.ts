@@ -1,6 +1,6 @@
 /**
- * One call as its client sees it. It ends exactly once, with a status: the server's, or one of ours for a deadline, a cancellation, a lost
- * connection, or an answer that makes no sense.
+ * The client side of one call. It ends exactly once, with the server's status or with one of ours: for a deadline, a
+ * cancellation, a lost connection, or a malformed response.
  *
  *     waiting (no room on the connection) --> open --> status
  */
@@ -19,11 +19,11 @@ import { codeOfReset, type Status, StatusCode } from "./status.ts";
 
 export type ClientConnectionCore = Connection<ClientCall<never, unknown>, ResponseHead>;
 
-/** What a call tells its caller, in this order; `onStatus` is always the last, and always comes. */
+/** The events of a call, in this order. `onStatus` is always called, and always last. */
 export type CallListener<Res> = {
   readonly onHead?: (metadata: Metadata) => void;
   readonly onMessage: (response: Res) => void;
-  /** What `write` queued has gone. */
+  /** What `write` queued has been sent. */
   readonly onDrain?: () => void;
   readonly onStatus: (status: Status, trailers: Metadata) => void;
 };
@@ -35,7 +35,7 @@ export type ClientCallContext = {
 };
 
 const MAX_HTTP_INFORMATIONAL = 199;
-/** Messages written before there is a stream for them; the caller was told to wait after the first. */
+/** The limit on messages written before the stream opens. `write` returns false from the first one on. */
 const MAX_EARLY_MESSAGES = 1_000;
 
 export class ClientCall<Req = unknown, Res = unknown> {
@@ -72,12 +72,12 @@ export class ClientCall<Req = unknown, Res = unknown> {
     return this.#isSettled;
   }
 
-  /** The server did nothing for the call, nor will it: whoever made it may make it again, elsewhere. */
+  /** The server has not processed the call and never will, so it is safe to retry elsewhere. */
   get isUnseen(): boolean {
     return this.#stream === undefined || this.#isRefused;
   }
 
-  /** Octets that wait to be sent. */
+  /** Bytes that wait to be sent. */
   get queuedBytes(): number {
     return this.#stream?.queuedBytes ?? 0;
   }
@@ -94,14 +94,14 @@ export class ClientCall<Req = unknown, Res = unknown> {
     return false;
   }
 
-  /** No more messages. */
+  /** Ends the stream of requests. */
   end(): void {
     if (this.#writeEnded) return;
     this.#writeEnded = true;
     if (this.#stream !== undefined && !this.#isSettled) this.#context.connection.sender.end(this.#stream, []);
   }
 
-  /** The one message of a client that does not stream, and the end. */
+  /** Sends the single request of a call without client streaming. */
   send(request: Req): void {
     if (this.#isSettled) return;
     const bytes = this.#descriptor.encodeRequest(request);
@@ -110,12 +110,12 @@ export class ClientCall<Req = unknown, Res = unknown> {
     else this.#early = [bytes];
   }
 
-  /** Gives the call up: it ends with Canceled. */
+  /** Cancels the call: it ends with Canceled. */
   cancel(message = "context canceled"): void {
     this.#giveUp({ code: StatusCode.Canceled, message });
   }
 
-  /** Takes no messages until `resume`; the server is held up once its window is used up. */
+  /** Delivers no messages until `resume`. The server blocks once its window is used up. */
   pause(): void {
     this.#isPaused = true;
   }
@@ -138,7 +138,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
     end?.();
   }
 
-  /** @internal The connection has room: the call goes out. */
+  /** @internal Starts the call, now that the connection has a free stream. */
   open(stream: Stream<ClientCall<never, unknown>>): void {
     this.#stream = stream;
     const { sender } = this.#context.connection;
@@ -201,7 +201,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
     this.settle({ code: codeOfReset(code), message }, NO_METADATA);
   }
 
-  /** @internal The server takes no more calls, and said that it did not take this one. */
+  /** @internal The server accepts no more calls, and has not processed this one. */
   onRefused(lost: string): void {
     this.#isRefused = true;
     this.settle({ code: StatusCode.Unavailable, message: lost }, NO_METADATA);
@@ -229,7 +229,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
     this.settle(status, NO_METADATA);
   }
 
-  /** The server's last word: trailers, or a head that was all. */
+  /** Handles the trailers, or a Trailers-Only response. */
   #onEnd(head: ResponseHead): void {
     if (this.#isSettled) return;
     const isCut = this.#reader !== undefined;
@@ -239,7 +239,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
         : isCut
           ? { code: StatusCode.Internal, message: "unexpected EOF" }
           : statusOfHttp(this.#head ?? head);
-    // The server is done; whatever we would still send is not wanted.
+    // The server is done, and needs no further requests.
     if (this.#stream !== undefined && !this.#stream.isLocalClosed)
       this.#context.connection.cancel(this.#stream, ErrorCode.NoError);
     this.settle(status, head.metadata);
@@ -255,7 +255,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
     const options = {
       maxMessageBytes: this.#context.maxReceiveBytes,
       encoding: this.#head?.encoding,
-      takesGzip: false,
+      acceptsGzip: false,
     };
     this.#reader ??= new MessageReader(options);
     let at = start;

@@ -1,6 +1,6 @@
 /**
- * The client's end of a connection: calls to requests. A call that finds no room waits, up to a bound; one whose connection is lost ends
- * with Unavailable. Connecting again is the caller's business. Knows nothing of sockets.
+ * The client side of a connection: turns calls into requests. A call waits in a bounded queue if no stream is free, and
+ * ends with Unavailable if the connection is lost. The caller reconnects. This file uses no sockets.
  */
 import { RingQueue } from "@quorate/base";
 import { type CallListener, ClientCall, type ClientCallContext, type ClientConnectionCore } from "./client-call.ts";
@@ -22,7 +22,7 @@ import { formatTimeout } from "./timeout.ts";
 export type ClientConnectionOptions = {
   readonly limits: Limits;
   readonly keepalive: KeepaliveOptions;
-  /** Octets of a response message. */
+  /** The size limit of a response message. */
   readonly maxReceiveBytes: number;
   /** Calls that wait for a stream; one more ends with ResourceExhausted. */
   readonly maxWaitingCalls: number;
@@ -37,21 +37,21 @@ export type ClientConnectionDeps = {
   readonly now: () => number;
   readonly wake: () => void;
   readonly deadlines: Deadlines;
-  /** The server answered: from here on calls go out at once. */
+  /** Called when the server has responded. From then on calls are sent at once. */
   readonly onReady?: (() => void) | undefined;
 };
 
 export type CallOptions = {
   readonly metadata?: Metadata;
-  /** From now; sent along as grpc-timeout. */
+  /** Counted from now, and sent as grpc-timeout. */
   readonly timeoutMs?: number;
 };
 
-/** The answer to a unary call: `response` is there exactly when the code is OK. */
+/** Receives the result of a unary call. `response` is defined exactly when the code is OK. */
 export type UnaryCallback<Res> = (status: Status, response: Res | undefined, trailers: Metadata) => void;
 
 type Call = ClientCall<never, unknown>;
-/** The header list of the last call of a method, for the next that is like it. */
+/** The header list of a method's last call, which identical calls reuse. */
 type Kept = { metadata: Metadata; timeout: string; fields: readonly HeaderField[] };
 
 const POST = new HeaderField(":method", "POST");
@@ -89,7 +89,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     this.#context = { connection: this.connection, deadlines: deps.deadlines, maxReceiveBytes };
   }
 
-  /** No call can be made any more: the connection is lost, or the server wants no more of them. */
+  /** No more calls can be made: the connection is lost, or the server is draining it. */
   get isClosing(): boolean {
     return this.connection.reason !== undefined || this.#goaway !== undefined;
   }
@@ -119,7 +119,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     return call;
   }
 
-  /** A call in which either side, or both, may stream. Messages of a client that does not stream: `send`, exactly one. */
+  /** A call in which either side may stream. Without client streaming, call `send` exactly once. */
   stream<Req, Res>(
     descriptor: MethodDescriptor<Req, Res>,
     options: CallOptions,
@@ -135,7 +135,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     this.connection.tick(nowMs);
   }
 
-  /** Ends what waits for room; to be called when the connection is gone. */
+  /** Fails the queued calls. Call it when the connection is gone. */
   failWaiting(message: string): void {
     for (const call of this.#waiting.drain()) call.settle({ code: StatusCode.Unavailable, message }, NO_METADATA);
   }
@@ -178,7 +178,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
       this.#isReady = true;
       this.#deps.onReady?.();
     }
-    while (this.#waiting.length > 0 && this.connection.hasRoom) {
+    while (this.#waiting.length > 0 && this.connection.hasCapacity) {
       const call = this.#waiting.shift();
       if (call !== undefined && !call.isSettled) this.#open(call);
     }
@@ -201,7 +201,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     if (this.isClosing) {
       const why = this.connection.reason?.message ?? this.#goaway ?? "";
       call.settle({ code: StatusCode.Unavailable, message: this.#lost(why) }, NO_METADATA);
-    } else if (this.connection.hasRoom && this.#waiting.length === 0) this.#open(call);
+    } else if (this.connection.hasCapacity && this.#waiting.length === 0) this.#open(call);
     else if (!this.#waiting.push(call))
       call.settle({ code: StatusCode.ResourceExhausted, message: "grpc: too many calls wait" }, NO_METADATA);
   }

@@ -1,6 +1,6 @@
 /**
- * Deadlines of many calls on one coarse timer. Calls hang in a wheel of slots by the time that they are due; setting and taking one off is
- * a few assignments, because nearly every call ends before its deadline. Late by at most a slot.
+ * A timer wheel for the deadlines of many calls. Adding and removing one costs a few assignments, because nearly every
+ * call ends before its deadline. A deadline fires at most one slot late.
  */
 import { assert } from "@quorate/base";
 
@@ -8,7 +8,7 @@ import { assert } from "@quorate/base";
 export const SLOT_MS = 8;
 const SLOTS = 512;
 
-/** What hangs in the wheel; the wheel alone writes the links. */
+/** An entry of the wheel. Only the wheel writes the links. */
 export type Deadline = {
   /** When it is due, in monotonic milliseconds. */
   dueAtMs: number;
@@ -25,14 +25,14 @@ export function newDeadline(dueAtMs: number, onDue: () => void): Deadline {
 export class Deadlines {
   readonly #heads: (Deadline | undefined)[] = new Array(SLOTS).fill(undefined);
   #count = 0;
-  /** The slot up to which everything due was told. */
+  /** The slot up to which all due deadlines have fired. */
   #tick: number;
 
   constructor(nowMs: number) {
     this.#tick = Math.floor(nowMs / SLOT_MS);
   }
 
-  /** Deadlines that hang in the wheel; the host's timer runs while there are any. */
+  /** The number of pending deadlines. The host's timer runs while there are any. */
   get count(): number {
     return this.#count;
   }
@@ -49,7 +49,7 @@ export class Deadlines {
     this.#count++;
   }
 
-  /** Takes a deadline off; nothing happens when it does not hang in the wheel. */
+  /** Removes a deadline, if it is pending. */
   remove(deadline: Deadline): void {
     if (deadline.slot < 0) return;
     const { next, previous, slot } = deadline;
@@ -62,7 +62,7 @@ export class Deadlines {
     this.#count--;
   }
 
-  /** Tells every deadline that is due by now, each once. */
+  /** Fires every deadline that is due, once. */
   advance(nowMs: number): void {
     const target = Math.floor(nowMs / SLOT_MS);
     const steps = Math.min(target - this.#tick, SLOTS);

@@ -21,7 +21,7 @@ function framed(messages: readonly Uint8Array[]): Uint8Array {
 }
 
 describe("grpc/grpc-text", () => {
-  it("writes status messages in percent code and reads them back", () => {
+  it("percent-encodes status messages and decodes them", () => {
     assert.equal(percentEncode("etcdserver: no leader"), "etcdserver: no leader");
     assert.equal(percentEncode("50% \u00e9\n"), "50%25 %C3%A9%0A");
     assert.equal(percentDecode("50%25 %C3%A9%0A"), "50% \u00e9\n");
@@ -69,14 +69,14 @@ describe("grpc/grpc-text", () => {
       assert.throws(() => Metadata.of([pair]), { code: "BadMetadata" });
   });
 
-  it("takes messages out of any pieces", () => {
+  it("reassembles messages from any pieces", () => {
     withSeed("grpc-text", ({ prng }) => {
       for (let round = 0; round < 200; round++) {
         const sent = Array.from({ length: prng.below(6) }, () =>
           Uint8Array.from({ length: prng.below(4) === 0 ? prng.below(40_000) : prng.below(20) }, () => prng.below(256)),
         );
         const bytes = framed(sent);
-        const reader = new MessageReader({ maxMessageBytes: 50_000, encoding: undefined, takesGzip: false });
+        const reader = new MessageReader({ maxMessageBytes: 50_000, encoding: undefined, acceptsGzip: false });
         const got: Uint8Array[] = [];
         for (let at = 0; at < bytes.length; ) {
           const end = Math.min(bytes.length, at + 1 + prng.below(prng.below(2) === 0 ? 8 : 20_000));
@@ -95,12 +95,12 @@ describe("grpc/grpc-text", () => {
   });
 
   it("refuses a message by its prefix, before anything of it is kept", () => {
-    const reader = new MessageReader({ maxMessageBytes: 2_097_152, encoding: undefined, takesGzip: false });
+    const reader = new MessageReader({ maxMessageBytes: 2_097_152, encoding: undefined, acceptsGzip: false });
     assert.deepEqual(reader.next(Uint8Array.of(0, 0xff, 0xff, 0xff, 0xff), 0, 5), {
       kind: "error",
       status: { code: 8, message: "grpc: received message larger than max (4294967295 vs. 2097152)" },
     });
-    const compressed = new MessageReader({ maxMessageBytes: 10, encoding: undefined, takesGzip: false });
+    const compressed = new MessageReader({ maxMessageBytes: 10, encoding: undefined, acceptsGzip: false });
     const answer = compressed.next(Uint8Array.of(1, 0, 0, 0, 1), 0, 5);
     assert.equal(
       answer.kind === "error" && answer.status.message,
@@ -108,7 +108,7 @@ describe("grpc/grpc-text", () => {
     );
   });
 
-  it("tells deadlines when they are due and not before, against a plain list", () => {
+  it("fires deadlines when they are due and not before, compared with a plain list", () => {
     withSeed("grpc-text", ({ prng }) => {
       let now = 1_000;
       const deadlines = new Deadlines(now);
@@ -138,14 +138,14 @@ describe("grpc/grpc-text", () => {
     });
   });
 
-  it("forgives two strikes, pings an idle connection, and gives it up without an answer", () => {
+  it("tolerates two strikes, pings an idle connection, and closes it without a response", () => {
     const policy = new PingPolicy(SERVER_KEEPALIVE, 0);
     assert.equal(policy.isTooMany(0, true), false);
     assert.deepEqual(
       [1, 2, 3].map((ms) => policy.isTooMany(ms, true)),
       [false, false, true],
     );
-    policy.pardon();
+    policy.resetStrikes();
     assert.equal(policy.isTooMany(4, true), false);
     assert.deepEqual(
       [10_000, 20_000, 30_000].map((ms) => policy.isTooMany(ms, true)),

@@ -1,27 +1,27 @@
-/** Compression of messages, as far as it has no event loop: what the host has to bring, and the answers of a call that asked compressed. */
+/** The pure part of message compression: the port that the host provides, and a call's compressed responses. */
 import type { HeaderField } from "./hpack/header-field.ts";
 import type { Sender } from "./http2/sender.ts";
 import type { Stream } from "./http2/stream.ts";
 import type { Status } from "./status.ts";
 
-/** As grpc-encoding says it. */
+/** The value of grpc-encoding. */
 export const GZIP = "gzip";
 
-/** Works beside the event loop, and calls `done` on it, later. */
+/** Works off the event loop, and calls `done` on it asynchronously. */
 export interface Gzip {
-  /** @param done gets what `bytes` stand for, at most `maxBytes` octets, or why the call fails. More are never made. */
+  /** @param done receives the inflated bytes, or the call's error. At most `maxBytes` are ever inflated. */
   inflate(bytes: Uint8Array, maxBytes: number, done: (result: Uint8Array | Status) => void): void;
   deflate(bytes: Uint8Array, done: (compressed: Uint8Array) => void): void;
 }
 
-/** Compresses the messages of one call, one after the other, so that they stay in order. grpc-go answers so who asked so. */
-export class GzipAnswers<C> {
-  /** The last message and the trailers are on their way, or the client is gone. */
+/** Compresses a call's responses one at a time, in order. Like grpc-go, we do so if the request was compressed. */
+export class GzipResponses<C> {
+  /** Called when the last message and the trailers are queued, or the client is gone. */
   onEnded: (() => void) | undefined = undefined;
   readonly #gzip: Gzip;
   readonly #sender: Sender<C>;
   readonly #stream: Stream<C>;
-  /** Messages, and at the end the trailers. Whoever writes was told to wait after the first. */
+  /** Messages, then the trailers. The writer was told to wait after the first. */
   #waiting: (Uint8Array | readonly HeaderField[])[] = [];
   #isBusy = false;
 
@@ -31,7 +31,7 @@ export class GzipAnswers<C> {
     this.#stream = stream;
   }
 
-  /** Octets that are still to be compressed. */
+  /** Bytes that are still to be compressed. */
   get queuedBytes(): number {
     return this.#waiting.reduce((sum, item) => sum + (item instanceof Uint8Array ? item.length : 0), 0);
   }

@@ -1,6 +1,6 @@
 /**
- * `npm run h2spec`: starts a server on loopback and runs h2spec against it, strict. Says so, and succeeds, where h2spec
- * is not on the PATH; `go install github.com/summerwind/h2spec/cmd/h2spec@latest` brings it.
+ * `npm run h2spec`: runs h2spec in strict mode against a server on loopback. If h2spec is not on the PATH, it prints a
+ * notice and succeeds. Install it with `go install github.com/summerwind/h2spec/cmd/h2spec@latest`.
  */
 import { spawn } from "node:child_process";
 import { GrpcServer } from "./node-server.ts";

@@ -1,10 +1,9 @@
 /**
- * A plain HTTP request on an HTTP/2 connection, for the few pages that share the port with gRPC: the whole body in, the whole answer out.
- * Bounded by the receive limit, and by the time that a request may take to arrive.
+ * A buffered plain HTTP request on an HTTP/2 connection, for the endpoints that share the port with gRPC. The receive
+ * limit bounds its body, and a timeout its arrival.
  */
-import type { CallContext } from "./call-context.ts";
+import type { CallContext, Exchange } from "./call-context.ts";
 import { type Deadline, newDeadline } from "./deadlines.ts";
-import type { Exchange } from "./exchange.ts";
 import { HeaderField, Kind } from "./hpack/header-field.ts";
 import { HttpWork } from "./http-work.ts";
 import { ErrorCode } from "./http2/frame.ts";
@@ -29,7 +28,7 @@ export type HttpResponse = {
   readonly body: Uint8Array;
 };
 
-/** Answers by `respond`, once, now or later. */
+/** Calls `respond` exactly once, synchronously or later. */
 export type HttpHandler = (request: HttpRequest, respond: (response: HttpResponse) => void) => void;
 
 const FIRST_BUFFER_BYTES = 4096;
@@ -88,7 +87,7 @@ export class HttpExchange implements Exchange {
 
   onDrained(): void {}
 
-  /** A request that stopped half way is given up. */
+  /** Aborts a request whose body has stalled. */
   #expire(): void {
     if (this.#work !== undefined || this.#isAnswered) return;
     this.#isAnswered = true;
@@ -110,7 +109,7 @@ export class HttpExchange implements Exchange {
     this.#work.start(this.#stream);
   }
 
-  /** Nothing of the body is held, or waited for, any more. */
+  /** Drops the buffered body and its deadline. */
   #release(): void {
     this.#context.deadlines.remove(this.#deadline);
     this.#context.connection.intake.hold(-this.#length);

@@ -1,10 +1,9 @@
 /**
- * A plain HTTP request on an HTTP/2 connection whose body and answer come in pieces, for paths that ask for it. Both are held by flow control:
- * a body that nobody reads uses up its window, and who writes is told when the client has taken all. The request and its response count
- * against the same limits of the connection as those of gRPC calls.
+ * A streaming plain HTTP request on an HTTP/2 connection. Flow control applies in both directions: an unread body uses
+ * up its window, and the writer is notified when the client has read everything. The request and its response count
+ * against the same connection limits as gRPC calls.
  */
-import type { CallContext } from "./call-context.ts";
-import type { Exchange } from "./exchange.ts";
+import type { CallContext, Exchange } from "./call-context.ts";
 import { HeaderField, Kind } from "./hpack/header-field.ts";
 import type { HttpRequest } from "./http-exchange.ts";
 import { HttpWork, type RunningWork } from "./http-work.ts";
@@ -13,7 +12,7 @@ import type { Stream } from "./http2/stream.ts";
 import { areTrailersLegal, type RequestHead } from "./request-head.ts";
 
 export type HttpHead = Omit<HttpRequest, "body"> & {
-  /** As calls have it. */
+  /** The same as a call's `peer`. */
   readonly peer: unknown;
 };
 
@@ -21,19 +20,19 @@ export type HttpHead = Omit<HttpRequest, "body"> & {
 export type SharedConnection = {
   /** The same for all requests of a connection. */
   readonly id: object;
-  /** The handler now holds so many bytes of the body. If a connection holds too much, its uploads continue a few at a time. */
+  /** Reports the body bytes that the handler holds. Above the connection's limit, uploads continue a few at a time. */
   readonly hold: (bytes: number) => void;
   /** The body is a stream of requests that may never end: it does not take turns with uploads. */
   readonly streamBody: () => void;
-  /** Calls `handle` when the connection has capacity, and never if the exchange is over before. `requestBytes` replace what `hold` reported. */
+  /** Calls `handle` when there is capacity, unless the exchange ends first. `requestBytes` replaces `hold`'s count. */
   readonly schedule: (requestBytes: number, handle: (work: RunningWork) => void) => void;
 };
 
-/** The way back to the client. */
+/** The response side of the exchange. */
 export type HttpAnswer = {
   /** Lower-case names. */
   readonly head: (status: number, headers: readonly (readonly [name: string, value: string])[]) => void;
-  /** Octets that must not change any more. */
+  /** The caller must not modify `bytes` afterwards. */
   readonly write: (bytes: Uint8Array) => void;
   readonly end: () => void;
   readonly abort: () => void;
@@ -43,7 +42,7 @@ export type HttpAnswer = {
   readonly connection: SharedConnection;
 };
 
-/** What takes the body; `over` comes last, and always: when the whole response has been sent, or the stream was reset. */
+/** Receives the request body. `over` always comes last: when the response has been sent, or the stream was reset. */
 export type HttpBody = {
   readonly data: (chunk: Uint8Array) => void;
   readonly end: () => void;
@@ -62,7 +61,7 @@ export class HttpStream implements Exchange {
   readonly #context: CallContext;
   #body: HttpBody | undefined = undefined;
   #isPaused = false;
-  /** Octets of the body for which the client got no new window yet. */
+  /** Bytes of the body for which the client got no new window yet. */
   #heldBytes = 0;
   /** What the handler holds of a body that is still arriving, or of one that is complete. */
   #partialBytes = 0;
@@ -77,7 +76,7 @@ export class HttpStream implements Exchange {
     this.#context = context;
   }
 
-  /** The exchange is in its stream's hands: its handler gets it. */
+  /** Passes the exchange to its handler, once it is attached to its stream. */
   open({ httpMethod, path, authority, metadata }: RequestHead<unknown>, { serve }: HttpStreams): void {
     const { peer } = this.#context;
     this.#stream.isOneRequest = true;

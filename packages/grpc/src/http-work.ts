@@ -1,9 +1,8 @@
 /**
- * The work on one plain HTTP request, in the workload of its connection: it waits and counts as a gRPC call does. It counts until its handler
- * has finished, even if the client resets the stream before.
+ * The work on one plain HTTP request, in the workload of its connection: it waits and counts as a gRPC call does. It
+ * counts until its handler has finished, even if the client resets the stream before.
  */
-import type { CallContext } from "./call-context.ts";
-import type { Exchange } from "./exchange.ts";
+import type { CallContext, Exchange } from "./call-context.ts";
 import { ErrorCode } from "./http2/frame.ts";
 import type { Stream } from "./http2/stream.ts";
 import type { Waiting } from "./workload.ts";
@@ -12,7 +11,7 @@ import type { Waiting } from "./workload.ts";
 export type RunningWork = {
   /** The handler has responded, or can be cancelled from now on. */
   finish(): void;
-  /** Whether a read must wait because the client has too many responses to read. `again` is then called when there is capacity. */
+  /** Whether a read must wait for the client to read other responses. If so, `again` is called when it may run. */
   defersRead(byteLength: number, again: () => void): boolean;
 };
 

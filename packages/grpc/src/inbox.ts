@@ -1,6 +1,6 @@
 /**
- * What arrived of a call's requests and could not be handed on as it came: messages that go on in the next frame, that wait for a paused
- * handler, or that are compressed. Most calls have none of these and never get one.
+ * Buffers the requests of a call that cannot be delivered as they arrive: messages that span frames, wait for a paused
+ * handler, or are compressed. Most calls never need one.
  */
 import type { Gzip } from "./gzip.ts";
 import { MessageReader, type MessageReaderOptions } from "./message-reader.ts";
@@ -12,9 +12,9 @@ export interface Recipient {
   takeMessage(bytes: Uint8Array, isCompressed: boolean): void;
   takeEnd(): void;
   refuse(status: Status): void;
-  /** `count` octets need the window of the stream no more. */
+  /** Returns `count` bytes to the stream's window. */
   used(count: number): void;
-  /** `change` octets more, or fewer, are held here. */
+  /** The bytes held here changed by `change`. */
   held(change: number): void;
 }
 
@@ -27,7 +27,7 @@ export class Inbox {
   readonly #recipient: Recipient;
   readonly #options: InboxOptions;
   readonly #reader: MessageReader;
-  /** Octets that nobody read, in order. The window of the stream bounds them. */
+  /** Bytes that nobody read, in order. The window of the stream bounds them. */
   #unread: Uint8Array[] = [];
   #heldBytes = 0;
   #isPaused = false;
@@ -50,7 +50,7 @@ export class Inbox {
     this.#tellEnd();
   }
 
-  /** Like `pause`, and apart from it: the client does not take its answers. */
+  /** Like `pause`, but independent of it: the client is not reading its responses. */
   block(isBlocked: boolean): void {
     this.#isBlocked = isBlocked;
     if (!isBlocked) this.#goOn();

@@ -1,4 +1,4 @@
-/** Public surface of grpc: HTTP/2 and gRPC over sockets, server and client. Start at node-server.ts and server-call.ts. */
+/** Public surface of grpc: HTTP/2 and gRPC, server and client. Start at node-server.ts and server-call.ts. */
 export type { CallListener, ClientCall } from "./client-call.ts";
 export type { CallOptions, UnaryCallback } from "./client-connection.ts";
 export type { HttpHandler, HttpRequest, HttpResponse } from "./http-exchange.ts";

@@ -1,12 +1,12 @@
 /**
- * Takes the messages of a call out of its DATA: five octets in front of each say whether it is compressed and how long it is.
+ * Extracts a call's messages from its DATA frames. A five-byte prefix gives each one's compression flag and length.
  *
  *     +------------+------------------+----------------+
  *     | flag (1)   | length (4, BE)   | message        |
  *     +------------+------------------+----------------+
  *
- * A message that lies whole in one frame is a view of it. One that goes on is collected; its buffer grows with what has arrived, not with
- * what was promised, and the limit is checked before the first octet is kept.
+ * A message within one frame is a view of it. A longer one is collected in a buffer that grows with what has arrived,
+ * not with the declared length. The limit is checked before the first byte is kept.
  */
 import { assert, freeBytes } from "@quorate/base";
 import { GZIP } from "./gzip.ts";
@@ -20,7 +20,7 @@ export type Next =
       readonly kind: "message";
       readonly bytes: Uint8Array;
       readonly isCompressed: boolean;
-      /** Behind the message. */
+      /** The position after the message. */
       readonly at: number;
     }
   | { readonly kind: "more" }
@@ -31,12 +31,12 @@ const FIRST_BUFFER_BYTES = 16 * 1024;
 const GROWTH = 4;
 
 export type MessageReaderOptions = {
-  /** Octets of a message at most. */
+  /** Bytes of a message at most. */
   readonly maxMessageBytes: number;
   /** What grpc-encoding said; undefined or "identity" for none. */
   readonly encoding: string | undefined;
-  /** Whoever takes the messages can inflate them where that is gzip. */
-  readonly takesGzip: boolean;
+  /** Whether the receiver can inflate gzip messages. */
+  readonly acceptsGzip: boolean;
 };
 
 export class MessageReader {
@@ -51,7 +51,7 @@ export class MessageReader {
     this.#options = options;
   }
 
-  /** Octets of an unfinished message that are held. */
+  /** Bytes of an unfinished message that are held. */
   get heldBytes(): number {
     return this.#filled;
   }
@@ -75,7 +75,7 @@ export class MessageReader {
       if (end - from >= this.#expected)
         return this.#whole(bytes.subarray(from, from + this.#expected), from + this.#expected);
       if (end === from) return MORE;
-      this.#buffer = new Uint8Array(this.#roomFor(end - from));
+      this.#buffer = new Uint8Array(this.#capacityFor(end - from));
     }
     const take = Math.min(this.#expected - this.#filled, end - from);
     this.#fill(bytes.subarray(from, from + take));
@@ -88,7 +88,7 @@ export class MessageReader {
     const needed = this.#filled + part.length;
     assert(needed <= this.#expected, "a message is filled up to its length");
     if (needed > buffer.length) {
-      const larger = new Uint8Array(this.#roomFor(needed));
+      const larger = new Uint8Array(this.#capacityFor(needed));
       larger.set(buffer.subarray(0, this.#filled));
       freeBytes(buffer);
       buffer = larger;
@@ -99,7 +99,7 @@ export class MessageReader {
   }
 
   /** Sizes go down from the whole message, so that what is copied again stays below a third of it. */
-  #roomFor(needed: number): number {
+  #capacityFor(needed: number): number {
     let room = this.#expected;
     while (room > FIRST_BUFFER_BYTES && room >= GROWTH * needed) room = Math.ceil(room / GROWTH);
     return room;
@@ -113,12 +113,12 @@ export class MessageReader {
   }
 }
 
-/** What is wrong with the message whose prefix stands at `at`; undefined when nothing is. Texts are grpc-go's. */
+/** Validates the message prefix at `at`. Returns grpc-go's error, or undefined. */
 export function checkPrefix(bytes: Uint8Array, at: number, options: MessageReaderOptions): Status | undefined {
   const flag = bytes[at]!;
   if (flag > 1) return { code: StatusCode.Internal, message: `grpc: received unexpected payload format ${flag}` };
   const length = readUint32(bytes, at + 1);
-  const { maxMessageBytes, encoding, takesGzip } = options;
+  const { maxMessageBytes, encoding, acceptsGzip } = options;
   if (length > maxMessageBytes) {
     const message = `grpc: received message larger than max (${length} vs. ${maxMessageBytes})`;
     return { code: StatusCode.ResourceExhausted, message };
@@ -126,11 +126,11 @@ export function checkPrefix(bytes: Uint8Array, at: number, options: MessageReade
   if (flag === 0) return undefined;
   if (encoding === undefined || encoding === "identity")
     return { code: StatusCode.Internal, message: "grpc: compressed flag set with identity or empty encoding" };
-  if (encoding === GZIP && takesGzip) return undefined;
+  if (encoding === GZIP && acceptsGzip) return undefined;
   return { code: StatusCode.Unimplemented, message: noDecompressor(encoding) };
 }
 
-/** grpc-go's words for an encoding that nobody registered. */
+/** grpc-go's message for an unregistered encoding. */
 export function noDecompressor(encoding: string): string {
   return `grpc: Decompressor is not installed for grpc-encoding ${JSON.stringify(encoding)}`;
 }

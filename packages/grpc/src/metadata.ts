@@ -1,6 +1,6 @@
 /**
- * What a call carries besides its messages. Names are lower case; a name that ends in "-bin" has bytes for values, every other one printable
- * ASCII. Names that HTTP/2 or gRPC use themselves cannot be set.
+ * What a call carries besides its messages. Names are lower case; a name that ends in "-bin" has bytes for values,
+ * every other one printable ASCII. Names that HTTP/2 or gRPC use themselves cannot be set.
  */
 import { base64Decode, base64Encode, CodedError } from "@quorate/base";
 import { HeaderField, Kind } from "./hpack/header-field.ts";
@@ -8,7 +8,7 @@ import { HeaderField, Kind } from "./hpack/header-field.ts";
 const BINARY_SUFFIX = "-bin";
 const AGENT = "user-agent";
 const TEXT = /^[\x20-\x7e]*$/;
-/** What should stand in no table on the way: they open the store. */
+/** Credentials, which must not enter any intermediary's table. */
 const SECRETS: ReadonlySet<string> = new Set(["authorization", "token"]);
 
 /** A name or value that cannot be sent. */
@@ -39,7 +39,7 @@ export class Metadata {
     return this.#fields;
   }
 
-  /** What a proxy passes on: nothing that belongs to the connection, or to gRPC. */
+  /** The metadata that a proxy forwards: without the fields of the connection and of gRPC. */
   get own(): Metadata {
     this.#own ??= new Metadata(
       this.#fields.filter(({ kind, name }) => kind === Kind.Metadata && !name.startsWith("grpc-") && name !== AGENT),

@@ -10,7 +10,7 @@ const WATCH = bytesMethod("/test.T/Watch", { isClientStreaming: true, isServerSt
 const VALUE = Buffer.alloc(200_000, 1);
 const same = (bytes: Buffer): Buffer => bytes;
 
-/** A store of one value, as a member would serve it: reads together at the end of a turn, writes later, each told to the watchers. */
+/** A one-value store like a member's: reads are batched per turn; writes complete later and notify watchers. */
 async function start(t: TestContext, limits: Partial<Limits>) {
   const watchers = new Set<(event: Uint8Array) => void>();
   const seen = { reads: 0, running: 0, mostRunning: 0 };
@@ -67,7 +67,7 @@ function tally(answers: readonly string[]): Record<string, number> {
 const times = <T>(count: number, make: () => T): T[] => Array.from({ length: count }, make);
 
 describe("grpc/node-at-work", () => {
-  it("answers every read and write of a client that asks for far more than is held, and its watch hears of all", async (t) => {
+  it("serves every read and write of a client that far exceeds the limits, and sends its watch all events", async (t) => {
     const { client, call, seen, closed } = await start(t, { maxAnswerBytes: 4_000_000 });
     const watch = client.makeBidiStreamRequest(WATCH.path, same, same);
     let events = 0;
@@ -88,7 +88,7 @@ describe("grpc/node-at-work", () => {
     watch.cancel();
   });
 
-  it("takes an import that is started all at once, and lets its sender wait", async (t) => {
+  it("accepts a bulk import that starts all at once, with backpressure", async (t) => {
     const { call, closed, seen } = await start(t, { maxHeldBytes: 2_000_000 });
     const answers = await Promise.all(times(200, () => call(WRITE.path, VALUE)));
     assert.deepEqual(tally(answers), { ok: 200 });
@@ -96,7 +96,7 @@ describe("grpc/node-at-work", () => {
     assert.deepEqual(closed, []);
   });
 
-  it("serves on behind a thousand cancelled streams and calls whose time was too short", async (t) => {
+  it("keeps serving after a thousand cancelled streams and expired calls", async (t) => {
     const { client, call, closed } = await start(t, {});
     for (let round = 0; round < 4; round++) {
       const streams = times(200, () => {

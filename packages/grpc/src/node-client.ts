@@ -1,7 +1,4 @@
-/**
- * A gRPC client on one socket: connects, makes calls, and says when the connection is lost. It never connects again by itself: which
- * endpoint to try, and when, is the caller's to know.
- */
+/** A gRPC client on one socket. It reports a lost connection, and never reconnects: that is up to the caller. */
 import { connect as connectNet, type Socket } from "node:net";
 import { connect as connectTls, type ConnectionOptions as TlsConnectionOptions } from "node:tls";
 import { clientOptions, lookup } from "@quorate/tls";
@@ -24,24 +21,24 @@ export type GrpcClientOptions = {
   readonly tls?: TlsConnectionOptions;
   readonly limits?: Partial<Limits>;
   readonly keepalive?: Partial<KeepaliveOptions>;
-  /** Octets of a response message; without it as many as fit in an int32, as etcd's client. */
+  /** The size limit of a response message. Default: the largest int32, as in etcd's client. */
   readonly maxReceiveBytes?: number;
   readonly maxWaitingCalls?: number;
   readonly userAgent?: string;
-  /** Longest time until the connection is there; without it the operating system's. */
+  /** The connect timeout. Default: the operating system's. */
   readonly connectMs?: number;
   readonly turn?: Turn;
   readonly tickMs?: number;
-  /** The server answered: calls go out at once from here on. Called once, or never. */
+  /** Called at most once, when the server has responded. From then on calls are sent at once. */
   readonly onReady?: () => void;
-  /** The connection is gone, or never came about. Called once. */
+  /** Called once, when the connection is lost or could not be established. */
   readonly onClosed?: (why: string) => void;
 };
 
 const MAX_INT32 = 2 ** 31 - 1;
 const DEFAULT_MAX_WAITING_CALLS = 10_000;
 const DEFAULT_TICK_MS = 1_000;
-/** A client reads what it asked for: large answers, snapshots and many watches on one connection. */
+/** A client reads what it asked for: large responses, snapshots and many watches on one connection. */
 const CLIENT_WINDOWS: Partial<Limits> = {
   streamWindowBytes: 1024 * 1024,
   connectionWindowBytes: 4 * 1024 * 1024,
@@ -98,7 +95,7 @@ export class GrpcClient {
     return this.#core.isClosing;
   }
 
-  /** A call with one message each way; `callback` comes exactly once, never from within this call but for a lost connection. */
+  /** A unary call. `callback` is called exactly once, and synchronously only if the connection is already lost. */
   unary<Req, Res>(
     descriptor: MethodDescriptor<Req, Res>,
     request: Req,

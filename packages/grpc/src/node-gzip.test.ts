@@ -80,7 +80,7 @@ function message(flag: number, bytes: Uint8Array): Buffer {
 const HELLO = Buffer.from("hello, hello, hello");
 const ZIPPED = gzipSync(HELLO);
 
-/** `ZIPPED` with two of its octets changed. */
+/** `ZIPPED` with two of its bytes changed. */
 function damaged(at: number): Buffer {
   const bytes = Buffer.from(ZIPPED);
   bytes[at] = 0xff;
@@ -89,7 +89,7 @@ function damaged(at: number): Buffer {
 }
 
 describe("grpc/node-gzip", () => {
-  it("answers compressed who asks compressed, as grpc-go does", async (t) => {
+  it("compresses the responses to compressed requests, as grpc-go does", async (t) => {
     const { ask } = await start(t);
     const hello = { encoding: "gzip", status: "0", messages: [{ flag: 1, bytes: HELLO }] };
     assert.deepEqual(await ask(ECHO.path, "gzip", message(1, ZIPPED)), hello);
@@ -119,7 +119,7 @@ describe("grpc/node-gzip", () => {
     );
   });
 
-  it("says what is wrong with a message in grpc-go's words, and never makes more than the limit", async (t) => {
+  it("reports invalid messages with grpc-go's errors, and never inflates beyond the limit", async (t) => {
     const { ask } = await start(t);
     const bomb = gzipSync(Buffer.alloc(50_000_000));
     assert.ok(bomb.length < MAX_BYTES);

@@ -1,4 +1,4 @@
-/** gzip in the threads of Node's pool, a few messages at a time. Errors have grpc-go's words. */
+/** gzip on Node's thread pool, a few messages at a time. Error messages are grpc-go's. */
 import { gunzip, gzip } from "node:zlib";
 import type { Gzip } from "./gzip.ts";
 import { type Status, StatusCode } from "./status.ts";
@@ -32,7 +32,7 @@ export class NodeGzip implements Gzip {
     this.#start(() => {
       gzip(bytes, { chunkSize: CHUNK_BYTES }, (error, compressed) => {
         this.#end();
-        // Deflating has no way to fail but for want of memory.
+        // Deflating fails only if memory runs out.
         if (error !== null) throw error;
         done(compressed);
       });

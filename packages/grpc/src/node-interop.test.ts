@@ -152,7 +152,7 @@ describe("grpc/node-interop", () => {
     }
   });
 
-  it("takes one answer in slices, and holds only a few of them", async (t) => {
+  it("receives a sliced response, with only a few slices buffered", async (t) => {
     const { port, service } = await startLab(t);
     const client = connect(t, port);
     const ask = (total: number, failsAt: number) =>
@@ -373,7 +373,7 @@ describe("grpc/node-interop", () => {
     assert.equal(timeout.head[":status"], 400);
   });
 
-  it("calls node:http2 as a server, which pads, splits and says little", async (t) => {
+  it("calls a node:http2 server that pads, splits and omits optional headers", async (t) => {
     const server = http2.createServer({ paddingStrategy: http2.constants.PADDING_STRATEGY_MAX });
     server.on("stream", (stream, headers) => {
       const big = "x".repeat(20_000);

@@ -52,7 +52,7 @@ function gone(socket: Socket): Promise<unknown> {
 }
 
 describe("grpc/node-limits", () => {
-  it("waits for a client that reads nothing, holds little for it, serves the others, and brings it everything", async (t) => {
+  it("waits for a client that reads nothing, buffers little for it, serves the others, and delivers everything", async (t) => {
     const lab = await start(t, {});
     const socket = await lab.dial();
     socket.pause();
@@ -99,7 +99,7 @@ describe("grpc/node-limits", () => {
     assert.equal(call.isCancelled, false);
   });
 
-  it("closes connections that never say what they speak, plain and TLS", async (t) => {
+  it("closes connections that never send a preface, plain and TLS", async (t) => {
     const limits = { handshakeTimeoutMs: 50 };
     const plain = await start(t, { limits });
     await gone(await plain.dial());
@@ -112,7 +112,7 @@ describe("grpc/node-limits", () => {
     await gone(await secure.dial());
   });
 
-  it("closes connections above their limit, where all have said something", async (t) => {
+  it("closes new connections above the limit if all others are proven", async (t) => {
     const lab = await start(t, { maxConnections: 2 });
     const first = await lab.dial();
     first.write(Buffer.concat(HELLO));

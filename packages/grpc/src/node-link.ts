@@ -1,6 +1,6 @@
 /**
- * Ties a connection to its socket: chunks in, one write a turn out, and the pressure of a slow socket back to both. Owns the socket from the
- * moment it is made; decides nothing about HTTP/2.
+ * Connects a connection to its socket: passes chunks in, writes once per turn, and propagates a slow socket's
+ * backpressure to both. It owns the socket, and contains no HTTP/2 logic.
  */
 import type { Socket } from "node:net";
 import { readDirectly } from "@quorate/base";
@@ -17,11 +17,11 @@ export type LinkOptions = {
   readonly onClosed: (reason: CloseReason) => void;
 };
 
-/** A socket that the peer does not close after it got our last word is destroyed so much later. */
+/** How long the peer has to close the socket after it has received our last frames. */
 const LINGER_MS = 1_000;
-/** One whose peer does not take our last words is, too: etcd's --grpc-keepalive-timeout. */
-const FAREWELL_MS = 20_000;
-/** A host that is gone without a word is found out by TCP, which asks after so much silence; a process that is stopped still answers. */
+/** How long the peer has to read our last frames: etcd's --grpc-keepalive-timeout. */
+const CLOSE_TIMEOUT_MS = 20_000;
+/** The idle time before TCP keepalive probes, which detect a vanished host, but not a stopped process. */
 const TCP_KEEPALIVE_MS = 30_000;
 
 export class Link<C, H> implements Flushable, Reader {
@@ -33,7 +33,7 @@ export class Link<C, H> implements Flushable, Reader {
   #isEnded = false;
   #isClosed = false;
   #linger: NodeJS.Timeout | undefined;
-  /** Came, and waits for its turn. From the second chunk on the socket is paused. */
+  /** Chunks that wait for their turn. The socket is paused from the second one on. */
   #unread: Buffer[] = [];
   /** Written, and perhaps not yet copied by the kernel. */
   readonly #unsentBuffers: Uint8Array[] = [];
@@ -47,7 +47,7 @@ export class Link<C, H> implements Flushable, Reader {
     readDirectly(socket, (chunk: Buffer) => this.#arrived(chunk));
     socket.on("drain", () => this.#onDrain());
     socket.on("end", () => {
-      this.readOn();
+      this.resumeRead();
       this.#lost("the other end closed the connection");
     });
     socket.on("error", (error) => this.#lost(error.message || tlsReason(error)));
@@ -68,7 +68,7 @@ export class Link<C, H> implements Flushable, Reader {
   };
 
   /** Takes what waited for its turn. */
-  readOn(): void {
+  resumeRead(): void {
     const { socket } = this;
     const unread = this.#unread;
     if (unread.length === 0 || socket.destroyed) return;
@@ -135,7 +135,7 @@ export class Link<C, H> implements Flushable, Reader {
     this.schedule();
   }
 
-  /** The last word was written: the peer has some time to read it. */
+  /** The last frames are written; the peer gets some time to read them. */
   #end(connection: Connection<C, H>): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
@@ -143,7 +143,7 @@ export class Link<C, H> implements Flushable, Reader {
     this.#unread = [];
     this.socket.resume();
     this.socket.end(() => this.#destroyIn(LINGER_MS));
-    this.#destroyIn(FAREWELL_MS);
+    this.#destroyIn(CLOSE_TIMEOUT_MS);
   }
 
   #destroyIn(ms: number): void {

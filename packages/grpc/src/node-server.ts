@@ -1,12 +1,12 @@
 /**
- * A gRPC server on a port: plain or TLS, with HTTP/1.1 beside it where it is given a server for that. Which protocol a connection speaks
- * shows in ALPN, or in its first octets: HTTP/2 begins with a preface that no HTTP/1.1 request can begin with.
+ * A gRPC server on one port, plaintext or TLS, optionally shared with an HTTP/1.1 server. A connection's protocol is
+ * detected by ALPN or by its first bytes: no HTTP/1.1 request begins with the HTTP/2 preface.
  */
 import type { Server as Http1Server } from "node:http";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { TLSSocket, type TlsOptions } from "node:tls";
 import { Acceptor, type HandshakeOptions, handshakeOf } from "@quorate/tls";
-import type { Exchange } from "./exchange.ts";
+import type { Exchange } from "./call-context.ts";
 import type { HttpHandler } from "./http-exchange.ts";
 import type { HttpStreams } from "./http-stream.ts";
 import { PREFACE } from "./http2/frame.ts";
@@ -22,30 +22,30 @@ export type GrpcServerOptions = {
   readonly router: Router;
   readonly limits?: Partial<Limits>;
   readonly keepalive?: Partial<KeepaliveOptions>;
-  /** Octets of a request message; etcd's default is 2 MiB. */
+  /** The size limit of a request message; etcd's default is 2 MiB. */
   readonly maxReceiveBytes?: number;
   /** Serves requests over HTTP/2 that are not gRPC. */
   readonly http?: HttpHandler;
-  /** Serves those of them whose bodies come in pieces. */
+  /** Serves the streaming ones among them. */
   readonly httpStreams?: HttpStreams | undefined;
   /** Takes the connections that speak HTTP/1.1. It does not listen itself. */
   readonly http1?: Http1Server;
   readonly tls?: TlsOptions | HandshakeOptions;
   /** Beside TLS: serves the connections of this port that do not begin with a handshake. It does not listen itself. */
   readonly plain?: GrpcServer;
-  /** Open sockets of this port. Beyond it the oldest that has said nothing makes room; where there is none, the new one is closed. */
+  /** The limit on open sockets. Above it the oldest silent one is closed, or else the new one. */
   readonly maxConnections?: number;
-  /** Those among them that have said nothing yet, nor shown a certificate. Beyond it the oldest makes room. */
+  /** The limit on sockets that have sent neither data nor a certificate. Above it the oldest is closed. */
   readonly maxHandshakes?: number;
-  /** Why a handshake failed, and whose it was. */
+  /** Called with the address and the cause of a failed handshake. */
   readonly onRefused?: (remoteAddress: string, why: string) => void;
   /** What a call's `peer` is; by default the address. */
   readonly describePeer?: (socket: Socket) => unknown;
   /** Shared with other servers and clients of this process. */
   readonly turn?: Turn;
-  /** How often time passes for connections. */
+  /** The interval at which connections check their timeouts. */
   readonly tickMs?: number;
-  /** Shown what clients send as metadata, for who looks for their faults. */
+  /** Receives the metadata that clients send, for diagnosing faulty clients. */
   readonly onFields?: OnFields | undefined;
   /** A connection ended, and why. */
   readonly onConnectionClosed?: (why: string) => void;
@@ -55,7 +55,7 @@ const DEFAULT_MAX_RECEIVE_BYTES = 2 * 1024 * 1024;
 const DEFAULT_MAX_CONNECTIONS = 65_536;
 /** All clients of a member may come at once, after its restart. */
 const DEFAULT_MAX_HANDSHAKES = 10_000;
-/** Connections that the system holds until they are accepted; Linux takes the least of this and `net.core.somaxconn`. Node's own default is 511. */
+/** The listen backlog, which Linux caps at `net.core.somaxconn`. Node's default is 511. */
 const BACKLOG = 65_535;
 const DEFAULT_TICK_MS = 1_000;
 
@@ -101,7 +101,10 @@ export class GrpcServer {
     return this.#links.size;
   }
 
-  /** Listens; port 0 takes any, and without a host every address does. Resolves with where. @param at a port, or the path of a unix socket. */
+  /**
+   * Listens, on all addresses without a host. Resolves with the address.
+   * @param at a port (0: any) or a socket path.
+   */
   listen(at: number | string, host?: string): Promise<AddressInfo> {
     return new Promise((resolve, reject) => {
       this.#server.once("error", reject);
@@ -121,7 +124,7 @@ export class GrpcServer {
     this.#acceptor.receive(socket, (ready) => this.#sniff(ready));
   }
 
-  /** Closes HTTP/2 connections, open calls within `graceMs`, and takes none until `resume`: clients go elsewhere. HTTP/1.1 is served on. */
+  /** Closes HTTP/2 connections within `graceMs` and accepts none until `resume`. HTTP/1.1 is still served. */
   async suspend(graceMs: number): Promise<void> {
     this.#isSuspended = true;
     const links = [...this.#links];
@@ -163,7 +166,7 @@ export class GrpcServer {
     });
   }
 
-  /** Waits for the octets that tell HTTP/2 from HTTP/1.1. */
+  /** Waits for the bytes that tell HTTP/2 from HTTP/1.1. */
   #sniff(socket: Socket): void {
     const { http1 } = this.#options;
     const isAgreed = http1 === undefined || (socket instanceof TLSSocket && socket.alpnProtocol === "h2");

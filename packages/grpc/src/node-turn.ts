@@ -1,10 +1,11 @@
 /**
- * What the connections of a process share: who reads next, how much of requests they hold, one flush at the end of each turn of the event loop, the
- * pool of output buffers, the wheel of deadlines, and compression. Every connection that has something to say is written once a turn, in one piece.
+ * What the connections of a process share: the read scheduler, the total of held requests, the flush at the end of each
+ * event loop turn, the output buffer pool, the deadline wheel, and compression. Each connection with output is written
+ * once per turn, in one piece.
  */
 import { Deadlines, SLOT_MS } from "./deadlines.ts";
 import type { Gzip } from "./gzip.ts";
-import { type Holdings, newHoldings } from "./http2/holdings.ts";
+import { newSharedUsage, type SharedUsage } from "./http2/limits.ts";
 import { BufferPool } from "./http2/output.ts";
 import { NodeGzip } from "./node-gzip.ts";
 import { ReadScheduler } from "./read-scheduler.ts";
@@ -16,8 +17,8 @@ export interface Flushable {
 
 export class Turn {
   readonly pool: BufferPool = new BufferPool();
-  /** Of requests, in the connections of all servers. */
-  readonly holdings: Holdings = newHoldings();
+  /** The total usage of the connections of all servers. */
+  readonly holdings: SharedUsage = newSharedUsage();
   readonly deadlines: Deadlines = new Deadlines(performance.now());
   readonly gzip: Gzip = new NodeGzip();
   readonly reads: ReadScheduler = new ReadScheduler({
@@ -36,17 +37,14 @@ export class Turn {
     this.#dirty.push(link);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    // After the turn's reads: all that they led to leaves together.
+    // Runs after the turn's reads, so that all their output is written together.
     setImmediate(() => {
       this.#isScheduled = false;
       this.flush();
     });
   }
 
-  /**
-   * Flushes now what the turn has to say so far, for a host that has just answered many calls at the turn's end: they need not wait for
-   * another turn.
-   */
+  /** Flushes now, so that calls completed at the end of a turn do not wait for another. */
   flush(): void {
     this.reads.endTurn();
     const dirty = this.#dirty;

@@ -1,5 +1,4 @@
-/** The text of grpc-message: UTF-8, with every octet but printable ASCII, and the percent sign, written as %XX. */
-import { utf8Decode, utf8Encode } from "./utf8.ts";
+/** The text of grpc-message: UTF-8, with every byte but printable ASCII, and the percent sign, written as %XX. */
 
 const PLAIN = /^[\x20-\x24\x26-\x7e]*$/;
 
@@ -7,14 +6,14 @@ const PLAIN = /^[\x20-\x24\x26-\x7e]*$/;
 export function percentEncode(text: string): string {
   if (PLAIN.test(text)) return text;
   let out = "";
-  for (const byte of utf8Encode(text)) {
+  for (const byte of new TextEncoder().encode(text)) {
     const isPlain = byte >= 0x20 && byte <= 0x7e && byte !== 0x25;
     out += isPlain ? String.fromCharCode(byte) : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
   }
   return out;
 }
 
-/** The text of a header field. What is not an escape stands for itself: a broken message is better than none. */
+/** Decodes a header value. Invalid escapes are kept as they are: a garbled message is better than none. */
 export function percentDecode(value: string): string {
   if (!value.includes("%")) return value;
   const bytes: number[] = [];
@@ -25,5 +24,5 @@ export function percentDecode(value: string): string {
       i += 2;
     } else bytes.push(value.charCodeAt(i) & 0xff);
   }
-  return utf8Decode(Uint8Array.from(bytes));
+  return new TextDecoder().decode(Uint8Array.from(bytes));
 }

@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { ReadScheduler } from "./read-scheduler.ts";
 
-/** Octets, of who sends little and of who floods; to read them takes so many milliseconds. */
+/** The chunk sizes of a light client and of a flooding one, and the milliseconds that reading them takes. */
 const LITTLE = 100;
 const MUCH = 64 * 1024;
 const MS = { [LITTLE]: 0.1, [MUCH]: 3 };
 
-/** A process at a time of its own. Each turn, everybody who has something left is heard, in order. */
+/** A process on simulated time. In each turn, every client with pending data is offered a read, in order. */
 class Lab {
   nowMs = 0;
   longestTurnMs = 0;
@@ -31,7 +31,7 @@ class Lab {
       const startedMs = this.nowMs;
       for (const [i, { bytes }] of clients.entries()) {
         if (left[i] === 0 || waits[i]) continue;
-        if (this.#line.admits({ readOn: () => take(i) }, bytes)) take(i);
+        if (this.#line.admits({ resumeRead: () => take(i) }, bytes)) take(i);
         else waits[i] = true;
       }
       this.#line.endTurn();
@@ -56,7 +56,7 @@ describe("grpc/read-scheduler", () => {
     assert.deepEqual(new Set(lab.read.slice(0, 500)).size, 500, "each has had one turn before somebody has a second");
   });
 
-  it("lets who sends little pass by those who flood, and ends neither", () => {
+  it("lets light clients overtake flooding ones, and disconnects neither", () => {
     const lab = new Lab();
     const clients = [...Array(100).fill({ bytes: MUCH, count: 3 }), { bytes: LITTLE, count: 50 }];
     const left = lab.run(clients, 60);

@@ -1,13 +1,14 @@
 /**
- * Whose requests are read next. What clients send is taken for a few milliseconds a turn, and who comes later waits in line: however much all of them
- * send at once, other members, the disk and timers are heard in between. Who sends little waits for others who send little, not for those who flood.
+ * Schedules reads from clients. Each turn reads for a few milliseconds, and later readers are queued, so that peers,
+ * the disk and timers are served in between however much clients send. Light clients wait only for other light clients,
+ * not for flooding ones.
  */
 import { RingQueue } from "@quorate/base";
 
-/** Somebody who has octets to read, and stands in line once at most. */
+/** A connection with bytes to read. It is queued at most once. */
 export interface Reader {
   /** Its turn has come. */
-  readOn(): void;
+  resumeRead(): void;
 }
 
 export type ReadSchedulerDeps = {
@@ -17,17 +18,17 @@ export type ReadSchedulerDeps = {
   readonly nextTurn: (turn: () => void) => void;
 };
 
-/** For reading, in a turn: two thousand small puts. */
+/** The read budget of a turn: about two thousand small puts. */
 const READ_MS = 10;
 /** A few requests, or a renewal of a lease. */
-const LITTLE_BYTES = 4 * 1024;
-/** As many as there may be connections. Beyond it nobody waits. */
+const SMALL_BYTES = 4 * 1024;
+/** The largest number of connections. Further readers are not queued. */
 const MAX_READERS = 65_536;
 
 export class ReadScheduler {
   readonly #deps: ReadSchedulerDeps;
-  readonly #little = new RingQueue<Reader>(MAX_READERS);
-  readonly #much = new RingQueue<Reader>(MAX_READERS);
+  readonly #small = new RingQueue<Reader>(MAX_READERS);
+  readonly #large = new RingQueue<Reader>(MAX_READERS);
   /** Until when the present turn reads; undefined before its first reader. */
   #untilMs: number | undefined;
   #isScheduled = false;
@@ -36,12 +37,12 @@ export class ReadScheduler {
     this.#deps = deps;
   }
 
-  /** Whether `reader` may take its `byteLength` octets now. Where not, its `readOn` is called when it may. */
+  /** Whether `reader` may read its `byteLength` bytes now. If not, its `resumeRead` is called when it may. */
   admits(reader: Reader, byteLength: number): boolean {
     const now = this.#deps.now();
     this.#untilMs ??= now + READ_MS;
     if (!this.#isScheduled && now < this.#untilMs) return true;
-    if (!(byteLength <= LITTLE_BYTES ? this.#little : this.#much).push(reader)) return true;
+    if (!(byteLength <= SMALL_BYTES ? this.#small : this.#large).push(reader)) return true;
     this.#schedule();
     return false;
   }
@@ -54,20 +55,20 @@ export class ReadScheduler {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    this.#deps.nextTurn(() => this.#readOn());
+    this.#deps.nextTurn(() => this.#resumeRead());
   }
 
-  /** Half of the time is for those who send little, and what they leave for the others. One of each goes on however long it takes. */
-  #readOn(): void {
+  /** Light clients get half of the time, the others the rest. At least one of each kind is always served. */
+  #resumeRead(): void {
     const startedMs = this.#deps.now();
-    this.#readFrom(this.#little, startedMs + READ_MS / 2);
-    this.#readFrom(this.#much, startedMs + READ_MS);
+    this.#readFrom(this.#small, startedMs + READ_MS / 2);
+    this.#readFrom(this.#large, startedMs + READ_MS);
     this.#isScheduled = false;
-    if (this.#little.length + this.#much.length > 0) this.#schedule();
+    if (this.#small.length + this.#large.length > 0) this.#schedule();
   }
 
   #readFrom(line: RingQueue<Reader>, untilMs: number): void {
-    do line.shift()?.readOn();
+    do line.shift()?.resumeRead();
     while (line.length > 0 && this.#deps.now() < untilMs);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The head of a request, worked out of its header list: what RFC 9113 section 8.3 and gRPC ask of it. Kept with the list, so that a client
- * that repeats its headers pays for this once.
+ * Parses and validates a request's header list by RFC 9113 section 8.3 and the gRPC protocol. The result is cached with
+ * the list, so a client that repeats its headers pays once.
  */
 import { GZIP } from "./gzip.ts";
 import type { HeaderList } from "./hpack/decoder.ts";
@@ -10,7 +10,7 @@ import { findBadBinary, Metadata } from "./metadata.ts";
 import { type Status, StatusCode } from "./status.ts";
 import { parseTimeout } from "./timeout.ts";
 
-/** An answer that needs no handler. */
+/** An error response that needs no handler. */
 export type Refusal = { readonly httpStatus: number; readonly status: Status };
 
 export type RequestHead<M> = {
@@ -53,7 +53,7 @@ type Draft = {
   encoding: string | undefined;
 };
 
-/** Works out the head of `list`. @param find what serves a path, or why nothing does. */
+/** Parses `list`. @param find returns the method of a path, or the error status. */
 export function parseRequestHead<H, M>(
   list: HeaderList<H>,
   find: (path: string) => { readonly method: M } | { readonly status: Status },
@@ -158,7 +158,7 @@ function isComplete({ httpMethod, scheme, path, authority }: Draft): boolean {
   return httpMethod !== undefined && scheme !== undefined && path !== undefined;
 }
 
-/** What stands against the request before its method is looked for. Texts are grpc-go's. */
+/** The errors that are checked before the method is looked up. Messages are grpc-go's. */
 function refuse(draft: Draft, isCut: boolean, isGrpc: boolean, fields: readonly HeaderField[]): Refusal | undefined {
   if (isCut) {
     const status = { code: StatusCode.ResourceExhausted, message: "grpc: header list larger than the limit" };

@@ -1,4 +1,4 @@
-/** What a client makes of the header lists of an answer: its head, its trailers, or both in one. Kept with the list. */
+/** Parses a response's headers, its trailers, or both in one. The result is cached with the header list. */
 import type { HeaderList } from "./hpack/decoder.ts";
 import { type HeaderField, Kind } from "./hpack/header-field.ts";
 import { Metadata } from "./metadata.ts";
@@ -47,7 +47,7 @@ export function parseResponseHead<H>(list: HeaderList<H>): ResponseHead {
   };
 }
 
-/** How a call ends whose answer is not gRPC. */
+/** The status of a call whose response is not gRPC. */
 export function statusOfHttp({ httpStatus, isGrpc }: ResponseHead): Status {
   const status = httpStatus ?? "none";
   if (status !== "200") {

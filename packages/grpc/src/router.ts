@@ -1,4 +1,4 @@
-/** Methods by path. Paths match exactly: what is not registered here never reaches a handler, whatever it looks like. */
+/** Methods by path. Paths match exactly, so an unregistered one never reaches a handler. */
 import { assert } from "@quorate/base";
 import type { MethodDescriptor } from "./method.ts";
 import type { ServerCall } from "./server-call.ts";
@@ -6,8 +6,9 @@ import type { MethodObserver, MethodOf } from "./server-method.ts";
 import { type Status, StatusCode } from "./status.ts";
 
 /**
- * Takes a request of a method whose clients send one. It answers by the call, now or later, and must not throw: what it throws goes up to
- * the host of the connection, as a broken invariant should. Bytes in the request may be views of the socket's chunk: copy what is kept.
+ * Handles the single request of a call, and responds through `call`, now or later. It must not throw: an exception
+ * reaches the connection's host, like a broken invariant. Bytes in the request may be views of the socket's chunk, so
+ * copy what you keep.
  */
 export type RequestHandler<Req, Res> = (request: Req, call: ServerCall<Req, Res>) => void;
 /** Takes a call whose client streams: it sets `onMessage`, `onEnd` and `onCancel` before it returns. */
@@ -40,7 +41,7 @@ export class Router {
     return this.#add(descriptor, { onRequest: undefined, onCall, observer });
   }
 
-  /** What serves `path`, or how a call of it ends. Texts are grpc-go's. */
+  /** The method of `path`, or the error status with grpc-go's message. */
   find(path: string): { readonly method: ServerMethod } | { readonly status: Status } {
     const method = this.#methods.get(path);
     return method === undefined ? { status: this.#unknown(path) } : { method };

@@ -1,32 +1,31 @@
 /**
- * One call as its server sees it, from the head of the request to the trailers of the answer. It ends exactly once: by `respond`, `end` or
- * `fail`, by its deadline, or because the client is gone; whatever comes later is dropped.
+ * The server side of one call, from the request headers to the trailers. It ends exactly once: by `respond`, `end` or
+ * `fail`, by its deadline, or because the client is gone. Later output is dropped.
  *
  *     handler --respond/end/fail--> finished
  *     client RST, deadline, connection lost --> cancelled (onCancel) --> finished
  */
 import { assert } from "@quorate/base";
-import type { CallContext } from "./call-context.ts";
+import type { CallContext, Exchange } from "./call-context.ts";
 import { type Deadline, newDeadline } from "./deadlines.ts";
-import type { Exchange } from "./exchange.ts";
-import { GZIP, GzipAnswers } from "./gzip.ts";
+import { GZIP, GzipResponses } from "./gzip.ts";
 import type { HeaderField } from "./hpack/header-field.ts";
 import { ErrorCode } from "./http2/frame.ts";
 import type { Stream } from "./http2/stream.ts";
 import { Inbox, type Recipient } from "./inbox.ts";
 import { type Metadata, NO_METADATA } from "./metadata.ts";
 import { areTrailersLegal, type RequestHead } from "./request-head.ts";
-import { ANSWER_HEAD, GZIP_ANSWER_HEAD, trailersOf, trailersOnly } from "./response-fields.ts";
+import { GZIP_RESPONSE_HEAD, RESPONSE_HEAD, trailersOf, trailersOnly } from "./response-fields.ts";
 import type { MethodOf } from "./server-method.ts";
 import { OK, type Status, StatusCode } from "./status.ts";
-import { LARGE_ANSWER_BYTES, SMALL_ANSWER_BYTES, type Waiting } from "./workload.ts";
+import { LARGE_RESPONSE_BYTES, SMALL_RESPONSE_BYTES, type Waiting } from "./workload.ts";
 
 const PREFIX_BYTES = 5;
-/** A request up to this is no more than what the call costs anyway. */
-const LITTLE_REQUEST_BYTES = 1024;
-/** Of answers that a client does not take; it is not listened to until it does. */
-const MAX_IGNORED_BYTES = 1024 * 1024;
-/** What one answer counts for at most: one of a gigabyte, which goes out in slices, does not keep all others waiting. */
+/** A request up to this size is negligible beside the overhead of its call. */
+const SMALL_REQUEST_BYTES = 1024;
+/** With more unread response bytes than this, the client's requests are not read until it catches up. */
+const MAX_UNREAD_BYTES = 1024 * 1024;
+/** The most that one response is charged, so that a sliced response of a gigabyte does not block all others. */
 const MAX_RESERVED_BYTES = 4 * 1024 * 1024;
 const GO_DEADLINE = "context deadline exceeded";
 
@@ -35,11 +34,11 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   onMessage: ((request: Req) => void) | undefined = undefined;
   /** The client sent its last message. */
   onEnd: (() => void) | undefined = undefined;
-  /** The client is gone or the deadline passed: stop working. A call without it counts as working until it answers. */
+  /** The client is gone or the deadline has passed. A call without it counts as running until it responds. */
   onCancel: (() => void) | undefined = undefined;
-  /** What `write` queued has gone. */
+  /** What `write` queued has been sent. */
   onDrain: (() => void) | undefined = undefined;
-  /** Who calls, as the handler sees it: it is the handler's to set, and nothing here reads it. */
+  /** The caller's identity. The handler sets it, and nothing here reads it. */
   client: unknown = undefined;
   readonly #head: RequestHead<unknown>;
   readonly #method: MethodOf<ServerCall>;
@@ -51,22 +50,22 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   #request: Uint8Array | undefined = undefined;
   #requestBytes = 0;
   #isCompressed = false;
-  /** A handler works on the request, whoever waits for it. */
+  /** A handler is running, even if the client is gone. */
   #isRunning = false;
-  /** The method's observer heard of the call. */
+  /** The observer was notified of the start. */
   #observed = false;
-  /** What the observer wants to hear again at the end. */
+  /** Returned by the observer at the start, and passed back at the end. */
   #started = 0;
   #headSent = false;
   #finished = false;
   #cancelled = false;
   #trailers: readonly HeaderField[] = NO_FIELDS;
-  /** Octets of an answer in slices that are still to come. */
+  /** Bytes of a response in slices that are still to come. */
   #sliceBytesLeft = 0;
-  /** Of an answer that is made, or will be, what counts as waiting for the client. */
+  /** The bytes reserved for a response that is being built, which count as queued for the client. */
   #reservedBytes = 0;
-  /** Compresses the answers to compressed requests. */
-  #gzipAnswers: GzipAnswers<Exchange> | undefined = undefined;
+  /** Compresses the responses to compressed requests. */
+  #gzipResponses: GzipResponses<Exchange> | undefined = undefined;
 
   constructor(
     head: RequestHead<unknown>,
@@ -95,7 +94,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     return this.#head.metadata;
   }
 
-  /** What the host said of the other end when it made the connection. */
+  /** The host's description of the remote end. */
   get peer(): unknown {
     return this.#context.peer;
   }
@@ -105,7 +104,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     return this.#deadline?.dueAtMs ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Nobody waits for the answer any more. */
+  /** The client no longer waits for the response. */
   get isCancelled(): boolean {
     return this.#cancelled;
   }
@@ -114,12 +113,12 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     return this.#finished;
   }
 
-  /** Octets that wait to be sent on this call. */
+  /** Bytes that wait to be sent on this call. */
   get queuedBytes(): number {
-    return this.#stream.queuedBytes + (this.#gzipAnswers?.queuedBytes ?? 0);
+    return this.#stream.queuedBytes + (this.#gzipResponses?.queuedBytes ?? 0);
   }
 
-  /** The call is in its stream's hands: hands it to a handler that takes streams. */
+  /** Passes a client-streaming call to its handler, once it is attached to its stream. */
   open(): void {
     const { onCall, observer } = this.#method;
     if (onCall === undefined) return;
@@ -128,7 +127,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     onCall(this as unknown as ServerCall);
   }
 
-  /** Answers a call whose server sends one message. However much waits for the client, it is sent: what was done is told. */
+  /** Sends the single response of a call, however much is queued for the client: completed work is always reported. */
   respond(response: Res): void {
     assert(!this.#method.descriptor.isServerStreaming, "respond answers a call with one message");
     if (this.#finished) return this.#settle();
@@ -141,14 +140,15 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   }
 
   /**
-   * For reads, which can be made again: whether an answer of `byteLength` octets has to wait, because much waits for this client already.
-   * It is to be dropped then, and `again` is called when there is room. So a client that asks for much at once costs what it takes.
+   * For reads, which can be repeated: whether a response of `byteLength` bytes must wait because much is already queued
+   * for this client. If so the caller drops it, and `again` is called when there is capacity. A client's cost thus
+   * follows what it reads, not what it requests.
    */
   waitsForRoom(byteLength: number, again: () => void): boolean {
     const { workload } = this.#context;
-    if (this.#finished || byteLength <= SMALL_ANSWER_BYTES || this.#reservedBytes > 0) return false;
+    if (this.#finished || byteLength <= SMALL_RESPONSE_BYTES || this.#reservedBytes > 0) return false;
     if (!workload.defersRead(byteLength)) {
-      if (byteLength > LARGE_ANSWER_BYTES) this.#reserve(byteLength);
+      if (byteLength > LARGE_RESPONSE_BYTES) this.#reserve(byteLength);
       return false;
     }
     workload.waitToRead(this, () => {
@@ -159,19 +159,19 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   }
 
   /**
-   * Begins an answer of `byteLength` octets, the encoded response message, that is made in slices so that no turn has to make all of it.
-   * `writeSlice` brings them in order; the one that completes the message ends the call, `fail` before it ends it with that error.
+   * Begins an encoded response of `byteLength` bytes that is built in slices, over several turns. `writeSlice` adds
+   * them in order. The last one ends the call; `fail` before it ends the call with that error.
    *
    *     const next = () => { if (call.writeSlice(makeSlice())) runNextTurn(next); };
-   *     call.onDrain = next;                  // what was written has gone: room for more
-   *     call.onCancel = () => dropTheRest();  // nobody waits for it
+   *     call.onDrain = next;                  // the queued slices were sent
+   *     call.onCancel = () => dropTheRest();  // the client is gone
    *     call.respondSliced(byteLength);
    *     next();
-   * @param areGiven nobody looks at a slice again: its memory goes back when it is sent.
+   * @param areGiven the call owns the slices, and frees each when it is sent.
    */
   respondSliced(byteLength: number, areGiven = false): void {
-    assert(!this.#method.descriptor.isServerStreaming, "respondSliced answers a call with one message");
-    assert(this.#sliceBytesLeft === 0 && byteLength > 0, "an answer in slices begins once, and is not empty");
+    assert(!this.#method.descriptor.isServerStreaming, "respondSliced needs a unary response");
+    assert(this.#sliceBytesLeft === 0 && byteLength > 0, "a sliced response begins once, and is not empty");
     if (this.#finished) return this.#settle();
     this.#sliceBytesLeft = byteLength;
     this.#method.observer?.sent(byteLength);
@@ -180,8 +180,8 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   }
 
   /**
-   * The next octets of the answer that `respondSliced` began. They are not copied and must not change.
-   * @returns false when the next slice should wait for `onDrain`, and when no more are wanted: all are there, or `isFinished`.
+   * Appends bytes to the response that `respondSliced` began. They are not copied and must not change. Returns false if
+   * the next slice should wait for `onDrain`, or if no more are needed: the response is complete, or `isFinished`.
    */
   writeSlice(bytes: Uint8Array): boolean {
     if (this.#finished) {
@@ -190,9 +190,9 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     }
     assert(bytes.length <= this.#sliceBytesLeft, "slices are as long as respondSliced promised");
     const { sender } = this.#context.connection;
-    const hasRoom = sender.slice(this.#stream, bytes);
+    const hasCapacity = sender.slice(this.#stream, bytes);
     this.#sliceBytesLeft -= bytes.length;
-    if (this.#sliceBytesLeft > 0) return hasRoom;
+    if (this.#sliceBytesLeft > 0) return hasCapacity;
     this.#mayFinish(StatusCode.OK);
     this.#end(trailersOf(OK, this.#trailers));
     return false;
@@ -216,15 +216,15 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   }
 
   /**
-   * `writeBytes` of a message in two parts: the first `headBytes` octets of `head`, which are copied, and `body`, which is not and may be
-   * shared by many calls.
+   * `writeBytes` of a message in two parts: the first `headBytes` bytes of `head`, which are copied, and `body`, which
+   * is not and may be shared by many calls.
    */
   writeParts(head: Uint8Array, headBytes: number, body: Uint8Array): boolean {
     assert(this.#method.descriptor.isServerStreaming, "write belongs to a server that streams");
     if (this.#finished) return false;
     this.#sendHead();
     this.#method.observer?.sent(headBytes + body.length);
-    if (this.#gzipAnswers !== undefined) {
+    if (this.#gzipResponses !== undefined) {
       const whole = new Uint8Array(headBytes + body.length);
       whole.set(head.subarray(0, headBytes));
       whole.set(body, headBytes);
@@ -233,7 +233,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     return this.#context.connection.sender.messageParts(this.#stream, head, headBytes, body);
   }
 
-  /** Ends a stream of messages well. */
+  /** Ends a stream of responses with status OK. */
   end(): void {
     assert(this.#method.descriptor.isServerStreaming, "end belongs to a server that streams");
     if (!this.#finished) this.#sendHead();
@@ -257,7 +257,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#trailers = metadata.fields;
   }
 
-  /** Takes no messages until `resume`; the client is held up once its window is used up. */
+  /** Delivers no messages until `resume`. The client blocks once its window is used up. */
   pause(): void {
     this.#openInbox().pause();
   }
@@ -305,7 +305,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
       if (request === undefined) return;
       this.#method.observer?.received(bytes.length);
       this.onMessage?.(request);
-      if (this.#stream.queuedBytes > MAX_IGNORED_BYTES) this.#openInbox().block(true);
+      if (this.#stream.queuedBytes > MAX_UNREAD_BYTES) this.#openInbox().block(true);
       return;
     }
     if (this.#request !== undefined) {
@@ -351,7 +351,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#context.connection.intake.hold(change);
   }
 
-  /** @internal There is room for the call: its handler gets the request. */
+  /** @internal Passes the request to the handler, now that there is capacity. */
   run(): void {
     const bytes = this.#request;
     if (bytes === undefined || this.#finished) return;
@@ -376,7 +376,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#started = observer?.started() ?? 0;
     observer?.received(bytes.length);
     onRequest?.(request, this as unknown as ServerCall);
-    // It can be told to stop: it costs nothing once nobody waits for it.
+    // A cancellable call costs nothing once its client is gone.
     if (this.onCancel !== undefined) this.#settle();
   }
 
@@ -385,7 +385,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     const { maxReceiveBytes: maxMessageBytes, gzip } = this.#context;
     const isStream = this.#method.onCall !== undefined;
     const { encoding } = this.#head;
-    this.#inbox = new Inbox(this, { maxMessageBytes, encoding, takesGzip: true, gzip: isStream ? gzip : undefined });
+    this.#inbox = new Inbox(this, { maxMessageBytes, encoding, acceptsGzip: true, gzip: isStream ? gzip : undefined });
     return this.#inbox;
   }
 
@@ -394,7 +394,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     else this.#inbox.push(NO_BYTES, 0, 0, true);
   }
 
-  /** The request, never undefined; undefined where it cannot be read and the call ended for it. */
+  /** The request, never undefined; undefined if it cannot be read and the call ended for it. */
   #decode(bytes: Uint8Array): Req | undefined {
     try {
       return this.#method.descriptor.decodeRequest(bytes) as Req;
@@ -405,11 +405,11 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     }
   }
 
-  /** Whether the handler's answer still counts; from here on the call is finished. */
+  /** Marks the call as finished, and returns whether the handler's response should still be sent. */
   #mayFinish(code: StatusCode): boolean {
     const isFirst = !this.#finished;
     if (isFirst) this.#finish(code);
-    if (isFirst && this.#gzipAnswers !== undefined) this.#gzipAnswers.onEnded = () => this.#settle();
+    if (isFirst && this.#gzipResponses !== undefined) this.#gzipResponses.onEnded = () => this.#settle();
     else this.#settle();
     return isFirst;
   }
@@ -428,7 +428,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#reservedBytes = bytes;
   }
 
-  /** Nobody works on the call any more. */
+  /** The call's handler is no longer running. */
   #settle(): void {
     this.#holdRequest(0);
     if (!this.#isRunning) return;
@@ -445,7 +445,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#cancelled = true;
     const wasToRead = this.#context.workload.forget(this);
     this.onCancel?.();
-    // Any other handler works on, and counts until it answers.
+    // Any other handler continues, and counts until it responds.
     if (wasToRead || !this.#isRunning || this.onCancel !== undefined) this.#settle();
   }
 
@@ -463,26 +463,26 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     const { connection, gzip } = this.#context;
     this.#headSent = true;
     const isGzip = this.#head.encoding === GZIP;
-    if (isGzip) this.#gzipAnswers = new GzipAnswers(gzip, connection.sender, this.#stream);
-    const fields = isGzip ? GZIP_ANSWER_HEAD : ANSWER_HEAD;
+    if (isGzip) this.#gzipResponses = new GzipResponses(gzip, connection.sender, this.#stream);
+    const fields = isGzip ? GZIP_RESPONSE_HEAD : RESPONSE_HEAD;
     connection.sender.headers(this.#stream, more.length === 0 ? fields : [...fields, ...more], false);
   }
 
   /** One message; false when more should wait. */
   #put(bytes: Uint8Array): boolean {
-    if (this.#gzipAnswers === undefined) return this.#context.connection.sender.message(this.#stream, bytes, false);
-    this.#gzipAnswers.put(bytes);
+    if (this.#gzipResponses === undefined) return this.#context.connection.sender.message(this.#stream, bytes, false);
+    this.#gzipResponses.put(bytes);
     return false;
   }
 
   #end(trailers: readonly HeaderField[]): void {
-    if (this.#gzipAnswers === undefined) this.#context.connection.sender.end(this.#stream, trailers);
-    else this.#gzipAnswers.put(trailers);
+    if (this.#gzipResponses === undefined) this.#context.connection.sender.end(this.#stream, trailers);
+    else this.#gzipResponses.put(trailers);
   }
 
-  /** The request now takes `count` octets. */
+  /** The request now takes `count` bytes. */
   #holdRequest(count: number): void {
-    const counted = count > LITTLE_REQUEST_BYTES ? count : 0;
+    const counted = count > SMALL_REQUEST_BYTES ? count : 0;
     if (counted === this.#requestBytes) return;
     this.#context.connection.intake.holdWhole(counted - this.#requestBytes);
     this.#requestBytes = counted;

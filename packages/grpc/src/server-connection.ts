@@ -1,19 +1,17 @@
 /**
- * The server's end of a connection: requests to calls. Routes by exact path, refuses what is not gRPC (or hands it to `http`), and keeps
- * the time of everything that is open. Knows nothing of sockets.
+ * The server side of a connection: turns requests into calls. Routes by exact path, rejects non-gRPC requests or passes
+ * them to `http`, and runs the timeouts. This file uses no sockets.
  */
 
-import type { CallContext } from "./call-context.ts";
+import type { CallContext, Exchange } from "./call-context.ts";
 import type { Deadlines } from "./deadlines.ts";
-import type { Exchange } from "./exchange.ts";
 import type { Gzip } from "./gzip.ts";
 import type { HeaderList } from "./hpack/decoder.ts";
 import { HttpExchange, type HttpHandler } from "./http-exchange.ts";
 import { HttpStream, type HttpStreams } from "./http-stream.ts";
 import { Connection, type Role } from "./http2/connection.ts";
 import { ErrorCode } from "./http2/frame.ts";
-import type { Holdings } from "./http2/holdings.ts";
-import type { Limits } from "./http2/limits.ts";
+import type { Limits, SharedUsage } from "./http2/limits.ts";
 import type { BufferPool } from "./http2/output.ts";
 import type { KeepaliveOptions } from "./http2/ping-policy.ts";
 import type { Stream } from "./http2/stream.ts";
@@ -28,17 +26,17 @@ export type ServerConnectionOptions = {
   readonly router: Router;
   readonly limits: Limits;
   readonly keepalive: KeepaliveOptions;
-  /** Octets of a request message. */
+  /** The size limit of a request message. */
   readonly maxReceiveBytes: number;
   /** Serves requests that are not gRPC; without it they are answered with 415. */
   readonly http: HttpHandler | undefined;
-  /** Serves those of them whose bodies come in pieces. */
+  /** Serves the streaming ones among them. */
   readonly httpStreams?: HttpStreams | undefined;
-  /** Shown the fields of each header block that is not known yet. */
+  /** Receives the fields of each header block that is not cached. */
   readonly onFields?: OnFields | undefined;
 };
 
-/** For who looks for faults of clients. */
+/** For diagnosing faulty clients. */
 export type OnFields = (fields: readonly { readonly name: string; readonly value: string }[]) => void;
 
 export type ServerConnectionDeps = {
@@ -47,7 +45,7 @@ export type ServerConnectionDeps = {
   readonly wake: () => void;
   readonly deadlines: Deadlines;
   readonly gzip: Gzip;
-  readonly holdings: Holdings;
+  readonly holdings: SharedUsage;
   /** What calls show as their `peer`. */
   readonly peer: unknown;
 };

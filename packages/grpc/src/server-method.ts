@@ -1,13 +1,13 @@
-/** A method as a server has it registered: how its messages are coded, who handles it, and who counts its calls. */
+/** A registered server method: its codec, its handler and its observer. */
 import type { MethodDescriptor } from "./method.ts";
 import type { StatusCode } from "./status.ts";
 
 /**
- * Told what becomes of the calls of one method, for counting. A call whose client sends one request starts when that has been read;
- * each call that started is handled once, however it ends. It must not throw, and it touches no call.
+ * Observes the calls of one method, for metrics. A call with a single request starts when that has been read. `handled`
+ * is called once for each started call, however it ends. It must neither throw nor touch the call.
  */
 export interface MethodObserver {
-  /** @returns what `handled` of the same call is given: when it started, if that is to be known. */
+  /** Returns a value for `handled` of the same call, such as the start time. */
   started(): number;
   /** @param byteLength of the message, without its prefix. */
   received(byteLength: number): void;

@@ -1,4 +1,4 @@
-/** How a gRPC call ended: the codes, their names, and what HTTP and HTTP/2 say in their place when there is no grpc-status. */
+/** gRPC status codes, and their derivation from HTTP statuses and HTTP/2 errors if grpc-status is missing. */
 import { ErrorCode } from "./http2/frame.ts";
 
 export const StatusCode = {
@@ -24,7 +24,7 @@ export type StatusCode = (typeof StatusCode)[keyof typeof StatusCode];
 
 const LARGEST_CODE = StatusCode.Unauthenticated;
 
-/** The end of a call: `message` is for people, empty when all went well. */
+/** The result of a call. `message` is for people, and empty on success. */
 export type Status = { readonly code: StatusCode; readonly message: string };
 
 export const OK: Status = { code: StatusCode.OK, message: "" };
@@ -35,7 +35,7 @@ export function parseStatusCode(text: string): StatusCode {
   return (code <= LARGEST_CODE ? code : StatusCode.Unknown) as StatusCode;
 }
 
-/** What an HTTP status means where a server, or something on the way, did not answer as gRPC. */
+/** The code for an HTTP status, if a server or proxy did not respond with gRPC. */
 export function codeOfHttpStatus(httpStatus: string): StatusCode {
   switch (httpStatus) {
     case "400":

@@ -1,23 +1,22 @@
 /**
- * What the calls of one connection do at once. A call that is cancelled counts for as long as its handler works on, so calls that are made
- * and cancelled as fast as a client can cost no more than calls that are waited for. What is too much at once waits in line: new calls until
- * others are done or their answers were taken, large reads until there is room for their answers.
+ * Limits the concurrent work of one connection. A cancelled call counts while its handler runs, so rapidly cancelled
+ * calls cost no more than ordinary ones. Excess work is queued: new calls until others finish or their responses are
+ * read, and large reads until there is capacity for their responses.
  */
-import { type Holdings, newHoldings } from "./http2/holdings.ts";
-import type { Limits } from "./http2/limits.ts";
+import { type Limits, newSharedUsage, type SharedUsage } from "./http2/limits.ts";
 import type { SendQueue } from "./http2/send-queue.ts";
 
-/** Of calls that waited, so many go on in a turn of the event loop: large reads, and others. */
-const READS_A_TURN = 4;
-const CALLS_A_TURN = 500;
-/** Calls that a connection may have at work however many others have. */
+/** The queued large reads, and other calls, that are resumed per event loop turn. */
+const READS_PER_TURN = 4;
+const CALLS_PER_TURN = 500;
+/** Running calls that a connection may have however many others have. */
 const MIN_RUNNING = 100;
 /** Bytes of responses that a connection may hold however much others do. */
-const MIN_ANSWER_BYTES = 4 * 1024 * 1024;
+const MIN_RESPONSE_BYTES = 4 * 1024 * 1024;
 /** A response up to this size is sent however much waits. */
-export const SMALL_ANSWER_BYTES: number = 4 * 1024;
+export const SMALL_RESPONSE_BYTES: number = 4 * 1024;
 /** A longer response is reserved before it is made, and waits sooner. */
-export const LARGE_ANSWER_BYTES: number = 64 * 1024;
+export const LARGE_RESPONSE_BYTES: number = 64 * 1024;
 
 /** A call that can wait. */
 export interface Waiting {
@@ -29,8 +28,8 @@ export type WorkloadOptions = {
   readonly limits: Limits;
   /** Calls with compressed requests that may run at once: each may hold a request of any size. */
   readonly maxInflated: number;
-  /** Of all connections that share their limits. */
-  readonly holdings: Holdings;
+  /** Shared by all connections with common limits. */
+  readonly holdings: SharedUsage;
 };
 
 export class Workload {
@@ -38,12 +37,12 @@ export class Workload {
   readonly #queue: SendQueue<unknown>;
   /** Asks for `admit` at the end of the turn. */
   readonly #wake: () => void;
-  #holdings: Holdings;
+  #holdings: SharedUsage;
   #running = 0;
   #inflated = 0;
-  /** Of answers to large reads that are being made. */
+  /** Reserved for the responses of large reads that are being built. */
   #reservedBytes = 0;
-  /** This connection's part of `holdings.answerBytes`. */
+  /** This connection's part of `holdings.responseBytes`. */
   #reportedBytes = 0;
   readonly #calls = new Set<Waiting>();
   readonly #reads = new Map<Waiting, () => void>();
@@ -57,13 +56,13 @@ export class Workload {
 
   /** Whether a new call has to wait. */
   get isFull(): boolean {
-    return this.#calls.size > 0 || !this.#hasRoom;
+    return this.#calls.size > 0 || !this.#hasCapacity;
   }
 
-  /** Whether a read whose response has `byteLength` bytes has to wait. Large ones wait first, which leaves capacity for the others. */
+  /** Whether a read of `byteLength` bytes must wait. Large ones wait first, which leaves capacity for the others. */
   defersRead(byteLength: number): boolean {
-    if (byteLength <= SMALL_ANSWER_BYTES) return false;
-    return byteLength > LARGE_ANSWER_BYTES ? this.#isClogged : this.#answerBytes > this.#maxAnswerBytes;
+    if (byteLength <= SMALL_RESPONSE_BYTES) return false;
+    return byteLength > LARGE_RESPONSE_BYTES ? this.#isBackedUp : this.#responseBytes > this.#maxAnswerBytes;
   }
 
   begin(isInflated: boolean): void {
@@ -85,7 +84,7 @@ export class Workload {
     if (this.#reads.size > 0) this.#wake();
   }
 
-  /** Puts a call in line; false when the line is full. */
+  /** Queues a call. Returns false if the queue is full. */
   wait(call: Waiting): boolean {
     const { maxWaitingCalls, maxWaitingTogether } = this.#options.limits;
     if (this.#calls.size >= maxWaitingCalls || this.#holdings.waiting >= maxWaitingTogether) return false;
@@ -94,66 +93,66 @@ export class Workload {
     return true;
   }
 
-  /** Calls `read` when there is room for its answer. Only calls that run do this, so there are no more of them. */
+  /** Calls `read` when there is capacity for its response. Only running calls do this, which bounds the queue. */
   waitToRead(call: Waiting, read: () => void): void {
     this.#reads.set(call, read);
   }
 
-  /** The call ended. @returns true when it had a read here, which is not called any more. */
+  /** Removes a finished call. Returns true if it had a queued read, which is dropped. */
   forget(call: Waiting): boolean {
-    this.#leaveLine(call);
+    this.#leaveQueue(call);
     return this.#reads.delete(call);
   }
 
-  /** The connection ended, and nothing waits here any more. What still works counts for nobody else. */
+  /** The connection has closed: clears the queues, and removes its running calls from the shared total. */
   close(): void {
     this.#holdings.running -= this.#running;
-    this.#holdings.answerBytes -= this.#reportedBytes;
-    this.#holdings = newHoldings();
+    this.#holdings.responseBytes -= this.#reportedBytes;
+    this.#holdings = newSharedUsage();
   }
 
-  /** Lets on whoever there is room for; as many as fit in a turn. */
+  /** Resumes the queued calls for which there is capacity, up to a turn's limit. */
   admit(): void {
     this.#report();
     if (this.#reads.size === 0 && this.#calls.size === 0) return;
-    for (const [call, read] of first(this.#reads, READS_A_TURN)) {
-      if (this.#isClogged) break;
+    for (const [call, read] of first(this.#reads, READS_PER_TURN)) {
+      if (this.#isBackedUp) break;
       this.#reads.delete(call);
       read();
     }
-    for (const call of first(this.#calls, CALLS_A_TURN)) {
-      if (!this.#hasRoom) break;
-      this.#leaveLine(call);
+    for (const call of first(this.#calls, CALLS_PER_TURN)) {
+      if (!this.#hasCapacity) break;
+      this.#leaveQueue(call);
       call.run();
     }
-    if ((this.#reads.size > 0 && !this.#isClogged) || (this.#calls.size > 0 && this.#hasRoom)) this.#wake();
+    if ((this.#reads.size > 0 && !this.#isBackedUp) || (this.#calls.size > 0 && this.#hasCapacity)) this.#wake();
   }
 
-  #leaveLine(call: Waiting): void {
+  #leaveQueue(call: Waiting): void {
     if (this.#calls.delete(call)) this.#holdings.waiting--;
   }
 
   #report(): void {
-    const bytes = this.#answerBytes;
-    this.#holdings.answerBytes += bytes - this.#reportedBytes;
+    const bytes = this.#responseBytes;
+    this.#holdings.responseBytes += bytes - this.#reportedBytes;
     this.#reportedBytes = bytes;
   }
 
-  get #answerBytes(): number {
+  get #responseBytes(): number {
     return this.#queue.finishedBytes + this.#reservedBytes;
   }
 
   get #maxAnswerBytes(): number {
     const { maxAnswerBytes, maxAnswerTogetherBytes } = this.#options.limits;
-    const isShort = this.#holdings.answerBytes > maxAnswerTogetherBytes;
-    return isShort ? Math.min(maxAnswerBytes, MIN_ANSWER_BYTES) : maxAnswerBytes;
+    const isShort = this.#holdings.responseBytes > maxAnswerTogetherBytes;
+    return isShort ? Math.min(maxAnswerBytes, MIN_RESPONSE_BYTES) : maxAnswerBytes;
   }
 
-  get #isClogged(): boolean {
-    return this.#answerBytes * 2 > this.#maxAnswerBytes;
+  get #isBackedUp(): boolean {
+    return this.#responseBytes * 2 > this.#maxAnswerBytes;
   }
 
-  get #hasRoom(): boolean {
+  get #hasCapacity(): boolean {
     const { limits, maxInflated } = this.#options;
     const maxRunning = this.#holdings.running < limits.maxRunningTogether ? limits.maxRunningCalls : MIN_RUNNING;
     return (

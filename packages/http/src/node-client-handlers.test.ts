@@ -19,7 +19,7 @@ import {
 const HOST = "127.0.0.1";
 const LARGE = "etcd_mvcc_put_total 1\n".repeat(2_000);
 
-/** Says what it was asked; /large is long text. */
+/** Echoes the request; /large returns long text. */
 const echo: Handler = ({ method, path, query, header, host, isSecure, body }, respond) => {
   if (path === "/large") {
     return respond({ status: 200, headers: [["Content-Type", "text/plain"]], body: LARGE, isCompressible: true });
@@ -42,7 +42,7 @@ async function listen(t: TestContext, server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** Everything that comes back for bytes as they are, up to the end of the connection. */
+/** Sends raw bytes, and returns everything received until the connection closes. */
 async function raw(t: TestContext, port: number, bytes: string): Promise<string> {
   const socket = connect(port, HOST);
   t.after(() => socket.destroy());
@@ -73,7 +73,7 @@ async function ask2(
   return { headers: responseHeaders, body: Buffer.concat(chunks) };
 }
 
-describe("server/node-client-handlers", () => {
+describe("http/node-client-handlers", () => {
   it("serves the same handlers over HTTP/1.1 and HTTP/2 beside gRPC on one port", async (t) => {
     const server = new GrpcServer({
       router: new Router(),
@@ -112,7 +112,7 @@ describe("server/node-client-handlers", () => {
     assert.match(withHost.headers.date ?? "", / GMT$/);
   });
 
-  it("packs long text for who takes gzip, and for nobody else", async (t) => {
+  it("compresses long text only for clients that accept gzip", async (t) => {
     const port = await serve(t, echo);
     for (const [accept, isPacked] of [
       ["gzip", true],
@@ -131,12 +131,12 @@ describe("server/node-client-handlers", () => {
     assert.equal(short.headers["content-encoding"], undefined);
   });
 
-  it("sends the head alone to HEAD", async (t) => {
+  it("sends only the headers in response to HEAD", async (t) => {
     const { status, headers, body } = await request(await serve(t, echo), "HEAD", "/large");
     assert.deepEqual([status, headers["content-length"], body], [200, String(LARGE.length), ""]);
   });
 
-  it("takes a body up to its limit, and answers 413 to more", async (t) => {
+  it("accepts a body up to the limit, and responds with 413 above it", async (t) => {
     const port = await serve(t, echo);
     const fits = await request(port, "POST", "/", { body: new Uint8Array(MAX_BODY_BYTES) });
     assert.equal(JSON.parse(fits.body).body, MAX_BODY_BYTES);
@@ -147,12 +147,12 @@ describe("server/node-client-handlers", () => {
     );
   });
 
-  it("ends a connection whose body does not come", async (t) => {
+  it("closes a connection whose body does not arrive", async (t) => {
     const port = await serve(t, echo, { bodyTimeoutMs: 30 });
     assert.equal(await raw(t, port, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nabc"), "");
   });
 
-  it("refuses what is no request, no path, or too much head", async (t) => {
+  it("rejects malformed requests, invalid targets and oversized headers", async (t) => {
     const port = await serve(t, echo);
     const close = "Host: a\r\nConnection: close\r\n";
     assert.match(await raw(t, port, "hello\r\n\r\n"), /^HTTP\/1\.1 400 /);
@@ -199,7 +199,7 @@ describe("server/node-client-handlers", () => {
     assert.match(await raw(t, port, `${put}${"a:b\r\n".repeat(2_100)}X-Mark: last\r\n\r\nx`), /"mark":"last"/);
   });
 
-  it("closes connections beyond its bound, and takes new ones once there is room", async (t) => {
+  it("closes connections over the limit, and accepts new ones once there is capacity", async (t) => {
     const port = await serve(t, echo, { maxConnections: 2 });
     const get = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
     const open = async (): Promise<{ socket: Socket; answered: boolean }> => {
@@ -220,11 +220,11 @@ describe("server/node-client-handlers", () => {
     kept[0]!.socket.destroy();
     await until(() => kept[0]!.socket.destroyed, "the end of the first");
     let last = await open();
-    // The server may learn of the end of the first after it hears of the next.
+    // The server may see the next connection before it sees the first one close.
     while (!last.answered) last = await open();
   });
 
-  it("knows that a request came over TLS", async (t) => {
+  it("marks requests that came over TLS", async (t) => {
     const authority = createCertificateAuthority("handlers");
     const { cert, key } = authority.issue("server");
     const port = await listen(t, createHandlerPort(echo, { cert, key }));

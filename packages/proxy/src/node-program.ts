@@ -1,7 +1,7 @@
 /** Runs the gateway or the gRPC proxy, from its parsed command line to the signal that stops it. */
 import { messageOf, unreachable } from "@quorate/base";
 import { errorText, redactCommandLine } from "@quorate/flags";
-import { endBySignal, openLog, type StructuredLogger, tellSystemd } from "@quorate/telemetry";
+import { endBySignal, notifySystemd, openLog, type StructuredLogger } from "@quorate/telemetry";
 import type { StartCommand } from "./start-command.ts";
 
 export type RunningProxy = {

@@ -1,4 +1,4 @@
-/** Answers of a stream as a test holds them: all that came, how it ended, and a wait for so many. Whoever carries the call fills it. */
+/** Records a stream's responses and status for a test, which can wait for them. The transport fills it. */
 
 export class WatchedAnswers<Res, Status> {
   readonly messages: Res[] = [];

@@ -1,71 +1,70 @@
 /**
- * A call as services see it, whoever carries it: gRPC, the simulated network, a test. It ends once, by `respond`, the last slice, `end`,
- * `fail`, or because its client is gone; what a service says later is dropped.
- *
- * Answers are protobuf messages: a method's codec makes them (`respond`, `write`), or the service has made them already.
+ * A call as services see it, independent of its transport: gRPC, the simulated network, or a test. It ends once: by
+ * `respond`, the last slice, `end` or `fail`, or because its client is gone. Later output is dropped. Responses are
+ * protobuf messages, encoded by the method's codec (`respond`, `write`) or by the service.
  */
 import type { Caller } from "@quorate/host";
 import type { StatusCode } from "./status-code.ts";
 
-/** What a client shows for who it is. */
+/** What a client presents to authenticate. */
 export type Credentials = {
-  /** Undefined where it sends none. */
+  /** Undefined if the client sent none. */
   readonly token: string | undefined;
-  /** The name in its certificate, where certificates stand for users. */
+  /** The common name of its certificate, if client certificate authentication is enabled. */
   readonly commonName: string | undefined;
 };
 
 export const NO_CREDENTIALS: Credentials = { token: undefined, commonName: undefined };
 
-/** Who calls, and what their client says of itself. Calls of one client may share it. */
+/** The caller, and the metadata that its client sent. Calls of one client may share it. */
 export type Client = {
-  /** Nobody, until a gate has looked at the credentials. */
+  /** `NOBODY` until a gate has checked the credentials. */
   readonly caller: Caller;
   readonly credentials: Credentials;
-  /** The version of the API that it speaks, "unknown" where it names none; undefined where what it says is no text. */
+  /** The client's API version: "unknown" if it sent none, undefined if it is not valid UTF-8. */
   readonly apiVersion: string | undefined;
-  /** It wants to hear nothing from a member that has no leader. */
+  /** The client requires a leader (`hasleader: true`). */
   readonly wantsLeader: boolean;
 };
 
 export interface Call<Req, Res> {
-  /** The gate that finds out who calls puts it here. */
+  /** Replaced by the gate that authenticates the caller. */
   client: Client;
 
-  /** The next message of a client that streams. Its service sets it; messages wait while the call is paused. */
+  /** Receives the messages of a streaming client. The service sets it. Messages wait while the call is paused. */
   onMessage: ((request: Req) => void) | undefined;
-  /** A client that streams sent its last message. */
+  /** A streaming client has sent its last message. */
   onEnd: (() => void) | undefined;
-  /** The client is gone, or waits no longer. A call without it counts as work until it is answered. */
+  /** The client is gone, or its deadline has passed. A call without it counts as running until it responds. */
   onCancel: (() => void) | undefined;
-  /** What was written has gone: there is room for more. */
+  /** The queued output has been sent, and more may be written. */
   onDrain: (() => void) | undefined;
-  /** Takes no messages until `resume`. */
+  /** Delivers no messages until `resume`. */
   pause(): void;
   resume(): void;
 
-  /** It was answered, or nobody waits for the answer any more. */
+  /** The call has responded, or was cancelled. */
   readonly isFinished: boolean;
-  /** Octets of answers that the client has not taken. */
+  /** Response bytes that the client has not read. */
   readonly queuedBytes: number;
-  /** The only answer. */
+  /** Sends the single response. */
   respond(response: Res): void;
   /**
-   * Whether a read's answer of `byteLength` octets has to wait, because the client has much to take already. It is to be dropped then, and
-   * `again` is called when there is room.
+   * Whether a read's response of `byteLength` bytes must wait because much is already queued for the client. If so the
+   * service drops it, and `again` is called when there is capacity.
    */
   waitsForRoom(byteLength: number, again: () => void): boolean;
-  /** Begins an only answer of `byteLength` octets that comes in slices. @param areGiven nobody looks at a slice again. */
+  /** Begins a single response that is written in slices. @param areGiven the call takes ownership of them. */
   respondSliced(byteLength: number, areGiven?: boolean): void;
-  /** The next slice, which must not change any more. False where no more are wanted now: after `onDrain`, or never. */
+  /** Writes a slice, which must not change. Returns false if the next must wait for `onDrain`, or none is needed. */
   writeSlice(bytes: Uint8Array): boolean;
-  /** One answer of a stream. False where the next should wait for `onDrain`; this one is sent all the same. */
+  /** Sends one response of a stream, always. Returns false if the next should wait for `onDrain`. */
   write(response: Res): boolean;
-  /** `write` of an encoded answer, which must not change any more. */
+  /** `write` for an encoded response, which must not be modified afterwards. */
   writeBytes(bytes: Uint8Array): boolean;
-  /** `write` of an encoded answer in two parts: the first octets of `head`, which are copied, and `body`, which many calls may share. */
+  /** `writeBytes` in two parts: `headBytes` bytes of `head`, which are copied, and `body`, which calls may share. */
   writeParts(head: Uint8Array, headBytes: number, body: Uint8Array): boolean;
-  /** A stream of answers ends well. */
+  /** Ends a stream of responses with status OK. */
   end(): void;
   fail(code: StatusCode, message: string): void;
 }

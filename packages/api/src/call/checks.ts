@@ -1,11 +1,11 @@
-/** Checks of requests: what stands against one, as a code or as the end of its call. */
+/** Runs the validation of a request, and turns its error into a code or into the call's status. */
 import { failureCode, type MachineErrorCode } from "@quorate/machine";
 import type { Call } from "./call.ts";
 import { failCall } from "./statuses.ts";
 
 type Failing = Pick<Call<never, unknown>, "fail">;
 
-/** What a check finds; undefined where all is well. @throws what is no outcome of a request: the member must stop. */
+/** The error code of a check; undefined if it passes. @throws any unexpected error, which must stop the member. */
 export function faultOf(check: () => void): MachineErrorCode | undefined {
   try {
     check();
@@ -15,7 +15,7 @@ export function faultOf(check: () => void): MachineErrorCode | undefined {
   }
 }
 
-/** Runs a check; false where it ended the call. */
+/** Runs a check. Returns false if it failed the call. */
 export function passes(call: Failing, check: () => void): boolean {
   const fault = faultOf(check);
   if (fault !== undefined) failCall(call, fault);

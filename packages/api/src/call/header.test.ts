@@ -19,7 +19,7 @@ describe("api/header", () => {
     assert.deepEqual(newHeader(server, 7), { clusterId, memberId, revision: 7, raftTerm: 2 });
   });
 
-  it("writes the bytes of the codec, in whatever term and at whatever revision", () => {
+  it("writes the same bytes as the codec, for any term and revision", () => {
     withSeed("services/header", ({ prng }) => {
       for (let round = 0; round < 50; round++) {
         const raft = { term: 0 };

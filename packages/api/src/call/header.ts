@@ -1,14 +1,14 @@
 /**
- * The header that every answer begins with: who answers, in which term, at which revision. As an object for answers that are rare,
- * and as bytes for those that are not: all but the revision stays the same from one to the next.
+ * The ResponseHeader: member, cluster, term and revision. It is built as an object for rare responses, and as bytes for
+ * frequent ones, since only the revision changes between them.
  */
 import { newResponseHeader, type ResponseHeader, sizeId, sizeNumber, Writer } from "@quorate/proto";
 import type { EtcdServer } from "../etcd-server.ts";
 
-/** Who answers. */
+/** The responding member. */
 export type HeaderSource = Pick<EtcdServer, "clusterId" | "memberId"> & { readonly raft: { readonly term: number } };
 
-/** @param revision the store's, as the answer has it; 0 leaves it out. */
+/** @param revision the store's revision for this response; 0 omits it. */
 export function newHeader({ clusterId, memberId, raft }: HeaderSource, revision: number): ResponseHeader {
   return newResponseHeader({ clusterId, memberId, revision, raftTerm: raft.term });
 }
@@ -19,13 +19,13 @@ const MEMBER_ID_TAG = 16;
 const REVISION_TAG = 24;
 const RAFT_TERM_TAG = 32;
 
-/** Writes headers as field 1 of an answer. `size` comes before `write`, in the same turn. */
+/** Writes headers as field 1 of a response. `size` comes before `write`, in the same turn. */
 export class HeaderEncoder {
   readonly #server: HeaderSource;
   /** The ids with their tags. */
   readonly #ids: Uint8Array;
   #term = 0;
-  /** The length of a header but for its revision. */
+  /** The length of a header without its revision. */
   #fixedSize = 0;
 
   constructor(server: HeaderSource) {

@@ -1,24 +1,24 @@
 /**
- * A call whose messages come and go whole, as bytes, by whatever carries them: the simulated network, a test, a program that has the server
- * in it. It owns the state of the call; the sink is the way back to the client.
+ * A call whose messages are passed whole, as bytes, by any transport: the simulated network, a test, or an embedding
+ * program. It owns the call's state, and writes responses to a sink.
  */
 
 import type { ServedMethod } from "../gates/method-registry.ts";
 import type { Call, Client } from "./call.ts";
 import { StatusCode } from "./status-code.ts";
 
-/** The way back to the client. */
+/** Receives a call's responses and status. */
 export type CallSink = {
   readonly message: (bytes: Uint8Array) => void;
-  /** The call is over. */
+  /** The call has ended. */
   readonly end: (code: StatusCode, message: string) => void;
-  /** Octets on their way to the client. */
+  /** Bytes queued for the client. */
   readonly queuedBytes: () => number;
 };
 
 export type MessageCallOptions = {
   readonly client: Client;
-  /** With so many octets on their way the service should wait until they have gone. */
+  /** With this many bytes queued, the service should wait for a drain. */
   readonly maxQueuedBytes: number;
 };
 
@@ -65,12 +65,12 @@ export class MessageCall implements Call<unknown, unknown> {
     return this.#isFinished;
   }
 
-  /** A client that streams begins. */
+  /** Starts a client-streaming call. */
   open(): void {
     this.#method.onCall?.(this);
   }
 
-  /** A request: the one of a call that does not stream, or one of many. @throws ProtoError */
+  /** Delivers a request: the single one, or the next of a stream. @throws ProtoError */
   take(bytes: Uint8Array): void {
     if (this.#isFinished) return;
     const { definition, onRequest } = this.#method;
@@ -80,21 +80,21 @@ export class MessageCall implements Call<unknown, unknown> {
     else this.fail(StatusCode.ResourceExhausted, "grpc: too much unread on this connection");
   }
 
-  /** A client that streams sent its last message. */
+  /** A streaming client has sent its last message. */
   takeEnd(): void {
     if (this.#isFinished) return;
     if (this.#isPaused) this.#isEnding = true;
     else this.onEnd?.();
   }
 
-  /** The client is gone, or waits no longer. */
+  /** The client is gone, or its deadline has passed. */
   cancel(): void {
     if (this.#isFinished) return;
     this.#isFinished = true;
     this.onCancel?.();
   }
 
-  /** What was written has gone. */
+  /** The queued output has been sent. */
   drained(): void {
     if (!this.#isFinished) this.onDrain?.();
   }
@@ -105,12 +105,12 @@ export class MessageCall implements Call<unknown, unknown> {
     this.end();
   }
 
-  /** There is always room: a client has one answer to take. */
+  /** Never waits: the client has only this one response to read. */
   waitsForRoom(): boolean {
     return false;
   }
 
-  /** An answer in slices is sent as one message when it is whole. */
+  /** A sliced response is sent as one message when it is complete. */
   respondSliced(byteLength: number): void {
     this.#sliced = new Uint8Array(byteLength);
     this.#slicedBytes = 0;

@@ -1,4 +1,4 @@
-/** How a call ended, for programs: the codes of google.rpc, which gRPC and etcd's JSON both have. */
+/** The status codes of google.rpc, which gRPC and etcd's JSON gateway share. */
 export const StatusCode = {
   OK: 0,
   Canceled: 1,

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { StatusCode } from "./status-code.ts";
 import { type ServiceErrorCode, statusOf } from "./statuses.ts";
 
-/** Rows of etcd's table, written down by hand. */
+/** Rows of etcd's error table. */
 const ROWS: readonly (readonly [ServiceErrorCode, StatusCode, string])[] = [
   ["EmptyKey", StatusCode.InvalidArgument, "etcdserver: key is not provided"],
   ["KeyNotFound", StatusCode.InvalidArgument, "etcdserver: key not found"],
@@ -30,11 +30,11 @@ const ROWS: readonly (readonly [ServiceErrorCode, StatusCode, string])[] = [
 ];
 
 describe("api/statuses", () => {
-  it("gives each code etcd's status and sentence", () => {
+  it("gives each code etcd's status and message", () => {
     for (const [code, status, message] of ROWS) assert.deepEqual(statusOf(code), { code: status, message });
   });
 
-  it("sends as Unknown what etcd sends so, whatever its own table says", () => {
+  it("sends Unknown where etcd does, whatever etcd's own table says", () => {
     const unknown = ["MemberNotEnoughStarted", "TooManyRequests", "ProposalDropped", "NotPrimary"] as const;
     for (const code of unknown) assert.equal(statusOf(code).code, StatusCode.Unknown);
     assert.equal(statusOf("TooManyRequests").message, "etcdserver: too many requests");

@@ -1,16 +1,16 @@
 /**
- * What a failed request looks like to a client: one table from codes to statuses. Clients match the sentence byte for byte and
- * etcd's own go by it alone, so sentences are never made up on the way.
+ * The table from error codes to gRPC statuses. Clients match messages byte for byte, and etcd's client goes by the
+ * message alone, so messages are never composed elsewhere.
  */
 import { MACHINE_ERROR_TEXTS, memberBehavior } from "@quorate/machine";
 import { type FailureCode, MEMBER_ERROR_TEXTS } from "@quorate/member";
 import type { Call } from "./call.ts";
 import { StatusCode } from "./status-code.ts";
 
-/** How a call ended: the sentence is for people, though etcd's clients go by it. */
+/** The result of a call. The message is meant for people, but etcd's clients match on it. */
 export type Status = { readonly code: StatusCode; readonly message: string };
 
-/** What only the services can find wrong, with etcd's sentences. */
+/** Errors that only the services detect, with etcd's messages. */
 const SERVICE_ERROR_TEXTS = {
   InvalidClientAPIVersion: "etcdserver: invalid client api version",
   NotSupportedForLearner: "etcdserver: rpc not supported for learner",
@@ -35,7 +35,7 @@ const SERVICE_ERROR_TEXTS = {
   TooManyLeases: "quorate: too many leases: revoke some, or let keys share a lease",
 } as const;
 
-/** Everything that a service may answer with instead of a response. */
+/** Every error that a service may return. */
 export type ServiceErrorCode = FailureCode | keyof typeof SERVICE_ERROR_TEXTS;
 
 const { InvalidArgument, NotFound, ResourceExhausted, FailedPrecondition, OutOfRange } = StatusCode;
@@ -58,7 +58,7 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   LeaseTTLTooLarge: OutOfRange,
   MemberExist: FailedPrecondition,
   PeerURLExist: FailedPrecondition,
-  // The reference names a status for it and sends another: an error that was made for clients gets lost on its way out.
+  // etcd defines a status for it but sends Unknown: its conversion loses errors that were already made for clients.
   MemberNotEnoughStarted: Unknown,
   MemberBadURLs: InvalidArgument,
   MemberNotFound: NotFound,
@@ -130,7 +130,7 @@ export function statusOf(code: ServiceErrorCode): Status {
   return { code: STATUS_CODES[code], message: TEXTS[code] };
 }
 
-/** A status as Go's gRPC prints one: watches that are refused carry that text. */
+/** A status in the format of Go's gRPC, which rejected watches carry as their reason. */
 export function renderStatus(code: ServiceErrorCode): string {
   const name = Object.entries(StatusCode).find(([, value]) => value === STATUS_CODES[code])?.[0] ?? "Unknown";
   return `rpc error: code = ${name} desc = ${TEXTS[code]}`;
@@ -142,8 +142,8 @@ export function failCall(call: Pick<Call<never, unknown>, "fail">, code: Service
 }
 
 /**
- * `failCall` with the status code of the claimed version. etcd's client tries the next endpoint after a learner only if the code is that of its
- * own version.
+ * `failCall` with the status code of the claimed version. etcd's client tries the next endpoint after a learner only if
+ * the code is that of its own version.
  */
 export function failCallAs(claimed: string, call: Pick<Call<never, unknown>, "fail">, code: ServiceErrorCode): void {
   if (code !== "NotSupportedForLearner" && code !== "ClusterVersionUnavailable") return failCall(call, code);

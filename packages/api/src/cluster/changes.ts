@@ -1,13 +1,13 @@
 /**
- * Changes of membership as the member that proposes them sees them: whether one is wise now (strict reconfiguration), and how it is said to
- * the log. Whether it is legal is decided where it is applied, on every member alike.
+ * Membership changes on the proposing member: the strict reconfiguration checks, and the proposal. Whether a change is
+ * valid is decided when it is applied, identically on every member.
  */
 import { type ClusterMember, encodeContext, mayAddVoter, mayPromote, mayRemove, newMember } from "@quorate/machine";
 import type { FailureCode } from "@quorate/member";
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
 import type { Confirmed, EtcdServer } from "../etcd-server.ts";
 
-/** For so long a connection must have been up to count (etcd: HealthInterval). */
+/** A connection counts once it has been up for this long (etcd: HealthInterval). */
 const HEALTH_INTERVAL_MS = 5_000;
 /** How long a promotion waits for what is committed to be applied here. */
 const APPLY_WAIT_MS = 1_000;
@@ -30,12 +30,12 @@ export function removeMember(server: EtcdServer, id: bigint, confirmed: Confirme
   server.changeMembership(newConfChange({ type: ConfChangeType.ConfChangeRemoveNode, nodeId: id }), confirmed);
 }
 
-/** Gives a member other peer URLs, as they are: etcd looks at none of them. */
+/** Updates a member's peer URLs. Like etcd, it does not validate them. */
 export function updateMember(server: EtcdServer, member: ClusterMember, confirmed: Confirmed): void {
   server.changeMembership(describe(ConfChangeType.ConfChangeUpdateNode, member, false), confirmed);
 }
 
-/** Makes a voter of a learner that has caught up. Only the leader knows whether it has: others answer `NotLeader`. */
+/** Promotes a learner that has caught up. Only the leader knows its progress; others return `NotLeader`. */
 export function promoteMember(server: EtcdServer, id: bigint, confirmed: Confirmed): void {
   server.whenApplied(APPLY_WAIT_MS, (failure) => {
     const refusal = failure ?? refusePromote(server, id);
@@ -61,7 +61,7 @@ function refuseRemove(server: EtcdServer, id: bigint): FailureCode | undefined {
   if (cluster.members.get(id)?.isLearner) return undefined;
   const members = cluster.list();
   if (!mayRemove(members, id)) return "MemberNotEnoughStarted";
-  // Whoever is not there is not part of the quorum that works.
+  // A disconnected member is not part of the working quorum.
   if (id !== server.memberId && server.activeSince(id) === undefined) return undefined;
   const voters = members.filter((member) => !member.isLearner);
   return countConnected(server, voters) - 1 < majority(voters.length - 1) ? "Unhealthy" : undefined;
@@ -80,7 +80,7 @@ function majority(voters: number): number {
   return 1 + Math.floor(voters / 2);
 }
 
-/** How many of them this member has been connected with for long enough; itself counts. */
+/** How many of `members` have been connected for long enough, including this one. */
 function countConnected(server: EtcdServer, members: readonly ClusterMember[]): number {
   const latest = server.now() - HEALTH_INTERVAL_MS;
   let count = 0;

@@ -22,7 +22,7 @@ const SECONDS = 1_790_000_000;
 const OTHER = 7n;
 const THIRD = 8n;
 
-/** A member whose connections are in the test's hand. */
+/** A member whose connections the test controls. */
 class ConnectedMember extends SingleMember {
   readonly since = new Map<bigint, number>();
   progress: { match: number; leaderMatch: number } | undefined = undefined;
@@ -82,7 +82,7 @@ describe("api/cluster-service", () => {
     assert.deepEqual((await lab.ok(Methods.memberList, { linearizable: false })).members, response.members);
   });
 
-  it("refuses URLs that are none, that are taken, and learners beyond one", async () => {
+  it("rejects invalid URLs, URLs in use, and a second learner", async () => {
     const { lab } = await start();
     const bad = `${InvalidArgument} etcdserver: given member URLs are invalid`;
     assert.equal(await lab.failure(Methods.memberAdd, add()), bad);
@@ -96,12 +96,12 @@ describe("api/cluster-service", () => {
     assert.equal(await lab.failure(Methods.memberAdd, addLearner("http://c:1")), tooMany);
   });
 
-  it("adds a member only where a quorum that counts it has been connected for five seconds, unless told not to look", async () => {
+  it("adds a member only if a quorum of the new cluster has been connected for five seconds, unless the check is off", async () => {
     const { lab, server } = await start();
     for (const id of [OTHER, THIRD, 13n]) server.join(id, false);
     server.advance(6_000);
     server.since.set(OTHER, 0);
-    // Two of four are there: of five, three must be.
+    // Two of four are connected, and a cluster of five needs three.
     assert.equal(await lab.failure(Methods.memberAdd, add("http://a:1")), UNHEALTHY);
     server.since.set(THIRD, 1_001);
     assert.equal(await lab.failure(Methods.memberAdd, add("http://a:1")), UNHEALTHY);
@@ -115,14 +115,14 @@ describe("api/cluster-service", () => {
     await lax.lab.ok(Methods.memberAdd, add("http://b:1"));
   });
 
-  it("adds no voter while too few of those that are there have started, and lets a cluster of one grow", async () => {
+  it("adds no voter while too few members have started, and lets a cluster of one grow", async () => {
     const { lab } = await start();
     const { member } = await lab.ok(Methods.memberAdd, add("http://a:1"));
     assert.equal(await lab.failure(Methods.memberAdd, add("http://b:1")), NOT_STARTED);
     await lab.ok(Methods.memberRemove, { ID: member!.ID });
   });
 
-  it("removes a voter that is there only where the others have been connected for five seconds", async () => {
+  it("removes a connected voter only if the others have been connected for five seconds", async () => {
     const { lab, server } = await start();
     server.join(OTHER, false);
     server.join(THIRD, false);
@@ -134,14 +134,14 @@ describe("api/cluster-service", () => {
     await lab.ok(Methods.memberRemove, { ID: THIRD });
   });
 
-  it("removes who is not needed: learners and the lost always, others while a quorum is left", async () => {
+  it("always removes learners and disconnected members, and others while a quorum remains", async () => {
     const { lab, server } = await start();
     server.join(OTHER, false);
     server.join(THIRD, false);
     assert.equal(await lab.failure(Methods.memberRemove, { ID: 99n }), NO_MEMBER);
     server.since.set(OTHER, 0);
     server.advance(6_000);
-    // Two of three are there: without either of them one would be left.
+    // Two of three are connected: removing either would leave one.
     assert.equal(await lab.failure(Methods.memberRemove, { ID: OTHER }), UNHEALTHY);
     assert.equal(await lab.failure(Methods.memberRemove, { ID: server.memberId }), UNHEALTHY);
     const { members } = await lab.ok(Methods.memberRemove, { ID: THIRD });
@@ -151,7 +151,7 @@ describe("api/cluster-service", () => {
     await lab.ok(Methods.memberRemove, { ID: 11n });
   });
 
-  it("takes any URLs for an update, but for those of another", async () => {
+  it("accepts any URLs in an update, except another member's", async () => {
     const { lab, server } = await start();
     server.join(OTHER, false);
     const request = newMemberUpdateRequest({ ID: OTHER, peerURLs: ["nonsense", "http://a:1"] });
@@ -179,7 +179,7 @@ describe("api/cluster-service", () => {
     assert.equal(await lab.failure(Methods.memberPromote, { ID: 99n }), NO_MEMBER);
   });
 
-  it("asks the leader to promote where it does not lead, and again where the answer says nothing", async () => {
+  it("forwards a promotion to the leader, and retries after an unusable response", async () => {
     const { lab, server } = await start();
     server.follow(OTHER);
     const asked: string[] = [];
@@ -193,7 +193,7 @@ describe("api/cluster-service", () => {
     ];
     server.leaderAnswers = (path, body, token) => {
       asked.push(path);
-      // An etcd that leads wants to know who asks.
+      // An etcd leader needs the caller's token.
       assert.equal(token, "letters.7");
       assert.deepEqual(body, EMPTY_BYTES);
       return answers.shift();
@@ -218,7 +218,7 @@ describe("api/cluster-service", () => {
     assert.equal(await refusal(), notLearner);
   });
 
-  it("confirms a list where the client wants it, and not where it does not", async () => {
+  it("makes a member list linearizable only on request", async () => {
     const { lab, server } = await start();
     server.failure = "Timeout";
     assert.equal((await lab.ok(Methods.memberList, { linearizable: false })).members.length, 1);

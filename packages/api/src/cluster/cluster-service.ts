@@ -1,4 +1,4 @@
-/** etcd's Cluster service: who belongs to the cluster. Headers of its answers hold no revision. */
+/** etcd's Cluster service, which manages membership. Its response headers have no revision. */
 
 import { addedMemberId, type ClusterMember, checkPeerUrls, failureCode, newMember, type Sha1 } from "@quorate/machine";
 import type { FailureCode } from "@quorate/member";
@@ -24,9 +24,9 @@ import { forwardPromotion } from "./forward.ts";
 
 export type ClusterDeps = {
   readonly sha1: Sha1;
-  /** Seconds since 1970, which keep the id of a new member apart from an earlier one with its URLs. */
+  /** Seconds since 1970, which make a new member's ID differ from that of an earlier one with the same URLs. */
   readonly unixSeconds: () => number;
-  /** Told what became of a promotion that this member judged as leader, for metrics. */
+  /** Receives the result of a promotion that this member checked as leader, for metrics. */
   readonly onPromotion?: Confirmed;
 };
 

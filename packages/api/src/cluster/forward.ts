@@ -1,4 +1,4 @@
-/** A promotion on its way to the leader's peer port: again and again until there is a leader and an answer, or the time is up. */
+/** Forwards a promotion to the leader's peer port, retrying until a leader responds or the request times out. */
 import { type ClusterMember, parseMembers } from "@quorate/machine";
 import type { FailureCode } from "@quorate/member";
 import { decodeUtf8 } from "@quorate/proto";
@@ -6,7 +6,7 @@ import type { Call } from "../call/call.ts";
 import type { EtcdServer, PeerAnswer } from "../etcd-server.ts";
 import { promoteMember } from "./changes.ts";
 
-/** Pause before the leader is asked again. */
+/** The delay before a retry. */
 const RETRY_MS = 50;
 const HTTP_OK = 200;
 const HTTP_NOT_FOUND = 404;
@@ -16,7 +16,7 @@ export type Promotion =
   | { readonly kind: "promoted"; readonly members: readonly ClusterMember[] }
   | { readonly kind: "failed"; readonly code: FailureCode };
 
-/** @param waiter the call that waits for it, and may be gone before there is an answer. */
+/** @param waiter the waiting call, which may be cancelled before the response. */
 export function forwardPromotion(
   server: EtcdServer,
   id: bigint,
@@ -46,7 +46,7 @@ export function forwardPromotion(
     if (server.raft.lead === 0n) return again();
     const request = { path: `/members/promote/${id}`, contentType: "", body: new Uint8Array(0), token };
     server.askLeader(request, (answer) => {
-      const promotion = answer === undefined ? undefined : understand(answer);
+      const promotion = answer === undefined ? undefined : parseResponse(answer);
       if (promotion === undefined) again();
       else done(promotion);
     });
@@ -54,8 +54,8 @@ export function forwardPromotion(
   attempt();
 }
 
-/** What the leader says; undefined where it is worth another try. */
-function understand({ status, body }: PeerAnswer): Promotion | undefined {
+/** Parses the leader's response; undefined if the request should be retried. */
+function parseResponse({ status, body }: PeerAnswer): Promotion | undefined {
   const text = decodeUtf8(body) ?? "";
   switch (status) {
     case HTTP_OK: {
@@ -65,7 +65,7 @@ function understand({ status, body }: PeerAnswer): Promotion | undefined {
     case HTTP_NOT_FOUND:
       return { kind: "failed", code: "MemberNotFound" };
     case HTTP_PRECONDITION_FAILED:
-      // The first of these sentences contains the second.
+      // The first of these messages contains the second.
       if (text.includes("in sync with leader")) return { kind: "failed", code: "LearnerNotReady" };
       return text.includes("can only promote a learner") ? { kind: "failed", code: "MemberNotLearner" } : undefined;
     default:

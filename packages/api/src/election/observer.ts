@@ -46,7 +46,7 @@ export class Observer implements PumpedStream {
     const { pump } = this.#deps;
     // The stream is replaced when the leader changes.
     for (let stream = this.#stream; stream !== undefined; stream = this.#stream) {
-      if (stream.queued === 0 || this.#isBlocked || !pump.mayGoOn(this)) break;
+      if (stream.queued === 0 || this.#isBlocked || !pump.maySend(this)) break;
       this.#take(stream.take()!);
     }
     const stream = this.#stream;

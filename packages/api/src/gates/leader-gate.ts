@@ -1,6 +1,7 @@
 /**
- * The gate for calls that require a leader (`hasleader: true`). While an election can still be expected they wait for it, and open streams
- * stay open. Only after that do they fail with "no leader", which makes clients such as kube-apiserver drop their watches and caches.
+ * The gate for calls that require a leader (`hasleader: true`). While an election can still be expected they wait for
+ * it, and open streams stay open. Only after that do they fail with "no leader", which makes clients such as
+ * kube-apiserver drop their watches and caches.
  */
 import type { Call } from "../call/call.ts";
 import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
@@ -8,8 +9,8 @@ import type { EtcdServer } from "../etcd-server.ts";
 import { MAX_POLLS_WITHOUT_LEADER, OpenStreams } from "./open-streams.ts";
 
 /**
- * Election timeouts that calls wait for the first leader after a start. etcd accepts no connection until then, so its clients wait or use
- * other members. Ours are connected already, and must be sent elsewhere at some point.
+ * Election timeouts that calls wait for the first leader after a start. etcd accepts no connection until then, so its
+ * clients wait or use other members. Ours are connected already, and must be sent elsewhere at some point.
  */
 const MAX_POLLS_AFTER_START = 60;
 /** Further calls fail at once. */
@@ -42,7 +43,7 @@ export class LeaderGate {
     return this.#server.raft.lead !== 0n;
   }
 
-  /** Calls `serve` once there is a leader, or fails the call. A stream is failed later too, if the member stays without one. */
+  /** Calls `serve` once there is a leader, or fails the call. A stream also fails later if the leader stays lost. */
   admit(call: GatedCall, isStream: boolean, serve: () => void): void {
     const settle = (failure: ServiceErrorCode | undefined): void => {
       // A cancelled call counts as running until it is answered.
@@ -54,7 +55,7 @@ export class LeaderGate {
     else this.#hold({ isGone: () => call.isFinished, settle });
   }
 
-  /** Calls back when the election that follows the loss of a leader is over or overdue; at once if there is no such election. */
+  /** Calls back when the election after the loss of a leader is over or overdue; at once if there is none. */
   afterElection(done: () => void): void {
     if (this.#hasLeader || !this.#hasSeenLeader) done();
     else this.#hold({ isGone: () => false, settle: done });

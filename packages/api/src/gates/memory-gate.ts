@@ -1,4 +1,4 @@
-/** Which transactions are refused while memory is low: those that may put a key, except the one that Kubernetes needs in order to compact. */
+/** Which transactions are refused while memory is low: those that may put a key, except Kubernetes' compaction. */
 import { bytesFromLatin1, compareBytes } from "@quorate/base";
 import type { RequestOp, TxnRequest } from "@quorate/proto";
 

@@ -50,7 +50,7 @@ describe("api/gates/method-registry", () => {
     assert.deepEqual(served.sort(), rows.sort());
   });
 
-  it("judges a put that goes into the log as it comes like any other", async () => {
+  it("checks a put on the fast path like any other", async () => {
     const cases: [SingleMemberOptions, (server: SingleMember) => void, string][] = [
       [{ isLearner: true }, () => {}, `${StatusCode.Unavailable} etcdserver: rpc not supported for learner`],
       [{}, (server) => server.follow(0n), `${StatusCode.Unavailable} etcdserver: no leader`],
@@ -72,7 +72,7 @@ describe("api/gates/method-registry", () => {
     }
   });
 
-  it("refuses clients whose version is no text", async () => {
+  it("rejects a client whose API version is not valid UTF-8", async () => {
     const { lab, server } = start();
     const { status } = await lab.call(KVService.put, PLAIN, { apiVersion: undefined });
     const message = "etcdserver: invalid client api version";
@@ -80,7 +80,7 @@ describe("api/gates/method-registry", () => {
     assert.deepEqual(server.proposed, []);
   });
 
-  it("proposes in the name of who calls", async () => {
+  it("proposes as the caller", async () => {
     const { lab, server } = start();
     const caller = { user: "alice", authRevision: 7 };
     const calls = [

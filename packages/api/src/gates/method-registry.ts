@@ -1,6 +1,7 @@
 /**
- * The methods that are served, each behind the same gates: what a learner serves, the client's word on its version, clients that want a
- * leader or nothing, who calls and whether they may, memory, the quota. Services register here, and fronts hand calls to what they find here, so no call comes past the gates.
+ * The served methods, all behind the same gates: learner restrictions, the client's API version, the leader
+ * requirement, authentication and permissions, memory, and the quota. Services register here and fronts look methods up
+ * here, so no call bypasses the gates.
  */
 import { assert } from "@quorate/base";
 import type { Method } from "@quorate/proto";
@@ -13,7 +14,7 @@ import { LeaderGate } from "./leader-gate.ts";
 import { OpenStreams } from "./open-streams.ts";
 import { QuotaGate } from "./quota-gate.ts";
 
-/** The kinds as the labels of metrics have them. */
+/** The method types, as metric labels. */
 export type MethodType = "unary" | "server_stream" | "client_stream" | "bidi_stream";
 
 /** A method as metrics name it: "etcdserverpb.KV" and "Put". */
@@ -26,32 +27,32 @@ export type MethodDefinition<Req, Res> = Pick<
 >;
 
 /**
- * Takes the request of a client that sends one. It answers by the call, now or later, and throws only where the member must stop. Bytes in
- * the request may be views of what came in: copy what is kept.
+ * Handles the single request of a call, and responds through `call`, now or later. It throws only if the member must
+ * stop. Bytes in the request may be views of the input, so copy what you keep.
  */
 export type RequestHandler<Req, Res> = (request: Req, call: Call<Req, Res>) => void;
 /** Takes a call whose client streams: it sets `onMessage`, `onEnd` and `onCancel` before it returns. */
 export type CallHandler<Req, Res> = (call: Call<Req, Res>) => void;
 
-/** A method with the gates in front of it; exactly one of the handlers is there. */
+/** A method behind its gates. Exactly one of the handlers is defined. */
 export type ServedMethod = {
   readonly definition: MethodDefinition<unknown, unknown>;
   readonly onRequest: RequestHandler<unknown, unknown> | undefined;
   readonly onCall: CallHandler<unknown, unknown> | undefined;
 };
 
-/** Told of each call that this member may serve, for counting. @param clientVersion as the client claims: it may say anything. */
+/** Counts each call that this member may serve. @param clientVersion untrusted text from the client. */
 export type OnRequested = (isStream: boolean, clientVersion: string) => void;
 
 export class MethodRegistry {
-  /** For services whose clients stream: who calls is asked for each request. */
+  /** For client-streaming services, which authenticate each request. */
   readonly identities: Identities;
   readonly leaderGate: LeaderGate;
   readonly #server: EtcdServer;
   readonly #quota: QuotaGate;
   readonly #onRequested: OnRequested;
   readonly #methods = new Map<string, ServedMethod>();
-  /** Those whose clients may stream for as long as they like. */
+  /** The streams that clients may keep open indefinitely. */
   readonly #streams = new OpenStreams();
 
   constructor(server: EtcdServer, onRequested: OnRequested = () => {}) {
@@ -72,7 +73,7 @@ export class MethodRegistry {
     return this.#methods.get(path);
   }
 
-  /** A method with one request: with one answer (`call.respond`), or with a stream of them (`call.write`, `call.end`). */
+  /** A method with one request, and one response (`call.respond`) or a stream of them (`call.write`, `call.end`). */
   unary<Req, Res>(definition: MethodDefinition<Req, Res>, needs: Needs<Req>, handle: RequestHandler<Req, Res>): this {
     const { onLearner, growth, needsMemory, permission } = needs;
     const isStream = definition.isServerStreaming;
@@ -95,7 +96,7 @@ export class MethodRegistry {
     return this.#add(definition, { onRequest, onCall: undefined });
   }
 
-  /** A method whose clients stream. What they need is a matter of each request, which its service judges (`identities`). */
+  /** A client-streaming method. Its service authorizes each request, using `identities`. */
   stream<Req, Res>(definition: MethodDefinition<Req, Res>, _needs: Needs<Req>, handle: CallHandler<Req, Res>): this {
     const open: CallHandler<Req, Res> = (call) => {
       this.#streams.add(call);
@@ -118,21 +119,21 @@ export class MethodRegistry {
     return this.#add(definition, { onRequest: undefined, onCall });
   }
 
-  /** The host calls it once each election timeout: fails the calls that require a leader when an election is overdue. */
+  /** Called once per election timeout: fails the calls that require a leader when an election is overdue. */
   pollLeader(): void {
     this.leaderGate.poll();
   }
 
-  /** Ends the streams of clients, which would not end by themselves: this member stops. */
+  /** Ends the clients' streams at shutdown, since they would not end by themselves. */
   stop(): void {
     this.leaderGate.stop();
     this.#streams.endAll("Stopped");
   }
 
-  /** A method is there from now on, for fronts that want to know. @param index in `methods`. */
+  /** A hook for fronts, called for each registered method. @param index in `methods`. */
   protected added(_method: ServedMethod, _index: number): void {}
 
-  /** Lets a call through, or ends it. A call counts even where it then wants a leader and there is none. */
+  /** Admits a call, or fails it. A call is counted even if it then fails for lack of a leader. */
   #admit<Req, Res>(call: Call<Req, Res>, isStream: boolean): boolean {
     const { apiVersion } = call.client;
     if (apiVersion === undefined) {

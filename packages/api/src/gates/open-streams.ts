@@ -1,27 +1,27 @@
-/** Streams that stay open for as long as their clients like. The member ends them when it stops, or has no leader for a while. */
+/** Tracks streams that may stay open indefinitely. The member ends them when it stops, or lacks a leader for long. */
 import type { Call } from "../call/call.ts";
 import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
 
 /** Polls without a leader, one election timeout apart, after which streams that want one are cancelled. */
 export const MAX_POLLS_WITHOUT_LEADER = 3;
-/** The sweep of ended streams begins with so many. */
-const LEAST_SWEEP = 64;
+/** The number of streams at which ended ones are first swept. */
+const MIN_SWEEP = 64;
 
 type Stream = Pick<Call<never, unknown>, "isFinished" | "fail" | "onCancel">;
 
 export class OpenStreams {
   readonly #streams = new Set<Stream>();
-  #sweepAt = LEAST_SWEEP;
+  #sweepAt = MIN_SWEEP;
 
   get size(): number {
     return this.#streams.size;
   }
 
   add(call: Stream): void {
-    // Ended streams do not say so. There are never more of them than twice the open ones.
+    // Ended streams do not report it. There are never more of them than twice the open ones.
     if (this.#streams.size >= this.#sweepAt) {
       this.sweep();
-      this.#sweepAt = Math.max(LEAST_SWEEP, 2 * this.#streams.size);
+      this.#sweepAt = Math.max(MIN_SWEEP, 2 * this.#streams.size);
     }
     this.#streams.add(call);
   }
@@ -34,7 +34,7 @@ export class OpenStreams {
     for (const call of streams) {
       const { onCancel } = call;
       failCall(call, code);
-      // Its service has to let go of what it holds: the call itself tells it of the client's going only.
+      // The service must release its resources, and the call itself notifies it only when the client leaves.
       onCancel?.();
     }
   }
@@ -45,7 +45,7 @@ export class OpenStreams {
   }
 }
 
-/** The open streams whose clients want a leader. */
+/** The open streams whose clients require a leader. */
 export class LeaderStreams extends OpenStreams {
   #pollsWithout = 0;
 

@@ -1,6 +1,6 @@
 /**
- * The quota in front of requests that make the database grow. What does not fit is refused before anything else of it is looked at, and
- * the alarm that closes the whole cluster to such requests goes through the log first.
+ * The quota check for requests that grow the database. It runs before any other validation, and a request that does not
+ * fit is refused only after the cluster-wide NOSPACE alarm has gone through the log.
  */
 import { fitsQuota } from "@quorate/machine";
 import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
@@ -8,23 +8,23 @@ import type { EtcdServer } from "../etcd-server.ts";
 
 export class QuotaGate {
   readonly #server: EtcdServer;
-  /** Refused requests that wait for the alarm under way; no more than there are open calls. */
+  /** Refused requests that wait for the pending alarm. The open calls bound their number. */
   #waiting: (() => void)[] = [];
 
   constructor(server: EtcdServer) {
     this.#server = server;
   }
 
-  /** Whether `cost` more octets fit into what is left, of the quota and of the disk. */
+  /** Whether `cost` more bytes fit into what is left, of the quota and of the disk. */
   fits(cost: number): boolean {
     if (cost > 0 && this.#server.isDiskLow) return false;
     const { quotaBytes } = this.#server.limits;
     return quotaBytes === Number.POSITIVE_INFINITY || fitsQuota(this.#server.backendSize.sizeBytes, cost, quotaBytes);
   }
 
-  /** Raises this member's NOSPACE alarm and calls back when that has been tried: the request is then refused in any case. */
+  /** Raises this member's NOSPACE alarm, and calls back after the attempt. The request is refused either way. */
   raise(refuse: () => void): void {
-    // A full disk is no matter of the quota: it passes by itself, and so does the refusal.
+    // A full disk raises no alarm: the refusal ends when space is freed.
     if (this.#server.isDiskLow) return refuse();
     const { machine, memberId } = this.#server;
     if (machine.parts.alarms.list(AlarmType.NOSPACE).some(({ memberID }) => memberID === memberId)) return refuse();

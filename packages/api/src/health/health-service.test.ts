@@ -14,7 +14,7 @@ async function start(): Promise<{ lab: ServiceLab; health: HealthService }> {
 }
 
 describe("api/health-service", () => {
-  it("speaks for the whole server and for no service with a name", async () => {
+  it("reports the health of the whole server, and of no named service", async () => {
     const { lab, health } = await start();
     assert.deepEqual(await lab.ok(Methods.check, { service: "" }), { status: SERVING });
     const unknown = `${StatusCode.NotFound} unknown service`;
@@ -25,7 +25,7 @@ describe("api/health-service", () => {
     lab.close();
   });
 
-  it("tells watches of each change, and serves no more once it is shut down", async () => {
+  it("sends each change to watches, and reports NOT_SERVING after shutdown", async () => {
     const { lab, health } = await start();
     const watch = lab.stream(Methods.watch);
     watch.write({ service: "" });

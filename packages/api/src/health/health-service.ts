@@ -1,6 +1,4 @@
-/**
- * grpc.health.v1.Health: whether this member serves, as load balancers ask it. etcd speaks for one service, the one without a name.
- */
+/** grpc.health.v1.Health, for load balancers. Like etcd, it reports only on the unnamed service. */
 
 import {
   type HealthCheckRequest,
@@ -13,7 +11,7 @@ import { failCall } from "../call/statuses.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
 
-/** The name under which the whole server is asked for. */
+/** The service name of the whole server. */
 const WHOLE_SERVER = "";
 
 type WatchCall = Call<HealthCheckRequest, HealthCheckResponse>;
@@ -21,7 +19,7 @@ type WatchCall = Call<HealthCheckRequest, HealthCheckResponse>;
 export class HealthService {
   #status: ServingStatus = ServingStatus.SERVING;
   #isShutDown = false;
-  /** Who hears of changes; no more than there are open calls. */
+  /** The open watches, which the open calls bound. */
   readonly #watches = new Set<WatchCall>();
 
   register(registry: MethodRegistry): void {
@@ -40,7 +38,7 @@ export class HealthService {
     return this.#status;
   }
 
-  /** Says whether this member serves: not while it defragments, where that is told, and never again after `shutDown`. */
+  /** Sets the status. It is NOT_SERVING during a defragmentation, if so configured, and always after `shutDown`. */
   setServing(isServing: boolean): void {
     if (!this.#isShutDown) this.#set(isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
   }
@@ -59,7 +57,7 @@ export class HealthService {
     for (const call of this.#watches) call.write({ status });
   }
 
-  /** The status now and at each change. A service that is not known may come to be: its watch stays open. */
+  /** Sends the status now and at each change. An unknown service may appear, so its watch stays open. */
   #watch({ service }: HealthCheckRequest, call: WatchCall): void {
     const isKnown = service === WHOLE_SERVER;
     call.onCancel = () => this.#watches.delete(call);

@@ -94,7 +94,7 @@ describe("api/kv-encoding", () => {
     });
   });
 
-  it("leaves an answer alone that was written before", () => {
+  it("does not overwrite an earlier response", () => {
     const first = encoder.put({ kind: "put", revision: 5, prevRow: undefined });
     const copy = first.slice();
     for (let i = 0; i < 10_000; i++) encoder.put({ kind: "put", revision: 1000 + i, prevRow: undefined });

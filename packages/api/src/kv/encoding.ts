@@ -1,6 +1,6 @@
 /**
- * Answers of the KV service as bytes, straight from what the machine found: rows are encoded KeyValues already and are copied in as they
- * are. It writes what the generated codec would write for the same answer, byte for byte, and makes no object on the way.
+ * Encodes KV responses directly from the state machine's results. Rows are already encoded KeyValues, and are copied as
+ * they are. The output equals the generated codec's byte for byte, and no intermediate objects are made.
  */
 import { assert, Slab, unreachable } from "@quorate/base";
 import type { DeleteRangeOutcome, OpOutcome, PutOutcome, RangeOutcome, TxnOutcome } from "@quorate/machine";
@@ -8,7 +8,7 @@ import { sizeNumber, Writer } from "@quorate/proto";
 import { HeaderEncoder, type HeaderSource } from "../call/header.ts";
 import { PartsWriter } from "./parts-writer.ts";
 
-/** Short answers share blocks: they leave together, at the end of the turn. Long ones get an array of their own. */
+/** Short responses share slabs, since they are sent together at the end of the turn. Long ones get their own array. */
 const SLAB_BYTES = 64 * 1024;
 
 /** Tags: field number * 8, and 2 for what has a length. */
@@ -25,8 +25,8 @@ const TXN_RESPONSES = 26;
 const REVISION = 24;
 const OP_TAGS: Readonly<Record<OpOutcome["kind"], number>> = { range: 10, put: 18, deleteRange: 26, txn: 34 };
 
-/** A message of `byteLength` octets in parts. */
-export type AnswerParts = { readonly byteLength: number; readonly parts: Uint8Array[] };
+/** A message of `byteLength` bytes in parts. */
+export type ResponseParts = { readonly byteLength: number; readonly parts: Uint8Array[] };
 
 export class KvEncoder {
   readonly #header: HeaderEncoder;
@@ -44,8 +44,8 @@ export class KvEncoder {
     return w.bytes;
   }
 
-  /** An answer with packed rows, in parts; undefined where nothing is packed. */
-  parts(outcome: RangeOutcome | TxnOutcome): AnswerParts | undefined {
+  /** A response with packed rows, in parts; undefined if nothing is packed. */
+  parts(outcome: RangeOutcome | TxnOutcome): ResponseParts | undefined {
     const packed = packedBytes(outcome);
     if (packed === 0) return undefined;
     const isRange = outcome.kind === "range";
@@ -112,7 +112,7 @@ export function sizeRead(outcome: RangeOutcome | TxnOutcome): number {
   return outcome.kind === "range" ? sizeRangeFields(outcome) : sizeTxnFields(outcome);
 }
 
-/** Rows as they stand in the answer of a range. */
+/** Encodes rows as they appear in a RangeResponse. */
 export function encodeRows(rows: readonly Uint8Array[]): Uint8Array {
   const w = new Writer(new Uint8Array(sizeRows(rows)));
   writeRows(w, RANGE_KVS, rows);
@@ -198,7 +198,7 @@ function writeTxnFields(w: Writer, { succeeded, outcomes }: TxnOutcome): void {
   }
 }
 
-/** Length of the answer to an operation inside a transaction; its header holds a revision only, a nested transaction's nothing. */
+/** The length of an operation's response. Its header has only a revision, and a nested transaction's is empty. */
 function sizeOp(outcome: OpOutcome): number {
   switch (outcome.kind) {
     case "range":

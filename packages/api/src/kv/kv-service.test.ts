@@ -87,7 +87,7 @@ describe("api/kv-service", () => {
     lab.close();
   });
 
-  it("refuses what is no request before anybody else hears of it", async () => {
+  it("rejects an invalid request before proposing it", async () => {
     const { lab, server } = await start();
     const lease = `${StatusCode.InvalidArgument} etcdserver: lease is provided`;
     assert.equal(await lab.failure(Methods.range, newRangeRequest()), EMPTY_KEY);
@@ -99,7 +99,7 @@ describe("api/kv-service", () => {
     lab.close();
   });
 
-  it("tells what apply found wrong", async () => {
+  it("returns the errors of apply", async () => {
     const { lab } = await start();
     assert.equal(await lab.failure(Methods.put, put("a", "", { ignoreValue: true })), KEY_NOT_FOUND);
     const noLease = `${StatusCode.NotFound} etcdserver: requested lease not found`;
@@ -111,7 +111,7 @@ describe("api/kv-service", () => {
     lab.close();
   });
 
-  it("refuses what grows, and nothing else, where the disk has too little room", async () => {
+  it("refuses only requests that grow the store when disk space is low", async () => {
     const { lab, server } = await start();
     await lab.ok(Methods.put, put("a", "1"));
     server.isDiskLow = true;
@@ -122,7 +122,7 @@ describe("api/kv-service", () => {
     lab.close();
   });
 
-  it("looks at the quota before anything else, and raises one alarm for all", async () => {
+  it("checks the quota first, and raises one alarm for all requests", async () => {
     const { lab, server } = await start({ limits: { quotaBytes: 20_480 + 300 } });
     await lab.ok(Methods.put, put("a", "x".repeat(20)));
     const refused = newPutRequest({ value: bytes("x".repeat(100)) });
@@ -176,7 +176,7 @@ describe("api/kv-service", () => {
     lab.close();
   });
 
-  it("judges revisions in a transaction before it is proposed", async () => {
+  it("checks the revisions of a transaction before proposing it", async () => {
     const { lab, server } = await start();
     for (const value of ["1", "2", "3"]) await lab.ok(Methods.put, put("a", value));
     await lab.ok(Methods.compact, { revision: 3, physical: false });
@@ -220,7 +220,7 @@ describe("api/kv-service", () => {
     lab.close();
   });
 
-  it("lets go of a read that nobody waits for any more", async () => {
+  it("drops a read whose call was cancelled", async () => {
     const { lab, server } = await start();
     server.isHeld = true;
     const stream = lab.stream(Methods.range);

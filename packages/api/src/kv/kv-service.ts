@@ -1,9 +1,8 @@
 /**
- * etcd's KV service: what a request must be, whether it goes through the log or is read here, and its answer. Checks come in etcd's
- * order, because it decides which of two faults a client hears of.
- *
- * Requests hold views of the bytes they came in. A proposal is encoded before `propose` returns; a read that waits keeps the chunk of its
- * request alive and nothing is ever written over it.
+ * etcd's KV service: validates a request, proposes it or reads locally, and responds. Checks run in etcd's order, which
+ * decides which of two errors a client gets.
+ * Requests hold views of their input. A proposal is encoded before `propose` returns; a waiting read keeps its
+ * request's chunk alive, which is never overwritten.
  */
 
 import { fail } from "@quorate/base";
@@ -44,7 +43,7 @@ import type { EtcdServer, ReadPace, Settled } from "../etcd-server.ts";
 import type { MethodDefinition, MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
 import { KvEncoder, sizeRead } from "./encoding.ts";
-import { AnswerRows, respondInParts } from "./long-response.ts";
+import { ResponseRows, respondInParts } from "./long-response.ts";
 import { awaitPhysicalCompaction } from "./physical-compaction.ts";
 import { decodePut, PlainPut } from "./plain-put.ts";
 import { decodeTxn, PlainTxn } from "./plain-txn.ts";
@@ -61,28 +60,28 @@ export class KvService {
   readonly #reads: KvReads;
   readonly #host: ReadHost;
 
-  /** @param pace of long reads, where it is not the usual one. */
+  /** @param pace overrides the pace of long reads. */
   constructor(server: EtcdServer, pace?: ReadPace) {
     this.#server = server;
     this.#encoder = new KvEncoder(server);
     this.#reads = new KvReads(server, pace);
-    this.#host = { budget: this.#reads.budget, newBuffer: () => new AnswerRows() };
+    this.#host = { budget: this.#reads.budget, newBuffer: () => new ResponseRows() };
   }
 
   register(registry: MethodRegistry): void {
     const encoder = this.#encoder;
     const streams = new RangeStreams(this.#server, encoder, this.#reads);
-    const range = answeredBy(KVService.range, (outcome: RangeOutcome) => encoder.range(outcome));
+    const range = withEncoder(KVService.range, (outcome: RangeOutcome) => encoder.range(outcome));
     const put = {
-      ...answeredBy(KVService.put, (outcome: PutOutcome) => encoder.put(outcome)),
+      ...withEncoder(KVService.put, (outcome: PutOutcome) => encoder.put(outcome)),
       decodeRequest: decodePut,
     };
-    const del = answeredBy(KVService.deleteRange, (outcome: DeleteRangeOutcome) => encoder.deleteRange(outcome));
+    const del = withEncoder(KVService.deleteRange, (outcome: DeleteRangeOutcome) => encoder.deleteRange(outcome));
     const txn = {
-      ...answeredBy(KVService.txn, (outcome: TxnOutcome) => encoder.txn(outcome)),
+      ...withEncoder(KVService.txn, (outcome: TxnOutcome) => encoder.txn(outcome)),
       decodeRequest: decodeTxn,
     };
-    const stream = answeredBy(KVService.rangeStream, (bytes: Uint8Array) => bytes);
+    const stream = withEncoder(KVService.rangeStream, (bytes: Uint8Array) => bytes);
     registry
       .unary(range, METHODS.kv.range, (request, call) => this.#range(request, call))
       .unary(stream, METHODS.kv.rangeStream, (request, call) => streams.serve(request, call))
@@ -102,10 +101,10 @@ export class KvService {
   }
 
   #readRange(request: RangeRequest, call: RangeCall): void {
-    // Nobody waits for it any more; the call still wants to hear that its handler is done.
+    // The call was cancelled, but must still learn that its handler is done.
     if (call.isFinished) return failCall(call, "Timeout");
     if (!mayRange(this.#server, request, call)) return;
-    if (request.rangeEnd === undefined && this.#reads.hasRoom) return this.#readKey(request, call);
+    if (request.rangeEnd === undefined && this.#reads.hasBudget) return this.#readKey(request, call);
     const server = this.#server;
     const host = this.#host;
     const answer = (outcome: RangeOutcome): void => this.#answer(call, outcome, () => this.#readRange(request, call));
@@ -114,7 +113,7 @@ export class KvService {
     });
   }
 
-  /** What most reads are. */
+  /** The fast path for a single key. */
   #readKey(request: RangeRequest, call: RangeCall): void {
     const { observer } = this.#server;
     let outcome: RangeOutcome;
@@ -132,7 +131,7 @@ export class KvService {
     if (!call.waitsForRoom(row?.length ?? 0, () => this.#readRange(request, call))) call.respond(outcome);
   }
 
-  /** @param again reads once more, where the client has to take other answers first. */
+  /** @param again repeats the read, if the client must first read other responses. */
   #answer<Req, Outcome extends RangeOutcome | TxnOutcome>(
     call: Call<Req, Outcome>,
     outcome: Outcome,
@@ -146,9 +145,9 @@ export class KvService {
 
   #put(request: PlainPut | PutRequest, call: PutCall): void {
     const { caller } = call.client;
-    if (request instanceof PlainPut) this.#server.proposePut(caller, request.bytes, answeringPut(call));
+    if (request instanceof PlainPut) this.#server.proposePut(caller, request.bytes, putResponder(call));
     else if (passes(call, () => checkPut(request)))
-      this.#server.propose(caller, { kind: "put", value: request }, answeringPut(call));
+      this.#server.propose(caller, { kind: "put", value: request }, putResponder(call));
   }
 
   #deleteRange(request: DeleteRangeRequest, call: Call<DeleteRangeRequest, DeleteRangeOutcome>): void {
@@ -164,7 +163,7 @@ export class KvService {
     const { limits, machine } = this.#server;
     const { caller } = call.client;
     if (request.width <= limits.maxTxnOps && request.isPermitted(machine.parts.auth, caller))
-      this.#server.proposeTxn(caller, request.bytes, answeringTxn(call));
+      this.#server.proposeTxn(caller, request.bytes, txnResponder(call));
     else this.#decodedTxn(request.decode(), call);
   }
 
@@ -178,7 +177,7 @@ export class KvService {
     this.#server.confirmRead((failure) => {
       if (failure !== undefined) failCall(call, failure);
       else if (isReadOnly) this.#readTxn(request, call);
-      else this.#judgeTxn(request, call);
+      else this.#checkThenPropose(request, call);
     });
   }
 
@@ -195,30 +194,30 @@ export class KvService {
   }
 
   /**
-   * Members of etcd up to 3.6 look at the ranges of a transaction only where it was proposed, so one that fails there and nowhere else
-   * would part the members' data. It is judged here, up to date, and not proposed.
+   * etcd members up to 3.6 run a transaction's ranges only where it was proposed, so one that fails only there would
+   * make the members diverge. It is checked here against current data, and not proposed if it fails.
    */
-  #judgeTxn(request: TxnRequest, call: TxnCall): void {
+  #checkThenPropose(request: TxnRequest, call: TxnCall): void {
     const { store, lessor } = this.#server.machine.parts;
     if (!this.#mayTxn(request, call)) return;
     if (passes(call, () => preflightTxn(store, lessor, request))) this.#proposeTxn(request, call);
   }
 
-  /** Ends the call of one that may not do what it asks for. */
+  /** Fails the call unless its caller has the transaction's permissions. */
   #mayTxn(request: TxnRequest, call: TxnCall): boolean {
     const fault = this.#denial(request, call);
     if (fault !== undefined) failCall(call, fault);
     return fault === undefined;
   }
 
-  /** Why a transaction may not be, as far as this member knows. Who loses a permission meanwhile is refused by every member for it. */
+  /** Why this member denies the transaction. If a permission is lost meanwhile, every member denies it on apply. */
   #denial(request: TxnRequest, { client: { caller } }: TxnCall): MachineErrorCode | undefined {
     const { auth, lessor: leases } = this.#server.machine.parts;
     return auth.isEnabled ? faultOf(() => checkMayTxn({ auth, leases }, caller, request)) : undefined;
   }
 
   #proposeTxn(request: TxnRequest, call: TxnCall): void {
-    this.#server.propose(call.client.caller, { kind: "txn", value: request }, answeringTxn(call));
+    this.#server.propose(call.client.caller, { kind: "txn", value: request }, txnResponder(call));
   }
 
   #compact(request: CompactionRequest, call: Call<CompactionRequest, CompactionResponse>): void {
@@ -234,23 +233,23 @@ export class KvService {
   }
 }
 
-/** A method of the wire whose answers are made of something else than its response. */
-function answeredBy<Req, Res, Outcome>(
+/** A method whose responses are encoded from another type than its response message. */
+function withEncoder<Req, Res, Outcome>(
   { path, isClientStreaming, isServerStreaming, decodeRequest }: MethodDefinition<Req, Res>,
   encodeResponse: (outcome: Outcome) => Uint8Array,
 ): MethodDefinition<Req, Outcome> {
   return { path, isClientStreaming, isServerStreaming, decodeRequest, encodeResponse };
 }
 
-/** Ends the call of a put. It holds on to the call and to nothing of the request. */
-function answeringPut(call: PutCall): (settled: Settled) => void {
+/** Completes the call of a put. It retains the call, but nothing of the request. */
+function putResponder(call: PutCall): (settled: Settled) => void {
   return (settled) => {
     if (settled.kind === "put") call.respond(settled);
     else failSettled(call, settled);
   };
 }
 
-function answeringTxn(call: TxnCall): (settled: Settled) => void {
+function txnResponder(call: TxnCall): (settled: Settled) => void {
   return (settled) => {
     if (settled.kind === "txn") call.respond(settled);
     else failSettled(call, settled);
@@ -262,7 +261,7 @@ function failSettled<Req, Res>(call: Call<Req, Res>, settled: Settled): void {
   failCall(call, settled.code);
 }
 
-/** Whether a transaction reads at revisions that may be wrong: at its own level, where those members do not look. */
+/** Whether a transaction has top-level ranges at a given revision, which those etcd members do not check. */
 function readsRevisions({ success, failure }: TxnRequest): boolean {
   return hasRevision(success) || hasRevision(failure);
 }

@@ -1,12 +1,12 @@
 /**
- * Answers that are too long for one turn: rows are encoded as they are read, and the parts go out as fast as the client takes them. What is
- * sent is let go of, so such an answer is in memory once, and less and less of it.
+ * Responses that are too long for one turn: rows are encoded as they are read, and the parts are sent as fast as the
+ * client reads. Sent parts are released, so such a response is in memory only once, and shrinks.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 import type { PackedRows, RowBuffer } from "@quorate/machine";
 import type { Call } from "../call/call.ts";
 import { StatusCode } from "../call/status-code.ts";
-import { type AnswerParts, encodeRows } from "./encoding.ts";
+import { encodeRows, type ResponseParts } from "./encoding.ts";
 
 /** Rows that are encoded together. */
 const PART_BYTES = 128 * 1024;
@@ -15,7 +15,7 @@ const PART_ROWS = 1_000;
 const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
 
 /** The rows of a range: a few stay as they are, many become parts. */
-export class AnswerRows implements RowBuffer {
+export class ResponseRows implements RowBuffer {
   readonly #parts: Uint8Array[] = [];
   #rows: Uint8Array[] = [];
   #rowBytes = 0;
@@ -41,8 +41,8 @@ export class AnswerRows implements RowBuffer {
   }
 }
 
-/** Answers a call with parts, which this takes over. */
-export function respondInParts<Req, Res>(call: Call<Req, Res>, { byteLength, parts }: AnswerParts): void {
+/** Responds with `parts`, and takes ownership of them. */
+export function respondInParts<Req, Res>(call: Call<Req, Res>, { byteLength, parts }: ResponseParts): void {
   if (byteLength > MAX_MESSAGE_BYTES) {
     const message = `grpc: trying to send message larger than max (${byteLength} vs. ${MAX_MESSAGE_BYTES})`;
     return call.fail(StatusCode.ResourceExhausted, message);

@@ -1,4 +1,4 @@
-/** Writes a message around parts of it that are encoded already, which it takes as they are. */
+/** Writes a message around parts that are already encoded, without copying them. */
 import { Writer } from "@quorate/proto";
 
 export class PartsWriter extends Writer {

@@ -1,4 +1,4 @@
-/** Waits for a physical compaction: until its rows are deleted, and the backend has committed that. Only then is it durable, and the database's size in use current. */
+/** Waits until a compaction's deletions are committed. Only then is it durable, and the size in use current. */
 import type { EtcdServer } from "../etcd-server.ts";
 
 const POLL_MS = 10;

@@ -60,7 +60,7 @@ describe("api/plain-put", () => {
     });
   });
 
-  it("takes for plain only what the codec reads and writes back byte for byte", () => {
+  it("treats as plain only what the codec round-trips byte for byte", () => {
     const byte = fc.oneof(fc.constantFrom(10, 18, 0, 1, 2, 0x80, 0x81), fc.nat(255));
     withSeed("server/plain-put", ({ seed }) => {
       fc.assert(

@@ -1,13 +1,14 @@
 /**
- * The put that nearly every client sends: a key, perhaps a value, and nothing else. Its bytes go into the log as they came: making
- * objects of them and encoding these again would give the same bytes. Whatever is not exactly what the codec writes is left to the codec.
+ * The fast path for the put that nearly every client sends: a key, perhaps a value, and nothing else. Its bytes go into
+ * the log unchanged, since decoding and encoding them would give the same bytes. Anything but the canonical encoding is
+ * left to the codec.
  */
 import { decodePutRequest, type PutRequest, sizeNumber } from "@quorate/proto";
 
 /** Tags of a PutRequest. */
 const KEY = 10;
 const VALUE = 18;
-/** A PutRequest in the form of the codec with a key that is not empty: nothing can be wrong with it. */
+/** A canonically encoded PutRequest with a non-empty key, which needs no further validation. */
 export class PlainPut {
   /** A view of what came in. */
   readonly bytes: Uint8Array;
@@ -26,7 +27,7 @@ export function decodePut(bytes: Uint8Array): PlainPut | PutRequest {
   return payloadBytes < 0 ? decodePutRequest(bytes) : new PlainPut(bytes, payloadBytes);
 }
 
-/** Bytes of key and value, or -1 where the request is not plain. */
+/** Bytes of key and value, or -1 if the request is not plain. */
 function payloadOf(bytes: Uint8Array): number {
   if (bytes.length < 3 || bytes[0] !== KEY) return -1;
   const key = lengthAt(bytes, 1);

@@ -1,6 +1,6 @@
 /**
- * Transactions that go into the log as the client encoded them: plain ones (machine/kv/plain-txn.ts) that write, and write no key twice. Of
- * the checks of `checkTxn`, only the limit on operations can fail for them.
+ * Transactions that go into the log as the client encoded them: plain ones (machine/kv/plain-txn.ts) that write, and
+ * write no key twice. Of the checks of `checkTxn`, only the limit on operations can fail for them.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 import {

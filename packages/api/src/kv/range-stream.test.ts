@@ -55,7 +55,7 @@ function merge(stream: Stream): RangeResponse {
 }
 
 describe("api/kv-range-stream", () => {
-  it("streams what a range answers, whatever is asked", async () => {
+  it("streams the same result as Range for any request", async () => {
     const { lab } = await start(300);
     const requests: Partial<RangeRequest>[] = [
       ALL,
@@ -105,7 +105,7 @@ describe("api/kv-range-stream", () => {
     lab.close();
   });
 
-  it("ends where its revision is compacted on the way", async () => {
+  it("fails if its revision is compacted during the stream", async () => {
     const { lab } = await start(10_000);
     const stream = open(lab, ALL);
     stream.pause();

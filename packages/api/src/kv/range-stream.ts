@@ -1,6 +1,6 @@
 /**
- * RangeStream: a range in pieces, all at the revision of the first. Only one piece is in the hands of a call at a time: the next is read
- * when the client has taken the one before. When that is done is for KvReads to say.
+ * RangeStream: a range in pieces, all at the revision of the first. A call holds one piece at a time: the next is read
+ * when the client has received the previous one. KvReads schedules the work.
  */
 import { bytesFromLatin1, concatBytes } from "@quorate/base";
 import { checkRange, newPlainRows, type RangeOutcome, readingRange, type Work } from "@quorate/machine";
@@ -19,7 +19,7 @@ const NUL: Uint8Array = bytesFromLatin1("\0");
 
 type StreamCall = Call<RangeRequest, Uint8Array>;
 
-/** Where a stream stands. */
+/** A stream's position. */
 type Progress = {
   readonly request: RangeRequest;
   /** Where the next piece begins. */
@@ -61,7 +61,7 @@ export class RangeStreams {
     this.#reads.add(call, (store) => this.#sending(store, progress, call));
   }
 
-  /** Sends pieces until the client has enough for now. */
+  /** Sends pieces until the client's buffers are full. */
   *#sending(store: Store, progress: Progress, call: StreamCall): Work<void> {
     if (!mayRange(this.#server, progress.request, call)) return;
     while (!call.isFinished) {
@@ -81,7 +81,7 @@ export class RangeStreams {
     }
   }
 
-  /** Reads the next piece and moves on behind it. @throws MvccError `Compacted`, `FutureRev`. */
+  /** Reads the next piece and advances past it. @throws MvccError `Compacted`, `FutureRev`. */
   *#reading(store: Store, progress: Progress): Work<RangeOutcome> {
     const { request, first, key } = progress;
     const revision = first === undefined || request.revision > 0 ? request.revision : first.revision;
@@ -91,14 +91,14 @@ export class RangeStreams {
     progress.first ??= piece;
     const { rows } = piece;
     progress.left -= rows.length;
-    progress.ask = nextAsk(progress.ask, byteLength(rows), this.#server.limits.maxRequestBytes);
+    progress.ask = nextLimit(progress.ask, byteLength(rows), this.#server.limits.maxRequestBytes);
     const last = rows.at(-1);
     if (last !== undefined) progress.key = concatBytes([decodeKeyValue(last).key, NUL]);
     return piece;
   }
 }
 
-/** What stands against a request; checks of its revision come with the first piece. */
+/** Validates a request. Its revision is checked with the first piece. */
 function refusal(request: RangeRequest): ServiceErrorCode | undefined {
   const fault = faultOf(() => checkRange(request));
   if (fault !== undefined) return fault;
@@ -111,7 +111,7 @@ function refusal(request: RangeRequest): ServiceErrorCode | undefined {
 }
 
 /** Pieces grow while they are small beside a request and shrink when they are large. */
-function nextAsk(ask: number, bytes: number, maxRequestBytes: number): number {
+function nextLimit(ask: number, bytes: number, maxRequestBytes: number): number {
   if (bytes < maxRequestBytes / 2) return ask * 2;
   return bytes > maxRequestBytes * 2 ? Math.max(1, Math.floor(ask / 2)) : ask;
 }

@@ -104,7 +104,7 @@ describe("api/kv-reads", () => {
     });
   }
 
-  it("answers a short read while a long one goes on, and goes on without a client that left", async () => {
+  it("serves a short read during a long one, and continues after a client has left", async () => {
     const lab = new Lab();
     await lab.start(3);
     const { store } = lab.server.machine.parts;
@@ -127,7 +127,7 @@ describe("api/kv-reads", () => {
     }
   });
 
-  it("begins again over the store that an installed snapshot brings", async () => {
+  it("restarts on the new store after a snapshot is installed", async () => {
     const lab = new Lab();
     await lab.start(3);
     const read = lab.net.ok(Methods.range, range());

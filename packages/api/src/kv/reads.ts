@@ -1,7 +1,7 @@
 /**
- * When reads are done. What is small is answered in the turn in which it comes; what is not goes on in slices, in turn with all others, so
- * that nobody holds the event loop and nobody waits for a longer one to end. A turn's allowance is shared by all: many small reads at once
- * are as much work as a large one.
+ * Schedules reads. A small read completes in the turn in which it arrives. Longer ones continue in slices, round-robin,
+ * so that none blocks the event loop or waits for a longer one. All reads share a turn's budget: many small reads are
+ * as much work as a large one.
  *
  *     read --fits into the turn--> answer
  *          --longer--> line --a place is free--> rotation: a slice each --done--> answer
@@ -16,15 +16,15 @@ import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, ReadPace } from "../etcd-server.ts";
 
 const DEFAULT_PACE: ReadPace = { turnUnits: 40_000, sliceUnits: 5_000 };
-/** How long slices hold the event loop in a turn, where rows come more slowly than they should. */
+/** The time limit for the slices of a turn, in case rows are slower than expected. */
 const SLICES_MS = 2;
-/** Reads that go on side by side. */
+/** The number of concurrent long reads. */
 const MAX_ROTATION = 64;
 /** A read is an open call, and the connections bound these. */
-const MAX_LINE = Number.MAX_SAFE_INTEGER;
+const MAX_QUEUED = Number.MAX_SAFE_INTEGER;
 
 /**
- * What a read does: it ends by answering. Stepped with `KvReads.budget`. It may start in a later turn, and again after
+ * The work of a read, ending in a response. Stepped with `KvReads.budget`. It may start in a later turn, and again after
  * a snapshot, so it checks its caller's permission when it starts: the data may be newer than a revocation.
  */
 export type Reading = (store: Store) => Work<void>;
@@ -36,7 +36,7 @@ type Read = {
   readonly startedMs: number;
   store: Store;
   work: Work<void> | undefined;
-  /** Lets go of the store; there once the read goes on over more than one turn. */
+  /** Releases the store. Set once the read spans more than one turn. */
   release: (() => void) | undefined;
 };
 
@@ -45,7 +45,7 @@ export class KvReads {
   readonly budget: Budget = { left: 0 };
   readonly #server: EtcdServer;
   readonly #rotation: RingQueue<Read> = new RingQueue<Read>(MAX_ROTATION);
-  readonly #line: RingQueue<Read> = new RingQueue<Read>(MAX_LINE);
+  readonly #line: RingQueue<Read> = new RingQueue<Read>(MAX_QUEUED);
   readonly #pace: ReadPace;
   #turnLeft: number;
   #isWaking = false;
@@ -56,8 +56,8 @@ export class KvReads {
     this.#turnLeft = pace.turnUnits;
   }
 
-  /** Whether something short may be read now, without `add`; `spend` tells what it came to. */
-  get hasRoom(): boolean {
+  /** Whether a short read may run now, without `add`. Report its cost with `spend`. */
+  get hasBudget(): boolean {
     return this.#turnLeft > 0;
   }
 
@@ -79,7 +79,7 @@ export class KvReads {
       work: undefined,
       release: undefined,
     };
-    if (this.hasRoom && this.#step(read)) return;
+    if (this.hasBudget && this.#step(read)) return;
     this.#line.push(read);
     this.#wakeNextTurn();
   }
@@ -106,12 +106,12 @@ export class KvReads {
     this.#wakeNextTurn();
   }
 
-  /** One slice. True when the call is answered, or nobody waits for it any more. @throws what should not happen: the member must stop. */
+  /** Runs one slice. True if the call has ended. @throws any unexpected error, which must stop the member. */
   #step(read: Read): boolean {
     const { call } = read;
     const { store } = this.#server.machine.parts;
     if (read.store !== store) {
-      // A snapshot was installed: what the old store said may be compacted in the new one, which is for it to say.
+      // A snapshot was installed. The revision may be compacted in the new store, so the read restarts there.
       read.release?.();
       Object.assign(read, { store, work: undefined, release: undefined });
     }
@@ -142,7 +142,7 @@ export function mayRange<Req, Res>({ machine }: EtcdServer, request: RangeReques
 
 type ReadState = "running" | "done" | "failed";
 
-/** Ends the call where the work fails as reads may. */
+/** Steps the work, and fails the call on an expected read error. */
 function stepped(call: Call<unknown, unknown>, work: Work<void>): ReadState {
   try {
     return work.next().done === true ? "done" : "running";

@@ -1,6 +1,6 @@
 /**
- * Lease requests on their way to whoever leads: here where that is this member, over the peer port where it is another, and again after
- * a while where nobody is there, the answer got lost or the leader has changed. It gives up after the request timeout.
+ * Routes lease requests to the leader: locally if this member leads, else over the peer port. Retries until the request
+ * timeout if there is no leader, the response is lost, or the leader changes.
  */
 import {
   decodeLeaseInternalResponse,
@@ -16,23 +16,23 @@ import type { ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer, PeerAnswer } from "../etcd-server.ts";
 import type { LeaseAnswer, LeaseKeeper } from "./keeper.ts";
 
-/** Pause before the leader is asked again. */
+/** The delay before a retry. */
 const RETRY_MS = 50;
 const HTTP_OK = 200;
 const HTTP_NOT_FOUND = 404;
 const CONTENT_TYPE = "application/protobuf";
-/** This member has lost its leadership during the request, or has just won it and not yet applied the first entry of its term. */
+/** This member lost its leadership during the request, or has not yet applied the first entry of its term. */
 const LEADER_CHANGED: ReadonlySet<ServiceErrorCode> = new Set(["NotPrimary", "TimeoutDueToLeaderFail"]);
 
-/** Who waits for an answer: the call, which may be gone before there is one. */
+/** The waiting call, which may be cancelled before the response. */
 type Waiter = { readonly isFinished: boolean };
 
-/** One kind of request: how the leader serves it here, and how it travels. */
-type Errand<T> = {
+/** One kind of request: how the leader serves it locally, and how it is forwarded. */
+type ForwardedRequest<T> = {
   readonly path: string;
   readonly body: Uint8Array;
   readonly here: (done: (answer: LeaseAnswer<T>) => void) => void;
-  /** @returns undefined where the answer makes no sense. @throws ProtoError */
+  /** Returns undefined for an invalid response. @throws ProtoError */
   readonly decode: (body: Uint8Array) => T | undefined;
 };
 
@@ -45,42 +45,42 @@ export class LeaseForwarder {
     this.#keeper = keeper;
   }
 
-  /** Renews a lease and tells its TTL in seconds. @param arrivedAfter as for the keeper. */
+  /** Renews a lease and returns its TTL in seconds. @param arrivedAfter as for the keeper. */
   renew(
     { id, arrivedAfter }: { readonly id: bigint; readonly arrivedAfter: number },
     waiter: Waiter,
     done: (answer: LeaseAnswer<number>) => void,
   ): void {
-    const errand: Errand<number> = {
+    const forwarded: ForwardedRequest<number> = {
       path: "/leases",
       body: encodeLeaseKeepAliveRequest(newLeaseKeepAliveRequest({ ID: id })),
       here: (answer) => this.#keeper.renew(id, answer, arrivedAfter),
       decode: (body) => decodeLeaseKeepAliveResponse(body).TTL,
     };
-    this.#run(errand, waiter, done);
+    this.#run(forwarded, waiter, done);
   }
 
-  /** What is left of a lease. The header of the answer means nothing. */
+  /** A lease's remaining TTL. The response's header is meaningless. */
   timeToLive(
     { id, withKeys }: { readonly id: bigint; readonly withKeys: boolean },
     waiter: Waiter,
     done: (answer: LeaseAnswer<LeaseTimeToLiveResponse>) => void,
   ): void {
     const leaseTimeToLiveRequest = newLeaseTimeToLiveRequest({ ID: id, keys: withKeys });
-    const errand: Errand<LeaseTimeToLiveResponse> = {
+    const forwarded: ForwardedRequest<LeaseTimeToLiveResponse> = {
       path: "/leases/internal",
       body: encodeLeaseInternalRequest({ leaseTimeToLiveRequest }),
       here: (answer) => this.#keeper.timeToLive(id, withKeys, answer),
       decode: (body) => decodeLeaseInternalResponse(body).leaseTimeToLiveResponse,
     };
-    this.#run(errand, waiter, done);
+    this.#run(forwarded, waiter, done);
   }
 
-  #run<T>(errand: Errand<T>, waiter: Waiter, done: (answer: LeaseAnswer<T>) => void): void {
+  #run<T>(forwarded: ForwardedRequest<T>, waiter: Waiter, done: (answer: LeaseAnswer<T>) => void): void {
     const server = this.#server;
     const deadlineMs = server.now() + server.limits.requestTimeoutMs;
     const again = (): void => {
-      // The client has gone: the answer is for nobody.
+      // The client is gone.
       if (waiter.isFinished) return done({ kind: "failed", code: "Timeout" });
       if (server.now() >= deadlineMs) {
         return done({ kind: "failed", code: server.raft.lead === 0n ? "NoLeader" : "Timeout" });
@@ -92,11 +92,11 @@ export class LeaseForwarder {
       else done(answer);
     };
     const attempt = (): void => {
-      if (server.raft.isLeader) return errand.here(answeredHere);
+      if (server.raft.isLeader) return forwarded.here(answeredHere);
       if (server.raft.lead === 0n) return again();
-      this.#askLeader(errand, (answer) => {
+      this.#askLeader(forwarded, (answer) => {
         if (answer?.status === HTTP_NOT_FOUND) return done({ kind: "failed", code: "LeaseNotFound" });
-        const value = answer?.status === HTTP_OK ? decodeAnswer(errand, answer.body) : undefined;
+        const value = answer?.status === HTTP_OK ? decodeResponse(forwarded, answer.body) : undefined;
         if (value === undefined) again();
         else done({ kind: "ok", value });
       });
@@ -104,8 +104,8 @@ export class LeaseForwarder {
     attempt();
   }
 
-  /** Gives up as soon as the leader is replaced: a request to a lost host would take longer to time out than a short lease lasts. */
-  #askLeader({ path, body }: Errand<unknown>, done: (answer: PeerAnswer | undefined) => void): void {
+  /** Aborts when the leader changes: a request to a lost host would time out later than a short lease expires. */
+  #askLeader({ path, body }: ForwardedRequest<unknown>, done: (answer: PeerAnswer | undefined) => void): void {
     const server = this.#server;
     const { lead } = server.raft;
     let isOver = false;
@@ -122,8 +122,8 @@ export class LeaseForwarder {
   }
 }
 
-/** What another member answered; undefined where it is not to be understood. */
-function decodeAnswer<T>({ decode }: Errand<T>, body: Uint8Array): T | undefined {
+/** Decodes the leader's response; undefined if it is invalid. */
+function decodeResponse<T>({ decode }: ForwardedRequest<T>, body: Uint8Array): T | undefined {
   try {
     return decode(body);
   } catch (error) {

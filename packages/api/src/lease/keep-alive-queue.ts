@@ -1,6 +1,6 @@
 /**
- * The requests of one keep-alive stream. They are served one at a time, so responses keep their order, but read ahead, so that one
- * confirmation of leadership covers all that have arrived.
+ * The requests of one keep-alive stream. They are served one at a time, so responses keep their order, but read ahead,
+ * so that one confirmation of leadership covers all that have arrived.
  */
 import type { Call } from "../call/call.ts";
 

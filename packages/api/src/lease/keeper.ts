@@ -1,8 +1,8 @@
 /**
- * Leases in the leader's hands: renewals and what is left of them, for clients of this member and for those of others, whose requests
- * come in at the peer port. Neither goes through the log, so the keeper answers only after a quorum has confirmed, since the request
- * arrived, that this member leads. No earlier confirmation counts, however recent: when this member's port refuses connections, the others
- * elect a successor within a tick, and that one may revoke the lease.
+ * Serves lease renewals and TimeToLive on the leader, for its own clients and for requests that other members forward.
+ * Neither goes through the log, so the keeper responds only after a quorum has confirmed, since the request arrived,
+ * that this member leads. No earlier confirmation counts, however recent: when this member's port refuses connections,
+ * the others elect a successor within a tick, and that one may revoke the lease.
  */
 import { type LeaseTimeToLiveResponse, newLeaseCheckpointRequest, newLeaseTimeToLiveResponse } from "@quorate/proto";
 import type { ServiceErrorCode } from "../call/statuses.ts";
@@ -11,7 +11,7 @@ import type { EtcdServer } from "../etcd-server.ts";
 /** How long what is committed may take to be applied, in milliseconds; etcd's applyTimeout. */
 const APPLY_WAIT_MS = 1_000;
 
-/** What the leader says of a lease. Of the codes, `LeaseNotFound` is final; another member may be asked again after the others. */
+/** The leader's result for a lease. `LeaseNotFound` is final; other errors may be retried elsewhere. */
 export type LeaseAnswer<T> =
   | { readonly kind: "ok"; readonly value: T }
   | { readonly kind: "failed"; readonly code: ServiceErrorCode };
@@ -28,14 +28,14 @@ export class LeaseKeeper {
     this.#server = server;
   }
 
-  /** Confirmations that were started so far. A request that is queued notes this when it arrives: any later one is valid for it. */
+  /** The confirmations started so far. A queued request notes this on arrival: any later one is valid for it. */
   get startedRounds(): number {
     return this.#startedRounds;
   }
 
   /**
-   * Starts a lease anew and tells its TTL in seconds. Codes: `LeaseNotFound`, `NotPrimary`, `TimeoutWaitAppliedIndex`, and those of the
-   * log where it has to be told.
+   * Renews a lease and returns its TTL in seconds. Errors: `LeaseNotFound`, `NotPrimary`, `TimeoutWaitAppliedIndex`,
+   * and those of a proposal if a checkpoint must be reset.
    * @param arrivedAfter `startedRounds` when the request arrived.
    */
   renew(id: bigint, done: Answer<number>, arrivedAfter: number = this.#startedRounds): void {
@@ -43,7 +43,7 @@ export class LeaseKeeper {
     this.#whenLeading(arrivedAfter, done, () => this.#whenApplied(done, () => this.#renew(id, done)));
   }
 
-  /** What is left of a lease. The answer has a header without anything in it. Codes as of `renew`. */
+  /** A lease's remaining TTL. The response has an empty header. Errors are those of `renew`. */
   timeToLive(id: bigint, withKeys: boolean, done: Answer<LeaseTimeToLiveResponse>): void {
     const arrivedAfter = this.#startedRounds;
     this.#whenApplied(done, () => this.#whenLeading(arrivedAfter, done, () => this.#timeToLive(id, withKeys, done)));

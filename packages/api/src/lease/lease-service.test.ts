@@ -46,7 +46,7 @@ async function keepAlive({ lab }: Lab, ids: readonly bigint[]): Promise<(readonl
 }
 
 describe("api/lease-service", () => {
-  it("grants the id that is asked for, or draws a positive one", async () => {
+  it("grants the requested ID, or generates a positive one", async () => {
     const { lab, server } = await start();
     const asked = await lab.ok(Methods.leaseGrant, { ID: -5n, TTL: 60 });
     assert.deepEqual([asked.ID, asked.TTL, asked.error], [-5n, 60, ""]);
@@ -86,7 +86,7 @@ describe("api/lease-service", () => {
     lab.close();
   });
 
-  it("renews in order, tells 0 of what is not there, and ends when the client does", async () => {
+  it("renews in order, returns TTL 0 for a missing lease, and ends when the client does", async () => {
     const lab = await start();
     await lab.lab.ok(Methods.leaseGrant, { ID: 5n, TTL: 60 });
     await lab.lab.ok(Methods.leaseGrant, { ID: 6n, TTL: 3 });
@@ -102,7 +102,7 @@ describe("api/lease-service", () => {
     lab.lab.close();
   });
 
-  it("renews from the moment in which it does so, not from the member's last step", async () => {
+  it("renews from the current time, not from the member's last step", async () => {
     const { lab, server, keeper } = await start();
     await lab.ok(Methods.leaseGrant, { ID: 1n, TTL: 10 });
     server.advance(5_000);
@@ -180,7 +180,7 @@ describe("api/lease-service", () => {
     assert.deepEqual(await renewed, [[5n, 60]]);
   });
 
-  it("tells what is left, with keys where they are asked for", async () => {
+  it("returns the remaining TTL, with the keys on request", async () => {
     const { lab, server } = await start();
     await lab.ok(Methods.leaseGrant, { ID: 5n, TTL: 60 });
     await put(server, "b", 5n);
@@ -195,7 +195,7 @@ describe("api/lease-service", () => {
     lab.close();
   });
 
-  it("asks the leader for what only the leader knows, again where no answer comes", async () => {
+  it("forwards requests to the leader, and retries if there is no response", async () => {
     const lab = await start();
     const { server } = lab;
     let asked = 0;
@@ -224,7 +224,7 @@ describe("api/lease-service", () => {
     lab.lab.close();
   });
 
-  it("gives up where nobody leads for the time of a request", async () => {
+  it("fails if there is no leader within the request timeout", async () => {
     const { lab, server } = await start();
     server.follow(0n);
     const stream = lab.stream(Methods.leaseKeepAlive);
@@ -237,7 +237,7 @@ describe("api/lease-service", () => {
     lab.close();
   });
 
-  it("writes to the log that the whole time is back where a checkpoint says less", async () => {
+  it("resets a checkpoint through the log when its lease is renewed", async () => {
     const lab = await start();
     const { server } = lab;
     await lab.lab.ok(Methods.leaseGrant, { ID: 5n, TTL: 600 });
@@ -250,7 +250,7 @@ describe("api/lease-service", () => {
     lab.lab.close();
   });
 
-  it("tells other members' requests why there is no answer", async () => {
+  it("returns errors to requests that other members forward", async () => {
     const { lab, server, keeper } = await start();
     // All share the first confirmation of leadership.
     const renew = (id: bigint): Promise<LeaseAnswer<number>> => new Promise((done) => keeper.renew(id, done, 0));

@@ -1,6 +1,6 @@
 /**
- * etcd's Lease service. Grants and revocations go through the log; renewals and what is left of a lease are known to the leader alone
- * and are fetched there (forward.ts).
+ * etcd's Lease service. Grants and revocations go through the log. Only the leader knows a lease's remaining time, so
+ * renewals and TimeToLive are forwarded to it (forward.ts).
  */
 
 import { fail, latin1FromBytes } from "@quorate/base";
@@ -30,9 +30,9 @@ import { LeaseForwarder } from "./forward.ts";
 import { KeepAliveQueue } from "./keep-alive-queue.ts";
 import type { LeaseKeeper } from "./keeper.ts";
 
-/** The ids that the server draws are positive numbers of 63 bits. */
+/** Generated IDs are positive 63-bit numbers. */
 const POSITIVE_ID = (1n << 63n) - 1n;
-/** The lessor keeps leases in a Map. Above 2^23 entries V8 may fail to grow one, which would stop every member at the same entry. */
+/** Above 2^23 entries V8 may fail to grow the lessor's Map, which would stop every member at the same entry. */
 const MAX_LEASES = 8_000_000;
 
 export class LeaseService {
@@ -84,7 +84,7 @@ export class LeaseService {
       call,
       (request, served) => {
         const ID = request.id;
-        // etcd's header says where the store stood before the renewal.
+        // As in etcd, the header has the store's revision before the renewal.
         const header = newHeader(this.#server, this.#server.machine.parts.store.currentRev);
         const renew = (): void =>
           this.#leader.renew(request, call, (answer) => {
@@ -96,7 +96,7 @@ export class LeaseService {
         else renew();
       },
     );
-    // What is under way hears of it by the state of the call.
+    // Pending work sees the cancellation in the call's state.
     call.onCancel = () => {};
     call.onEnd = () => queue.end();
     call.onMessage = ({ ID }) => queue.add({ id: ID, arrivedAfter: this.#keeper.startedRounds });
@@ -133,7 +133,7 @@ export class LeaseService {
     });
   }
 
-  /** False where the call has ended, because keys would be told that its client may not read. */
+  /** Fails the call and returns false if the caller may not read the keys. */
   #mayRead(keys: readonly Uint8Array[], call: Call<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>): boolean {
     const { auth } = this.#server.machine.parts;
     if (!auth.isEnabled) return true;

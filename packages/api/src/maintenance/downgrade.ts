@@ -1,4 +1,4 @@
-/** What a request of the Downgrade method comes to. The cluster's version says which targets there are: its minor version less one. */
+/** Validates Downgrade requests. The only valid target is one minor version below the cluster's. */
 import { clusterBehavior, compareMinor, formatVersion, parseVersion, type Version } from "@quorate/machine";
 import type { DowngradeInfoSetRequest } from "@quorate/proto";
 import type { ServiceErrorCode } from "../call/statuses.ts";
@@ -10,7 +10,7 @@ export type DowngradeState = {
   readonly target: string | undefined;
 };
 
-export type DowngradeVerdict =
+export type DowngradeDecision =
   /** To be put into the log. */
   | { readonly kind: "set"; readonly request: DowngradeInfoSetRequest }
   | { readonly kind: "refused"; readonly code: ServiceErrorCode };
@@ -30,15 +30,18 @@ export function refuseTarget(target: Version, state: DowngradeState): ServiceErr
   return state.target === undefined ? undefined : "DowngradeInProcess";
 }
 
-export function judgeEnable(target: Version, state: DowngradeState): DowngradeVerdict {
+export function validateEnable(target: Version, state: DowngradeState): DowngradeDecision {
   const code = refuseTarget(target, state);
   if (code !== undefined) return { kind: "refused", code };
   if (!clusterBehavior(state.clusterVersion).canDowngrade) return { kind: "refused", code: "InvalidDowngradeTarget" };
   return { kind: "set", request: { enabled: true, ver: formatVersion(target) } };
 }
 
-/** @param isForgiving whether cancelling nothing is fine. */
-export function judgeCancel(state: DowngradeState, isForgiving: boolean): DowngradeVerdict | { readonly kind: "fine" } {
+/** @param isForgiving whether a cancellation without a downgrade succeeds. */
+export function validateCancel(
+  state: DowngradeState,
+  isForgiving: boolean,
+): DowngradeDecision | { readonly kind: "fine" } {
   if (state.target !== undefined) return { kind: "set", request: { enabled: false, ver: "" } };
   return isForgiving ? { kind: "fine" } : { kind: "refused", code: "NoInflightDowngrade" };
 }

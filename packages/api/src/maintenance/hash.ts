@@ -1,9 +1,9 @@
-/** HashKV, for clients and for the peer port alike. It is long work: it holds the event loop for a moment at a time. */
+/** HashKV, for clients and for the peer port. It runs in short slices, so that it does not block the event loop. */
 import { failureCode, type MachineErrorCode } from "@quorate/machine";
 import type { HashRun } from "@quorate/mvcc";
 import type { EtcdServer, Failed } from "../etcd-server.ts";
 
-/** Rows between two looks at the clock: about a millisecond. */
+/** Rows between clock checks: about a millisecond. */
 const ROWS_PER_STEP = 500;
 /** The longest that it holds the event loop. */
 const SLICE_MS = 2;
@@ -18,7 +18,7 @@ export type HashKvAnswer =
       readonly hashRevision: number;
       /** The store's when the work began, for the header. */
       readonly currentRevision: number;
-      /** Whether another hash says that the data is other data. */
+      /** Whether a different hash means different data. */
       readonly isComparable: boolean;
     }
   | { readonly kind: "failed"; readonly code: MachineErrorCode };

@@ -62,7 +62,7 @@ describe("api/maintenance-service", () => {
     for (const lab of open.splice(0)) lab.close();
   });
 
-  it("raises alarms once, lists them, and lifts exactly the one that is named", async () => {
+  it("raises alarms once, lists them, and disarms only the named one", async () => {
     const { lab } = await start();
     const ask = async (action: AlarmAction, memberID: bigint, alarm: AlarmType): Promise<unknown[]> => {
       const { alarms } = await lab.ok(Methods.alarm, newAlarmRequest({ action, memberID, alarm }));
@@ -85,7 +85,7 @@ describe("api/maintenance-service", () => {
     assert.deepEqual(await ask(9 as AlarmAction, 0n, NONE), []);
   });
 
-  it("tells its status without asking anybody, with the sentences of what is wrong", async () => {
+  it("reports its status locally, with its error messages", async () => {
     const { lab, server } = await start({ limits: { quotaBytes: Number.POSITIVE_INFINITY } });
     await put(server, "a");
     await lab.ok(Methods.alarm, { action: AlarmAction.ACTIVATE, memberID: 3n, alarm: AlarmType.NOSPACE });
@@ -109,7 +109,7 @@ describe("api/maintenance-service", () => {
     });
   });
 
-  it("tells more where it claims to be newer", async () => {
+  it("reports more fields if it claims a newer version", async () => {
     const { lab, server } = await start({ version: "3.6.14", limits: { quotaBytes: 1_000 } });
     await setVersion(server, "3.6.0");
     const status = await lab.ok(Methods.status, {});
@@ -131,7 +131,7 @@ describe("api/maintenance-service", () => {
     assert.equal(await lab.failure(Methods.hash, {}), refused);
   });
 
-  it("hashes the whole and the keys, at any revision that is there", async () => {
+  it("hashes the backend, and the keys at any available revision", async () => {
     const { lab, server } = await start();
     assert.equal((await lab.ok(Methods.hash, {})).hash, 1);
     const fresh = await lab.ok(Methods.hashKV, { revision: 0 });
@@ -154,7 +154,7 @@ describe("api/maintenance-service", () => {
     assert.equal((await lab.ok(Methods.hashKV, { revision: 1_500 })).compactRevision, 1_000);
   });
 
-  it("sends an image in pieces with what remains, and its sum behind it", async () => {
+  it("sends a snapshot in pieces with the remaining size, followed by its checksum", async () => {
     const { lab, server } = await start();
     const image = new Uint8Array(300_000).map((_, i) => i * 7);
     server.image = new LabImage(image, 100_000);
@@ -196,7 +196,7 @@ describe("api/maintenance-service", () => {
     assert.deepEqual(await lab.ok(Methods.defragment, {}), { header: undefined });
   });
 
-  it("says where that is asked for that it does not serve while it defragments, even where that fails", async () => {
+  it("reports NOT_SERVING during a defragmentation if so configured, and recovers even if that fails", async () => {
     const said: string[] = [];
     const health = { setServing: (isServing: boolean): void => void said.push(isServing ? "serving" : "not serving") };
     const { lab, server } = await start({ health });
@@ -213,7 +213,7 @@ describe("api/maintenance-service", () => {
     assert.deepEqual(said, ["not serving", "serving"]);
   });
 
-  it("judges downgrades as 3.5 does, and begins none there", async () => {
+  it("validates downgrades as 3.5 does, and starts none there", async () => {
     const { lab, server } = await start();
     const { VALIDATE, ENABLE, CANCEL } = DowngradeAction;
     const ask = (action: DowngradeAction, version: string): Promise<string> =>

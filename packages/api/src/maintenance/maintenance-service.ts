@@ -1,4 +1,4 @@
-/** etcd's Maintenance service. It answers as the version that the member claims, but Status always has the quota and the storage version. */
+/** etcd's Maintenance service, as of the claimed version. Status always has the quota and the storage version. */
 
 import { fail, hasCode } from "@quorate/base";
 import { checkRoot, type MemberBehavior, memberBehavior, storageVersionOf } from "@quorate/machine";
@@ -37,13 +37,19 @@ import type { EtcdServer, Failed } from "../etcd-server.ts";
 import { isLearner, type MethodRegistry } from "../gates/method-registry.ts";
 import type { HealthService } from "../health/health-service.ts";
 import { METHODS } from "../methods.ts";
-import { type DowngradeVerdict, judgeCancel, judgeEnable, parseTargetVersion, refuseTarget } from "./downgrade.ts";
+import {
+  type DowngradeDecision,
+  parseTargetVersion,
+  refuseTarget,
+  validateCancel,
+  validateEnable,
+} from "./downgrade.ts";
 import { type HashKvAnswer, hashKv } from "./hash.ts";
 import { type Digest, type SnapshotCall, sendSnapshot } from "./snapshot.ts";
 
 export type MaintenanceDeps = {
   readonly newSha256: () => Digest;
-  /** Told that this member does not serve while it defragments; undefined: it does. */
+  /** Set to NOT_SERVING during a defragmentation. Undefined if the member keeps serving. */
   readonly health: Pick<HealthService, "setServing"> | undefined;
 };
 
@@ -169,9 +175,9 @@ export class MaintenanceService {
     const { VALIDATE, ENABLE, CANCEL } = DowngradeAction;
     const { action, version } = request;
     if (action === CANCEL) {
-      const verdict = judgeCancel(this.#downgradeState(), this.#behavior.cancelsAbsentDowngrade);
-      if (verdict.kind === "fine") this.#answerDowngrade(call);
-      else this.#carryOut(verdict, call);
+      const decision = validateCancel(this.#downgradeState(), this.#behavior.cancelsAbsentDowngrade);
+      if (decision.kind === "fine") this.#respondToDowngrade(call);
+      else this.#execute(decision, call);
       return;
     }
     if (action !== VALIDATE && action !== ENABLE) return failCall(call, "UnknownMethod");
@@ -180,22 +186,22 @@ export class MaintenanceService {
     this.#server.confirmRead((failure) => {
       if (failure !== undefined) return failCall(call, failure);
       const state = this.#downgradeState();
-      if (action === ENABLE) return this.#carryOut(judgeEnable(target, state), call);
+      if (action === ENABLE) return this.#execute(validateEnable(target, state), call);
       const code = refuseTarget(target, state);
-      if (code === undefined) this.#answerDowngrade(call);
+      if (code === undefined) this.#respondToDowngrade(call);
       else failCallAs(this.#server.version, call, code);
     });
   }
 
-  #carryOut(verdict: DowngradeVerdict, call: Call<DowngradeRequest, DowngradeResponse>): void {
-    if (verdict.kind === "refused") return failCallAs(this.#server.version, call, verdict.code);
-    this.#server.propose(call.client.caller, { kind: "downgradeInfoSet", value: verdict.request }, (settled) => {
+  #execute(decision: DowngradeDecision, call: Call<DowngradeRequest, DowngradeResponse>): void {
+    if (decision.kind === "refused") return failCallAs(this.#server.version, call, decision.code);
+    this.#server.propose(call.client.caller, { kind: "downgradeInfoSet", value: decision.request }, (settled) => {
       if (settled.kind === "failed") failCall(call, settled.code);
-      else this.#answerDowngrade(call);
+      else this.#respondToDowngrade(call);
     });
   }
 
-  #answerDowngrade(call: Call<DowngradeRequest, DowngradeResponse>): void {
+  #respondToDowngrade(call: Call<DowngradeRequest, DowngradeResponse>): void {
     const { store, cluster } = this.#server.machine.parts;
     const header = newHeader(this.#server, store.currentRev);
     const full = cluster.version ?? "";
@@ -220,7 +226,7 @@ function describeAlarm({ memberID, alarm }: AlarmMember): string {
   return fields.join(" ");
 }
 
-/** For work that went wrong where nothing should: the client hears of it in the words of who did it. */
+/** Fails the call with the message of an unexpected error. */
 function failBy<Req, Res>(call: Call<Req, Res>): Failed {
   return (error) => {
     if (hasCode(error, "Stopped")) failCall(call, "Stopped");

@@ -1,15 +1,15 @@
-/** A backup on its way to a client: the backend's image in pieces, and behind it the SHA-256 of all of them. */
+/** Streams a snapshot to a client: the backend's image in pieces, followed by their SHA-256. */
 import { EMPTY_BYTES } from "@quorate/base";
 import { newSnapshotResponse, type SnapshotRequest, type SnapshotResponse } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
 import type { EtcdServer, Failed, ImageExport } from "../etcd-server.ts";
 
-/** etcd's: clients count on it for their progress bars only. */
+/** etcd's size, on which only progress bars depend. */
 const PIECE_BYTES = 32 * 1024;
-/** What may wait for the client before the backend is read on. */
+/** With this much queued for the client, reading the backend pauses. */
 const MAX_WAITING_BYTES = 1024 * 1024;
 
-/** A sum that is fed in pieces. */
+/** An incremental checksum. */
 export interface Digest {
   update(bytes: Uint8Array): void;
   digest(): Uint8Array;
@@ -19,14 +19,14 @@ export type SnapshotCall = Call<SnapshotRequest, SnapshotResponse>;
 
 export type SnapshotOptions = {
   readonly sum: Digest;
-  /** Of the storage, "" for a server that tells none. */
+  /** The storage version; "" if the claimed version reports none. */
   readonly version: string;
   readonly failed: Failed;
 };
 
 /** Sends the whole image, at the client's pace. */
 export function sendSnapshot(call: SnapshotCall, server: EtcdServer, options: SnapshotOptions): void {
-  // Until there is something to send, a client that goes is noticed when there is.
+  // A client that leaves before the image is ready is noticed when it is.
   call.onCancel = () => {};
   server.exportImage((image) => {
     if (call.isFinished) image.close();
@@ -55,7 +55,7 @@ class ImageSender {
     };
   }
 
-  /** Sends what the client has room for; goes on when it has taken that. */
+  /** Sends until the client's buffers are full, and continues after a drain. */
   send(): void {
     if (this.#isReading) return;
     while (this.#rest.length > 0) {

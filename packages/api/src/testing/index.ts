@@ -1,4 +1,4 @@
-/** What tests of services share, those of other packages too: a member in memory, and services with a client. Never part of the server. */
+/** Shared test helpers for services: an in-memory member, and services with a client. Never part of the server. */
 export { labPasswords } from "./lab-passwords.ts";
 export { ServiceLab } from "./service-lab.ts";
 export { LabImage, SingleMember, type SingleMemberOptions } from "./single-member.ts";

@@ -1,6 +1,6 @@
 /**
- * A client's end of a call in memory. Requests are taken at once; answers come a turn later, and none while the client is paused, so that a
- * service has to wait for it as over a connection.
+ * The client side of an in-memory call. Requests are delivered at once. Responses arrive a turn later, and not while
+ * the client is paused, so a service sees backpressure as on a connection.
  */
 import type { Method } from "@quorate/proto";
 import { WatchedAnswers } from "@quorate/testkit";
@@ -10,7 +10,7 @@ import { StatusCode } from "../call/status-code.ts";
 import type { Status } from "../call/statuses.ts";
 import type { ServedMethod } from "../gates/method-registry.ts";
 
-/** What is on its way before a service is told to wait, as with gRPC's first window. */
+/** The bytes in flight before a service must wait, like gRPC's initial window. */
 const MAX_QUEUED_BYTES = 64 * 1024;
 
 export class LabCall<Req, Res> extends WatchedAnswers<Res, Status> {
@@ -45,7 +45,7 @@ export class LabCall<Req, Res> extends WatchedAnswers<Res, Status> {
     this.#call.take(this.#method.encodeRequest(request));
   }
 
-  /** The client has said everything. */
+  /** The client has sent its last request. */
   endRequests(): void {
     this.#call.takeEnd();
   }
@@ -57,7 +57,7 @@ export class LabCall<Req, Res> extends WatchedAnswers<Res, Status> {
     this.end({ code: StatusCode.Canceled, message: "context canceled" });
   }
 
-  /** Takes no answers until `resume`. */
+  /** Takes no responses until `resume`. */
   pause(): void {
     this.#isPaused = true;
   }

@@ -1,4 +1,4 @@
-/** Services with a client in memory: what tests of services talk through. */
+/** In-memory services with a client, for tests of services. */
 
 import { NOBODY } from "@quorate/host";
 import type { Method } from "@quorate/proto";
@@ -24,7 +24,7 @@ export class ServiceLab {
     for (const call of this.#open) call.cancel();
   }
 
-  /** A call with one answer, however it ends. */
+  /** A unary call with any outcome. */
   async call<Req, Res>(
     method: Method<Req, Res>,
     request: Req,
@@ -36,7 +36,7 @@ export class ServiceLab {
     return { status, response: call.messages[0] };
   }
 
-  /** A call that goes well. */
+  /** A call that must succeed. */
   async ok<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res> {
     const { status, response } = await this.call(method, request);
     if (response === undefined) throw new Error(`${method.path}: ${status.code} ${status.message}`);

@@ -1,6 +1,6 @@
 /**
- * A cluster of one member in memory, for tests of services: what it is asked for it does at once, over a machine of its own. It
- * implements the whole port, with the gates that a member has; only time, leadership and faults are in the test's hand.
+ * An in-memory single-member cluster for tests of services. It applies requests at once to its own state machine, and
+ * implements the whole port with a member's gates. The test controls time, leadership and faults.
  */
 
 import { type AppliedPosition, MemoryBackend, type Timers } from "@quorate/base";
@@ -111,13 +111,13 @@ export class SingleMember implements EtcdServer {
   readonly backendSize: { sizeBytes: number; sizeInUseBytes: number } = { sizeBytes: 20_480, sizeInUseBytes: 16_384 };
   signedTokens: SignedTokens | undefined = undefined;
   readonly timers: Timers = REAL_TIMERS;
-  /** What a test wants of the next reads and proposals: they fail with it. */
+  /** Makes the next reads and proposals fail with this code. */
   failure: FailureCode | undefined = undefined;
   /** Holds proposals and confirmations back until `release`. */
   isHeld = false;
-  /** Answers what this member would ask of another one that leads. */
+  /** Responds to the requests that this member forwards to another leader. */
   leaderAnswers: ((path: string, body: Uint8Array, token?: string) => PeerAnswer | undefined) | undefined = undefined;
-  /** Proposals that were made, in order, and in whose name. */
+  /** The proposals made, in order, and their callers. */
   readonly proposed: InternalRaftRequestBody["kind"][] = [];
   readonly callers: Caller[] = [];
   confirmedReads = 0;
@@ -168,7 +168,7 @@ export class SingleMember implements EtcdServer {
     else lessor.demote();
   }
 
-  /** Lets go on what was held. */
+  /** Releases the held proposals and confirmations. */
   release(): void {
     this.isHeld = false;
     const held = this.#held;

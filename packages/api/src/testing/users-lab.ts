@@ -73,7 +73,7 @@ export class UsersLab extends ServiceLab {
     if (role !== undefined) await this.ok(AuthService.userGrantRole, newAuthUserGrantRoleRequest({ user: name, role }));
   }
 
-  /** From now on everybody has to say who they are; there is a root. */
+  /** Creates the root user, and enables auth. */
   async enable(): Promise<void> {
     await this.addUser("root", "root");
     await this.ok(AuthService.authEnable, newAuthEnableRequest());

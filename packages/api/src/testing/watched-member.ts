@@ -1,4 +1,4 @@
-/** A single member whose watchers hear of what is applied, as behind a real one: the pump is flushed when an entry was. */
+/** A single member that flushes the watch pump after each applied entry, as a real one does. */
 
 import type { Caller } from "@quorate/host";
 import type { InternalRaftRequestBody } from "@quorate/proto";

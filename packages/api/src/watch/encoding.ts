@@ -1,13 +1,13 @@
 /**
- * Responses of a watch as bytes. An event is encoded once for everybody; what is written here is what stands in front of it, and for
- * many watchers of one change only the watch id differs.
+ * Encodes watch responses. An event is encoded once for all watchers. This file writes the prefix before it, in which
+ * only the watch ID differs between the watchers of one change.
  */
 import type { WatchReply } from "@quorate/mvcc";
 import { encodeWatchResponse, newWatchResponse, Writer } from "@quorate/proto";
 import { HeaderEncoder, newHeader } from "../call/header.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 
-/** Room for a header, a watch id and a flag, and then some. */
+/** Enough for a header, a watch ID and a flag. */
 const HEAD_BYTES = 128;
 const WATCH_ID_TAG = 16;
 const FRAGMENT_TAG = 56;

@@ -1,20 +1,20 @@
 /**
- * Moves responses of watches from the streams that have some to their calls, and brings watchers up that are behind. The host calls
- * `flush` when entries were applied; everything else happens by itself. Its cost is that of what is sent: streams with nothing to say are
- * never looked at. What it sends in a turn has a bound, so that a put beside a thousand watches waits for few of their events; what is
- * written while they are on their way is told afterwards, joined.
+ * Moves responses from watch streams to their calls, and lets lagging watchers catch up. The host calls `flush` after
+ * applying entries; everything else is automatic.
+ * Idle streams cost nothing. The output per turn is bounded, so a put beside a thousand watches waits for few of their
+ * events. Changes committed meanwhile are sent afterwards, merged.
  */
 import type { Cancel } from "@quorate/base";
 import type { EtcdServer } from "../etcd-server.ts";
 
-/** How often watchers that are behind are looked at anyway (etcd: 100 ms for those in the past, 10 ms for those without room). */
+/** How often lagging watchers are retried regardless (etcd: 100 ms for unsynced watchers, 10 ms for victims). */
 const CATCH_UP_MS = 100;
-/** Octets that all streams together hand to their calls in one turn; the response that crosses it is still whole. */
+/** Bytes that all streams together hand to their calls in one turn; the response that crosses it is still whole. */
 const TURN_BYTES = 256 * 1024;
 
 /** A stream of the service. */
 export interface PumpedStream {
-  /** Hands on what waits, as far as the client has room and the turn has a share left. */
+  /** Sends queued responses, as far as the client's buffers and the turn's budget allow. */
   drain(): void;
   /** The member stops. */
   stop(): void;
@@ -25,7 +25,7 @@ export class WatchPump {
   eventsSent = 0;
   readonly #server: EtcdServer;
   readonly #open = new Set<PumpedStream>();
-  /** Streams whose queue has filled since they were last drained; and an empty set, to change places with it. */
+  /** Streams that have new output since their last drain, and an empty set to swap with it. */
   #ready = new Set<PumpedStream>();
   #spare = new Set<PumpedStream>();
   /** Handed to calls since the share was last renewed. */
@@ -47,9 +47,9 @@ export class WatchPump {
     return this.#open.size;
   }
 
-  /** After entries were applied: sends what they gave. */
+  /** Sends the events of the entries just applied. */
   flush(): void {
-    this.#tell();
+    this.#sendAll();
     this.#watchOver();
   }
 
@@ -71,13 +71,13 @@ export class WatchPump {
     this.#ready.delete(stream);
   }
 
-  /** The stream has something to send, and did not have when it was last drained. */
+  /** Marks a stream that was empty at its last drain as having output. */
   ready(stream: PumpedStream): void {
     this.#ready.add(stream);
   }
 
   /** Whether `stream` may send more in this turn; if not, it is drained again in the next. */
-  mayGoOn(stream: PumpedStream): boolean {
+  maySend(stream: PumpedStream): boolean {
     if (this.#turnBytes < TURN_BYTES) return true;
     this.#ready.add(stream);
     this.wake();
@@ -91,7 +91,7 @@ export class WatchPump {
     this.#server.observer?.watchSent(events);
   }
 
-  /** There may be something to catch up with: looks in the next turn, once for all who ask in this one. */
+  /** Schedules one catch-up for the next turn, however often it is called in this one. */
   wake(): void {
     if (this.#cancelTurn !== undefined || this.#isStopped) return;
     this.#cancelTurn = this.#server.timers.nextTurn(() => {
@@ -104,15 +104,15 @@ export class WatchPump {
     this.#turnBytes = 0;
     this.#drainReady();
     const { watchable } = this.#server;
-    // Whoever was overtaken while it waited is behind afterwards, and reads on in the same go.
+    // A victim that missed changes becomes unsynced, and catches up in the same pass.
     watchable.retryVictims();
     if (!watchable.syncUnsynced()) this.wake();
-    this.#tell();
+    this.#sendAll();
     this.#watchOver();
   }
 
   /** Sends what waits, then what was committed meanwhile. */
-  #tell(): void {
+  #sendAll(): void {
     this.#drainReady();
     if (this.#ready.size > 0) return;
     this.#server.watchable.publish();
@@ -135,7 +135,7 @@ export class WatchPump {
     }
     this.#server.observer?.watchSendEnded();
     streams.clear();
-    // Who used the share up comes after those who had none.
+    // The stream that used up the budget goes after those that got none.
     if (last !== undefined && this.#ready.delete(last)) this.#ready.add(last);
     if (this.#ready.size > 0) this.wake();
   }

@@ -133,7 +133,7 @@ describe("api/watch-service", () => {
     assert.deepEqual([deleted.createRevision, deleted.version, deleted.value.length], [0, 0, 0]);
   });
 
-  it("carries many watches on a stream, with ids that it picks or the client chose", async () => {
+  it("multiplexes watches on a stream, with generated or client-chosen IDs", async () => {
     const { lab, server } = await start();
     const stream = lab.stream(Methods.watch);
     stream.write(create("a"));
@@ -161,7 +161,7 @@ describe("api/watch-service", () => {
     ]);
   });
 
-  it("cancels what is there, says nothing of what is not, and goes on after half of the stream has closed", async () => {
+  it("cancels existing watches, ignores unknown IDs, and continues after a half-close", async () => {
     const { lab, server } = await start();
     const stream = lab.stream(Methods.watch);
     stream.write(create("a"));
@@ -182,7 +182,7 @@ describe("api/watch-service", () => {
     assert.equal(stream.status, undefined);
   });
 
-  it("filters, shows what was before, and keeps a transaction whole", async () => {
+  it("applies filters, sends previous values, and keeps a transaction in one response", async () => {
     const { lab, server } = await start();
     const stream = lab.stream(Methods.watch);
     stream.write(create("a", "c", { filters: [FilterType.NOPUT], prevKv: true }));
@@ -195,7 +195,7 @@ describe("api/watch-service", () => {
     assert.deepEqual((await lines(stream, 5)).slice(3), ["1 at 2: +a@2 +b@2", "0 at 3: -a@3 (was @2)"]);
   });
 
-  it("tells the past from the revision that is asked for, in one answer, and goes on with the present", async () => {
+  it("sends history from the requested revision in one response, then live events", async () => {
     const { lab, server } = await start();
     for (let i = 0; i < 5; i++) await put(server, `k${i}`);
     const stream = lab.stream(Methods.watch);
@@ -211,7 +211,7 @@ describe("api/watch-service", () => {
     ]);
   });
 
-  it("ends a watch whose past is gone, without a revision in the header", async () => {
+  it("cancels a watch at a compacted revision, without a revision in the header", async () => {
     const { lab, server } = await start();
     for (let i = 0; i < 5; i++) await put(server, "a");
     await compact(server, 4);
@@ -222,7 +222,7 @@ describe("api/watch-service", () => {
     assert.deepEqual((await lines(stream, 4)).slice(2), ["1 at 6: created", "1 at 6: +a@4 +a@5 +a@6"]);
   });
 
-  it("tells progress when asked, and only when every watch has everything", async () => {
+  it("responds to a progress request only when every watch is synced", async () => {
     const { lab, server } = await start();
     const stream = lab.stream(Methods.watch);
     stream.write(PROGRESS);
@@ -238,7 +238,7 @@ describe("api/watch-service", () => {
     assert.deepEqual((await lines(stream, 5)).slice(2), ["1 at 2: created", "1 at 2: canceled", "-1 at 2:"]);
   });
 
-  it("tells progress by itself to those who want it", async () => {
+  it("sends periodic progress notifications to the watches that request them", async () => {
     const { lab, server } = await start({ limits: { watchProgressNotifyMs: 20 } });
     const stream = lab.stream(Methods.watch);
     stream.write(create("a", "", { progressNotify: true }));
@@ -299,7 +299,7 @@ describe("api/watch-service", () => {
     assert.deepEqual(server.watchable.counts, { synced: 0, unsynced: 0, victims: 0 });
   });
 
-  it("lets go of the watches of a client that is gone, or that lost its leader", async () => {
+  it("releases the watches of a client that is gone, or that lost its leader", async () => {
     const { lab, server } = await start();
     const gone = lab.stream(Methods.watch);
     const leaderless = lab.stream(Methods.watch, { wantsLeader: true });

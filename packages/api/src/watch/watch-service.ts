@@ -1,6 +1,6 @@
 /**
- * etcd's Watch service: between a call and its WatchStream. Requests become watches; responses go out while the client takes them, and
- * wait in the stream's bounded queue while it does not. What a client does not read costs the others nothing.
+ * etcd's Watch service, which connects a call to its WatchStream. Requests become watches. Responses are sent while the
+ * client reads, and otherwise wait in the stream's bounded queue. A slow client does not affect the others.
  */
 import type { Cancel } from "@quorate/base";
 import type { Caller } from "@quorate/host";
@@ -23,7 +23,7 @@ import { METHODS } from "../methods.ts";
 import { WatchEncoder } from "./encoding.ts";
 import type { PumpedStream, WatchPump } from "./pump.ts";
 
-/** What responses may be longer than requests before they are split (etcd's gRPC overhead). */
+/** How far a response may exceed the request limit before it is fragmented (etcd's gRPC overhead). */
 const OVERHEAD_BYTES = 512 * 1024;
 /** The interval of progress notifications is up to so much longer, so that streams do not tick together. */
 const JITTER = 0.1;
@@ -69,12 +69,12 @@ class ServedStream implements PumpedStream {
   readonly #server: EtcdServer;
   readonly #identities: Identities;
   #stopTicking: Cancel | undefined = undefined;
-  /** The call said that it has enough: nothing until it has drained. */
+  /** The call's buffers are full: nothing is sent until it drains. */
   #isBlocked = false;
-  /** No requests are read: too many of their answers wait. */
+  /** No requests are read, because too many of their responses are queued. */
   #isPaused = false;
-  /** It is being found out who wants to watch: later requests wait. */
-  #isAsking = false;
+  /** A create request is being authenticated, and later requests wait. */
+  #isAuthenticating = false;
   /** Inside a transaction of the store, where no watch may end. */
   #isInside = false;
   #isGone = false;
@@ -98,7 +98,7 @@ class ServedStream implements PumpedStream {
     this.#identities = deps.identities;
     this.#pump.add(this);
     stream.onReady = () => this.#pump.ready(this);
-    stream.onFull = () => this.#makeRoom();
+    stream.onFull = () => this.#reserve();
     call.onMessage = (request) => this.#onRequest(request);
     call.onCancel = () => this.#onGone();
     call.onDrain = () => {
@@ -115,7 +115,7 @@ class ServedStream implements PumpedStream {
       stream.starved = false;
       this.#pump.wake();
     }
-    if (!this.#isPaused || this.#isAsking || stream.congested) return;
+    if (!this.#isPaused || this.#isAuthenticating || stream.congested) return;
     this.#isPaused = false;
     this.#call.resume();
   }
@@ -130,7 +130,7 @@ class ServedStream implements PumpedStream {
     const stream = this.#stream;
     const pump = this.#pump;
     this.#server.observer?.watchSendStarted();
-    while (stream.queued > 0 && !this.#isBlocked && !call.isFinished && pump.mayGoOn(this)) {
+    while (stream.queued > 0 && !this.#isBlocked && !call.isFinished && pump.maySend(this)) {
       const reply = stream.take()!;
       const { batch } = reply;
       if (batch === undefined) {
@@ -146,7 +146,7 @@ class ServedStream implements PumpedStream {
     this.#server.observer?.watchSendEnded();
   }
 
-  #makeRoom(): void {
+  #reserve(): void {
     this.#isInside = true;
     this.#send();
     this.#isInside = false;
@@ -155,7 +155,7 @@ class ServedStream implements PumpedStream {
   #onRequest({ requestUnion }: WatchRequest): void {
     switch (requestUnion?.kind) {
       case "createRequest":
-        if (this.#identities.areAsked) return this.#judge(requestUnion.value);
+        if (this.#identities.areAsked) return this.#authorizeCreate(requestUnion.value);
         this.#create(watchOf(requestUnion.value));
         break;
       case "cancelRequest":
@@ -177,12 +177,12 @@ class ServedStream implements PumpedStream {
     this.#call.pause();
   }
 
-  /** Creates a watch for who may read what it watches. Who may not is told so, and the stream goes on. */
-  #judge(request: WatchCreateRequest): void {
+  /** Creates a watch if its caller may read the range. Otherwise sends a cancellation, and the stream continues. */
+  #authorizeCreate(request: WatchCreateRequest): void {
     const watch = watchOf(request);
-    this.#isAsking = true;
+    this.#isAuthenticating = true;
     this.#identities.identify(this.#call.client, (caller) => {
-      this.#isAsking = false;
+      this.#isAuthenticating = false;
       if (this.#isGone) return;
       const { auth } = this.#server.machine.parts;
       const check = (asker: Caller) => () => checkMayRead({ auth }, asker, watchedRange(watch));
@@ -191,7 +191,7 @@ class ServedStream implements PumpedStream {
       else this.#stream.refuse(renderStatus(fault));
       this.drain();
     });
-    if (this.#isAsking || this.#stream.congested) this.#pause();
+    if (this.#isAuthenticating || this.#stream.congested) this.#pause();
   }
 
   #create(watch: WatchCreate): void {
@@ -229,7 +229,7 @@ function watchOf(request: WatchCreateRequest): WatchCreate {
   const { filters, rangeEnd } = request;
   return {
     key: request.key,
-    // Here, unlike in a range, an end that is there and empty is none.
+    // Unlike in a Range, an empty range end means none.
     rangeEnd: rangeEnd.length === 0 ? undefined : rangeEnd,
     startRevision: request.startRevision,
     watchId: request.watchId,

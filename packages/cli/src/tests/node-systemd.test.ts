@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { LabMember } from "@quorate/harness";
-import { createLogger, tellSystemd } from "@quorate/telemetry";
+import { createLogger, notifySystemd } from "@quorate/telemetry";
 import { freePort, skipWithoutLinux, until } from "@quorate/testkit";
 
 /** Node has no such sockets. Prints each message as a line, and closes passed descriptors, as senders expect. */

@@ -3,8 +3,7 @@
 import type { EtcdServer } from "@quorate/api";
 import { GrpcServer, type Metadata, type MethodDescriptor, Router } from "@quorate/grpc";
 import { type Answered, LabClient, type OpenStream } from "@quorate/harness";
-import { ServiceRouter } from "../grpc/grpc.ts";
-import { type CallObserver, silentObserver } from "../grpc/grpc-observer.ts";
+import { type CallObserver, ServiceRouter, silentObserver } from "../grpc/grpc.ts";
 
 export class GrpcLab {
   readonly router: ServiceRouter;

@@ -1,7 +1,7 @@
 /**
- * Header blocks that were seen before, by their bytes. A client repeats the same few octets for every call of a method; finding them here
- * costs a comparison instead of a decoding. An entry holds only while the dynamic table is as it was. A block is kept from the second
- * time on, so that blocks which never repeat cost a hash and no copy.
+ * Caches decoded header blocks by their bytes. A client repeats the same few bytes for every call of a method, and a
+ * hit costs a comparison instead of decoding. An entry is valid only while the dynamic table is unchanged. A block is
+ * cached from its second occurrence, so that unique blocks cost a hash and no copy.
  */
 
 /** Slots, each for one block; a power of two. A connection calls few methods with few sets of metadata. */
@@ -29,7 +29,7 @@ export class BlockCache<V> {
     return isSame(slot.bytes, bytes, start, end) ? slot.value : undefined;
   }
 
-  /** Remembers what `find` did not know; to be called right after it with the same block. */
+  /** Adds a block after a miss. Call it right after `find`, with the same block. */
   add(bytes: Uint8Array, start: number, end: number, epoch: number, value: V): void {
     if (end - start > MAX_BLOCK_BYTES) return;
     if (this.#slots.length === 0) {

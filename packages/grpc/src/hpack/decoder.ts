@@ -1,7 +1,7 @@
 /**
- * HPACK decoding (RFC 7541). Every length is checked against what is left of the block before anything is made from it, and a list beyond
- * its limit is still decoded to its end, without being kept: the table must stay in step with the peer's. A block that repeats while the
- * table did not change is answered from memory.
+ * HPACK decoding (RFC 7541). Every length is checked against the rest of the block before anything is allocated. An
+ * oversized list is still decoded to its end, without being kept, because the table must stay in sync with the peer's.
+ * A repeated block is served from a cache while the table is unchanged.
  */
 import { BlockCache } from "./block-cache.ts";
 import { DynamicTable } from "./dynamic-table.ts";
@@ -9,29 +9,29 @@ import { HeaderField } from "./header-field.ts";
 import { huffmanDecode } from "./huffman.ts";
 import { STATIC_COUNT, STATIC_TABLE } from "./static-table.ts";
 
-/** A decoded block. Shared between the requests that repeat it: never written to, but for `parsed`. */
+/** A decoded block, shared by the requests that repeat it. Immutable except for `parsed`. */
 export type HeaderList<T> = {
   readonly fields: readonly HeaderField[];
   /** The list was larger than the limit: `fields` holds its beginning only. */
   readonly isTooLarge: boolean;
-  /** What the owner of the connection worked out of the fields, kept with them. */
+  /** The connection owner's parse of the fields, cached with them. */
   parsed: T | undefined;
 };
 
-/** The block is not HPACK: the connection cannot go on (COMPRESSION_ERROR). */
+/** Invalid HPACK, which is a connection error (COMPRESSION_ERROR). */
 export class HpackError extends Error {
   override readonly name = "HpackError";
 }
 
 export type HpackDecoderOptions = {
-  /** Octets of the dynamic table: our SETTINGS_HEADER_TABLE_SIZE. */
+  /** Bytes of the dynamic table: our SETTINGS_HEADER_TABLE_SIZE. */
   readonly tableBytes: number;
-  /** Octets of a list, overhead included: our SETTINGS_MAX_HEADER_LIST_SIZE. */
+  /** Bytes of a list, overhead included: our SETTINGS_MAX_HEADER_LIST_SIZE. */
   readonly maxListBytes: number;
 };
 
-/** Beyond this many octets of continuation an integer cannot be one that anybody meant (RFC 7541 section 5.1). */
-const MAX_INTEGER_OCTETS = 4;
+/** An integer with more continuation bytes is implausibly large (RFC 7541 section 5.1). */
+const MAX_INTEGER_BYTES = 4;
 /** Changes of the table's size at the start of a block; more than two are never needed (section 4.2). */
 const MAX_SIZE_UPDATES = 2;
 
@@ -120,7 +120,7 @@ export class HpackDecoder<T> {
     let value = bytes[this.#at++]! & mask;
     if (value < mask) return value;
     for (let n = 0, shift = 0; ; n++, shift += 7) {
-      if (n === MAX_INTEGER_OCTETS) throw new HpackError("integer too long");
+      if (n === MAX_INTEGER_BYTES) throw new HpackError("integer too long");
       if (this.#at >= this.#end) throw new HpackError("block ends inside an integer");
       const byte = bytes[this.#at++]!;
       value += (byte & 0x7f) << shift;
@@ -129,11 +129,11 @@ export class HpackDecoder<T> {
   }
 }
 
-/** Beyond this many octets one call for all beats one per octet, and stays far below the limit of arguments. */
+/** Beyond this many bytes one call for all beats one per byte, and stays far below the limit of arguments. */
 const SHORT = 32;
 const ARGUMENTS = 4096;
 
-/** Octets [start, end) as text, one char each. */
+/** Bytes [start, end) as text, one char each. */
 export function latin1(bytes: Uint8Array, start: number, end: number): string {
   let text = "";
   if (end - start <= SHORT) {

@@ -1,7 +1,7 @@
 /**
- * The dynamic table of RFC 7541 section 2.3.2: newest entry first, evicted from the other end, bounded in octets. One side's encoder and
- * the other side's decoder hold the same one. `epoch` counts its changes, so that whoever remembers a block knows whether it still means
- * the same.
+ * The dynamic table of RFC 7541 section 2.3.2: newest entry first, evicted from the other end, bounded in bytes. An
+ * encoder and its peer's decoder hold identical tables. `epoch` counts changes, so that caches of blocks know when they
+ * are stale.
  *
  *     ring:   . . o o o o n . . .      index 0 is the newest, n
  *                 ^oldest  ^head
@@ -20,7 +20,7 @@ export class DynamicTable {
   #size = 0;
   #maxSize: number;
 
-  /** @param maxSize octets, entry overhead included. */
+  /** @param maxSize bytes, entry overhead included. */
   constructor(maxSize: number) {
     this.#maxSize = maxSize;
   }

@@ -1,6 +1,6 @@
 /**
- * HPACK encoding (RFC 7541). A field goes into the dynamic table unless it is secret or too large to be worth it; what stands in a table is
- * sent as an index. The peer's limit of the table holds from the block after its SETTINGS.
+ * HPACK encoding (RFC 7541). A field is added to the dynamic table unless it is secret or too large, and a field in a
+ * table is sent as an index. The peer's table size limit applies from the block after its SETTINGS.
  */
 import { assert } from "@quorate/base";
 import { DynamicTable } from "./dynamic-table.ts";
@@ -13,12 +13,12 @@ const MAX_TABLE_BYTES = 4096;
 /** A field above this part of the table would evict most of the others. */
 const LARGE_FRACTION = 4;
 const INITIAL_BYTES = 512;
-/** Room for the two integers in front of the strings of a field. */
+/** Space for the two length prefixes of a field. */
 const FIELD_OVERHEAD = 16;
 
 export class HpackEncoder {
   readonly table: DynamicTable = new DynamicTable(MAX_TABLE_BYTES);
-  /** Smallest and last size that the peer's SETTINGS asked for since the last block; undefined while there is nothing to tell. */
+  /** The smallest and the last size that the peer's SETTINGS requested since the last block, if any. */
   #smallest: number | undefined;
   #wanted = MAX_TABLE_BYTES;
   #out = new Uint8Array(INITIAL_BYTES);
@@ -37,7 +37,7 @@ export class HpackEncoder {
     return this.#smallest !== undefined;
   }
 
-  /** The block of `fields`: a view that holds until the next call. */
+  /** Encodes `fields`. The result is a view that is valid until the next call. */
   encode(fields: readonly HeaderField[]): Uint8Array {
     this.#length = 0;
     this.#sizeUpdates();

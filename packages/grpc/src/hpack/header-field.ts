@@ -1,6 +1,6 @@
 /**
- * One header field, classified once. Fields of the tables are shared by every block that refers to them, so what a field means and whether
- * RFC 9113 section 8.2 allows it is worked out when the field is made and never again per request.
+ * One header field, classified once. Table entries are shared by every block that refers to them, so a field's kind and
+ * its validity (RFC 9113 section 8.2) are computed when it is created, not per request.
  */
 
 /** What a field is to HTTP/2 and gRPC; `Metadata` is everything that belongs to the application. */
@@ -11,9 +11,9 @@ export const Kind = {
   Path: 3,
   Authority: 4,
   Status: 5,
-  /** A pseudo-header that does not exist: malformed wherever it stands. */
+  /** An unknown pseudo-header, which is malformed anywhere. */
   BadPseudo: 6,
-  /** Connection-specific (RFC 9113 section 8.2.2) or not a legal field: malformed wherever it stands. */
+  /** Connection-specific (RFC 9113 section 8.2.2) or illegal, and so malformed anywhere. */
   Forbidden: 7,
   ContentType: 8,
   ContentLength: 9,
@@ -26,7 +26,7 @@ export const Kind = {
 } as const;
 export type Kind = (typeof Kind)[keyof typeof Kind];
 
-/** What RFC 7541 section 4.1 adds to the octets of an entry. */
+/** What RFC 7541 section 4.1 adds to the bytes of an entry. */
 export const ENTRY_OVERHEAD = 32;
 
 const KINDS: ReadonlyMap<string, Kind> = new Map<string, Kind>([
@@ -58,12 +58,12 @@ const BAD_VALUE = /[\x00\x0a\x0d]|^[ \t]|[ \t]$/;
 
 export class HeaderField {
   readonly name: string;
-  /** One char per octet (latin1). */
+  /** One char per byte (latin1). */
   readonly value: string;
-  /** Octets in a table, overhead included. */
+  /** Bytes in a table, overhead included. */
   readonly size: number;
   readonly kind: Kind;
-  /** Sent as never-indexed, so that no table on the way holds it. */
+  /** Sent as never-indexed, so that no intermediary's table holds it. */
   readonly isSecret: boolean;
 
   constructor(name: string, value: string, isSecret = false) {

@@ -41,7 +41,7 @@ describe("grpc/hpack", () => {
     assert.equal(decoder.table.size, 164);
   });
 
-  it("decodes the responses of RFC 7541 C.6, evicting from a table of 256 octets", () => {
+  it("decodes the responses of RFC 7541 C.6, evicting from a table of 256 bytes", () => {
     const decoder = new HpackDecoder({ ...OPTIONS, tableBytes: 256 });
     const date = "date: Mon, 21 Oct 2013 20:13:21 GMT";
     const rest = ["cache-control: private", date, "location: https://www.example.com"];
@@ -75,7 +75,7 @@ describe("grpc/hpack", () => {
     }
   });
 
-  it("reads back every octet in Huffman code", () => {
+  it("reads back every byte in Huffman code", () => {
     const text = Array.from({ length: 256 }, (_, i) => String.fromCharCode(i)).join("");
     const out = new Uint8Array(huffmanLength(text));
     huffmanEncode(text, out, 0);
@@ -106,7 +106,7 @@ describe("grpc/hpack", () => {
     const decoder = new HpackDecoder({ ...OPTIONS, maxListBytes: 8_192 });
     const large = fromHex(`4001617fe10f${"62".repeat(2144)}`);
     decoder.decode(large, 0, large.length);
-    // A bomb: each octet stands for an entry of two kilobytes.
+    // A bomb: each byte stands for an entry of two kilobytes.
     const bomb = new Uint8Array(20_000).fill(0xbe);
     const list = decoder.decode(bomb, 0, bomb.length);
     assert.equal(list.isTooLarge, true);
@@ -114,7 +114,7 @@ describe("grpc/hpack", () => {
     assert.deepEqual(decode(decoder, "82"), [":method: GET"]);
   });
 
-  it("answers a block that repeats from memory, until the table changes", () => {
+  it("serves a repeated block from the cache, until the table changes", () => {
     const decoder = new HpackDecoder(OPTIONS);
     const insert = fromHex("4001610162");
     const use = fromHex("be");
@@ -148,7 +148,7 @@ describe("grpc/hpack", () => {
     });
   });
 
-  it("throws nothing but HpackError for any octets", () => {
+  it("throws nothing but HpackError for any bytes", () => {
     withSeed("hpack", ({ prng }) => {
       const decoder = new HpackDecoder(OPTIONS);
       for (let round = 0; round < 5_000; round++) {

@@ -1,7 +1,7 @@
 /**
- * The Huffman code of RFC 7541 appendix B. The code is canonical, so the length of each symbol's code is all there is to write down; codes
- * and the decoding table follow from it. Decoding walks the tree half an octet at a time: no code is shorter than 5 bits, so a step ends
- * at most one symbol.
+ * The Huffman code of RFC 7541 appendix B. The code is canonical, so the length of each symbol's code is all there is
+ * to write down; codes and the decoding table follow from it. Decoding walks the tree half a byte at a time: no code is
+ * shorter than 5 bits, so a step ends at most one symbol.
  */
 import { assert } from "@quorate/base";
 
@@ -20,7 +20,7 @@ export const CODE_LENGTHS: Uint8Array = Uint8Array.from(LENGTHS, (letter) => let
 /** A symbol's code in its low bits. */
 export const CODES: Uint32Array = assignCodes();
 
-/** A step ended a symbol, which stands in bits 16 to 23. */
+/** The step completed a symbol, which is in bits 16 to 23. */
 export const HAS_SYMBOL: number = 1 << 30;
 /** The node that no string may reach: beyond EOS. */
 export const DEAD = 0xffff;

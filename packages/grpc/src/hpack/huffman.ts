@@ -1,14 +1,14 @@
-/** Strings in the Huffman code of HPACK, both ways. A string that decodes is one that a correct encoder could have written. */
+/** HPACK's Huffman coding of strings. Only strings that a correct encoder could have written are decoded. */
 import { CODE_LENGTHS, CODES, DEAD, HAS_SYMBOL, MAY_END, STEPS } from "./huffman-table.ts";
 
-/** Octets that `text` (latin1) takes encoded. */
+/** Bytes that `text` (latin1) takes encoded. */
 export function huffmanLength(text: string): number {
   let bits = 0;
   for (let i = 0; i < text.length; i++) bits += CODE_LENGTHS[text.charCodeAt(i)]!;
   return (bits + 7) >>> 3;
 }
 
-/** Writes `text` (latin1) encoded to `out` from `at`; returns where it ended. The caller made room by `huffmanLength`. */
+/** Encodes `text` (latin1) into `out` at `at`, and returns the end. The caller reserves `huffmanLength` bytes. */
 export function huffmanEncode(text: string, out: Uint8Array, at: number): number {
   let end = at;
   let pending = 0;
@@ -33,7 +33,7 @@ export function huffmanEncode(text: string, out: Uint8Array, at: number): number
   return end;
 }
 
-/** Decodes bytes [start, end) to latin1 text; undefined when they hold EOS, or padding that is too long or not of ones. */
+/** Decodes bytes [start, end) to latin1. Undefined if they contain EOS, or padding that is too long or not ones. */
 export function huffmanDecode(bytes: Uint8Array, start: number, end: number): string | undefined {
   let text = "";
   let node = 0;

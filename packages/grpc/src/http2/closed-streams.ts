@@ -1,6 +1,6 @@
 /**
- * Streams that closed not long ago, and how: frames that were under way when we reset a stream are no fault of the peer (RFC 9113 section
- * 5.1), frames after its own END_STREAM or RST_STREAM are.
+ * Remembers recently closed streams. Frames in flight when we reset a stream are not the peer's error (RFC 9113 section
+ * 5.1), but frames after its own END_STREAM or RST_STREAM are.
  */
 
 /** Streams that are remembered; a power of two. An older one counts as never used. */

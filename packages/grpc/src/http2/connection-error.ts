@@ -1,4 +1,4 @@
-/** The peer broke a rule that the connection cannot outlive. Thrown inside the connection only, which turns it into a GOAWAY. */
+/** A connection error of the peer. Thrown only inside the connection, which turns it into a GOAWAY. */
 import type { ErrorCode } from "./frame.ts";
 
 export class ConnectionError extends Error {

@@ -1,7 +1,8 @@
 /**
- * One HTTP/2 connection, server or client, without its socket: bytes in by `receive`, bytes out by `flush`, time by `tick`. It keeps every
- * rule of RFC 9113 that is not about what header fields mean, and hands whole events to its role. A fault of the connection ends it with a
- * GOAWAY; a fault of a stream ends that stream. Nothing here waits, and nothing throws out of `receive` but broken invariants.
+ * One HTTP/2 connection, server or client, without its socket: input by `receive`, output by `flush`, time by `tick`.
+ * It enforces every rule of RFC 9113 except header semantics, and passes complete events to its role. A connection
+ * error ends it with a GOAWAY; a stream error resets that stream. Nothing here blocks, and `receive` throws only for
+ * broken invariants.
  */
 import { assert, SerialMap } from "@quorate/base";
 import { type HeaderList, HpackDecoder, HpackError } from "../hpack/decoder.ts";
@@ -10,30 +11,29 @@ import { ConnectionError } from "./connection-error.ts";
 import { DEFAULT_WINDOW, ErrorCode, MAX_STREAM_ID, PREFACE, Setting } from "./frame.ts";
 import { type FrameEvents, FrameInput } from "./frame-input.ts";
 import { Guard } from "./guard.ts";
-import { type Holdings, newHoldings } from "./holdings.ts";
 import { Intake } from "./intake.ts";
-import type { Limits } from "./limits.ts";
+import { type Limits, newSharedUsage, type SharedUsage } from "./limits.ts";
 import type { BufferPool } from "./output.ts";
 import { type KeepaliveOptions, PingPolicy } from "./ping-policy.ts";
 import { Sender } from "./sender.ts";
 import { readSettings } from "./settings.ts";
 import { Stream } from "./stream.ts";
 
-/** What a connection tells the side that it serves. `C` is a call, `H` what the role makes of a header list. */
+/** The events that a connection reports to its server or client. `C` is a call, `H` a parsed header list. */
 export interface Role<C, H> {
   /** A request or response began; or, with `isTrailers`, ended in trailers. */
   onHeaders(stream: Stream<C>, list: HeaderList<H>, isEnd: boolean, isTrailers: boolean): void;
   /** Payload bytes [start, end) arrived. The role gives them back by `consume`. */
   onData(stream: Stream<C>, bytes: Uint8Array, start: number, end: number, isEnd: boolean): void;
-  /** The stream ended before its time: by the peer, or because the peer was at fault. It is closed. */
+  /** The stream was reset, by the peer or for its error. It is closed. */
   onReset(stream: Stream<C>, code: ErrorCode, isByPeer: boolean): void;
-  /** What waited on the stream has gone. */
+  /** The stream's queue has been sent. */
   onDrained(stream: Stream<C>): void;
-  /** The turn ends and what waited was sent as far as it may go. */
+  /** The turn ends, and queued data was sent as far as the windows allow. */
   onFlush(): void;
   /** The peer takes no stream above `lastStreamId`. */
   onGoaway(lastStreamId: number, code: ErrorCode, debug: string): void;
-  /** The peer's SETTINGS changed, or a stream closed: there may be room for a new one. */
+  /** The peer's SETTINGS changed, or a stream closed: a new stream may be allowed. */
   onCapacity(): void;
   /** The connection ended, and with it all its streams. */
   onClosed(): void;
@@ -54,15 +54,15 @@ export type ConnectionDeps<C, H> = {
   readonly now: () => number;
   /** There is something to flush at the end of the turn. */
   readonly wake: () => void;
-  /** Of requests, with the server's other connections; a connection without others has its own. */
-  readonly holdings?: Holdings;
+  /** Shared by a server's connections. A lone connection has its own. */
+  readonly holdings?: SharedUsage;
 };
 
-/** Why a connection ended, for logs and for the calls that it took along. */
+/** Why a connection closed, for logs and for its open calls. */
 export type CloseReason = { readonly code: ErrorCode; readonly message: string };
 
 const TABLE_BYTES = 4096;
-/** Pings of ours, told apart by their first octet. */
+/** Pings of ours, told apart by their first byte. */
 const DRAIN_PING: Uint8Array = Uint8Array.from([1, 0, 0, 0, 0, 0, 0, 0]);
 const KEEPALIVE_PING: Uint8Array = Uint8Array.from([2, 0, 0, 0, 0, 0, 0, 0]);
 
@@ -101,7 +101,7 @@ export class Connection<C, H> implements FrameEvents {
       onDrained: (stream) => deps.role.onDrained(stream),
     });
     this.intake = new Intake(
-      { limits, maxRequestBytes, holdings: deps.holdings ?? newHoldings() },
+      { limits, maxRequestBytes, holdings: deps.holdings ?? newSharedUsage() },
       this.sender,
       this.streams,
     );
@@ -113,7 +113,7 @@ export class Connection<C, H> implements FrameEvents {
     return this.#reason;
   }
 
-  /** Nothing more will come of it: it ended, or it drained and its last stream closed. */
+  /** The connection has closed, or has drained and its last stream has closed. */
   get isDone(): boolean {
     if (this.#reason !== undefined) return true;
     const isDrained = this.#goawaySent !== undefined && this.#goawaySent < MAX_STREAM_ID;
@@ -121,12 +121,12 @@ export class Connection<C, H> implements FrameEvents {
   }
 
   /** Whether `open` may be called (client). */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     if (this.#reason !== undefined || this.#goawayReceived || this.#nextStream > MAX_STREAM_ID) return false;
     return this.#input.hasSettings && this.streams.size < this.sender.peer.maxConcurrentStreams;
   }
 
-  /** Bytes from the socket. Their memory may be used again once the call returns, but for views that the role kept. */
+  /** Handles bytes from the socket. Their memory may be reused after the call, except for views that the role kept. */
   receive(chunk: Uint8Array): void {
     if (this.#reason !== undefined) return;
     this.#pings.read(this.#deps.now());
@@ -138,7 +138,7 @@ export class Connection<C, H> implements FrameEvents {
     }
   }
 
-  /** Moves what may go to the output. The host sends `sender.out` right after. True when there is more for the next turn. */
+  /** Moves sendable data to the output, which the host then writes. Returns true if more remains for the next turn. */
   flush(): boolean {
     if (this.#reason !== undefined) return false;
     const hasMore = this.sender.pump();
@@ -148,18 +148,18 @@ export class Connection<C, H> implements FrameEvents {
 
   /** Opens a stream (client). */
   open(): Stream<C> {
-    assert(this.hasRoom, "open only while there is room");
+    assert(this.hasCapacity, "open only while there is room");
     const stream = this.#newStream(this.#nextStream);
     this.#nextStream += 2;
     return stream;
   }
 
-  /** The role used up `count` octets of the stream: the peer may send as many again. */
+  /** The role used up `count` bytes of the stream: the peer may send as many again. */
   consume(stream: Stream<C>, count: number): void {
     this.intake.consume(stream, count);
   }
 
-  /** Ends a stream of which we want no more. A call of our own accord, not the peer's fault. */
+  /** Resets a stream on our own initiative, not for an error of the peer. */
   cancel(stream: Stream<C>, code: ErrorCode): void {
     if (stream.isClosed) return;
     this.sender.reset(stream, code);
@@ -173,7 +173,7 @@ export class Connection<C, H> implements FrameEvents {
     this.#close(stream, true);
   }
 
-  /** The peer broke a rule on this stream: resets it and tells the role. @throws ConnectionError when that happened too often */
+  /** Resets a stream for an error of the peer, and notifies the role. @throws ConnectionError after too many. */
   fault(stream: Stream<C>, code: ErrorCode): void {
     if (stream.isClosed) return;
     this.sender.reset(stream, code);
@@ -187,7 +187,7 @@ export class Connection<C, H> implements FrameEvents {
     if (this.#reason !== undefined || this.#goawaySent !== undefined) return;
     this.#goawaySent = MAX_STREAM_ID;
     this.sender.goaway(MAX_STREAM_ID, ErrorCode.NoError, "");
-    // Once the peer answers this, every request that it sent before it heard of the GOAWAY is here.
+    // Once the peer acknowledges this ping, every request that it sent before the GOAWAY has arrived.
     this.sender.ping(DRAIN_PING, 0, false);
   }
 
@@ -198,7 +198,7 @@ export class Connection<C, H> implements FrameEvents {
     this.close({ code, message });
   }
 
-  /** Ends the connection without a word: the socket is gone. */
+  /** Closes the connection without a GOAWAY, because the socket is gone. */
   close(reason: CloseReason): void {
     if (this.#reason !== undefined) return;
     this.#reason = reason;
@@ -212,7 +212,7 @@ export class Connection<C, H> implements FrameEvents {
     this.#deps.role.onClosed();
   }
 
-  /** To be called about once a second: everything that is due by time. */
+  /** Runs the timeouts. Call it about once a second. */
   tick(nowMs: number): void {
     if (this.#reason !== undefined) return;
     const { handshakeTimeoutMs, headerBlockTimeoutMs } = this.#options.limits;
@@ -257,7 +257,7 @@ export class Connection<C, H> implements FrameEvents {
     if (isEnd) this.#closeIfDone(stream);
   }
 
-  /** The peer's END_STREAM; false when what it sent is not what content-length said, and the stream was reset for it. */
+  /** Handles the peer's END_STREAM. Resets the stream and returns false if the body contradicts content-length. */
   endRemote(stream: Stream<C>): boolean {
     if (stream.expectedBytes >= 0 && stream.expectedBytes !== stream.receivedBytes) {
       this.fault(stream, ErrorCode.ProtocolError);
@@ -268,7 +268,7 @@ export class Connection<C, H> implements FrameEvents {
     return true;
   }
 
-  /** @internal A whole header block. It is decoded whatever becomes of its stream: the table belongs to the connection. */
+  /** @internal A whole header block. It is always decoded, because the table belongs to the connection. */
   onBlock(id: number, isEnd: boolean, isFaulty: boolean, bytes: Uint8Array, start: number, end: number): void {
     if (this.#reason !== undefined) return;
     if (end - start > this.#options.limits.maxHeaderBlockBytes)
@@ -320,7 +320,7 @@ export class Connection<C, H> implements FrameEvents {
   #onStray(id: number): void {
     if (this.#isIdle(id)) throw protocolError("frame on an idle stream");
     if (this.#goawaySent !== undefined && id > this.#goawaySent) return;
-    // One that closed long ago may have been closed by us, while much was on its way.
+    // A stream that closed long ago may have been reset by us while much was in flight.
     if (this.#closed.find(id) === "by-peer")
       throw new ConnectionError(ErrorCode.StreamClosed, "frame on a closed stream");
   }
@@ -347,7 +347,7 @@ export class Connection<C, H> implements FrameEvents {
     if (this.#reason !== undefined) return;
     if (id === 0 || this.#isIdle(id)) throw protocolError("RST_STREAM on an idle stream");
     const stream = this.streams.get(id);
-    // Many clients end calls so that went well (RST_STREAM behind our END_STREAM), and cancel others by the thousand.
+    // Many clients reset successful calls after our END_STREAM, and cancel others by the thousand.
     if (stream === undefined) return;
     this.sender.queue.forget(stream);
     this.#close(stream, false);
@@ -389,9 +389,9 @@ export class Connection<C, H> implements FrameEvents {
       return;
     }
     this.sender.ping(bytes, start, true);
-    // grpc-go's rule: a ping behind headers or data is free.
-    if (this.sender.hasSpoken) this.#pings.pardon();
-    this.sender.hasSpoken = false;
+    // grpc-go's rule: a ping after headers or data is free.
+    if (this.sender.hasSent) this.#pings.resetStrikes();
+    this.sender.hasSent = false;
     if (this.#options.isServer && this.#pings.isTooMany(this.#deps.now(), this.streams.size > 0))
       throw new ConnectionError(ErrorCode.EnhanceYourCalm, "too_many_pings");
   }
@@ -435,7 +435,7 @@ export class Connection<C, H> implements FrameEvents {
 
   #onLocalEnd(stream: Stream<C>): void {
     if (!stream.isRemoteClosed && this.#options.isServer) {
-      // Answered before the request ended: the rest of it is not wanted (RFC 9113 section 8.1).
+      // The response ended before the request, whose rest is not needed (RFC 9113 section 8.1).
       this.sender.resetId(stream.id, ErrorCode.NoError);
       this.#close(stream, true);
       return;
@@ -457,7 +457,7 @@ export class Connection<C, H> implements FrameEvents {
   }
 }
 
-/** The largest value of a setting: not worth telling, as grpc-go does not either. */
+/** The largest value of a setting. Like grpc-go, we do not send it. */
 const NO_LIMIT = 2 ** 32 - 1;
 
 function protocolError(message: string): ConnectionError {

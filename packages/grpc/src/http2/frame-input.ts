@@ -1,6 +1,6 @@
 /**
- * From bytes to frames that have the right shape: the preface, lengths, padding, stream 0 or not, and header blocks put together from
- * their pieces. What a frame means to a stream is the connection's to know; this knows no streams.
+ * Validates the framing: the preface, lengths, padding and stream 0, and reassembles header blocks. It knows no
+ * streams; the connection interprets the frames.
  */
 import { ConnectionError } from "./connection-error.ts";
 import { DEFAULT_MAX_FRAME, ErrorCode, Flag, FrameType, MAX_STREAM_ID, PREFACE, readUint32 } from "./frame.ts";
@@ -9,7 +9,7 @@ import { HeaderBlock } from "./header-block.ts";
 import type { Limits } from "./limits.ts";
 import { SETTING_BYTES } from "./settings.ts";
 
-/** Takes frames whose shape is right; payloads are bytes [start, end). */
+/** Receives well-formed frames. Payloads are bytes [start, end). */
 export interface FrameEvents {
   /** @param flowBytes what counts against the windows: payload and padding. */
   onData(id: number, bytes: Uint8Array, start: number, end: number, flowBytes: number, isEnd: boolean): void;
@@ -34,7 +34,7 @@ export type FrameInputOptions = {
 };
 
 const PRIORITY_BYTES = 5;
-/** Of the debug data of a GOAWAY, which is for people. */
+/** How much of a GOAWAY's debug data is kept. */
 const MAX_DEBUG_BYTES = 256;
 
 export class FrameInput {
@@ -42,7 +42,7 @@ export class FrameInput {
   readonly #events: FrameEvents;
   readonly #reader: FrameReader;
   #block: HeaderBlock | undefined;
-  /** Octets of the client's preface that were seen. */
+  /** Bytes of the client's preface that were seen. */
   #prefaceAt: number;
   #hasSettings = false;
 

@@ -1,6 +1,6 @@
 /**
- * Splits what a socket brings into frames, straight off its chunks: a frame that lies whole in a chunk is handed on where it lies. Only a
- * frame that crosses chunks is put together in a buffer of its own, after its length was checked.
+ * Splits socket chunks into frames. A frame that is complete in its chunk is passed on without copying. Only a frame
+ * that spans chunks is reassembled in a buffer, after its length was checked.
  */
 import { ConnectionError } from "./connection-error.ts";
 import { ErrorCode, FRAME_HEADER_BYTES, readUint24, readUint32 } from "./frame.ts";
@@ -18,11 +18,11 @@ export type FrameHandler = (
 export class FrameReader {
   readonly #maxFrame: number;
   readonly #handle: FrameHandler;
-  /** The first octets of a frame that goes on in the next chunk. */
+  /** The start of a frame that continues in the next chunk. */
   #partial: Uint8Array = new Uint8Array(FRAME_HEADER_BYTES);
   #partialLength = 0;
 
-  /** @param maxFrame payload octets: our SETTINGS_MAX_FRAME_SIZE. */
+  /** @param maxFrame payload bytes: our SETTINGS_MAX_FRAME_SIZE. */
   constructor(maxFrame: number, handle: FrameHandler) {
     this.#maxFrame = maxFrame;
     this.#handle = handle;
@@ -41,7 +41,7 @@ export class FrameReader {
     if (at < end) this.#keep(chunk, at);
   }
 
-  /** Goes on with the partial frame; returns where the chunk goes on behind it. */
+  /** Continues the partial frame, and returns the position after it in the chunk. */
   #complete(chunk: Uint8Array, from: number): number {
     let at = from;
     if (this.#partialLength < FRAME_HEADER_BYTES) {
@@ -58,7 +58,7 @@ export class FrameReader {
     return at;
   }
 
-  /** Copies from the chunk until the partial frame has `total` octets; returns where it stopped. */
+  /** Copies from the chunk until the partial frame has `total` bytes; returns where it stopped. */
   #fill(chunk: Uint8Array, at: number, total: number): number {
     const take = Math.min(total - this.#partialLength, chunk.length - at);
     if (total > this.#partial.length) {

@@ -1,5 +1,5 @@
 /**
- * Frames of RFC 9113 as numbers: types, flags, settings, error codes, and the nine octets in front of each.
+ * Frames of RFC 9113 as numbers: types, flags, settings, error codes, and the nine bytes in front of each.
  *
  *     +-----------------------------------------------+
  *     |                 Length (24)                   |

@@ -1,13 +1,13 @@
 /**
- * What a peer may do that no client does at work, counted. Each method notes one such act and throws ENHANCE_YOUR_CALM once its limit is
- * passed. What clients do at work, however often, is not here: a cancelled call costs what any call costs, and `Workload` bounds that.
+ * Counts abusive behavior of a peer. Each method records one occurrence, and throws ENHANCE_YOUR_CALM above its limit.
+ * What legitimate clients do is not counted, however frequent: a cancelled call costs what any call costs, and
+ * `Workload` bounds that.
  */
 import { ConnectionError } from "./connection-error.ts";
 import { ErrorCode } from "./frame.ts";
 import type { Limits } from "./limits.ts";
-import { TokenBucket } from "./token-bucket.ts";
 
-/** What a stream of the peer or a DATA frame of ours is good for in frames of either kind. */
+/** The ignored frames, and the WINDOW_UPDATE frames, that each stream of the peer or DATA frame of ours allows. */
 const FRAMES_EARNED = 8;
 
 export class Guard {
@@ -58,4 +58,27 @@ export class Guard {
 
 function calm(message: string): ConnectionError {
   return new ConnectionError(ErrorCode.EnhanceYourCalm, message);
+}
+
+/** A token bucket with a capacity of `burst`, refilled at `perSecond`. The caller passes the time. */
+class TokenBucket {
+  readonly #burst: number;
+  readonly #perMs: number;
+  #tokens: number;
+  #at = 0;
+
+  constructor(burst: number, perSecond: number) {
+    this.#burst = burst;
+    this.#perMs = perSecond / 1000;
+    this.#tokens = burst;
+  }
+
+  /** Takes one; false when there is none. */
+  take(nowMs: number): boolean {
+    this.#tokens = Math.min(this.#burst, this.#tokens + (nowMs - this.#at) * this.#perMs);
+    this.#at = nowMs;
+    if (this.#tokens < 1) return false;
+    this.#tokens--;
+    return true;
+  }
 }

@@ -1,4 +1,6 @@
-/** A header block that comes in pieces: HEADERS and its CONTINUATION frames. Bounded in octets, in frames, and by its owner in time. */
+/**
+ * Reassembles a header block from HEADERS and CONTINUATION frames. Bounded in bytes, frames and, by its owner, time.
+ */
 import { ConnectionError } from "./connection-error.ts";
 import { ErrorCode } from "./frame.ts";
 import type { Limits } from "./limits.ts";
@@ -6,7 +8,7 @@ import type { Limits } from "./limits.ts";
 export class HeaderBlock {
   readonly streamId: number;
   readonly isEnd: boolean;
-  /** The HEADERS frame named its own stream as the one it depends on: the stream is at fault once the block was decoded. */
+  /** The HEADERS frame depends on its own stream, which is a stream error once the block is decoded. */
   readonly dependsOnItself: boolean;
   readonly startedAtMs: number;
   readonly #limits: Limits;

@@ -1,30 +1,29 @@
 /**
- * How much the peer may send: the receiving windows of a connection and of its streams, and what they are for, the octets of requests that
- * are in our hands. The connection's window is given back at once, so that one call that is not read holds up no other. Where requests pile
- * up (`#maxHeldBytes`) new ones may send only what a small request takes, and the open ones go on a few at a time, oldest first: the sender
- * waits, nothing fails, and somebody can always finish.
+ * Inbound flow control: the receive windows of a connection and its streams, and the request bytes that we hold. The
+ * connection's window is replenished at once, so that one unread call blocks no other. When requests pile up
+ * (`#maxHeldBytes`), new streams get only enough window for a small request, and open ones continue a few at a time,
+ * oldest first: the sender waits, nothing fails, and some request can always finish.
  *
  *     wide --too much held: SETTINGS--> narrow --little held, nobody waits: SETTINGS--> wide
  */
 import type { SerialMap } from "@quorate/base";
 import { ConnectionError } from "./connection-error.ts";
 import { DEFAULT_WINDOW, ErrorCode, Setting } from "./frame.ts";
-import { type Holdings, newHoldings } from "./holdings.ts";
-import type { Limits } from "./limits.ts";
+import { type Limits, newSharedUsage, type SharedUsage } from "./limits.ts";
 import type { Sender } from "./sender.ts";
 import type { Stream } from "./stream.ts";
 
 export type IntakeOptions = {
   readonly limits: Limits;
-  /** The largest request: what a stream that is let in may bring. */
+  /** The size of the largest request, which an admitted stream may send. */
   readonly maxRequestBytes: number;
-  /** Of all connections that share their limit. */
-  readonly holdings: Holdings;
+  /** Shared by all connections with a common limit. */
+  readonly holdings: SharedUsage;
 };
 
-/** The window of a new stream while it is narrow: a small request needs no leave. */
+/** The initial stream window in narrow mode: enough for a small request. */
 const NARROW_WINDOW_BYTES = 4 * 1024;
-/** Requests that go on however much is held: without them nothing might ever finish. */
+/** Requests that are admitted however much is held, so that some can always finish. */
 const MIN_ADMITTED = 8;
 /** What a connection may hold however much others do. */
 const MIN_HELD_BYTES = 4 * 1024 * 1024;
@@ -35,15 +34,15 @@ export class Intake<C> {
   readonly #streams: Pick<SerialMap<Stream<C>>, "values">;
   #window: number;
   #credit = 0;
-  /** SETTINGS of ours that the peer has not acknowledged. Until then it may send by the ones before: so much more on each stream. */
+  /** Our unacknowledged SETTINGS. Meanwhile the peer may use the previous, larger window on each stream. */
   #unacknowledged = 1;
   #allowance: number;
-  #holdings: Holdings;
+  #holdings: SharedUsage;
   #heldBytes = 0;
-  /** Of these, in requests that are whole: they go away without another octet of the peer. */
+  /** The part of them in complete requests, which is freed without further input from the peer. */
   #wholeBytes = 0;
   #isNarrow = false;
-  /** While it is narrow: unfinished requests that may send on, and those that wait for it. */
+  /** In narrow mode: the unfinished requests that may continue, and those that wait. */
   readonly #admitted = new Set<Stream<C>>();
   readonly #waiting = new Set<Stream<C>>();
 
@@ -57,7 +56,7 @@ export class Intake<C> {
     this.#allowance = Math.max(0, DEFAULT_WINDOW - streamWindowBytes);
   }
 
-  /** Octets of requests that are held. */
+  /** Bytes of requests that are held. */
   get heldBytes(): number {
     return this.#heldBytes;
   }
@@ -67,7 +66,7 @@ export class Intake<C> {
     return this.#isNarrow ? NARROW_WINDOW_BYTES : this.#options.limits.streamWindowBytes;
   }
 
-  /** DATA came, `count` octets with its padding. @throws ConnectionError */
+  /** DATA came, `count` bytes with its padding. @throws ConnectionError */
   received(count: number): void {
     this.#window -= count;
     if (this.#window < 0) throw new ConnectionError(ErrorCode.FlowControlError, "connection window exceeded");
@@ -85,7 +84,7 @@ export class Intake<C> {
     return stream.receiveWindow + this.#allowance >= 0;
   }
 
-  /** `count` octets of the stream are used up: the peer may send as many again. */
+  /** `count` bytes of the stream are used up: the peer may send as many again. */
   consume(stream: Stream<C>, count: number): void {
     stream.credit += count;
     if (stream.credit * 2 < this.#options.limits.streamWindowBytes || stream.isRemoteClosed || stream.isClosed) return;
@@ -100,26 +99,26 @@ export class Intake<C> {
     this.#review();
   }
 
-  /** `change` octets more, or fewer, are held of requests that are not whole, or not read. */
+  /** Adjusts the bytes held for incomplete or unread requests. */
   hold(change: number): void {
     this.#heldBytes += change;
     this.#holdings.bytes += change;
     if (this.#isNarrow || this.#heldBytes > this.#maxHeldBytes) this.#review();
   }
 
-  /** The connection ended: what its calls still hold counts for nobody else. */
+  /** The connection has closed: removes its bytes from the shared total. */
   close(): void {
     this.#holdings.bytes -= this.#heldBytes;
-    this.#holdings = newHoldings();
+    this.#holdings = newSharedUsage();
   }
 
-  /** The same of requests that are whole. */
+  /** The same for complete requests. */
   holdWhole(change: number): void {
     this.#wholeBytes += change;
     this.hold(change);
   }
 
-  /** The peer goes by our last SETTINGS but `#unacknowledged`. */
+  /** The peer has acknowledged one of our SETTINGS. */
   acknowledged(): void {
     if (this.#unacknowledged === 0 || --this.#unacknowledged > 0) return;
     this.#allowance = 0;
@@ -166,7 +165,7 @@ export class Intake<C> {
     for (const stream of this.#streams.values()) stream.receiveWindow += change;
   }
 
-  /** A stream of messages goes on as before; a single request waits for its turn. */
+  /** A stream of messages continues as before; a single request waits for its turn. */
   #line(stream: Stream<C>): void {
     if (stream.isOneRequest) this.#waiting.add(stream);
     else this.#open(stream);
@@ -201,7 +200,7 @@ export class Intake<C> {
     stream.credit = 0;
   }
 
-  /** Not while too much is held and the peer has yet to hear that its streams have to wait. */
+  /** Replenishes the connection's window, unless too much is held and the narrow window is not acknowledged yet. */
   #giveBack(): void {
     if (this.#credit * 2 < this.#options.limits.connectionWindowBytes) return;
     if (this.#unacknowledged > 0 && this.#heldBytes > this.#maxHeldBytes) return;

@@ -1,51 +1,51 @@
 /**
- * Every bound of a connection, by name. They bound what a peer makes us hold and do, not how often it does something ordinary: what is too
- * much at once waits. Only what no client does at work ends a connection, and that costs the others nothing.
+ * The limits of a connection. They bound the memory and work that a peer can cause, not the rate of ordinary requests:
+ * excess load waits. Only abuse closes a connection, and it does not affect the others.
  */
 
 export type Limits = {
   /** Streams that the peer may have open; etcd's default is none (2^32 - 1). */
   readonly maxConcurrentStreams: number;
-  /** Octets of a header list, 32 added for each field; told to the peer. A request above it is answered with 431. */
+  /** The size of a header list, with 32 bytes added per field; advertised to the peer. A larger request gets 431. */
   readonly maxHeaderListBytes: number;
-  /** Octets of one encoded header block. Above it the table cannot be kept in step: the connection ends. */
+  /** The size of one encoded header block. Above it the table cannot be kept in sync, so the connection closes. */
   readonly maxHeaderBlockBytes: number;
   /** CONTINUATION frames of one header block (CVE-2024-27316). */
   readonly maxContinuationFrames: number;
-  /** A header block is whole by then. */
+  /** The time allowed for a header block. */
   readonly headerBlockTimeoutMs: number;
-  /** The preface and the first SETTINGS are here by then. */
+  /** The time allowed for the preface and the first SETTINGS. */
   readonly handshakeTimeoutMs: number;
-  /** A plain HTTP request is whole by then. Calls have all the time that their clients give them. */
+  /** The time allowed for a plain HTTP request to arrive. Calls have only their own deadlines. */
   readonly httpRequestTimeoutMs: number;
-  /** Octets that we let the peer send ahead: per stream, and for all together. */
+  /** The receive windows: per stream, and for the connection. */
   readonly streamWindowBytes: number;
   readonly connectionWindowBytes: number;
   /**
-   * Octets of requests in our hands: unfinished, waiting or worked on. Beyond it clients are let send a few requests at a time, so that
-   * there may be 8 largest requests and the connection's window more.
+   * Request bytes held: incomplete, queued or being processed. Above it clients may send only a few requests at a time,
+   * so the excess is at most 8 maximum-size requests plus the connection's window.
    */
   readonly maxHeldBytes: number;
   /**
-   * The same in all connections of a server. Beyond it each may hold a few MiB: large requests wait with their clients, and small ones need not wait
-   * behind them for the disk.
+   * The same for all connections of a server. Above it each may hold a few MiB: large requests stay with their clients,
+   * and small ones do not wait behind them for the disk.
    */
   readonly maxHeldTogetherBytes: number;
-  /** Octets of finished answers that wait for the client. Beyond it its next calls wait; beyond half of it, large reads. */
+  /** Bytes of finished, unread responses. Above it the client's next calls wait; above half of it, large reads. */
   readonly maxAnswerBytes: number;
-  /** The same in all connections of a server. Beyond it the reads of a connection wait as soon as it holds a few MiB. */
+  /** The same for all connections of a server. Above it a connection's reads wait once it holds a few MiB. */
   readonly maxAnswerTogetherBytes: number;
-  /** Calls that work at once and cannot be stopped, cancelled ones among them (CVE-2023-44487, CVE-2025-8671). More wait. */
+  /** Running calls that cannot be stopped, including cancelled ones (CVE-2023-44487, CVE-2025-8671). More wait. */
   readonly maxRunningCalls: number;
-  /** Calls that wait for those; one more is refused, unseen, for its client to try again. */
+  /** The length of that queue. Further calls are refused unprocessed, so that clients can retry. */
   readonly maxWaitingCalls: number;
   /**
-   * The same in all connections of a server. Beyond the first each may have a hundred that run, so that who asks for little need not wait behind who
-   * asks for much; beyond the second a call is refused at once.
+   * The same for all connections of a server. Above the first, each may still run a hundred calls, so that light
+   * clients do not wait behind heavy ones. Above the second, a call is refused at once.
    */
   readonly maxRunningTogether: number;
   readonly maxWaitingTogether: number;
-  /** Octets that wait for the socket before we stop reading from it. */
+  /** Bytes that wait for the socket before we stop reading from it. */
   readonly maxWriteBufferBytes: number;
   /** Streams that we reset because the peer broke a rule on them: at once, and per second. */
   readonly faultBurst: number;
@@ -53,11 +53,11 @@ export type Limits = {
   /** SETTINGS frames at once, and per second (CVE-2019-9515). */
   readonly settingsBurst: number;
   readonly settingsPerSecond: number;
-  /** Frames that change nothing, PRIORITY and unknown types (CVE-2019-9513), beyond the eight that each stream and DATA frame are good for. */
+  /** PRIORITY and unknown frames (CVE-2019-9513) beyond the eight that each stream and DATA frame allows. */
   readonly ignoredFrameSlack: number;
   /** Empty DATA frames in a row that do not end their stream (CVE-2019-9518). */
   readonly maxEmptyDataFrames: number;
-  /** WINDOW_UPDATE frames beyond as many. */
+  /** WINDOW_UPDATE frames beyond the same allowance. */
   readonly windowUpdateSlack: number;
 };
 
@@ -88,3 +88,18 @@ export const DEFAULT_LIMITS: Limits = {
   maxEmptyDataFrames: 20,
   windowUpdateSlack: 1_000,
 };
+
+/** The total usage of all connections of a server, which is compared with its limits. */
+export type SharedUsage = {
+  /** Bytes of requests. */
+  bytes: number;
+  /** Bytes of responses that wait for their clients, or are being made. */
+  responseBytes: number;
+  /** Running calls that cannot be cancelled, and calls queued behind them. */
+  running: number;
+  waiting: number;
+};
+
+export function newSharedUsage(): SharedUsage {
+  return { bytes: 0, responseBytes: 0, running: 0, waiting: 0 };
+}

@@ -21,7 +21,7 @@ describe("grpc/http2/output", () => {
     assert.equal(output.length, 0);
   });
 
-  it("uses small and large buffers again, and gives a small one back when an answer outgrows it", () => {
+  it("reuses small and large buffers, and returns a small one when a response outgrows it", () => {
     const pool = new BufferPool();
     const output = new Output(pool);
     for (const length of [1_000, 30_000]) {
@@ -35,11 +35,11 @@ describe("grpc/http2/output", () => {
     const small = pool.take(1);
     pool.give(small);
     fill(output, [1_000, 30_000]);
-    // The small one went back when the answer outgrew it.
+    // The small one went back when the response outgrew it.
     assert.equal(pool.take(1), small);
   });
 
-  it("does not keep a buffer of a size of its own", () => {
+  it("does not pool a buffer of another size", () => {
     const pool = new BufferPool();
     const large = pool.take(2_000_000);
     assert.equal(large.length, 2_000_000);

@@ -1,10 +1,10 @@
 /**
- * What goes out on one connection at the end of the turn, in one piece. Buffers come from a pool that the connections of a host share: a
- * connection holds one only between its first frame of a turn and the flush.
+ * The output of one connection, written in one piece at the end of the turn. Buffers come from a pool that a host's
+ * connections share: a connection holds one only from its first frame of a turn to the flush.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 
-/** The sizes of pooled buffers, and how many of each are kept: from the answers of one turn to the events of a thousand watches. */
+/** The sizes and counts of pooled buffers: from the responses of one turn to the events of a thousand watches. */
 const CLASSES = [
   { bytes: 16 * 1024, kept: 256 },
   { bytes: 64 * 1024, kept: 32 },
@@ -15,7 +15,7 @@ const CLASSES = [
 export class BufferPool {
   readonly #free: Uint8Array[][] = CLASSES.map(() => []);
 
-  /** A buffer of at least `count` octets; what is in it is of no meaning. */
+  /** A buffer of at least `count` bytes, with arbitrary content. */
   take(count: number): Uint8Array {
     for (let i = 0; i < CLASSES.length; i++) {
       const { bytes } = CLASSES[i]!;
@@ -24,7 +24,7 @@ export class BufferPool {
     return new Uint8Array(count);
   }
 
-  /** Gives `buffer` back; nobody may read it any more. One of another size, or too many of one, are dropped. */
+  /** Returns `buffer`, which must not be read afterwards. Other sizes, and surplus buffers, are dropped. */
   give(buffer: Uint8Array): void {
     for (let i = 0; i < CLASSES.length; i++) {
       const { bytes, kept } = CLASSES[i]!;
@@ -40,14 +40,14 @@ export class Output {
   /** Where frames are written; valid until the next `reserve`. */
   bytes: Uint8Array = EMPTY_BYTES;
   length = 0;
-  /** What the turn before needed: this one begins with as much, and does not grow step by step. */
+  /** The size needed in the previous turn. Starting with it avoids growing step by step. */
   #expected = 0;
 
   constructor(pool: BufferPool) {
     this.#pool = pool;
   }
 
-  /** Makes room for `count` more octets and returns where they go in `bytes`; the caller fills all of them. */
+  /** Reserves `count` more bytes and returns their offset in `bytes`. The caller fills all of them. */
   reserve(count: number): number {
     const at = this.length;
     const needed = at + count;
@@ -56,7 +56,7 @@ export class Output {
     return at;
   }
 
-  /** The whole buffer, of which `length` octets are to be sent; the output is empty afterwards. */
+  /** The whole buffer, of which `length` bytes are to be sent; the output is empty afterwards. */
   take(): Uint8Array {
     const { bytes, length } = this;
     this.#expected = length;

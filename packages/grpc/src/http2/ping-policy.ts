@@ -1,14 +1,14 @@
 /**
- * Pings, both ways: how many of the peer's are too many, and when to send our own. The rules are those that etcd's flags
- * --grpc-keepalive-min-time, -interval and -timeout set.
+ * Pings, both ways: how many of the peer's are too many, and when to send our own. The rules are those that etcd's
+ * flags --grpc-keepalive-min-time, -interval and -timeout set.
  */
 
 export type KeepaliveOptions = {
   /** A peer's ping sooner than this after its last is a strike. */
   readonly minTimeMs: number;
-  /** A connection that brought nothing for so long is pinged; Infinity: never. */
+  /** A connection that is idle for this long is pinged. Infinity for never. */
   readonly intervalMs: number;
-  /** A ping that brings nothing for so long ends the connection. */
+  /** The connection closes if nothing arrives for this long after a ping. */
   readonly timeoutMs: number;
   /** Pings are sent, and allowed at `minTimeMs`, while no stream is open too. */
   readonly withoutStreams: boolean;
@@ -24,7 +24,7 @@ export const SERVER_KEEPALIVE: KeepaliveOptions = {
   withoutStreams: false,
 };
 
-/** A client pings only if it was told to. */
+/** A client pings only if it is configured to. */
 export const CLIENT_KEEPALIVE: KeepaliveOptions = {
   minTimeMs: 0,
   intervalMs: Number.POSITIVE_INFINITY,
@@ -48,8 +48,8 @@ export class PingPolicy {
     this.#lastReadAtMs = nowMs;
   }
 
-  /** Headers or data were sent: whatever pings came before were worth it. */
-  pardon(): void {
+  /** Headers or data were sent, which resets the strikes. */
+  resetStrikes(): void {
     this.#strikes = 0;
     this.#lastPingAtMs = Number.NEGATIVE_INFINITY;
   }

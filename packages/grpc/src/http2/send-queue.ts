@@ -1,30 +1,31 @@
 /**
- * Which stream of a connection sends next. Streams with little to say (a put's answer, a watch event) and streams with much (the answer to
- * a large read) take turns, a frame each, so that the small ones never wait for the large ones to end. A stream whose window is used up is
- * in no line until it opens. Whole answers wait here by reference; how many there may be is the caller's to bound, by `finishedBytes`.
+ * Schedules the streams of a connection. Streams with little data (a put's response, a watch event) and streams with
+ * much (a large read) alternate frame by frame, so that small ones never wait for large ones to end. A stream whose
+ * window is used up leaves its queue until the window opens. Whole responses are queued by reference; the caller bounds
+ * them by `finishedBytes`.
  */
 import { freeBytes } from "@quorate/base";
 import type { Stream } from "./stream.ts";
 
-/** What one frame takes away: a stream with no more has little to say. */
-const LITTLE_BYTES = 16 * 1024;
+/** One frame's payload. A stream with no more than this queued counts as small. */
+const SMALL_BYTES = 16 * 1024;
 
 export class SendQueue<C> {
-  /** Octets that wait on all streams. */
+  /** Bytes that wait on all streams. */
   bytes = 0;
-  /** Those of them that belong to answers whose end is here too. */
+  /** The part of them that belongs to complete responses. */
   finishedBytes = 0;
-  readonly #little = new Set<Stream<C>>();
-  readonly #much = new Set<Stream<C>>();
-  /** Whose turn it is where both lines have somebody. */
-  #isTurnOfMuch = false;
+  readonly #small = new Set<Stream<C>>();
+  readonly #large = new Set<Stream<C>>();
+  /** Which queue is next if neither is empty. */
+  #isLargeNext = false;
 
   /** Whether a stream could send, as far as its own window goes. */
   get isReady(): boolean {
-    return this.#little.size > 0 || this.#much.size > 0;
+    return this.#small.size > 0 || this.#large.size > 0;
   }
 
-  /** Adds octets to what waits on `stream`; they are not copied. */
+  /** Adds bytes to what waits on `stream`; they are not copied. */
   push(stream: Stream<C>, bytes: Uint8Array): void {
     if (stream.queuedBytes === 0) {
       stream.queue = [];
@@ -36,37 +37,37 @@ export class SendQueue<C> {
     this.line(stream);
   }
 
-  /** What waits on `stream` is the end of it: the trailers go behind. */
+  /** Marks the data queued on `stream` as complete. The trailers follow it. */
   finish(stream: Stream<C>, trailers: Stream<C>["trailers"]): void {
     stream.trailers = trailers;
     this.finishedBytes += stream.queuedBytes;
   }
 
-  /** Puts a stream that waits and may send into its line; where it stands there already it keeps its place. */
+  /** Enqueues a stream that has data and window. A stream that is already queued keeps its position. */
   line(stream: Stream<C>): void {
     if (stream.queuedBytes === 0 || stream.sendWindow <= 0) return;
-    if (stream.queuedBytes > LITTLE_BYTES) {
-      this.#little.delete(stream);
-      this.#much.add(stream);
-    } else if (!this.#much.has(stream)) this.#little.add(stream);
+    if (stream.queuedBytes > SMALL_BYTES) {
+      this.#small.delete(stream);
+      this.#large.add(stream);
+    } else if (!this.#large.has(stream)) this.#small.add(stream);
   }
 
-  /** Takes the stream out whose turn it is; `line` puts it back behind the others. undefined when none may send. */
+  /** Dequeues the next stream, which `line` can append again. Undefined if none can send. */
   next(): Stream<C> | undefined {
     for (;;) {
-      const isMuch = this.#much.size > 0 && (this.#isTurnOfMuch || this.#little.size === 0);
-      const line = isMuch ? this.#much : this.#little;
+      const isLarge = this.#large.size > 0 && (this.#isLargeNext || this.#small.size === 0);
+      const line = isLarge ? this.#large : this.#small;
       const [stream] = line;
       if (stream === undefined) return undefined;
       line.delete(stream);
       // The peer may have shrunk its window since.
       if (stream.sendWindow <= 0) continue;
-      this.#isTurnOfMuch = !isMuch;
+      this.#isLargeNext = !isLarge;
       return stream;
     }
   }
 
-  /** Moves `length` octets of what waits on `stream` to `out` at `at`. */
+  /** Moves `length` bytes of what waits on `stream` to `out` at `at`. */
   move(stream: Stream<C>, length: number, out: Uint8Array, at: number): void {
     let to = at;
     let done = 0;
@@ -89,8 +90,8 @@ export class SendQueue<C> {
   /** Drops what waits on a stream that closed. */
   forget(stream: Stream<C>): void {
     if (stream.queuedBytes === 0) return;
-    this.#little.delete(stream);
-    this.#much.delete(stream);
+    this.#small.delete(stream);
+    this.#large.delete(stream);
     stream.queue = [];
     this.#left(stream, stream.queuedBytes);
   }

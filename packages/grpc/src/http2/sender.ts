@@ -1,6 +1,7 @@
 /**
- * The sending half of a connection: frames into one output, header blocks through the encoder, DATA within both windows. What does not
- * fit waits on its stream and leaves in turns, one frame a stream, when the peer or the socket makes room. Nothing here reads.
+ * The sending half of a connection: writes frames to one output, header blocks through the encoder, and DATA within
+ * both windows. What does not fit is queued on its stream and sent round-robin, one frame per stream, when the peer or
+ * the socket has capacity.
  */
 import { assert } from "@quorate/base";
 import { HpackEncoder } from "../hpack/encoder.ts";
@@ -16,32 +17,31 @@ import {
   writeFrameHeader,
   writeUint32,
 } from "./frame.ts";
-import type { BufferPool } from "./output.ts";
-import { Output } from "./output.ts";
+import { type BufferPool, Output } from "./output.ts";
 import { SendQueue } from "./send-queue.ts";
 import { newPeerSettings, type PeerSettings, SETTING_BYTES } from "./settings.ts";
 import type { Stream } from "./stream.ts";
 
-/** Octets in front of a gRPC message: compressed flag and length. */
+/** Bytes in front of a gRPC message: compressed flag and length. */
 export const MESSAGE_PREFIX_BYTES = 5;
-/** DATA goes into the output of a turn up to this; more waits, so that one connection cannot fill memory ahead of its socket. */
+/** The DATA that one turn may output. More waits, so that a connection cannot fill memory ahead of its socket. */
 const MAX_TURN_BYTES = 256 * 1024;
 /** With so much of a message in slices on its stream the next slice should wait. */
 const MAX_SLICES_AHEAD_BYTES = 256 * 1024;
 const WINDOW_FIELD_BYTES = 4;
 const PING_BYTES = 8;
-/** Lists whose blocks are kept: the head and the trailers of a good answer, or the requests of a few methods. */
+/** Cached header blocks: the headers and trailers of a successful response, or the requests of a few methods. */
 const MAX_BLOCKS = 8;
 /** Up to this a loop copies faster than TypedArray.set. */
 const SHORT_BLOCK_BYTES = 64;
 
 export type SenderDeps<C> = {
   readonly pool: BufferPool;
-  /** Something was put out: flush at the end of the turn. */
+  /** Requests a flush at the end of the turn. */
   readonly wake: () => void;
   /** END_STREAM went out. */
   readonly onEnded: (stream: Stream<C>) => void;
-  /** The queue of a stream whose owner wanted to know is empty. */
+  /** The queue of a stream that waits for a drain is empty. */
   readonly onDrained: (stream: Stream<C>) => void;
 };
 
@@ -52,12 +52,12 @@ export class Sender<C> {
   readonly queue: SendQueue<C> = new SendQueue();
   /** DATA frames that were sent. */
   dataFrames = 0;
-  /** HEADERS or DATA were sent; whoever wants to know about the next ones takes it back. */
-  hasSpoken = false;
+  /** HEADERS or DATA were sent since the reader of this flag last cleared it. */
+  hasSent = false;
   /** The socket holds too much: no DATA until it drained. */
   isBlocked = false;
   #window = DEFAULT_WINDOW;
-  /** Blocks of lists that are sent again and again, the same array each time, with the epoch at which they hold. */
+  /** The encoded blocks of repeated lists, keyed by array identity, with the epoch in which they are valid. */
   readonly #blocks: { fields: readonly HeaderField[]; epoch: number; block: Uint8Array }[] = [];
   readonly #deps: SenderDeps<C>;
 
@@ -66,7 +66,7 @@ export class Sender<C> {
     this.out = new Output(deps.pool);
   }
 
-  /** A HEADERS frame (the block of a frozen list is kept), with CONTINUATION frames where the block is longer than a frame. */
+  /** Sends a HEADERS frame, and CONTINUATION frames for a long block. The block of a frozen list is cached. */
   headers(stream: Stream<C>, fields: readonly HeaderField[], isEnd: boolean): void {
     const block = this.#blockOf(fields);
     if (block.length <= SHORT_BLOCK_BYTES) {
@@ -75,12 +75,13 @@ export class Sender<C> {
       const { bytes } = this.out;
       for (let i = 0; i < block.length; i++) bytes[at + i] = block[i]!;
     } else this.#longHeaders(stream, block, isEnd);
-    this.hasSpoken = true;
+    this.hasSent = true;
     if (isEnd) this.#ended(stream);
   }
 
   /**
-   * One gRPC message. Sent at once where both windows and the socket allow, else queued; `message` is not copied then and must not change.
+   * One gRPC message. Sent at once where both windows and the socket allow, else queued; `message` is not copied then
+   * and must not change.
    * @returns false when the owner should wait for `onDrained` before it sends more.
    */
   message(stream: Stream<C>, message: Uint8Array, isEnd: boolean): boolean {
@@ -102,7 +103,7 @@ export class Sender<C> {
     return true;
   }
 
-  /** `message` in two parts, which does not end the stream: `headBytes` octets of `head` are copied, `body` is not. */
+  /** `message` in two parts, without ending the stream. `headBytes` bytes of `head` are copied, `body` is not. */
   messageParts(stream: Stream<C>, head: Uint8Array, headBytes: number, body: Uint8Array): boolean {
     const message = headBytes + body.length;
     const length = message + MESSAGE_PREFIX_BYTES;
@@ -126,14 +127,14 @@ export class Sender<C> {
     return true;
   }
 
-  /** A message that was compressed, or one that `isCompressed` says was not worth it. Whoever wrote it waits for `onDrained`. */
+  /** Sends a message that is compressed if `isCompressed`. Its writer waits for `onDrained`. */
   compressed(stream: Stream<C>, bytes: Uint8Array, isCompressed: boolean): void {
     this.#prefix(stream, bytes.length, isCompressed);
     this.#enqueue(stream, bytes);
     stream.wantsDrain = true;
   }
 
-  /** The prefix of a message of `length` octets that follow by `slice`. @param areGiven each is freed when it is sent. */
+  /** Sends the prefix of a message whose bytes follow by `slice`. @param areGiven each is freed when it is sent. */
   sliced(stream: Stream<C>, length: number, areGiven: boolean): void {
     stream.ownsQueue = areGiven;
     this.#prefix(stream, length, false);
@@ -146,7 +147,9 @@ export class Sender<C> {
     this.#enqueue(stream, prefix);
   }
 
-  /** Octets of a message that `sliced` began; they are not copied. @returns false when the next slice should wait for `onDrained`. */
+  /**
+   * Sends, without copying, bytes of the message that `sliced` began. False if the next should wait for `onDrained`.
+   */
   slice(stream: Stream<C>, bytes: Uint8Array): boolean {
     this.#enqueue(stream, bytes);
     if (stream.queuedBytes < MAX_SLICES_AHEAD_BYTES) return true;
@@ -154,13 +157,13 @@ export class Sender<C> {
     return false;
   }
 
-  /** Octets that are no gRPC message: the body of a plain HTTP answer. */
+  /** Sends the body of a plain HTTP response, without a gRPC prefix. */
   data(stream: Stream<C>, bytes: Uint8Array, isEnd: boolean): void {
     if (bytes.length > 0) this.#enqueue(stream, bytes);
     if (isEnd) this.end(stream, []);
   }
 
-  /** Ends the stream behind what is queued on it: with trailers, or without any by an empty DATA frame. */
+  /** Ends the stream after its queued data: with trailers, or with an empty DATA frame if there are none. */
   end(stream: Stream<C>, trailers: readonly HeaderField[]): void {
     stream.wantsDrain = false;
     if (stream.queuedBytes > 0) this.queue.finish(stream, trailers);
@@ -182,7 +185,7 @@ export class Sender<C> {
     this.#frame(0, FrameType.Settings, Flag.Ack, 0);
   }
 
-  /** @param payload eight octets at `start`. */
+  /** @param payload eight bytes at `start`. */
   ping(payload: Uint8Array, start: number, isAck: boolean): void {
     const at = this.#frame(PING_BYTES, FrameType.Ping, isAck ? Flag.Ack : 0, 0);
     this.out.bytes.set(payload.subarray(start, start + PING_BYTES), at);
@@ -212,7 +215,7 @@ export class Sender<C> {
     writeUint32(this.out.bytes, at, increment);
   }
 
-  /** Octets as they are: the preface. */
+  /** Bytes as they are: the preface. */
   raw(bytes: Uint8Array): void {
     const at = this.out.reserve(bytes.length);
     this.out.bytes.set(bytes, at);
@@ -239,8 +242,8 @@ export class Sender<C> {
   }
 
   /**
-   * Sends what waits, a frame a stream and turn about, until the windows or the turn's share are used up.
-   * @returns true when only the turn's share kept more from going: pump again next turn.
+   * Sends queued data round-robin, one frame per stream, until the windows or the turn's budget are used up. Returns
+   * true if only the budget stopped it, and it should run again in the next turn.
    */
   pump(): boolean {
     while (!this.isBlocked && this.#window > 0) {
@@ -331,10 +334,10 @@ export class Sender<C> {
     this.#window -= length;
     stream.sendWindow -= length;
     this.dataFrames++;
-    this.hasSpoken = true;
+    this.hasSent = true;
   }
 
-  /** A frame's header; returns where its payload of `length` octets goes. */
+  /** A frame's header; returns where its payload of `length` bytes goes. */
   #frame(length: number, type: number, flags: number, streamId: number): number {
     const { out } = this;
     if (out.length === 0) this.#deps.wake();

@@ -33,8 +33,8 @@ export function newPeerSettings(): PeerSettings {
 }
 
 /**
- * Takes the settings in bytes [start, end) over into `settings`; unknown ones are skipped.
- * @param mayPush false when a peer that enables push is at fault: a server (section 6.5.2).
+ * Applies the settings in bytes [start, end) to `settings`, skipping unknown ones.
+ * @param mayPush false if the peer is a server, for which enabling push is an error (section 6.5.2).
  * @throws ConnectionError
  */
 export function readSettings(

@@ -1,6 +1,6 @@
 /**
- * One stream: which halves are closed, its two windows, and what waits to be sent on it. A plain record; Connection and its Intake change
- * the receiving half, Sender and its SendQueue the sending half, nobody else either.
+ * One stream: which halves are closed, its two windows, and its send queue. A plain record: only Connection and Intake
+ * modify the receiving half, and only Sender and SendQueue the sending half.
  *
  *     open --END_STREAM sent--> half-closed (local) --END_STREAM received--+
  *       |                                                                  v
@@ -18,28 +18,28 @@ export class Stream<C> {
   isRemoteClosed = false;
   /** Not in the connection's map any more; nothing is sent or delivered. */
   isClosed = false;
-  /** Octets that we may send; negative after the peer shrank its INITIAL_WINDOW_SIZE. */
+  /** Bytes that we may send; negative after the peer shrank its INITIAL_WINDOW_SIZE. */
   sendWindow: number;
-  /** Octets that the peer may send. Invariant: receiveWindow + credit + octets held = our window. */
+  /** Bytes that the peer may send. Invariant: receiveWindow + credit + bytes held = our window. */
   receiveWindow: number;
-  /** Octets that were consumed and not yet given back by WINDOW_UPDATE. */
+  /** Bytes that were consumed and not yet given back by WINDOW_UPDATE. */
   credit = 0;
-  /** The peer sends one message and no more: it can wait for its turn when too much is held. */
+  /** The peer sends a single message, so the stream can be made to wait when too much is held. */
   isOneRequest = false;
   /** It was given its whole window while new streams have a narrow one. */
   isOpened = false;
-  /** What content-length promised; -1 when it did not. */
+  /** The value of content-length; -1 without one. */
   expectedBytes = -1;
   receivedBytes = 0;
-  /** Octets to send that wait for a window or for the socket; the first `queueOffset` of the first are gone. */
+  /** Bytes that wait for a window or for the socket. The first `queueOffset` bytes of the first chunk are sent. */
   queue: Uint8Array[] = NOTHING;
   queueOffset = 0;
-  /** Nobody else has what waits in the queue. */
+  /** The stream is the sole owner of the queued bytes. */
   ownsQueue = false;
   queuedBytes = 0;
-  /** To be sent behind the queue, ending the stream; an empty list ends it with an empty DATA frame. */
+  /** Sent after the queue, ending the stream. An empty list ends it with an empty DATA frame. */
   trailers: readonly HeaderField[] | undefined = undefined;
-  /** The owner heard that the queue is long and wants to hear when it is empty. */
+  /** The owner was told to wait, and must be notified when the queue is empty. */
   wantsDrain = false;
 
   constructor(id: number, sendWindow: number, receiveWindow: number) {

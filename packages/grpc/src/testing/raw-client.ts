@@ -1,10 +1,9 @@
-/** A client that writes its frames by hand, on a connection without a socket and at a time of its own: for tests of what no library sends. */
+/** A client that writes raw frames, without a socket and on simulated time, to test input that no library sends. */
 import { Deadlines } from "../deadlines.ts";
 import { HpackEncoder } from "../hpack/encoder.ts";
 import { HeaderField } from "../hpack/header-field.ts";
 import { Flag, FrameType, PREFACE, readUint24, readUint32, writeFrameHeader, writeUint32 } from "../http2/frame.ts";
-import { type Holdings, newHoldings } from "../http2/holdings.ts";
-import { DEFAULT_LIMITS, type Limits } from "../http2/limits.ts";
+import { DEFAULT_LIMITS, type Limits, newSharedUsage, type SharedUsage } from "../http2/limits.ts";
 import { BufferPool } from "../http2/output.ts";
 import { SERVER_KEEPALIVE } from "../http2/ping-policy.ts";
 import { bytesMethod, type MethodDescriptor } from "../method.ts";
@@ -52,7 +51,7 @@ export class RawClient {
   readonly #encoder = new HpackEncoder();
 
   /** @param holdings shared with other connections. */
-  constructor(limits: Partial<Limits> = {}, greets = true, holdings: Holdings = newHoldings()) {
+  constructor(limits: Partial<Limits> = {}, greets = true, holdings: SharedUsage = newSharedUsage()) {
     const router = new Router()
       .handle(UNARY, (_request, call) => void this.calls.push(call))
       .handle(SERVER, (_request, call) => void this.calls.push(call))

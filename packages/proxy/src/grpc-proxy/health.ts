@@ -20,7 +20,7 @@ export function fullHealth(client: MemberClient, key: Uint8Array): Handler {
 }
 
 function healthHandler(check: () => Promise<string>): Handler {
-  return getOnly((_request, respond) => void check().then((error) => respond(healthAnswer(error))));
+  return getOnly((_request, respond) => void check().then((error) => respond(healthResponse(error))));
 }
 
 /** Returns the error, or "" if healthy. So does `watchError`. */

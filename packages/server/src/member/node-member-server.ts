@@ -29,7 +29,7 @@ import type { MemberOptions } from "@quorate/member";
 import type { InternalRaftRequestBody } from "@quorate/proto";
 import type { Transport } from "@quorate/rafthttp";
 import { type DurableStorage, type LmdbBackend, LOW_DISK_BYTES, withCallbacks } from "@quorate/storage";
-import type { SlowLines } from "@quorate/telemetry";
+import type { SlowLog } from "@quorate/telemetry";
 import type { DiskWatch } from "../disk/disk-watch.ts";
 import { DiskGuard } from "../disk/node-disk-guard.ts";
 import { EtcdCopy } from "../etcd-backend/node-etcd-copy.ts";

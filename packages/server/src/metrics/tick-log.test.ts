@@ -16,7 +16,7 @@ function lab() {
   return { tick, messages: () => written.splice(0).map(({ msg }) => msg), written };
 }
 
-describe("server/metrics/tick-lines", () => {
+describe("server/metrics/tick-log", () => {
   it("logs and counts a leader's late heartbeats", () => {
     const { tick, written } = lab();
     assert.deepEqual([tick(0), tick(200), tick(500)], [false, false, true]);

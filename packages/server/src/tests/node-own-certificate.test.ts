@@ -9,7 +9,7 @@ import { connect } from "node:tls";
 import type { OwnCertificate } from "@quorate/flags";
 import { GrpcClient } from "@quorate/grpc";
 import { get, LabClient, LabMember, put, startEtcd } from "@quorate/harness";
-import { ownCertificate } from "@quorate/http";
+import { autoCertificate } from "@quorate/http";
 import { ClusterService, KVService, newMemberListRequest } from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
 import { freePort, skipWithoutEtcd } from "@quorate/testkit";
@@ -63,7 +63,7 @@ describe("server/node-own-certificate", () => {
   });
 
   it("refuses a validity that X.509 cannot represent", () => {
-    const { cert } = ownCertificate(own("long", Number.MAX_SAFE_INTEGER), logger);
+    const { cert } = autoCertificate(own("long", Number.MAX_SAFE_INTEGER), logger);
     assert.equal(new X509Certificate(cert).validTo, "Dec 31 00:00:00 9999 GMT");
   });
 

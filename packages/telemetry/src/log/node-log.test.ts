@@ -8,8 +8,7 @@ import { after, before, describe, it } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { hasCode } from "@quorate/base";
 import { skipWithoutLinux } from "@quorate/testkit";
-import { openLog } from "./node-log.ts";
-import { reopenPipe } from "./node-reopen-pipe.ts";
+import { openLog, reopenPipe } from "./node-log.ts";
 
 const MODULE = JSON.stringify(join(import.meta.dirname, "node-log.js"));
 const NEEDS_PROC = { skip: skipWithoutLinux("/proc") };
@@ -56,7 +55,7 @@ describe("telemetry/log/node-log", () => {
     assert.equal(messages(paths[0] ?? "").at(-1), "six");
   });
 
-  it("says which file cannot be opened", () => {
+  it("reports which file cannot be opened", () => {
     const path = join(dir, "no", "such.log");
     assert.throws(
       () => openLog({ level: "info", format: "json", outputs: [join(dir, "ok.log"), path] }),
@@ -77,7 +76,7 @@ describe("telemetry/log/node-log", () => {
     );
   });
 
-  it("gets a fatal line out before the process ends", async () => {
+  it("writes a fatal line before the process exits", async () => {
     const child = start(`logger.info("first"); logger.fatal("last"); process.exit(3);`);
     let text = "";
     child.stderr?.on("data", (chunk: Buffer) => {
@@ -88,7 +87,7 @@ describe("telemetry/log/node-log", () => {
     assert.match(text, /first\n.*last\n$/);
   });
 
-  it("writes what is left when the process ends by itself or is told to", async () => {
+  it("flushes when the process exits, normally or by process.exit", async () => {
     for (const end of ["", "process.exit(0);"]) {
       const child = start(`logger.info("only"); ${end}`);
       let text = "";
@@ -100,7 +99,7 @@ describe("telemetry/log/node-log", () => {
     }
   });
 
-  it("opens a pipe again where the system shows descriptors, and nothing else", NEEDS_PROC, () => {
+  it("reopens only pipes, and only if the system lists descriptors", NEEDS_PROC, () => {
     const fifo = join(dir, "again");
     spawnSync("mkfifo", [fifo]);
     const ends = [openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK), openSync(fifo, "w")] as const;
@@ -112,39 +111,35 @@ describe("telemetry/log/node-log", () => {
     for (const fd of [...ends, file, again]) if (fd !== undefined) closeSync(fd);
   });
 
-  it(
-    "does not wait for the reader of a pipe that takes nothing: it keeps a bounded backlog and counts the rest",
-    NEEDS_PROC,
-    async () => {
-      const fifo = join(dir, "fifo");
-      spawnSync("mkfifo", [fifo]);
-      const readEnd = openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK);
-      const writeEnd = openSync(fifo, "w");
-      // 8 MiB of lines into a pipe that nobody reads; "done" comes on the other stream.
-      const child = start(
-        `for (let i = 0; i < 8192; i++) logger.info("x".repeat(1000));
+  it("does not block on a full pipe: it keeps a bounded backlog and counts dropped lines", NEEDS_PROC, async () => {
+    const fifo = join(dir, "fifo");
+    spawnSync("mkfifo", [fifo]);
+    const readEnd = openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK);
+    const writeEnd = openSync(fifo, "w");
+    // 8 MiB of lines into a pipe that nobody reads; "done" comes on the other stream.
+    const child = start(
+      `for (let i = 0; i < 8192; i++) logger.info("x".repeat(1000));
       process.stdout.write("done");
       setInterval(() => logger.info("room again"), 20);
       process.on("SIGTERM", () => { log.close(); process.exit(0); });`,
-        writeEnd,
-      );
-      closeSync(writeEnd);
-      await new Promise((resolve) => child.stdout?.once("data", resolve));
-      const reader = new Socket({ fd: readEnd, readable: true, writable: false });
-      let text = "";
-      for await (const chunk of reader) {
-        text += String(chunk);
-        if (/were dropped[\s\S]*room again/.test(text)) child.kill("SIGTERM");
-      }
-      const lines = text.split("\n");
-      const dropped = lines
-        .map((line) => Number(/^(\d+) log lines were dropped/.exec(line)?.[1] ?? 0))
-        .reduce((a, b) => a + b);
-      const kept = lines.filter((line) => line.endsWith("xxx")).length;
-      assert.ok(kept > 500, `${kept} lines kept`);
-      // Lines of the timer may be among the dropped.
-      assert.ok(kept + dropped >= 8192, `${kept} kept, ${dropped} dropped`);
-      assert.ok(kept < 4096, `${kept} lines kept`);
-    },
-  );
+      writeEnd,
+    );
+    closeSync(writeEnd);
+    await new Promise((resolve) => child.stdout?.once("data", resolve));
+    const reader = new Socket({ fd: readEnd, readable: true, writable: false });
+    let text = "";
+    for await (const chunk of reader) {
+      text += String(chunk);
+      if (/were dropped[\s\S]*room again/.test(text)) child.kill("SIGTERM");
+    }
+    const lines = text.split("\n");
+    const dropped = lines
+      .map((line) => Number(/^(\d+) log lines were dropped/.exec(line)?.[1] ?? 0))
+      .reduce((a, b) => a + b);
+    const kept = lines.filter((line) => line.endsWith("xxx")).length;
+    assert.ok(kept > 500, `${kept} lines kept`);
+    // Lines of the timer may be among the dropped.
+    assert.ok(kept + dropped >= 8192, `${kept} kept, ${dropped} dropped`);
+    assert.ok(kept < 4096, `${kept} lines kept`);
+  });
 });

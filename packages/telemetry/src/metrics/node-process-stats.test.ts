@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { skipWithoutLinux, until } from "@quorate/testkit";
-import { ProcessReader } from "./node-process-figures.ts";
+import { ProcessReader } from "./node-process-stats.ts";
 
-describe("server/node-process-figures", () => {
-  it("says what this process uses", () => {
+describe("telemetry/node-process-stats", () => {
+  it("reports the resource usage of this process", () => {
     const reader = new ProcessReader();
     const figures = reader.read();
     reader.close();
@@ -25,7 +25,7 @@ describe("server/node-process-figures", () => {
     assert.ok(figures.networkReceivedBytes !== undefined && figures.networkReceivedBytes >= 0);
   });
 
-  it("leaves out what only Linux tells", () => {
+  it("omits Linux-only values without procfs", () => {
     const reader = new ProcessReader("/no/such/folder");
     const { cpuSeconds, residentBytes, openFds, eventLoopDelay, ...figures } = reader.read();
     reader.close();
@@ -36,7 +36,7 @@ describe("server/node-process-figures", () => {
       assert.equal(figure, undefined);
   });
 
-  it("sees that the event loop was held", async () => {
+  it("detects a blocked event loop", async () => {
     const reader = new ProcessReader();
     const largest = (): number => reader.read().eventLoopDelay.quantiles.at(-1)?.seconds ?? 0;
     try {

@@ -56,7 +56,7 @@ describe("tls/resolver/node-resolver", { skip: skipWithoutLinux("its resolver fi
     }
   });
 
-  it("resolves a name while others get no answer, and these once they do", async (t) => {
+  it("resolves a name while other lookups hang, and those once they are answered", async (t) => {
     const { dns, resolver } = await start(t, {});
     const names = Array.from({ length: 10 }, (_, i) => `down.${i}`);
     for (const name of [...names, "up"]) dns.hosts.set(name, "10.0.0.1");
