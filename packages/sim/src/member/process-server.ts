@@ -13,7 +13,7 @@ import {
   StatusCode,
 } from "@quorate/api";
 import { fail, type Prng, type Timers } from "@quorate/base";
-import { type Controller, clusterPortOf, STATUS_PATH } from "@quorate/control";
+import { type Controller, clusterPortOf, type PeerProgressReport, STATUS_PATH } from "@quorate/control";
 import { leaseHandlersOf, peerHandlers } from "@quorate/fronts";
 import { type Caller, ServedMember } from "@quorate/host";
 import { requestTimeoutMs } from "@quorate/member";
@@ -39,6 +39,7 @@ export type ProcessServerDeps = {
   /** Seconds of the world's calendar. */
   readonly unixSeconds: () => number;
   readonly control: ControlWorld;
+  readonly progressReportOn: (id: bigint) => PeerProgressReport;
   readonly askPeer: (to: bigint, request: PeerRequest, answer: (answer: PeerAnswer | undefined) => void) => void;
 };
 
@@ -197,7 +198,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       promote: (id, _token, done) =>
         promoteMember(this, id, (code) => done(code === undefined ? { kind: "promoted" } : { kind: "failed", code })),
       hashKv: () => fail("nobody asks for hashes over the peer port"),
-      progressReportOn: () => fail("nobody asks for a member's past: disks do not go back in time here"),
+      progressReportOn: this.#deps.progressReportOn,
       ...leaseHandlersOf(this.#services.keeper),
       downgradeEnabled: () => fail("nobody asks for downgrades over the peer port"),
     };

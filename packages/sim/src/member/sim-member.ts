@@ -3,7 +3,7 @@
  * outlives a process, and the way from there to the next one.
  */
 import { assert, fail, type Prng } from "@quorate/base";
-import { lastIndexOf, type MemberOptions, memberStart } from "@quorate/member";
+import { lastIndexOf, type MemberOptions, type MemberStart, memberStart } from "@quorate/member";
 import { encodeWalMetadata, newWalMetadata } from "@quorate/proto";
 import type { Peer, TraceLogger } from "@quorate/raft";
 import { dataDir } from "@quorate/storage";
@@ -32,6 +32,8 @@ export type SimMemberOptions = {
 export type SimMemberDeps = Omit<ProcessServerDeps, "clusterId" | "version" | "random"> & {
   readonly timeline: Timeline;
   readonly random: Prng;
+  /** Runs the checks of a start, and returns the version that the member claims. Throws if it is refused. */
+  readonly checkStart: (start: MemberStart, isFirst: boolean) => string;
   readonly worldOf: (member: SimMember) => World;
   readonly raftTrace: TraceLogger | undefined;
 };
@@ -52,6 +54,9 @@ const BOOT_MS = 1_000;
 
 export class SimMember {
   readonly options: SimMemberOptions;
+  /** The flag --advertise-version. */
+  advertiseVersion: string | undefined;
+  /** What its latest process claimed. */
   version: string;
   starts = 0;
   /** It is no member any more, and knows it. */
@@ -68,6 +73,7 @@ export class SimMember {
 
   constructor(options: SimMemberOptions, deps: SimMemberDeps) {
     this.options = options;
+    this.advertiseVersion = options.version;
     this.version = options.version;
     this.#deps = deps;
     this.#random = deps.random.fork(`member ${options.id}`);
@@ -123,6 +129,7 @@ export class SimMember {
     assert(backend.committed.index <= lastIndexOf(log), "the backend holds nothing that the log does not");
     const machine = openState(backend, settings);
     const start = memberStart(log, { backend, machine }, this.options.bootstrap);
+    this.version = this.#deps.checkStart(start, restored.isNew);
     const process = new Process(
       this.memberOptions(random),
       { id: this.id, clock, log: opened, random, settings, start: { ...start, backend } },
@@ -135,6 +142,7 @@ export class SimMember {
       random: random.fork("services"),
       unixSeconds,
       askPeer,
+      progressReportOn: this.#deps.progressReportOn,
       control,
     });
     this.#running = { process, host: process.host, server, clock, log: opened };
@@ -202,6 +210,7 @@ export class SimMember {
     return {
       id: this.id,
       name: this.lane,
+      version: this.version,
       clientUrls: [`http://m${slot + 1}:2379`],
       tickMs: settings.tickMs,
       electionTicks: settings.electionTicks,

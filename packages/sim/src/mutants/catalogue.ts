@@ -1,4 +1,5 @@
 /** The closed list of mutants. To add one: a patch in the subject's file, and a look at whether the hunt finds it. */
+
 import { BACKEND_MUTANTS } from "./catalogue/backend.ts";
 import { CONSENSUS_MUTANTS } from "./catalogue/consensus.ts";
 import { DISK_MUTANTS } from "./catalogue/disk.ts";
@@ -8,6 +9,7 @@ import { LEASE_MUTANTS } from "./catalogue/leases.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
 import { READ_MUTANTS } from "./catalogue/reads.ts";
 import { SERVICE_MUTANTS } from "./catalogue/services.ts";
+import { START_MUTANTS } from "./catalogue/start.ts";
 import { WATCH_MUTANTS } from "./catalogue/watches.ts";
 import type { Mutant } from "./mutant.ts";
 
@@ -21,6 +23,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...WATCH_MUTANTS,
   ...SERVICE_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
+  ...START_MUTANTS,
   ...CONSENSUS_MUTANTS,
 ];
 

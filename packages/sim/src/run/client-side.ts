@@ -89,8 +89,9 @@ export class ClientSide implements ClientWorld {
 
   #processOf(id: bigint): CallHost | undefined {
     const { cluster } = this.#deps;
-    const { running } = cluster.roster.byId(id) ?? {};
-    if (running === undefined) return undefined;
+    const { running, isLost } = cluster.roster.byId(id) ?? {};
+    // A server takes clients only once it is published, which a member on a lost disk never is.
+    if (running === undefined || isLost) return undefined;
     const { server, clock } = running;
     /** In a turn of the process, in the order in which it was asked for. */
     const soon = (run: () => void): unknown => clock.after(0, () => cluster.guard(id, run));

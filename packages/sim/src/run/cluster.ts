@@ -2,6 +2,7 @@
  * The cluster of one run: its members, the network between them, who of them is lost, and which configuration is in force. It carries
  * what one of them does to the others and to the watchful; what happens when, the nemesis, the clients and the healing decide.
  */
+
 import { assert, idToHex, messageOf, type Prng } from "@quorate/base";
 import type { Waiter } from "@quorate/host";
 import { type Append, type Effects, requestTimeoutMs } from "@quorate/member";
@@ -10,6 +11,8 @@ import type { TraceLogger } from "@quorate/raft";
 import type { SimHost, World } from "../member/process.ts";
 import type { SimBackend } from "../member/sim-backend.ts";
 import { SimMember } from "../member/sim-member.ts";
+import { LostDisks } from "../start/lost-disks.ts";
+import { VersionClaims } from "../start/version-claims.ts";
 import type { TraceKind, TraceSink } from "../trace/trace-event.ts";
 import type { EventQueue } from "../world/event-queue.ts";
 import { FaultAtlas } from "../world/fault-atlas.ts";
@@ -61,6 +64,8 @@ export class Cluster {
   readonly roster: Roster;
   readonly network: SimNetwork<SimBackend>;
   readonly atlas: FaultAtlas = new FaultAtlas();
+  readonly lostDisks: LostDisks;
+  readonly versionClaims: VersionClaims = new VersionClaims(this);
   /** Told of members whose identity is to be replaced. */
   onLost: (member: SimMember) => void = () => {};
   /** Whether the operator is at work: what is decided now may not hold when its change is made. */
@@ -99,6 +104,7 @@ export class Cluster {
       requestTimeoutMs(plan.options.member),
       this.#random.fork("peer requests"),
     );
+    this.lostDisks = new LostDisks(this, plan.options.member.protectsLostDisks === true, this.#peerRequests);
     const ids = this.roster.founders.map(({ id }) => id);
     this.#configuration = { index: 0, voters: new Set(ids), learners: new Set() };
     for (const [slot, id] of ids.entries()) this.#place(slot, id, true);
@@ -160,7 +166,7 @@ export class Cluster {
       member,
       "start",
       `starts for the ${ordinal(member.starts + 1)} time, id ${idToHex(member.id)}`,
-      member.version,
+      member.advertiseVersion,
     );
     try {
       member.start();
@@ -257,6 +263,15 @@ export class Cluster {
     this.start(this.#place(slot, id, false));
   }
 
+  /** Returns a separate cluster whose only member, not yet started, has the identity and the flags of `survivor`. */
+  branch(survivor: SimMember, deps: Partial<ClusterDeps>): Cluster {
+    const options = { ...this.#plan.options, spares: this.#plan.options.spares + 1 };
+    const branch = new Cluster({ ...this.#plan, options }, { ...this.#deps, ...deps });
+    for (const founder of branch.current) branch.#dismiss(founder);
+    branch.#place(survivor.slot, survivor.id, false).advertiseVersion = survivor.advertiseVersion;
+    return branch;
+  }
+
   /** The cluster has this member no more: its slot is free. */
   dismiss(id: bigint): void {
     const member = this.roster.byId(id);
@@ -289,6 +304,12 @@ export class Cluster {
         timeline,
         random: deps.random,
         raftTrace: deps.raftTrace,
+        checkStart: (start, isFirst) => {
+          const version = this.versionClaims.claim(member, start, isFirst);
+          this.lostDisks.checkStart(member, start, isFirst);
+          return version;
+        },
+        progressReportOn: (peer) => this.lostDisks.inboxOf(id).tracker.reportOn(peer),
         worldOf: (own) => this.#worldOf(own),
         unixSeconds: () => EPOCH_SECONDS + Math.floor(timeline.nowMs / 1_000),
         askPeer: (to, request, answer) => this.#peerRequests.ask({ from: id, to, request }, answer),
@@ -436,13 +457,13 @@ export class Cluster {
       laneOf: (id) => this.roster.byId(id)?.lane ?? id.toString(16),
       receive: (to, message) => {
         assert(message.type !== MessageType.MsgSnap, "a snapshot comes with its image");
-        host(to)?.push({ kind: "receive", message });
+        this.lostDisks.receive(to, message);
       },
       receiveSnapshot: (to, message, image) => {
         const member = this.roster.byId(to);
         if (member?.isUp !== true) return;
         member.keepImage(message.snapshot?.metadata.index ?? 0, image);
-        host(to)?.push({ kind: "receive", message });
+        this.lostDisks.receive(to, message);
       },
       unreachable: (at, id) => void host(at)?.push({ kind: "unreachable", id }),
       snapshotSent: (at, id, outcome) => void host(at)?.push({ kind: "snapshotSent", id, outcome }),

@@ -28,6 +28,7 @@ const SCENARIO_NEEDS: { readonly [S in ScenarioName]: { readonly voters: number;
   blackhole: { voters: 3, spares: 0 },
   swizzle: { voters: 2, spares: 0 },
   rollingRestart: { voters: 1, spares: 0 },
+  rollingUpgrade: { voters: 1, spares: 0 },
   crashStorm: { voters: 1, spares: 0 },
   pauseLeader: { voters: 1, spares: 0 },
   crashLoop: { voters: 1, spares: 0 },

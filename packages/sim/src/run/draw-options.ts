@@ -111,6 +111,7 @@ function drawMember(prng: Prng, mix: Mix): MemberSettings {
     memoryBytes: rare.chance(0.3) ? rare.pick([16, 64, 16_384, 16_384]) * KIB : undefined,
     snapshotBytes: prng.fork("snapshotBytes").pick([undefined, undefined, 500, 4_000, 30_000]),
     tokens: prng.fork("tokens").pick(TOKEN_KINDS),
+    protectsLostDisks: prng.fork("lostDisks").chance(0.8),
     clockRates: drawClocks(prng.fork("clocks"), mix.voters + mix.spares),
     versions: drawVersions(prng.fork("versions"), mix),
   };

@@ -165,6 +165,7 @@ describe("sim/draw-plan", () => {
       blackhole: "isolate",
       swizzle: "clog",
       rollingRestart: "crash",
+      rollingUpgrade: "restart",
       crashStorm: "crash",
       pauseLeader: "pause",
       crashLoop: "crash",

@@ -21,6 +21,7 @@ const DRAWS: Readonly<Record<ScenarioName, Draw>> = {
   blackhole,
   swizzle,
   rollingRestart,
+  rollingUpgrade,
   crashStorm,
   pauseLeader,
   crashLoop,
@@ -75,6 +76,21 @@ function rollingRestart(prng: Prng, atMs: number, options: SimOptions): Fault[] 
     if (options.member.versions[nth] === CURRENT_VERSION) return [restart];
     return [{ atMs: restart.atMs, kind: "upgrade", target, version: CURRENT_VERSION }, restart];
   });
+}
+
+/** Every voter restarts gracefully with the next version, and then once more: with the one after it, or without the flag. */
+function rollingUpgrade(prng: Prng, atMs: number, options: SimOptions): Fault[] {
+  const downMs = logBetween(prng, 50, 1_000);
+  const betweenMs = downMs + logBetween(prng, 200, 2_000);
+  return ["3.6.0", prng.pick(["3.7.0", "unset"])]
+    .flatMap((claim) => shuffled(prng, voterSlots(options)).map((nth) => ({ claim, nth })))
+    .map(({ claim, nth }, i) => ({
+      atMs: atMs + i * betweenMs,
+      kind: "restart",
+      target: { who: "slot", nth },
+      claim,
+      downMs,
+    }));
 }
 
 /** The power of all fails at once, or almost at once. */

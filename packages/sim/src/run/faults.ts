@@ -43,6 +43,8 @@ const target = record({ who: oneOf(["slot", "leader", "follower"]), nth: whole }
 const LOSSES = ["kill", "power", "power"] as const;
 const ERRORS = ["EIO", "ENOSPC", "short"] as const;
 const DAMAGES = ["bitrot", "latent", "misdirected"] as const;
+/** Some of these fit no cluster, and some only one that was upgraded. */
+const CLAIMS = ["same", "same", "same", "unset", "unset", "3.4.0", "3.5.0", "3.6.0", "3.7.0", "3.8.0"];
 const ONE_WAY = 0.3;
 
 const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
@@ -169,6 +171,18 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
     fields: { target },
     draw: ({ target }) => ({ target }),
     says: (f) => `${whom(f.target)} is removed`,
+  },
+  restart: {
+    needs: ANY,
+    fields: { target, claim: text, downMs: whole },
+    draw: ({ prng, target }) => ({ target, claim: prng.pick(CLAIMS), downMs: logBetween(prng, 10, 3_000) }),
+    says: (f) => `${whom(f.target)} stops gracefully${back(f.downMs)}, --advertise-version ${f.claim}`,
+  },
+  forceNewCluster: {
+    needs: ANY,
+    fields: { target },
+    draw: ({ target }) => ({ target }),
+    says: (f) => `a copy of ${whom(f.target)} forces a new cluster`,
   },
   upgrade: {
     needs: ANY,

@@ -77,7 +77,7 @@ export class Healing {
     if (silent !== undefined) return `no write goes through by ${silent.lane}`;
     if (!workload.isIdle) return "operations are pending";
     if (cluster.queue.nowMs < this.#startedMs + LEASES_GONE_MS && this.#hasLeases(leader)) return "leases are alive";
-    return this.#differs(leader) ?? this.#watchesBehind(leader);
+    return this.#differs(leader) ?? this.#watchesBehind(leader) ?? cluster.versionClaims.waitsFor(leader, this.core);
   }
 
   /** Whoever is to stay broken. Former members run no more, and their slots may have new ones. */

@@ -2,8 +2,11 @@
  * Makes the faults of a plan happen, each at its time, and takes each back when its time is over. It owns no state of the cluster: whom
  * a fault hits is found out when it happens, and one that finds nobody to hit does nothing.
  */
+
 import type { DiskSpace } from "@quorate/member";
 import type { SimMember } from "../member/sim-member.ts";
+import { tryForcedCluster } from "../start/forced-cluster.ts";
+import { restartGracefully } from "../start/graceful-restart.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Operator } from "./operator.ts";
 import type { Fault, Target } from "./plan.ts";
@@ -98,6 +101,10 @@ export class Nemesis {
         const member = this.#find(fault.target);
         return member !== undefined && operator.remove(member);
       }
+      case "restart":
+        return this.#onRunning(fault.target, (member) => restartGracefully(cluster, member, fault));
+      case "forceNewCluster":
+        return tryForcedCluster(cluster, this.#find(fault.target));
       case "upgrade":
         return this.#upgrade(fault);
     }
@@ -174,10 +181,11 @@ export class Nemesis {
     return true;
   }
 
-  #wipe({ target }: Of<"wipe">): boolean {
+  #wipe({ target, downMs }: Of<"wipe">): boolean {
     const cluster = this.#cluster;
     const member = this.#find(target);
     if (member === undefined || !cluster.mayDamage(member)) return false;
+    if (cluster.lostDisks.isOn) return cluster.lostDisks.restartOn(member, undefined, downMs);
     if (member.isUp) cluster.crash(member, "kill");
     cluster.damaged(member, "its directory is gone");
     member.wipe();
@@ -185,11 +193,12 @@ export class Nemesis {
     return true;
   }
 
-  /** The directory of a learner is copied now, and put back when `downMs` have passed. */
+  /** A directory is copied now, and put back when `downMs` have passed: a learner's, if there is one. */
   #oldCopy({ target, downMs }: Of<"oldCopy">): boolean {
     const cluster = this.#cluster;
     const member = this.#operator.someLearner(target.nth);
-    if (member === undefined || !member.isUp) return false;
+    if (member === undefined) return cluster.lostDisks.putOldCopyBack(this.#find(target), downMs);
+    if (!member.isUp) return false;
     const copy = member.copyOfDisk();
     cluster.queue.after(downMs, () => {
       // Whoever heals has been chosen: nobody would replace this one any more. And a learner may vote by now without our knowing.
@@ -209,13 +218,13 @@ export class Nemesis {
         // It may have met another fault since.
         if (member.running !== running) return;
         this.#cluster.stop(member);
-        member.version = version;
+        member.advertiseVersion = version;
         this.#cluster.startLater(member, UPGRADE_MS);
       });
     });
   }
 
-  /** A leader leaves office before it stops, as a server does. */
+  /** The operator moves leadership away before an upgrade. In a `restart` the member chooses its successor itself. */
   #handOver(member: SimMember, done: () => void): void {
     const { queue, current } = this.#cluster;
     const next = current.find((other) => other !== member && other.isUp && !this.#cluster.isLearner(other));

@@ -24,6 +24,7 @@ export const SCENARIOS = [
   "blackhole",
   "swizzle",
   "rollingRestart",
+  "rollingUpgrade",
   "crashStorm",
   "pauseLeader",
   "crashLoop",

@@ -52,6 +52,7 @@ const MEMBER = {
   snapshotBytes: optional(whole),
   memoryBytes: optional(whole),
   tokens: optional(oneOf(TOKEN_KINDS)),
+  protectsLostDisks: optional(flag),
   clockRates: list(number),
   versions: list(text),
 };

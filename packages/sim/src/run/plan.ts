@@ -45,7 +45,7 @@ export type Fault = { readonly atMs: number } & (
       readonly downMs: number;
     }
   | { readonly kind: "wipe"; readonly target: Target; readonly downMs: number }
-  /** A learner's directory is replaced by a copy of an earlier one. */
+  /** A directory is replaced by a copy of an earlier one. */
   | { readonly kind: "oldCopy"; readonly target: Target; readonly downMs: number }
   | { readonly kind: "defragment"; readonly target: Target }
   | { readonly kind: "transfer"; readonly nth: number }
@@ -53,6 +53,10 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: "addMember"; readonly isLearner: boolean }
   | { readonly kind: "promote" }
   | { readonly kind: "removeMember"; readonly target: Target }
+  /** A graceful restart. `claim` is the new --advertise-version: a version, "unset" or "same". */
+  | { readonly kind: "restart"; readonly target: Target; readonly claim: string; readonly downMs: number }
+  /** A copy of the member's directory is started with --force-new-cluster, apart from the run. */
+  | { readonly kind: "forceNewCluster"; readonly target: Target }
   /** The member's next start has this version. */
   | { readonly kind: "upgrade"; readonly target: Target; readonly version: string }
 );
@@ -104,6 +108,8 @@ export type MemberSettings = {
   readonly memoryBytes?: number | undefined;
   /** Simple ones by default. */
   readonly tokens?: (typeof TOKEN_KINDS)[number];
+  /** Members run the lost-disk protection, so they are also restarted on wiped disks, and voters on old copies. */
+  readonly protectsLostDisks?: boolean | undefined;
   /** The clock of slot i runs this much faster than the world's (1: exact). */
   readonly clockRates: readonly number[];
   /** Version of each slot's first start. */

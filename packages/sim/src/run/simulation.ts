@@ -52,7 +52,7 @@ class Simulation {
     this.#raft = observeRaft({
       now: () => this.#recorder.now(),
       trace,
-      isExcused: (member) => this.#cluster.isSetBack(member),
+      isExcused: (member) => member.isLost || this.#cluster.isSetBack(member),
     });
     this.#cluster = new Cluster(plan, {
       queue: this.#queue,

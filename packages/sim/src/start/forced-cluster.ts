@@ -1,0 +1,149 @@
+/**
+ * The fault `forceNewCluster`: a copy of one member's disk is started with control's --force-new-cluster, in a cluster
+ * and on a timeline of its own, so the run continues undisturbed. Checks that the survivor leads alone, has the effects
+ * of its whole log, and can be joined by a new member that ends with the same data.
+ */
+import { messageOf, silentLogger } from "@quorate/base";
+import { forceNewCluster, membershipAfter } from "@quorate/control";
+import { encodeContext, newMember } from "@quorate/machine";
+import { confStateOf, type FoundLog, hardStateOf, lastIndexOf } from "@quorate/member";
+import { ConfChangeType, newConfChange } from "@quorate/proto";
+import { encodeBatch, MemberStorage } from "@quorate/storage";
+import { checkConvergence, type MemberDump } from "../check/convergence-check.ts";
+import { RuleBroken } from "../check/raft-rule-broken.ts";
+import { openState } from "../member/open-state.ts";
+import type { SimMember } from "../member/sim-member.ts";
+import type { Cluster, MemberObserver } from "../run/cluster.ts";
+import { liveDump, rebuiltDump } from "../run/rebuild.ts";
+import { silentTraceSink } from "../trace/trace-event.ts";
+import { EventQueue } from "../world/event-queue.ts";
+
+const NEW_URL = "http://survivor:2380";
+const JOINER = newMember({ id: 0x10a1n, peerUrls: ["http://joiner:2380"] });
+/** For each step of the recovery. */
+const MAX_WAIT_MS = 60_000;
+
+const OBSERVER: MemberObserver = {
+  started() {},
+  ended() {},
+  durable() {},
+  leaving() {},
+  stepped() {},
+  failed: ({ lane }, error) => broke(`${lane} fails: ${messageOf(error)}`),
+};
+
+/** Returns false if the member cannot be the survivor. @throws RuleBroken */
+export function tryForcedCluster(cluster: Cluster, member: SimMember | undefined): boolean {
+  if (member?.isUp !== true || cluster.atlas.isDamaged(member.id) || !member.disk.hasPower) return false;
+  const copy = member.copyOfDisk();
+  const lastIndex = forceOnDisk(member, copy);
+  if (lastIndex === undefined) return false;
+  cluster.tell(member, "member", `a copy of its directory, with entries up to ${lastIndex}, forces a new cluster`);
+  const queue = new EventQueue();
+  queue.step(cluster.queue.nowMs);
+  const forced = cluster.branch(member, {
+    queue,
+    random: cluster.randomOf("forced cluster"),
+    trace: silentTraceSink,
+    raftTrace: undefined,
+    observer: OBSERVER,
+    onProcessEnded() {},
+  });
+  forced.isHealing = true;
+  forced.network.heal();
+  const survivor = forced.current[0]!;
+  survivor.replaceDisk(copy);
+  forced.start(survivor);
+  checkAlone(forced, survivor, rebuiltDump(member, lastIndex));
+  checkJoin(forced, survivor);
+  return true;
+}
+
+/** Rewrites the log as a server does. Returns the last index before that, or undefined if the copy is of no use. */
+function forceOnDisk(
+  { id, options }: SimMember,
+  { disk, backend }: ReturnType<SimMember["copyOfDisk"]>,
+): number | undefined {
+  const storage = new MemberStorage(disk.files, {
+    dir: disk.dir,
+    metadata: new Uint8Array(0),
+    logger: silentLogger,
+    segmentSizeBytes: options.disk.segmentBytes,
+  });
+  const log: FoundLog = { ...storage.restored, snapshot: storage.restored.snapshot?.metadata };
+  const appliedIndex = backend.committed.index;
+  const snapshotIndex = log.snapshot?.index ?? 0;
+  // A copy does not include the image of a snapshot that is being installed.
+  if (appliedIndex < snapshotIndex) return undefined;
+  const state = { backend, machine: openState(backend, options.settings) };
+  const confState = confStateOf(log, state);
+  const { entries } = log;
+  // A member cannot continue alone if its log has removed it, or has not added it yet.
+  const { voters, learners } = membershipAfter(
+    confState,
+    entries.filter(({ index }) => index > appliedIndex),
+  );
+  if (!state.machine.parts.cluster.members.has(id) || !(voters.has(id) || learners.has(id))) return undefined;
+  const hardState = hardStateOf(log, state);
+  const forced = forceNewCluster({
+    id,
+    entries,
+    hardState,
+    confState,
+    appliedIndex,
+    snapshotIndex,
+    peerUrls: [NEW_URL],
+  });
+  storage.append(encodeBatch(forced.hardState, forced.added, true));
+  storage.sync();
+  storage.close();
+  return lastIndexOf(log);
+}
+
+function checkAlone(forced: Cluster, survivor: SimMember, expected: MemberDump): void {
+  runUntil(forced, "the survivor does not lead", () => forced.leader === survivor && isSettled(survivor));
+  const { cluster, store } = survivor.running!.host.machine.parts;
+  const urls = cluster.list().flatMap(({ peerUrls }) => peerUrls);
+  if (urls.join() !== NEW_URL) broke(`the members of the new cluster are at ${urls.join(", ")}`);
+  const { revision, compactRevision, hash } = expected.hashKv;
+  if (store.currentRev < revision)
+    broke(`the survivor is at revision ${store.currentRev}, and its log had ${revision}`);
+  // As the leader it may have compacted since, which changes the hash.
+  const isComparable = store.hashKv(0).finish().compactRevision === compactRevision && revision > compactRevision;
+  if (isComparable && store.hashKv(revision).finish().hash !== hash) {
+    broke(`the survivor's keys at revision ${revision} are not those of its log`);
+  }
+}
+
+function checkJoin(forced: Cluster, survivor: SimMember): void {
+  const context = encodeContext({ member: JOINER, isPromote: false });
+  const change = newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: JOINER.id, context });
+  survivor.running!.server.changeMembership(change, () => undefined);
+  runUntil(forced, "no member can be added", () => forced.configuration.voters.has(JOINER.id));
+  forced.admit(forced.roster.freeSlot!, JOINER.id);
+  const both = forced.current;
+  // A member publishes itself through the log, so this also shows that the two can commit.
+  const isReady = (member: SimMember): boolean =>
+    isSettled(member) &&
+    member.running?.host.member.isPublished === true &&
+    member.running.host.member.appliedIndex === forced.configuration.index;
+  runUntil(forced, "a new member does not catch up", () => both.every(isReady));
+  const [difference] = checkConvergence(both.map(liveDump));
+  if (difference !== undefined) broke(difference.sentence);
+}
+
+/** Whether the member has applied its whole log. */
+function isSettled({ running }: SimMember): boolean {
+  if (running === undefined) return false;
+  const { member, machine } = running.host;
+  return member.appliedIndex === member.logBounds.last && !machine.parts.store.compacting;
+}
+
+function runUntil({ queue }: Cluster, problem: string, isDone: () => boolean): void {
+  const untilMs = queue.nowMs + MAX_WAIT_MS;
+  while (!isDone()) if (!queue.step(untilMs)) broke(`${problem} within ${MAX_WAIT_MS / 1_000} s`);
+}
+
+function broke(sentence: string): never {
+  throw new RuleBroken({ rule: "C23 forced cluster", sentence, at: undefined, operations: [] });
+}
