@@ -31,7 +31,8 @@ export class Maintenance {
     const { index, term, backend, machine } = applier;
     this.#commits.step(backend, { index, term }, nowMs);
     const { store, cluster } = machine.parts;
-    const isDue = this.#snapshots.isDue(index, this.#raft.bytesSinceSnapshot);
+    // A snapshot of term 1 marks a restored member, and would make peers refuse a founder that starts late.
+    const isDue = term > 1 && this.#snapshots.isDue(index, this.#raft.bytesSinceSnapshot);
     if (isDue) this.#snapshots.capture({ index, term }, confState, v2Document(cluster));
     effects.saveSnapshot = this.#snapshots.takeSavable(backend.committed);
     const commit = (): boolean => backend.bufferedChanges === 0 || backend.startCommit({ index, term });

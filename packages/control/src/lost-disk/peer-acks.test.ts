@@ -48,6 +48,15 @@ describe("control/lost-disk/peer-acks", () => {
     assert.equal(check([led], { lastIndex: 120 }), undefined);
   });
 
+  it("reports a restore, but not a log that was compacted up to one of its first entries", () => {
+    let firstIndex = 1;
+    const log = { firstIndex: () => firstIndex, lastIndex: () => 20, term: (index: number) => (index <= 3 ? 1 : 2) };
+    const founder = new PeerAckTracker(log);
+    firstIndex = 4;
+    const restored = new PeerAckTracker(log);
+    assert.deepEqual([founder.reportOn(A).isRestored, restored.reportOn(A).isRestored], [false, true]);
+  });
+
   it("formats and parses a report, including 64-bit ids", () => {
     const report = reportAfter([vote(7, 2n ** 64n - 1n), acknowledged(3, 4)], 9);
     assert.deepEqual(parseProgressReport(formatProgressReport(report)), report);

@@ -50,15 +50,19 @@ const NO_ACKS: Readonly<PeerAcks> = { voteTerm: 0, vote: 0n, acknowledgedTerm: 0
 export class PeerAckTracker {
   readonly #peers = new Map<bigint, PeerAcks>();
   readonly #log: LogBounds;
+  /** Compaction can also leave a log that starts in term 1, but only while the member runs. */
+  readonly #startedRestored: boolean;
 
   /** @param log This member's own durable log. */
   constructor(log: LogBounds) {
     this.#log = log;
+    this.#startedRestored = startsInTermOne(log);
   }
 
   reportOn(id: bigint): PeerProgressReport {
     const acks = this.#peers.get(id) ?? NO_ACKS;
-    return { ...acks, lastIndex: this.#log.lastIndex(), isRestored: isRestored(this.#log) };
+    const isRestored = this.#startedRestored && startsInTermOne(this.#log);
+    return { ...acks, lastIndex: this.#log.lastIndex(), isRestored };
   }
 
   /** Records a received message. Except for a leader's commit index, all of this is durable before it is sent. */
@@ -101,8 +105,8 @@ export class PeerAckTracker {
   }
 }
 
-/** Term 1 has no leader, so a snapshot in that term can only come from a restore. */
-export function isRestored(log: LogBounds): boolean {
+/** Members take no snapshot in term 1, which has no leader, so a snapshot of that term comes from a restore. */
+function startsInTermOne(log: LogBounds): boolean {
   const snapshotIndex = log.firstIndex() - 1;
   return snapshotIndex > 0 && log.term(snapshotIndex) === 1;
 }
