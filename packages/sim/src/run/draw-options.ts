@@ -138,10 +138,10 @@ function drawVersions(prng: Prng, mix: Mix): string[] {
   });
 }
 
-/** Each service has clients in a share of the seeds only, because they add to the cost of a run. */
+/** The shares are small, because the clients of one service make a run about half as expensive again. */
 function drawServices(prng: Prng): Partial<WorkloadOptions> {
   const clients = (share: number): number => (prng.chance(share) ? between(prng, 2, 4) : 0);
-  return { users: clients(0.2), lockers: clients(0.15), candidates: clients(0.15) };
+  return { users: clients(0.08), lockers: clients(0.05), candidates: clients(0.05) };
 }
 
 function drawWorkload(prng: Prng, rate: number): WorkloadOptions {

@@ -1,11 +1,15 @@
-/** Bugs in users, permissions, locks and elections. None has a hint: ordinary seeds must find them. */
+/** Bugs in users, permissions, locks and elections. Their hints only turn on the clients that some seeds have anyway. */
 import type { Mutant } from "../mutant.ts";
+
+const USERS = { workload: { users: 4 } };
+const LOCKERS = { workload: { lockers: 4 } };
 
 export const SERVICE_MUTANTS: readonly Mutant[] = [
   {
     name: "login-ignores-password-change",
     bug: "Authenticate returned a token for a password that was changed while it was being verified.",
     expects: "auth withdrawn password",
+    hint: USERS,
     module: "api/dist/auth/auth-service.js",
     find: "if (equalBytes(hash, checkedHash))",
     replace: "if (hash.length > 0)",
@@ -14,6 +18,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     name: "token-outlives-password",
     bug: "A simple token kept working after its user's password was changed.",
     expects: "auth withdrawn login",
+    hint: USERS,
     module: "machine/dist/auth/auth-store.js",
     find: "return this.accessOf(user)?.passwordStamp === passwordStamp;",
     replace: "return this.accessOf(user) !== undefined;",
@@ -29,6 +34,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     name: "permission-cache-outlives-revocation",
     bug: "The cached permissions of a user were kept when one of the user's roles changed.",
     expects: "auth wrongly allowed; auth wrongly denied; C6 members differ",
+    hint: USERS,
     module: "machine/dist/auth/auth-store.js",
     find: 'this.#backend.put("authRoles", role.name, encodeRole(role)); this.#changed();',
     replace: `this.#backend.put("authRoles", role.name, encodeRole(role));
@@ -38,6 +44,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     name: "lock-granted-after-predecessor",
     bug: "A waiter got the lock when the key before its own was deleted, although an older key still held it.",
     expects: "lock two holders; election two leaders",
+    hint: LOCKERS,
     module: "api/dist/lock/older-keys-wait.js",
     find: "if (hasEvents) this.#look();",
     replace: "if (hasEvents) this.#confirm();",
@@ -46,6 +53,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     name: "lock-waiter-misses-release",
     bug: "A waiter watched the key before its own from the present, and missed a deletion since it had read it.",
     expects: "C11 liveness",
+    hint: LOCKERS,
     module: "api/dist/lock/older-keys-wait.js",
     find: "startRevision: seen + 1,",
     replace: "startRevision: 0,",
@@ -54,6 +62,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     name: "deposed-leader-proclaims",
     bug: "Proclaim did not compare the key's create revision, so a leader that had resigned could still write.",
     expects: "election deposed leader",
+    hint: { workload: { candidates: 3 } },
     module: "api/dist/election/election-service.js",
     find: "const txn = putIfSame({ key, created }, session.lease, value);",
     replace: "const txn = { ...putIfSame({ key, created }, session.lease, value), compare: [] };",
