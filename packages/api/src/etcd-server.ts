@@ -67,7 +67,7 @@ export type LeaderRequest = {
 };
 
 /** A response of another member's peer port. */
-export type PeerAnswer = { readonly status: number; readonly body: Uint8Array };
+export type PeerResponse = { readonly status: number; readonly body: Uint8Array };
 
 /** Receives the error of a failed operation. */
 export type Failed = (error: unknown) => void;
@@ -131,7 +131,7 @@ export interface EtcdServer {
   /** When the connection to a peer came up, on the clock of `now`; undefined while there is none. */
   activeSince(id: bigint): number | undefined;
   /** Sends a request to the leader's peer port. The response is undefined if there is no leader, or on a timeout. */
-  askLeader(request: LeaderRequest, answer: (answer: PeerAnswer | undefined) => void): void;
+  askLeader(request: LeaderRequest, done: (response: PeerResponse | undefined) => void): void;
   /** Reclaims the backend's free space beside reads and writes. */
   defragment(done: () => void, failed: Failed): void;
   /** The image of one applied index. Reads what is committed by the backend, after a commit of everything applied. */

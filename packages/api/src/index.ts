@@ -16,7 +16,9 @@ export type {
   Failed,
   ImageExport,
   LeaderRequest,
-  PeerAnswer,
+  PeerResponse,
+  /** @deprecated Use `PeerResponse`. */
+  PeerResponse as PeerAnswer,
   RaftView,
   ServiceLimits,
   Settled,
@@ -28,9 +30,19 @@ export { HealthService } from "./health/health-service.ts";
 export { KvEncoder } from "./kv/encoding.ts";
 export { KvService } from "./kv/kv-service.ts";
 export { decodePut, PlainPut } from "./kv/plain-put.ts";
-export { type LeaseAnswer, LeaseKeeper } from "./lease/keeper.ts";
+export {
+  LeaseKeeper,
+  type LeaseResult,
+  /** @deprecated Use `LeaseResult`. */
+  type LeaseResult as LeaseAnswer,
+} from "./lease/keeper.ts";
 export { LeaseService } from "./lease/lease-service.ts";
-export { type HashKvAnswer, hashKv } from "./maintenance/hash.ts";
+export {
+  type HashKvResult,
+  /** @deprecated Use `HashKvResult`. */
+  type HashKvResult as HashKvAnswer,
+  hashKv,
+} from "./maintenance/hash.ts";
 export { MaintenanceService } from "./maintenance/maintenance-service.ts";
 export type { Digest } from "./maintenance/snapshot.ts";
 export { Services, type ServicesDeps } from "./services.ts";

@@ -2,7 +2,7 @@
  * The client side of one call. It ends exactly once, with the server's status or with one of ours: for a deadline, a
  * cancellation, a lost connection, or a malformed response.
  *
- *     waiting (no room on the connection) --> open --> status
+ *     waiting (no free stream) --> open --> status
  */
 import { assert } from "@quorate/base";
 import { type Deadline, type Deadlines, newDeadline } from "./deadlines.ts";

@@ -38,7 +38,7 @@ export class Deadlines {
   }
 
   add(deadline: Deadline): void {
-    assert(deadline.slot < 0, "a deadline hangs in one place");
+    assert(deadline.slot < 0, "a deadline is in one slot");
     const tick = Math.max(Math.ceil(deadline.dueAtMs / SLOT_MS), this.#tick + 1);
     const slot = tick % SLOTS;
     const head = this.#heads[slot];

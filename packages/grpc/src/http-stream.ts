@@ -29,7 +29,7 @@ export type SharedConnection = {
 };
 
 /** The response side of the exchange. */
-export type HttpAnswer = {
+export type HttpResponseStream = {
   /** Lower-case names. */
   readonly head: (status: number, headers: readonly (readonly [name: string, value: string])[]) => void;
   /** The caller must not modify `bytes` afterwards. */
@@ -53,7 +53,7 @@ export type HttpBody = {
 export type HttpStreams = {
   /** @param path with the query. */
   readonly owns: (path: string) => boolean;
-  readonly serve: (request: HttpHead, answer: HttpAnswer) => HttpBody;
+  readonly serve: (request: HttpHead, responseStream: HttpResponseStream) => HttpBody;
 };
 
 export class HttpStream implements Exchange {
@@ -80,7 +80,7 @@ export class HttpStream implements Exchange {
   open({ httpMethod, path, authority, metadata }: RequestHead<unknown>, { serve }: HttpStreams): void {
     const { peer } = this.#context;
     this.#stream.isOneRequest = true;
-    const body = serve({ method: httpMethod, path, authority, headers: metadata, peer }, this.#answer());
+    const body = serve({ method: httpMethod, path, authority, headers: metadata, peer }, this.#responseStream());
     this.#body = body;
     if (this.#isOver) body.over();
   }
@@ -114,7 +114,7 @@ export class HttpStream implements Exchange {
     this.#body?.end();
   }
 
-  #answer(): HttpAnswer {
+  #responseStream(): HttpResponseStream {
     const { connection } = this.#context;
     const stream = this.#stream;
     return {

@@ -2,7 +2,15 @@
 export type { CallListener, ClientCall } from "./client-call.ts";
 export type { CallOptions, UnaryCallback } from "./client-connection.ts";
 export type { HttpHandler, HttpRequest, HttpResponse } from "./http-exchange.ts";
-export type { HttpAnswer, HttpBody, HttpHead, HttpStreams, SharedConnection } from "./http-stream.ts";
+export type {
+  HttpBody,
+  HttpHead,
+  HttpResponseStream,
+  /** @deprecated Use `HttpResponseStream`. */
+  HttpResponseStream as HttpAnswer,
+  HttpStreams,
+  SharedConnection,
+} from "./http-stream.ts";
 export type { RunningWork } from "./http-work.ts";
 export { DEFAULT_LIMITS, type Limits } from "./http2/limits.ts";
 export { CLIENT_KEEPALIVE, type KeepaliveOptions, SERVER_KEEPALIVE } from "./http2/ping-policy.ts";

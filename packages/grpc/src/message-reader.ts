@@ -100,9 +100,9 @@ export class MessageReader {
 
   /** Sizes go down from the whole message, so that what is copied again stays below a third of it. */
   #capacityFor(needed: number): number {
-    let room = this.#expected;
-    while (room > FIRST_BUFFER_BYTES && room >= GROWTH * needed) room = Math.ceil(room / GROWTH);
-    return room;
+    let capacity = this.#expected;
+    while (capacity > FIRST_BUFFER_BYTES && capacity >= GROWTH * needed) capacity = Math.ceil(capacity / GROWTH);
+    return capacity;
   }
 
   #whole(bytes: Uint8Array, at: number): Next {

@@ -129,7 +129,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
 
   /** Sends the single response of a call, however much is queued for the client: completed work is always reported. */
   respond(response: Res): void {
-    assert(!this.#method.descriptor.isServerStreaming, "respond answers a call with one message");
+    assert(!this.#method.descriptor.isServerStreaming, "respond needs a unary response");
     if (this.#finished) return this.#settle();
     const bytes = this.#method.descriptor.encodeResponse(response);
     this.#method.observer?.sent(bytes.length);

@@ -98,7 +98,7 @@ describe("api/auth-service", () => {
   it("finds no user by an invalid name", async () => {
     const { lab, addUser } = start();
     const long = "x".repeat(100_000);
-    const tooLong = `${InvalidArgument} quorate: the name of a user or role has at most 1978 octets`;
+    const tooLong = `${InvalidArgument} quorate: the name of a user or role has at most 1978 bytes`;
     for (const name of ["", long]) {
       const [noUser, noRole] = ["user", "role"].map(
         (what) => `${FailedPrecondition} etcdserver: ${what} name not found`,

@@ -29,7 +29,7 @@ const SERVICE_ERROR_TEXTS = {
   InvalidAuthToken: "etcdserver: invalid auth token",
   VerifyOnly: "auth: token signing attempted with verify-only key",
   // Ours: etcd's backend takes longer keys.
-  NameTooLong: "quorate: the name of a user or role has at most 1978 octets",
+  NameTooLong: "quorate: the name of a user or role has at most 1978 bytes",
   NoMemory:
     "quorate: a member is near its memory limit: delete keys and compact, revoke leases, or give it more memory",
   TooManyLeases: "quorate: too many leases: revoke some, or let keys share a lease",
@@ -125,7 +125,7 @@ const TEXTS: Readonly<Record<ServiceErrorCode, string>> = {
   ...SERVICE_ERROR_TEXTS,
 };
 
-/** The status that stands for a code. */
+/** The gRPC status of an error code. */
 export function statusOf(code: ServiceErrorCode): Status {
   return { code: STATUS_CODES[code], message: TEXTS[code] };
 }

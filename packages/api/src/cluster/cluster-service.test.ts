@@ -12,7 +12,7 @@ import {
 } from "@quorate/proto";
 import { NO_CREDENTIALS } from "../call/call.ts";
 import { StatusCode } from "../call/status-code.ts";
-import type { PeerAnswer } from "../etcd-server.ts";
+import type { PeerResponse } from "../etcd-server.ts";
 import { ServiceLab } from "../testing/service-lab.ts";
 import { SingleMember, type SingleMemberOptions } from "../testing/single-member.ts";
 import { ClusterService } from "./cluster-service.ts";
@@ -50,7 +50,7 @@ async function start(options: SingleMemberOptions = {}): Promise<Lab> {
 
 const add = (...peerURLs: string[]) => newMemberAddRequest({ peerURLs });
 const addLearner = (...peerURLs: string[]) => newMemberAddRequest({ peerURLs, isLearner: true });
-const answer = (status: number, text: string): PeerAnswer => ({ status, body: encodeUtf8(text) });
+const answer = (status: number, text: string): PeerResponse => ({ status, body: encodeUtf8(text) });
 
 const { InvalidArgument, FailedPrecondition, NotFound, Unavailable, Unknown } = StatusCode;
 const UNHEALTHY = `${Unavailable} etcdserver: unhealthy cluster`;
@@ -183,7 +183,7 @@ describe("api/cluster-service", () => {
     const { lab, server } = await start();
     server.follow(OTHER);
     const asked: string[] = [];
-    const answers: (PeerAnswer | undefined)[] = [
+    const answers: (PeerResponse | undefined)[] = [
       undefined,
       answer(408, "timeout"),
       answer(200, '[{"id":18249187646912138824,"peerURLs":["http://a:1"],"name":"n","clientURLs":[]}]'),

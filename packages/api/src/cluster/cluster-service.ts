@@ -46,11 +46,11 @@ export class ClusterService {
     registry
       .unary(ClusterMethods.memberAdd, METHODS.cluster.memberAdd, (request, call) => this.#add(request, call))
       .unary(ClusterMethods.memberRemove, METHODS.cluster.memberRemove, ({ ID }, call) => {
-        removeMember(server, ID, (failure) => this.#answer(call, failure));
+        removeMember(server, ID, (failure) => this.#respond(call, failure));
       })
       .unary(ClusterMethods.memberUpdate, METHODS.cluster.memberUpdate, ({ ID, peerURLs }, call) => {
         const member = newMember({ id: ID, peerUrls: peerURLs });
-        updateMember(server, member, (failure) => this.#answer(call, failure));
+        updateMember(server, member, (failure) => this.#respond(call, failure));
       })
       .unary(ClusterMethods.memberPromote, METHODS.cluster.memberPromote, (request, call) =>
         this.#promote(request, call),
@@ -73,21 +73,21 @@ export class ClusterService {
     promoteMember(this.#server, ID, (failure) => {
       if (failure !== "NotLeader") {
         this.#deps.onPromotion?.(failure);
-        return this.#answer(call, failure);
+        return this.#respond(call, failure);
       }
-      forwardPromotion(this.#server, ID, call, (answer) => {
-        if (answer.kind === "failed") return failCall(call, answer.code);
-        call.respond({ header: newHeader(this.#server, 0), members: answer.members.map(toWire) });
+      forwardPromotion(this.#server, ID, call, (result) => {
+        if (result.kind === "failed") return failCall(call, result.code);
+        call.respond({ header: newHeader(this.#server, 0), members: result.members.map(toWire) });
       });
     });
   }
 
   #list({ linearizable }: MemberListRequest, call: Call<MemberListRequest, MemberListResponse>): void {
     if (!linearizable) return call.respond(this.#members());
-    this.#server.confirmRead((failure) => this.#answer(call, failure));
+    this.#server.confirmRead((failure) => this.#respond(call, failure));
   }
 
-  #answer<Req>(call: Call<Req, MembersResponse>, failure: FailureCode | undefined): void {
+  #respond<Req>(call: Call<Req, MembersResponse>, failure: FailureCode | undefined): void {
     if (failure !== undefined) failCall(call, failure);
     else call.respond(this.#members());
   }

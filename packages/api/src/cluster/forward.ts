@@ -3,7 +3,7 @@ import { type ClusterMember, parseMembers } from "@quorate/machine";
 import type { FailureCode } from "@quorate/member";
 import { decodeUtf8 } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
-import type { EtcdServer, PeerAnswer } from "../etcd-server.ts";
+import type { EtcdServer, PeerResponse } from "../etcd-server.ts";
 import { promoteMember } from "./changes.ts";
 
 /** The delay before a retry. */
@@ -45,8 +45,8 @@ export function forwardPromotion(
     }
     if (server.raft.lead === 0n) return again();
     const request = { path: `/members/promote/${id}`, contentType: "", body: new Uint8Array(0), token };
-    server.askLeader(request, (answer) => {
-      const promotion = answer === undefined ? undefined : parseResponse(answer);
+    server.askLeader(request, (response) => {
+      const promotion = response === undefined ? undefined : parseResponse(response);
       if (promotion === undefined) again();
       else done(promotion);
     });
@@ -55,7 +55,7 @@ export function forwardPromotion(
 }
 
 /** Parses the leader's response; undefined if the request should be retried. */
-function parseResponse({ status, body }: PeerAnswer): Promotion | undefined {
+function parseResponse({ status, body }: PeerResponse): Promotion | undefined {
   const text = decodeUtf8(body) ?? "";
   switch (status) {
     case HTTP_OK: {

@@ -107,9 +107,9 @@ export class KvService {
     if (request.rangeEnd === undefined && this.#reads.hasBudget) return this.#readKey(request, call);
     const server = this.#server;
     const host = this.#host;
-    const answer = (outcome: RangeOutcome): void => this.#answer(call, outcome, () => this.#readRange(request, call));
+    const respond = (outcome: RangeOutcome): void => this.#respond(call, outcome, () => this.#readRange(request, call));
     this.#reads.add(call, function* (store) {
-      if (mayRange(server, request, call)) answer(yield* readingRange(store, request, host));
+      if (mayRange(server, request, call)) respond(yield* readingRange(store, request, host));
     });
   }
 
@@ -132,7 +132,7 @@ export class KvService {
   }
 
   /** @param again repeats the read, if the client must first read other responses. */
-  #answer<Req, Outcome extends RangeOutcome | TxnOutcome>(
+  #respond<Req, Outcome extends RangeOutcome | TxnOutcome>(
     call: Call<Req, Outcome>,
     outcome: Outcome,
     again: () => void,
@@ -185,10 +185,10 @@ export class KvService {
     if (call.isFinished) return failCall(call, "Timeout");
     if (!this.#mayTxn(request, call)) return;
     const host = this.#host;
-    const answer = (outcome: TxnOutcome): void => this.#answer(call, outcome, () => this.#readTxn(request, call));
+    const respond = (outcome: TxnOutcome): void => this.#respond(call, outcome, () => this.#readTxn(request, call));
     const isPermitted = (): boolean => this.#mayTxn(request, call);
     const reading: Reading = function* (store) {
-      if (isPermitted()) answer(yield* readingTxn(store, request, host));
+      if (isPermitted()) respond(yield* readingTxn(store, request, host));
     };
     this.#reads.add(call, reading, "txn");
   }

@@ -3,8 +3,8 @@
  * so that none blocks the event loop or waits for a longer one. All reads share a turn's budget: many small reads are
  * as much work as a large one.
  *
- *     read --fits into the turn--> answer
- *          --longer--> line --a place is free--> rotation: a slice each --done--> answer
+ *     read --fits into the turn--> respond
+ *          --longer--> queue --a slot is free--> rotation: a slice each --done--> respond
  */
 import { RingQueue } from "@quorate/base";
 import { checkMayRange, failureCode, type Work } from "@quorate/machine";
@@ -24,7 +24,7 @@ const MAX_ROTATION = 64;
 const MAX_QUEUED = Number.MAX_SAFE_INTEGER;
 
 /**
- * The work of a read, ending in a response. Stepped with `KvReads.budget`. It may start in a later turn, and again after
+ * A read's work, ending in a response. Stepped with `KvReads.budget`. It may start in a later turn, and again after
  * a snapshot, so it checks its caller's permission when it starts: the data may be newer than a revocation.
  */
 export type Reading = (store: Store) => Work<void>;

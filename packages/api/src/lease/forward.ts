@@ -13,8 +13,8 @@ import {
   ProtoError,
 } from "@quorate/proto";
 import type { ServiceErrorCode } from "../call/statuses.ts";
-import type { EtcdServer, PeerAnswer } from "../etcd-server.ts";
-import type { LeaseAnswer, LeaseKeeper } from "./keeper.ts";
+import type { EtcdServer, PeerResponse } from "../etcd-server.ts";
+import type { LeaseKeeper, LeaseResult } from "./keeper.ts";
 
 /** The delay before a retry. */
 const RETRY_MS = 50;
@@ -31,7 +31,7 @@ type Waiter = { readonly isFinished: boolean };
 type ForwardedRequest<T> = {
   readonly path: string;
   readonly body: Uint8Array;
-  readonly here: (done: (answer: LeaseAnswer<T>) => void) => void;
+  readonly here: (done: (result: LeaseResult<T>) => void) => void;
   /** Returns undefined for an invalid response. @throws ProtoError */
   readonly decode: (body: Uint8Array) => T | undefined;
 };
@@ -49,12 +49,12 @@ export class LeaseForwarder {
   renew(
     { id, arrivedAfter }: { readonly id: bigint; readonly arrivedAfter: number },
     waiter: Waiter,
-    done: (answer: LeaseAnswer<number>) => void,
+    done: (result: LeaseResult<number>) => void,
   ): void {
     const forwarded: ForwardedRequest<number> = {
       path: "/leases",
       body: encodeLeaseKeepAliveRequest(newLeaseKeepAliveRequest({ ID: id })),
-      here: (answer) => this.#keeper.renew(id, answer, arrivedAfter),
+      here: (onResult) => this.#keeper.renew(id, onResult, arrivedAfter),
       decode: (body) => decodeLeaseKeepAliveResponse(body).TTL,
     };
     this.#run(forwarded, waiter, done);
@@ -64,19 +64,19 @@ export class LeaseForwarder {
   timeToLive(
     { id, withKeys }: { readonly id: bigint; readonly withKeys: boolean },
     waiter: Waiter,
-    done: (answer: LeaseAnswer<LeaseTimeToLiveResponse>) => void,
+    done: (result: LeaseResult<LeaseTimeToLiveResponse>) => void,
   ): void {
     const leaseTimeToLiveRequest = newLeaseTimeToLiveRequest({ ID: id, keys: withKeys });
     const forwarded: ForwardedRequest<LeaseTimeToLiveResponse> = {
       path: "/leases/internal",
       body: encodeLeaseInternalRequest({ leaseTimeToLiveRequest }),
-      here: (answer) => this.#keeper.timeToLive(id, withKeys, answer),
+      here: (onResult) => this.#keeper.timeToLive(id, withKeys, onResult),
       decode: (body) => decodeLeaseInternalResponse(body).leaseTimeToLiveResponse,
     };
     this.#run(forwarded, waiter, done);
   }
 
-  #run<T>(forwarded: ForwardedRequest<T>, waiter: Waiter, done: (answer: LeaseAnswer<T>) => void): void {
+  #run<T>(forwarded: ForwardedRequest<T>, waiter: Waiter, done: (result: LeaseResult<T>) => void): void {
     const server = this.#server;
     const deadlineMs = server.now() + server.limits.requestTimeoutMs;
     const again = (): void => {
@@ -87,16 +87,16 @@ export class LeaseForwarder {
       }
       server.timers.after(RETRY_MS, attempt);
     };
-    const answeredHere = (answer: LeaseAnswer<T>): void => {
-      if (answer.kind === "failed" && LEADER_CHANGED.has(answer.code)) again();
-      else done(answer);
+    const onLocalResult = (result: LeaseResult<T>): void => {
+      if (result.kind === "failed" && LEADER_CHANGED.has(result.code)) again();
+      else done(result);
     };
     const attempt = (): void => {
-      if (server.raft.isLeader) return forwarded.here(answeredHere);
+      if (server.raft.isLeader) return forwarded.here(onLocalResult);
       if (server.raft.lead === 0n) return again();
-      this.#askLeader(forwarded, (answer) => {
-        if (answer?.status === HTTP_NOT_FOUND) return done({ kind: "failed", code: "LeaseNotFound" });
-        const value = answer?.status === HTTP_OK ? decodeResponse(forwarded, answer.body) : undefined;
+      this.#askLeader(forwarded, (result) => {
+        if (result?.status === HTTP_NOT_FOUND) return done({ kind: "failed", code: "LeaseNotFound" });
+        const value = result?.status === HTTP_OK ? decodeResponse(forwarded, result.body) : undefined;
         if (value === undefined) again();
         else done({ kind: "ok", value });
       });
@@ -105,15 +105,15 @@ export class LeaseForwarder {
   }
 
   /** Aborts when the leader changes: a request to a lost host would time out later than a short lease expires. */
-  #askLeader({ path, body }: ForwardedRequest<unknown>, done: (answer: PeerAnswer | undefined) => void): void {
+  #askLeader({ path, body }: ForwardedRequest<unknown>, done: (result: PeerResponse | undefined) => void): void {
     const server = this.#server;
     const { lead } = server.raft;
     let isOver = false;
-    const finish = (answer: PeerAnswer | undefined): void => {
+    const finish = (result: PeerResponse | undefined): void => {
       if (isOver) return;
       isOver = true;
       stopWatching();
-      done(answer);
+      done(result);
     };
     const stopWatching = server.timers.every(RETRY_MS, () => {
       if (server.raft.lead !== lead) finish(undefined);

@@ -12,11 +12,11 @@ import type { EtcdServer } from "../etcd-server.ts";
 const APPLY_WAIT_MS = 1_000;
 
 /** The leader's result for a lease. `LeaseNotFound` is final; other errors may be retried elsewhere. */
-export type LeaseAnswer<T> =
+export type LeaseResult<T> =
   | { readonly kind: "ok"; readonly value: T }
   | { readonly kind: "failed"; readonly code: ServiceErrorCode };
 
-type Answer<T> = (answer: LeaseAnswer<T>) => void;
+type Done<T> = (result: LeaseResult<T>) => void;
 
 export class LeaseKeeper {
   readonly #server: EtcdServer;
@@ -38,25 +38,25 @@ export class LeaseKeeper {
    * and those of a proposal if a checkpoint must be reset.
    * @param arrivedAfter `startedRounds` when the request arrived.
    */
-  renew(id: bigint, done: Answer<number>, arrivedAfter: number = this.#startedRounds): void {
+  renew(id: bigint, done: Done<number>, arrivedAfter: number = this.#startedRounds): void {
     // A grant or a revocation may be committed and not applied yet: a lease that is gone must not be found again.
     this.#whenLeading(arrivedAfter, done, () => this.#whenApplied(done, () => this.#renew(id, done)));
   }
 
   /** A lease's remaining TTL. The response has an empty header. Errors are those of `renew`. */
-  timeToLive(id: bigint, withKeys: boolean, done: Answer<LeaseTimeToLiveResponse>): void {
+  timeToLive(id: bigint, withKeys: boolean, done: Done<LeaseTimeToLiveResponse>): void {
     const arrivedAfter = this.#startedRounds;
     this.#whenApplied(done, () => this.#whenLeading(arrivedAfter, done, () => this.#timeToLive(id, withKeys, done)));
   }
 
-  #renew(id: bigint, done: Answer<number>): void {
+  #renew(id: bigint, done: Done<number>): void {
     const { lessor, auth } = this.#server.machine.parts;
     if (!lessor.isPrimary) return done(failed("NotPrimary"));
     // A keep-alive comes at any moment: counted from the member's last step, the lease would end that much too early.
     lessor.advance(this.#server.now());
     const renewal = lessor.renew(id);
     if (renewal === undefined) return done(failed("LeaseNotFound"));
-    const renewed: LeaseAnswer<number> = { kind: "ok", value: renewal.ttlSeconds };
+    const renewed: LeaseResult<number> = { kind: "ok", value: renewal.ttlSeconds };
     if (!renewal.clearsCheckpoint) return done(renewed);
     // Otherwise the next leader would give it no more than the checkpoint left.
     const value = newLeaseCheckpointRequest({ checkpoints: [{ ID: id, remainingTTL: 0 }] });
@@ -65,7 +65,7 @@ export class LeaseKeeper {
     });
   }
 
-  #timeToLive(id: bigint, withKeys: boolean, done: Answer<LeaseTimeToLiveResponse>): void {
+  #timeToLive(id: bigint, withKeys: boolean, done: Done<LeaseTimeToLiveResponse>): void {
     const { lessor } = this.#server.machine.parts;
     if (!lessor.isPrimary) return done(failed("NotPrimary"));
     lessor.advance(this.#server.now());
@@ -77,7 +77,7 @@ export class LeaseKeeper {
     done({ kind: "ok", value: newLeaseTimeToLiveResponse({ header, ID: id, TTL, grantedTTL, keys }) });
   }
 
-  #whenApplied(done: Answer<never>, go: () => void): void {
+  #whenApplied(done: Done<never>, go: () => void): void {
     this.#server.whenApplied(APPLY_WAIT_MS, (failure) => {
       if (failure === undefined) go();
       else done(failed(failure));
@@ -85,7 +85,7 @@ export class LeaseKeeper {
   }
 
   /** Continues once a round that started after the request arrived has confirmed that this member leads. */
-  #whenLeading(arrivedAfter: number, done: Answer<never>, go: () => void): void {
+  #whenLeading(arrivedAfter: number, done: Done<never>, go: () => void): void {
     const server = this.#server;
     const { term, isLeader } = server.raft;
     if (!isLeader) return done(failed("NotPrimary"));

@@ -16,7 +16,7 @@ import {
 import { StatusCode } from "../call/status-code.ts";
 import { ServiceLab, SingleMember, type SingleMemberOptions } from "../testing/index.ts";
 import { MAX_READ_AHEAD } from "./keep-alive-queue.ts";
-import { type LeaseAnswer, LeaseKeeper } from "./keeper.ts";
+import { LeaseKeeper, type LeaseResult } from "./keeper.ts";
 import { LeaseService } from "./lease-service.ts";
 
 const OTHER = 7n;
@@ -107,7 +107,7 @@ describe("api/lease-service", () => {
     await lab.ok(Methods.leaseGrant, { ID: 1n, TTL: 10 });
     server.advance(5_000);
     server.passUnseen(90);
-    const renewed = await new Promise<LeaseAnswer<number>>((done) => keeper.renew(1n, done));
+    const renewed = await new Promise<LeaseResult<number>>((done) => keeper.renew(1n, done));
     assert.deepEqual(renewed, { kind: "ok", value: 10 });
     server.advance(9_999);
     assert.deepEqual(server.machine.parts.lessor.expired(1), []);
@@ -121,7 +121,7 @@ describe("api/lease-service", () => {
     await lab.ok(Methods.leaseGrant, { ID: 1n, TTL: 10 });
     server.isHeld = true;
     server.propose(NOBODY, { kind: "leaseRevoke", value: { ID: 1n } }, () => undefined);
-    const answered = new Promise<LeaseAnswer<number>>((done) => keeper.renew(1n, done));
+    const answered = new Promise<LeaseResult<number>>((done) => keeper.renew(1n, done));
     server.release();
     assert.deepEqual(await answered, { kind: "failed", code: "LeaseNotFound" });
     lab.close();
@@ -253,7 +253,7 @@ describe("api/lease-service", () => {
   it("returns errors to requests that other members forward", async () => {
     const { lab, server, keeper } = await start();
     // All share the first confirmation of leadership.
-    const renew = (id: bigint): Promise<LeaseAnswer<number>> => new Promise((done) => keeper.renew(id, done, 0));
+    const renew = (id: bigint): Promise<LeaseResult<number>> => new Promise((done) => keeper.renew(id, done, 0));
     assert.deepEqual(await renew(5n), { kind: "failed", code: "LeaseNotFound" });
     server.failure = "TimeoutWaitAppliedIndex";
     assert.deepEqual(await renew(5n), { kind: "failed", code: "TimeoutWaitAppliedIndex" });

@@ -87,9 +87,9 @@ export class LeaseService {
         // As in etcd, the header has the store's revision before the renewal.
         const header = newHeader(this.#server, this.#server.machine.parts.store.currentRev);
         const renew = (): void =>
-          this.#leader.renew(request, call, (answer) => {
-            if (answer.kind === "failed" && answer.code !== "LeaseNotFound") return failCall(call, answer.code);
-            call.write({ header, ID, TTL: answer.kind === "ok" ? answer.value : 0 });
+          this.#leader.renew(request, call, (result) => {
+            if (result.kind === "failed" && result.code !== "LeaseNotFound") return failCall(call, result.code);
+            call.write({ header, ID, TTL: result.kind === "ok" ? result.value : 0 });
             served();
           });
         if (identities.areAsked) this.#ifMayRenew(ID, call, identities, renew);
@@ -124,11 +124,11 @@ export class LeaseService {
     call: Call<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>,
   ): void {
     const server = this.#server;
-    this.#leader.timeToLive({ id: ID, withKeys }, call, (answer) => {
-      if (answer.kind === "failed" && answer.code !== "LeaseNotFound") return failCall(call, answer.code);
+    this.#leader.timeToLive({ id: ID, withKeys }, call, (result) => {
+      if (result.kind === "failed" && result.code !== "LeaseNotFound") return failCall(call, result.code);
       const header = newHeader(server, server.machine.parts.store.currentRev);
-      if (answer.kind === "ok" && !this.#mayRead(answer.value.keys, call)) return;
-      if (answer.kind === "ok") call.respond({ ...answer.value, header });
+      if (result.kind === "ok" && !this.#mayRead(result.value.keys, call)) return;
+      if (result.kind === "ok") call.respond({ ...result.value, header });
       else call.respond({ header, ID, TTL: -1, grantedTTL: 0, keys: [] });
     });
   }

@@ -8,7 +8,7 @@ const ROWS_PER_STEP = 500;
 /** The longest that it holds the event loop. */
 const SLICE_MS = 2;
 
-export type HashKvAnswer =
+export type HashKvResult =
   | {
       readonly kind: "hashed";
       readonly hash: number;
@@ -27,7 +27,7 @@ export type HashKvAnswer =
 export function hashKv(
   server: EtcdServer,
   revision: number,
-  done: (answer: HashKvAnswer) => void,
+  done: (result: HashKvResult) => void,
   failed: Failed,
 ): void {
   const { store } = server.machine.parts;

@@ -16,7 +16,7 @@ import {
 import { StatusCode } from "../call/status-code.ts";
 import { ServiceLab } from "../testing/service-lab.ts";
 import { LabImage, SingleMember, type SingleMemberOptions } from "../testing/single-member.ts";
-import { type HashKvAnswer, hashKv } from "./hash.ts";
+import { type HashKvResult, hashKv } from "./hash.ts";
 import { MaintenanceService } from "./maintenance-service.ts";
 import type { Digest } from "./snapshot.ts";
 
@@ -149,7 +149,7 @@ describe("api/maintenance-service", () => {
     const compacted = `${OutOfRange} etcdserver: mvcc: required revision has been compacted`;
     assert.equal(await lab.failure(Methods.hashKV, { revision: 2_002 }), future);
     assert.equal(await lab.failure(Methods.hashKV, { revision: 999 }), compacted);
-    const answer = await new Promise<HashKvAnswer>((done, failed) => hashKv(server, 999, done, failed));
+    const answer = await new Promise<HashKvResult>((done, failed) => hashKv(server, 999, done, failed));
     assert.deepEqual(answer, { kind: "failed", code: "Compacted" });
     assert.equal((await lab.ok(Methods.hashKV, { revision: 1_500 })).compactRevision, 1_000);
   });

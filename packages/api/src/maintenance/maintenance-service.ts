@@ -44,7 +44,7 @@ import {
   validateCancel,
   validateEnable,
 } from "./downgrade.ts";
-import { type HashKvAnswer, hashKv } from "./hash.ts";
+import { type HashKvResult, hashKv } from "./hash.ts";
 import { type Digest, type SnapshotCall, sendSnapshot } from "./snapshot.ts";
 
 export type MaintenanceDeps = {
@@ -143,14 +143,14 @@ export class MaintenanceService {
   }
 
   #hashKv({ revision }: HashKVRequest, call: Call<HashKVRequest, HashKVResponse>): void {
-    const answered = (answer: HashKvAnswer): void => {
-      if (answer.kind === "failed") return failCall(call, answer.code);
-      const { hash, compactRevision, hashRevision, currentRevision } = answer;
+    const onHashed = (result: HashKvResult): void => {
+      if (result.kind === "failed") return failCall(call, result.code);
+      const { hash, compactRevision, hashRevision, currentRevision } = result;
       const header = newHeader(this.#server, currentRevision);
       const response = newHashKVResponse({ header, hash, compactRevision });
       call.respond(this.#behavior.reportsHashRevision ? { ...response, hashRevision } : response);
     };
-    hashKv(this.#server, revision, answered, failBy(call));
+    hashKv(this.#server, revision, onHashed, failBy(call));
   }
 
   #snapshot(call: SnapshotCall): void {

@@ -27,7 +27,7 @@ import type {
   Failed,
   ImageExport,
   LeaderRequest,
-  PeerAnswer,
+  PeerResponse,
   RaftView,
   ServiceLimits,
   Settled,
@@ -116,7 +116,7 @@ export class SingleMember implements EtcdServer {
   /** Holds proposals and confirmations back until `release`. */
   isHeld = false;
   /** Responds to the requests that this member forwards to another leader. */
-  leaderAnswers: ((path: string, body: Uint8Array, token?: string) => PeerAnswer | undefined) | undefined = undefined;
+  leaderAnswers: ((path: string, body: Uint8Array, token?: string) => PeerResponse | undefined) | undefined = undefined;
   /** The proposals made, in order, and their callers. */
   readonly proposed: InternalRaftRequestBody["kind"][] = [];
   readonly callers: Caller[] = [];
@@ -239,7 +239,7 @@ export class SingleMember implements EtcdServer {
     return id === MEMBER_ID ? undefined : 0;
   }
 
-  askLeader({ path, body, token }: LeaderRequest, answer: (answer: PeerAnswer | undefined) => void): void {
+  askLeader({ path, body, token }: LeaderRequest, answer: (answer: PeerResponse | undefined) => void): void {
     this.#run(() => answer(this.raft.lead === 0n ? undefined : this.leaderAnswers?.(path, body, token)));
   }
 

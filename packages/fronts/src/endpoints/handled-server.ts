@@ -93,7 +93,7 @@ export interface HandledServer {
   hashKv(revision: number, done: (result: HashResult) => void): void;
   renewLease(id: bigint, done: (result: RenewResult) => void): void;
   leaseTimeToLive(id: bigint, wantsKeys: boolean, done: (result: TimeToLiveResult) => void): void;
-  /** What this member heard of another one since it started. */
+  /** A peer's progress, as this member has seen it since it started. */
   progressReportOn(id: bigint): PeerProgressReport;
   downgradeEnabled(done: (result: DowngradeResult) => void): void;
 }

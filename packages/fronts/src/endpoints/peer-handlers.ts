@@ -2,7 +2,7 @@
  * The peer endpoints outside rafthttp: what members request from each other besides raft messages. The caller may be an
  * etcd member, so statuses and bodies must match etcd's exactly.
  */
-import type { LeaseAnswer, LeaseKeeper } from "@quorate/api";
+import type { LeaseKeeper, LeaseResult } from "@quorate/api";
 import { idFromHex, idToHex, UINT64_MAX } from "@quorate/base";
 import { formatProgressReport, PROGRESS_REPORT_PATH, STATUS_PATH } from "@quorate/control";
 import {
@@ -264,12 +264,12 @@ export function leaseHandlersOf(keeper: LeaseKeeper): Pick<HandledServer, "renew
   };
 }
 
-function failureOf({ code }: Extract<LeaseAnswer<never>, { readonly kind: "failed" }>): LeaseFailure {
+function failureOf({ code }: Extract<LeaseResult<never>, { readonly kind: "failed" }>): LeaseFailure {
   if (code === "LeaseNotFound") return { kind: "missing" };
   return { kind: code === "TimeoutWaitAppliedIndex" ? "late" : "demoted" };
 }
 
-function timeToLive(result: LeaseAnswer<LeaseTimeToLiveResponse>): TimeToLiveResult {
+function timeToLive(result: LeaseResult<LeaseTimeToLiveResponse>): TimeToLiveResult {
   if (result.kind !== "ok") return failureOf(result);
   const { TTL, grantedTTL, keys } = result.value;
   return { kind: "alive", ttlSeconds: TTL, grantedSeconds: grantedTTL, keys };

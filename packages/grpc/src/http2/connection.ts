@@ -148,7 +148,7 @@ export class Connection<C, H> implements FrameEvents {
 
   /** Opens a stream (client). */
   open(): Stream<C> {
-    assert(this.hasCapacity, "open only while there is room");
+    assert(this.hasCapacity, "no stream is free");
     const stream = this.#newStream(this.#nextStream);
     this.#nextStream += 2;
     return stream;

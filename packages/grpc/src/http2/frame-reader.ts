@@ -79,7 +79,7 @@ export class FrameReader {
 
   #lengthAt(bytes: Uint8Array, at: number): number {
     const length = readUint24(bytes, at);
-    if (length > this.#maxFrame) throw new ConnectionError(ErrorCode.FrameSizeError, `frame of ${length} octets`);
+    if (length > this.#maxFrame) throw new ConnectionError(ErrorCode.FrameSizeError, `frame of ${length} bytes`);
     return length;
   }
 

@@ -183,8 +183,8 @@ export class Intake<C> {
 
   #maxAdmitted(): number {
     const maxHeldBytes = this.#maxHeldBytes;
-    const room = Math.floor((maxHeldBytes - this.#heldBytes) / this.#options.maxRequestBytes);
-    return this.#wholeBytes * 2 > maxHeldBytes ? room : Math.max(room, MIN_ADMITTED);
+    const slots = Math.floor((maxHeldBytes - this.#heldBytes) / this.#options.maxRequestBytes);
+    return this.#wholeBytes * 2 > maxHeldBytes ? slots : Math.max(slots, MIN_ADMITTED);
   }
 
   /** Gives one stream the window that it would have had. */

@@ -2,7 +2,7 @@
 
 import {
   type Confirmed,
-  type HashKvAnswer,
+  type HashKvResult,
   hashKv,
   isLearner,
   promoteMember,
@@ -193,7 +193,7 @@ function minorOf(version: string | undefined): string | undefined {
   return parsed === undefined ? undefined : formatVersion(parsed).replace(/\.\d+$/, "");
 }
 
-function hashedOf(answer: Extract<HashKvAnswer, { readonly kind: "hashed" }>, withRevision: boolean): HashedRevision {
+function hashedOf(answer: Extract<HashKvResult, { readonly kind: "hashed" }>, withRevision: boolean): HashedRevision {
   const { hash, compactRevision, currentRevision: revision, hashRevision } = answer;
   return { revision, hash, compactRevision, hashRevision: withRevision ? hashRevision : undefined };
 }

@@ -8,7 +8,7 @@ import type {
   EtcdServer,
   Failed,
   LeaderRequest,
-  PeerAnswer,
+  PeerResponse,
   ImageExport as ServedImage,
   ServiceLimits,
   SignedTokens,
@@ -291,7 +291,10 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     return this.#options.priorityRequests && kind === "leaseRevoke";
   }
 
-  askLeader({ path, contentType, body, token }: LeaderRequest, answer: (answer: PeerAnswer | undefined) => void): void {
+  askLeader(
+    { path, contentType, body, token }: LeaderRequest,
+    answer: (answer: PeerResponse | undefined) => void,
+  ): void {
     const known = { "content-type": contentType, "x-etcd-cluster-id": idToHex(this.clusterId) };
     const headers = token === undefined ? known : { ...known, authorization: token };
     void this.#askPeer(this.raft.lead, { method: "POST", path, headers, body }).then(answer);
@@ -338,7 +341,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.#backends.maintenance.committed();
   }
 
-  async #askPeer(id: bigint, request: Omit<PeerRequest, "url" | "timeoutMs">): Promise<PeerAnswer | undefined> {
+  async #askPeer(id: bigint, request: Omit<PeerRequest, "url" | "timeoutMs">): Promise<PeerResponse | undefined> {
     for (const url of this.machine.parts.cluster.members.get(id)?.peerUrls ?? []) {
       const reply = await this.#deps.peerClient.ask({ ...request, url, timeoutMs: PEER_TIMEOUT_MS });
       if (reply !== undefined) return reply;

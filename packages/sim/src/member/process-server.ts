@@ -6,7 +6,7 @@ import {
   type CallSink,
   type EtcdServer,
   MethodRegistry,
-  type PeerAnswer,
+  type PeerResponse,
   promoteMember,
   type ServiceLimits,
   Services,
@@ -40,7 +40,7 @@ export type ProcessServerDeps = {
   readonly unixSeconds: () => number;
   readonly control: ControlWorld;
   readonly progressReportOn: (id: bigint) => PeerProgressReport;
-  readonly askPeer: (to: bigint, request: PeerRequest, answer: (answer: PeerAnswer | undefined) => void) => void;
+  readonly askPeer: (to: bigint, request: PeerRequest, answer: (answer: PeerResponse | undefined) => void) => void;
 };
 
 const MAX_REQUEST_BYTES = 1_572_864;
@@ -122,7 +122,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   }
 
   /** Another member asks. */
-  servePeer({ method, path, body }: PeerRequest, respond: (answer: PeerAnswer) => void): void {
+  servePeer({ method, path, body }: PeerRequest, respond: (answer: PeerResponse) => void): void {
     const request = {
       method: method ?? "POST",
       target: path,
@@ -162,7 +162,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     return id;
   }
 
-  askLeader(request: PeerRequest, answer: (answer: PeerAnswer | undefined) => void): void {
+  askLeader(request: PeerRequest, answer: (answer: PeerResponse | undefined) => void): void {
     this.#deps.askPeer(this.raft.lead, request, answer);
   }
 

@@ -3,7 +3,7 @@
  * promoted. It owns how long they take and whether they get there; what they ask is the services' business.
  */
 
-import type { PeerAnswer } from "@quorate/api";
+import type { PeerResponse } from "@quorate/api";
 import type { Prng } from "@quorate/base";
 import type { PeerRequest } from "../member/process-server.ts";
 import type { Timeline } from "../world/event-queue.ts";
@@ -34,11 +34,11 @@ export class PeerRequests {
   }
 
   /** Gets there and back, or is answered with undefined when its time is up. The answer dies with the process that asked. */
-  ask({ from, to, request }: RoutedRequest, answer: (answer: PeerAnswer | undefined) => void): void {
+  ask({ from, to, request }: RoutedRequest, answer: (answer: PeerResponse | undefined) => void): void {
     const { queue, roster, network } = this.#cluster;
     const asker = roster.byId(from)?.running;
     let isAnswered = false;
-    const once = (result: PeerAnswer | undefined): void => {
+    const once = (result: PeerResponse | undefined): void => {
       if (isAnswered) return;
       isAnswered = true;
       asker?.clock.after(0, () => answer(result));

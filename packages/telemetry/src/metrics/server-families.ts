@@ -107,7 +107,7 @@ function writeWatchSendLoop(out: Exposition, { server }: Metrics): void {
     )
     .histogram(
       `${name}_control_stream_duration_seconds`,
-      "Seconds to answer a request on a stream.",
+      "Seconds to send a control response of a watch.",
       server.watchSendLoopControl,
     )
     .histogram(
