@@ -4,7 +4,7 @@
  * slowest files, every skip, every failure in full, and the totals.
  *
  *     npm test                     all
- *     npm run test:unit            the tests of the product's pure code; takes the same arguments
+ *     npm run test:unit            only unit tests (see `isUnitTest`); takes the same arguments
  *     npm test -- raft wal         files whose path contains one of the words
  *     npm test -- --name=restart   tests whose name matches the pattern
  *     npm test -- --seed=7         sets SEED for every randomized test
@@ -12,7 +12,7 @@
  *     npm test -- --rewrite        sets REWRITE=1: data-driven files are rewritten with the actual output
  */
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative, sep } from "node:path";
 import { run } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -32,6 +32,8 @@ const CONCURRENCY = 3;
 const TOUCHES_NODE = /\/(node-|process-)[^/]*$|-main\.test\.js$/;
 /** All packages except those for development, whose tests run whole simulated or real clusters. */
 const IN_PRODUCT = /^\/packages\/(?!(sim|testkit|harness)\/)/;
+/** In the code of a file that tries many random inputs, or starts a process. */
+const IS_COSTLY = /\b(withSeed|drawSeed|fuzz|startEtcd)\(|"(fast-check|node:child_process)"/;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -60,8 +62,13 @@ rmSync(sharedFolder, { recursive: true });
 process.exitCode = report.finish() ? 0 : 1;
 
 function isWanted(path: string): boolean {
-  if (values.unit === true && (TOUCHES_NODE.test(path) || !IN_PRODUCT.test(path))) return false;
-  return positionals.length === 0 || positionals.some((word) => path.includes(word));
+  const isNamed = positionals.length === 0 || positionals.some((word) => path.includes(word));
+  return isNamed && (values.unit !== true || isUnitTest(path));
+}
+
+/** A file of the product that shares a process, and neither draws random inputs nor starts another process. */
+function isUnitTest(path: string): boolean {
+  return IN_PRODUCT.test(path) && !TOUCHES_NODE.test(path) && !IS_COSTLY.test(readFileSync(join(ROOT, path), "utf8"));
 }
 
 async function runWaiting(): Promise<void> {
@@ -86,9 +93,9 @@ async function runFile(file: string): Promise<void> {
 
 /** Writes the files that import the tests which share a process, distributed round-robin, and returns their paths. */
 function shareProcesses(tests: readonly string[]): string[] {
-  const shares = Array.from({ length: SHARED_PROCESSES }, (_, share) =>
-    tests.filter((_, i) => i % SHARED_PROCESSES === share),
-  );
+  // Each process loads and compiles the product again, which would be a large part of the unit tests' time.
+  const count = values.unit === true ? CONCURRENCY : SHARED_PROCESSES;
+  const shares = Array.from({ length: count }, (_, share) => tests.filter((_, i) => i % count === share));
   return shares
     .filter((share) => share.length > 0)
     .map((share, i) => {
