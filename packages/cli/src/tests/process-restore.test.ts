@@ -25,7 +25,7 @@ import { type Restored, restoreSnapshot } from "../snapshot/node-restore.ts";
 
 const KEYS = 50;
 
-describe("server/restore", () => {
+describe("cli/process-restore", () => {
   let cluster: LabCluster;
   /** What the cluster saved before it was lost. */
   let backup: string;
@@ -130,6 +130,8 @@ describe("server/restore", () => {
         await Promise.all(restored.map((member) => others.boot(member)));
         const end = await forgotten.ended();
         assert.match("kind" in end && end.kind === "failed" ? messageOf(end.error) : "", why);
+        // Two restored members remain, and may still have to elect a leader.
+        await others.leader();
       }
       assert.equal(existsSync(join(forgotten.place.dataDir, "member/backend")), false);
       for (const member of restored) await holdsBackup(member);

@@ -11,7 +11,7 @@ import { flagsIn } from "../migrate/http-info.ts";
 
 const SECRET = "31415926";
 
-describe("server/secrets", () => {
+describe("cli/process-secrets", () => {
   const root = mkdtempSync(join(tmpdir(), "quorate-secrets-"));
   after(() => rmSync(root, { recursive: true }));
   const run = (...words) => {
