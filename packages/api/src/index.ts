@@ -8,7 +8,7 @@ export { type CallSink, MessageCall } from "./call/message-call.ts";
 export type { ServiceObserver } from "./call/service-observer.ts";
 export { StatusCode } from "./call/status-code.ts";
 export { type ServiceErrorCode, statusOf } from "./call/statuses.ts";
-export { promoteMember } from "./cluster/changes.ts";
+export { promoteMember, updateMember } from "./cluster/changes.ts";
 export { ClusterService } from "./cluster/cluster-service.ts";
 export type {
   Confirmed,

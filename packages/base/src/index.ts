@@ -47,3 +47,4 @@ export {
   signedFromHalves,
   UINT64_MAX,
 } from "./uint64.ts";
+export { warnOfUnknownOptions } from "./unknown-options.ts";

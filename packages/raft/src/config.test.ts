@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { describe, it } from "node:test";
 import { newSnapshot, newSnapshotMetadata } from "@quorate/proto";
 import { type Config, resolveConfig } from "./config.ts";
@@ -29,6 +30,14 @@ function refuses(config: Config, message: string): void {
 }
 
 describe("raft/config", () => {
+  it("warns of an unknown option, and takes undefined for the default", async () => {
+    const warned = once(process, "warning");
+    const required = { id: 1n, electionTick: 10, heartbeatTick: 1, storage: new MemoryStorage(), maxInflightMsgs: 8 };
+    const resolved = resolveConfig({ ...required, prevote: true, maxSizePerMsg: undefined } as unknown as Config);
+    assert.equal(resolved.maxSizePerMsg, 1 << 20);
+    assert.equal((await warned)[0].message, 'raft ignores the unknown option "prevote"; did you mean "preVote"?');
+  });
+
   for (const [change, message] of problems) {
     it(`refuses with: ${message}`, () => refuses({ ...valid, ...change }, message));
   }

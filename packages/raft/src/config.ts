@@ -1,5 +1,13 @@
 /** The options of one raft member: their meaning, their defaults, and what makes a set of them invalid. */
-import { type Logger, Prng, type Random, silentLogger, silentTrace, type TracePoints } from "@quorate/base";
+import {
+  type Logger,
+  Prng,
+  type Random,
+  silentLogger,
+  silentTrace,
+  type TracePoints,
+  warnOfUnknownOptions,
+} from "@quorate/base";
 import { describeGiven } from "./arguments.ts";
 import { RaftError } from "./errors.ts";
 import type { Storage } from "./storage.ts";
@@ -105,6 +113,7 @@ export function resolveConfig(config: Config): ResolvedConfig {
     traceLogger: config.traceLogger,
     trace: config.trace ?? silentTrace,
   };
+  warnOfUnknownOptions("raft", config, Object.keys(resolved));
   const problem = problemOf(resolved);
   if (problem !== undefined) throw new RaftError("InvalidConfig", problem);
   return resolved;

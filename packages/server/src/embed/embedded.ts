@@ -7,19 +7,19 @@ import { CodedError } from "@quorate/base";
 
 export type StartOptions = {
   /** Default: `default`. */
-  readonly name?: string;
+  readonly name?: string | undefined;
   /** Keeps the data across starts. Default: a temporary directory that `close` removes. */
-  readonly dataDir?: string;
+  readonly dataDir?: string | undefined;
   /** The address to listen on and to advertise. Default: 127.0.0.1. */
-  readonly host?: string;
+  readonly host?: string | undefined;
   /** The client port. 0 or undefined picks a free one. */
-  readonly clientPort?: number;
+  readonly clientPort?: number | undefined;
   /** The peer port. 0 or undefined picks a free one. */
-  readonly peerPort?: number;
+  readonly peerPort?: number | undefined;
   /** Flags of `quorate --help` without their dashes: `{ "auto-compaction-retention": "1h" }`. */
-  readonly flags?: Readonly<Record<string, string | number | boolean>>;
+  readonly flags?: Readonly<Record<string, string | number | boolean | undefined>> | undefined;
   /** Receives each log line, a JSON object. By default nothing is logged. */
-  readonly log?: (line: string) => void;
+  readonly log?: ((line: string) => void) | undefined;
 };
 
 /** Why a member exited: `stop` or `close`, removal from its cluster, or a failure. */

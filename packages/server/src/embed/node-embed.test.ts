@@ -8,7 +8,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { get, LabClient, pairs, put } from "@quorate/harness";
-import { KVService, LeaseService, newLeaseGrantRequest, newLeaseLeasesRequest } from "@quorate/proto";
+import {
+  ClusterService,
+  KVService,
+  LeaseService,
+  newLeaseGrantRequest,
+  newLeaseLeasesRequest,
+  newMemberListRequest,
+} from "@quorate/proto";
 import { startCluster, startMember } from "../embed.ts";
 
 /** Runs `work` with a client of the endpoint. */
@@ -60,6 +67,13 @@ describe("server/embed", () => {
       await first.close();
       const second = await startMember({ dataDir: join(folder, "data") });
       assert.deepEqual(await read(second.endpoint, "a"), ["a=1"]);
+      const { members } = await asClient(second.endpoint, (client) =>
+        client.ok(ClusterService.memberList, newMemberListRequest()),
+      );
+      assert.deepEqual(
+        members.map(({ peerURLs }) => peerURLs),
+        [[second.peerUrl]],
+      );
       await second.close();
     } finally {
       rmSync(folder, { recursive: true });
@@ -113,6 +127,31 @@ describe("server/embed", () => {
     } finally {
       await member.close();
     }
+  });
+
+  it("takes undefined for the default, refuses a bad value, and warns of an unknown option", async () => {
+    for (const bad of [
+      { dataDir: "" },
+      { clientPort: 70_000 },
+      { peerPort: 1.5 },
+      { log: true },
+      { flags: "x" },
+      { name: 1 },
+    ]) {
+      const message = new RegExp(`^${Object.keys(bad)[0]} must be `);
+      await assert.rejects(startMember(bad as never), { code: "BadOption", message });
+    }
+    await assert.rejects(startCluster({ size: 0 }), { code: "BadOption", message: /^size must be / });
+    const warned = once(process, "warning");
+    const options = {
+      datadir: "x",
+      name: undefined,
+      clientPort: undefined,
+      flags: { "heartbeat-interval": undefined },
+    };
+    await (await startMember(options)).close();
+    const [{ message }] = await warned;
+    assert.equal(message, 'startMember ignores the unknown option "datadir"; did you mean "dataDir"?');
   });
 
   it("fails if a given port is in use", async () => {

@@ -1,14 +1,15 @@
 /** Starts a whole cluster inside one program, and elects its first leader without waiting for a timeout. */
 import { assert } from "@quorate/base";
+import { checkOptions, definedFlags } from "./check-options.ts";
 import type { EmbeddedMember, StartOptions } from "./embedded.ts";
 import { closedOnFailure, HostedMember, onFreePorts, placeOf } from "./node-embedded-member.ts";
 
 /** Options for all members. They are named m1, m2 and so on, and use free ports and temporary data directories. */
 export type ClusterOptions = Pick<StartOptions, "flags" | "host"> & {
   /** The number of members. Default: 3. */
-  readonly size?: number;
+  readonly size?: number | undefined;
   /** Receives each log line, with the name of its member. */
-  readonly log?: (line: string, name: string) => void;
+  readonly log?: ((line: string, name: string) => void) | undefined;
 };
 
 export type EmbeddedCluster = {
@@ -24,8 +25,10 @@ export type EmbeddedCluster = {
 const FLAGS = { "initial-election-tick-advance": false };
 
 /** Starts a cluster; resolves once every member serves. */
-export function startCluster({ size = 3, log, ...given }: ClusterOptions = {}): Promise<EmbeddedCluster> {
-  const options = { ...given, flags: { ...FLAGS, ...given.flags } };
+export async function startCluster(clusterOptions: ClusterOptions = {}): Promise<EmbeddedCluster> {
+  checkOptions("startCluster", clusterOptions);
+  const { size = 3, log, ...given } = clusterOptions;
+  const options = { ...given, flags: { ...FLAGS, ...definedFlags(given.flags) } };
   return onFreePorts(true, async () => {
     const places = await Promise.all(Array.from({ length: size }, () => placeOf(options)));
     const names = places.map((_, i) => `m${i + 1}`);

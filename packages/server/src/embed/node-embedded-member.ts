@@ -2,13 +2,15 @@
  * A member inside another program, for tests and for services that want their store in-process. It accepts and
  * validates the flags of `bin/quorate`. It never prints or exits the process; `ended` reports why it stopped.
  */
-import { hasCode, messageOf } from "@quorate/base";
+import { updateMember } from "@quorate/api";
+import { hasCode, messageOf, parseMemberUrl } from "@quorate/base";
 import { createLogger, type StructuredLogger } from "@quorate/telemetry";
 import type { Config } from "../config/config.ts";
 import { flagNamed } from "../config/flags.ts";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
 import { type RunningServer, type ServerEnd, startServer } from "../node-server.ts";
+import { definedFlags } from "./check-options.ts";
 import { clearStore } from "./clear-store.ts";
 import { type EmbeddedMember, EmbedError, type MemberEnd, type StartOptions } from "./embedded.ts";
 import { freePort } from "./node-free-port.ts";
@@ -87,7 +89,7 @@ export class HostedMember implements EmbeddedMember {
     try {
       this.#config = configOf({
         "initial-cluster": cluster ?? `${name}=${peerUrl}`,
-        ...checkedFlags(flags),
+        ...checkedFlags(definedFlags(flags)),
         name,
         "data-dir": folder.path,
         "listen-client-urls": clientUrl,
@@ -107,7 +109,7 @@ export class HostedMember implements EmbeddedMember {
   }
 
   get endpoint(): string {
-    return new URL(this.clientUrl).host;
+    return this.clientUrl.replace(/^https?:\/\//, "");
   }
 
   get ended(): Promise<MemberEnd> {
@@ -123,7 +125,7 @@ export class HostedMember implements EmbeddedMember {
   async start(): Promise<void> {
     await this.open();
     const end = await Promise.race([this.server.ready, this.#ended]);
-    if (end === undefined) return;
+    if (end === undefined) return this.#updatePeerUrl();
     const why = end.reason === "failed" ? `: ${messageOf(end.error)}` : "";
     throw new EmbedError("Ended", `the member ${this.name} ended before it served${why}`, end);
   }
@@ -137,6 +139,19 @@ export class HostedMember implements EmbeddedMember {
       this.#server = undefined;
       return memberEnd(end);
     });
+  }
+
+  /** A data directory that is opened again may get another peer port, which the member list must show. */
+  async #updatePeerUrl(): Promise<void> {
+    const { member } = this.server;
+    const listed = member.machine.parts.cluster.members.get(member.memberId);
+    const peerUrl = parseMemberUrl(this.peerUrl);
+    if (listed === undefined || "problem" in peerUrl) return;
+    const { text } = peerUrl.value;
+    // Peers that were told another address, such as a proxy's, keep it.
+    if (listed.peerUrls.includes(text) || member.machine.parts.cluster.members.size > 1) return;
+    const failure = await new Promise((done) => updateMember(member, { ...listed, peerUrls: [text] }, done));
+    if (failure !== undefined) this.#logger.warn("failed to update the peer URL", { error: messageOf(failure) });
   }
 
   clear(): Promise<void> {

@@ -1,4 +1,5 @@
 /** `startMember`: one member inside a program. */
+import { checkOptions } from "./check-options.ts";
 import type { EmbeddedMember, StartOptions } from "./embedded.ts";
 import { closedOnFailure, HostedMember, onFreePorts, placeOf } from "./node-embedded-member.ts";
 
@@ -7,7 +8,8 @@ import { closedOnFailure, HostedMember, onFreePorts, placeOf } from "./node-embe
  * `initial-cluster` it serves once a quorum is running.
  * @throws if an option is invalid or the member cannot start.
  */
-export function startMember(options: StartOptions = {}): Promise<EmbeddedMember> {
+export async function startMember(options: StartOptions = {}): Promise<EmbeddedMember> {
+  checkOptions("startMember", options);
   return onFreePorts(!options.clientPort || !options.peerPort, async () => {
     const member = new HostedMember(options, await placeOf(options));
     await closedOnFailure([member], () => member.start());

@@ -1,0 +1,40 @@
+/** Validates the options of `startMember` and `startCluster`, and warns of unknown ones. */
+import { warnOfUnknownOptions } from "@quorate/base";
+import { EmbedError } from "./embedded.ts";
+
+/** What an option must be, and the test for it. `undefined` always means the default. */
+type Rule = readonly [expected: string, isValid: (value: unknown) => boolean];
+
+const TEXT: Rule = ["a string that is not empty", (value) => typeof value === "string" && value !== ""];
+const PORT: Rule = ["a port from 0 to 65535", (value) => isWholeNumber(value, 0, 65_535)];
+const SHARED = {
+  host: TEXT,
+  flags: ["an object", (value) => typeof value === "object" && !Array.isArray(value)],
+  log: ["a function", (value) => typeof value === "function"],
+} satisfies Record<string, Rule>;
+
+const RULES: Record<"startMember" | "startCluster", Record<string, Rule>> = {
+  startMember: { ...SHARED, name: TEXT, dataDir: TEXT, clientPort: PORT, peerPort: PORT },
+  startCluster: { ...SHARED, size: ["a whole number from 1 to 100", (value) => isWholeNumber(value, 1, 100)] },
+};
+
+/** @throws EmbedError `BadOption`. */
+export function checkOptions(call: keyof typeof RULES, options: object): void {
+  if (typeof options !== "object" || options === null) throw new EmbedError("BadOption", `${call} takes an object`);
+  warnOfUnknownOptions(call, options, Object.keys(RULES[call]));
+  for (const [name, [expected, isValid]] of Object.entries(RULES[call])) {
+    const value: unknown = (options as Record<string, unknown>)[name] ?? undefined;
+    if (value !== undefined && !isValid(value)) throw new EmbedError("BadOption", `${name} must be ${expected}`);
+  }
+}
+
+/** Drops the flags whose value is `undefined`, so that their defaults apply. */
+export function definedFlags<T>(flags: Readonly<Record<string, T | undefined>> | undefined): Record<string, T> {
+  return Object.fromEntries(Object.entries(flags ?? {}).filter((flag): flag is [string, T] => flag[1] !== undefined));
+}
+
+/** Digits count too, because ports often come from the environment. */
+function isWholeNumber(value: unknown, min: number, max: number): boolean {
+  const number = typeof value === "string" && /^\d*$/.test(value) ? Number(value) : value;
+  return typeof number === "number" && Number.isInteger(number) && number >= min && number <= max;
+}
