@@ -60,8 +60,8 @@ export function runRaftExample({ node }: Toolchain, folder: string, name: string
 /** Runs the test that the page of the replicated state machines shows: a cluster in one process. @throws what it printed, where it fails. */
 export function runReplicaExample({ node }: Toolchain, folder: string): void {
   const page = readFileSync(join(ROOT, "packages/replicate/README.md"), "utf8");
-  writeFileSync(join(folder, "bank.test.mjs"), /```js bank\.test\.mjs\n([\s\S]*?)```/.exec(page)?.[1] ?? "no program");
-  execFileSync(node, ["bank.test.mjs"], { cwd: folder, encoding: "utf8" });
+  writeFileSync(join(folder, "backup.mjs"), /```js backup\.mjs\n([\s\S]*?)```/.exec(page)?.[1] ?? "no program");
+  execFileSync(node, ["backup.mjs"], { cwd: folder, encoding: "utf8" });
 }
 
 /** Runs a member inside a program; what its health page says. */

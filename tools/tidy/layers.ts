@@ -97,7 +97,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "fronts",
     "testkit",
   ],
-  replicate: ["base", "proto", "raft", "storage", "rafthttp"],
+  replicate: ["base", "proto", "raft", "member", "control", "storage", "rafthttp"],
   raftexample: ["base", "proto", "raft", "storage", "replicate"],
 };
 

@@ -14,4 +14,5 @@ export {
 export { confStateOf, type FoundLog, hardStateOf, lastIndexOf, memberStart } from "./member-start.ts";
 export { RETRY_READ_INDEX_MS } from "./reads.ts";
 export { RequestIds } from "./request-ids.ts";
+export { Succession } from "./succession.ts";
 export { v2Document } from "./v2-document.ts";

@@ -54,6 +54,24 @@ async function outcome(promise: Promise<void>): Promise<string> {
 }
 
 describe("raftexample/kv-store", () => {
+  it("fails a write that was lost with its leader once the new leader has caught up, and keeps the others", async () => {
+    const proposeC = new Channel<ProposeRequest>("proposeC");
+    const requests: ProposeRequest[] = [];
+    proposeC.receive((request) => void requests.push(request));
+    const options = { origin: new Uint8Array(8), memberId: 1n, trace: silentTrace, now: () => 0, timeoutMs: 7_000 };
+    const store = new KvStore(options, proposeC, new Channel<Commit>("commitC"));
+    const commit = (n: number) => store.readCommits([{ term: 2, index: n + 1, data: requests[n]?.data as Uint8Array }]);
+    store.leaderChanged(2n, () => Promise.resolve());
+    const [committed, lost, queued] = ["a", "b", "c"].map((key) => store.propose(key, new Uint8Array(1)));
+    for (const { taken } of requests.slice(0, 2)) taken?.();
+    store.leaderChanged(0n, () => Promise.resolve());
+    requests[2]?.taken?.();
+    store.leaderChanged(3n, async () => commit(0));
+    await assert.rejects(lost as Promise<void>, { message: "the leader changed; the write may still take effect" });
+    commit(2);
+    await Promise.all([committed, queued]);
+  });
+
   it("settles a write once it is applied here, not before", async () => {
     const h = new Harness();
     const write = h.store.propose("a", text("1"));

@@ -8,8 +8,13 @@ import type { Channel } from "./channel.ts";
 import { type CommittedPut, type Dump, decodePut, encodePut, pairSize } from "./kv-codec.ts";
 import { StoreDump } from "./kv-dump.ts";
 
-/** A proposal on its way to raft; `dropped` is told if raft refuses to queue it. */
-export type ProposeRequest = { readonly data: Uint8Array; readonly dropped: (reason: string) => void };
+/** A proposal on its way to raft. */
+export type ProposeRequest = {
+  readonly data: Uint8Array;
+  /** Raft has appended it, or forwarded it to the leader. */
+  readonly taken?: () => void;
+  readonly dropped: (reason: string) => void;
+};
 
 export type { CommittedEntry };
 
@@ -27,7 +32,12 @@ export class WriteError extends CodedError<{ readonly code: "Busy" | "Dropped" |
   override readonly name = "WriteError";
 }
 
-type Waiter = { readonly resolve: () => void; readonly reject: (error: WriteError) => void; readonly deadline: number };
+type Waiter = {
+  readonly resolve: () => void;
+  readonly reject: (error: WriteError) => void;
+  readonly deadline: number;
+  isTaken: boolean;
+};
 
 export type KvStoreOptions = {
   /** 8 random bytes that name this run of this process. */
@@ -53,6 +63,9 @@ export class KvStore {
   /** Dumps in the making, which must hear of every change. */
   readonly #dumps = new Set<StoreDump>();
   #sequence = 0;
+  #leader = 0n;
+  /** Writes that went to a leader which was lost since. */
+  #orphans: readonly number[] = [];
   /** Writes by sequence number, which is also the order of their deadlines. */
   readonly #waiting = new Map<number, Waiter>();
 
@@ -79,10 +92,15 @@ export class KvStore {
     const sequence = this.#sequence;
     const { origin, memberId, trace, now, timeoutMs } = this.#options;
     return new Promise((resolve, reject) => {
-      this.#waiting.set(sequence, { resolve, reject, deadline: now() + timeoutMs });
+      const waiter = { resolve, reject, deadline: now() + timeoutMs, isTaken: false };
+      this.#waiting.set(sequence, waiter);
       if (trace.active) trace.emit("kvstore.propose", memberId, { note: key });
       const dropped = (reason: string): void => this.#settle(sequence, writeError("Dropped", reason));
-      if (!this.#proposeC.send({ data: encodePut({ origin, sequence, key, value }, this.#proposals), dropped })) {
+      const taken = (): void => {
+        waiter.isTaken = true;
+      };
+      const data = encodePut({ origin, sequence, key, value }, this.#proposals);
+      if (!this.#proposeC.send({ data, taken, dropped })) {
         this.#settle(sequence, writeError("Stopped", "this member is stopping"));
       }
     });
@@ -97,6 +115,25 @@ export class KvStore {
       if (trace.active) trace.emit("kvstore.readCommits", memberId, { term, index });
       if (equalBytes(put.origin, this.#options.origin)) this.#settle(put.sequence, undefined);
     }
+  }
+
+  /**
+   * Fails the writes that were lost with a leader, so that their clients can retry at once. It does not propose them again,
+   * because they might then be applied twice. @param caughtUp Resolves when all that is committed has been applied.
+   */
+  leaderChanged(leader: bigint, caughtUp: () => Promise<void>): void {
+    if (this.#leader !== 0n && this.#leader !== leader)
+      this.#orphans = [...this.#waiting].filter(([, { isTaken }]) => isTaken).map(([sequence]) => sequence);
+    this.#leader = leader;
+    const orphans = this.#orphans;
+    if (leader === 0n || orphans.length === 0) return;
+    this.#orphans = [];
+    const fail = (): void => {
+      const error = writeError("TimedOut", "the leader changed; the write may still take effect");
+      for (const sequence of orphans) this.#settle(sequence, error);
+    };
+    // Without a quorum they time out.
+    caughtUp().then(fail, () => undefined);
   }
 
   /** Fails the writes whose deadline has passed. The host calls it a few times a second. */

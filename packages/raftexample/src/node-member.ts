@@ -5,8 +5,9 @@
 import type { Server } from "node:http";
 import { createServer, type Server as SocketServer } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { CodedError, type Logger, type TracePoints } from "@quorate/base";
+import { assert, CodedError, type Logger, type TracePoints } from "@quorate/base";
 import {
+  addressOf,
   type Identity,
   newMembers,
   nodeHost,
@@ -14,6 +15,7 @@ import {
   openHttpTransport,
   RaftMember,
   type ReplicaEnd,
+  type ReplicaStorage,
   type ReplicaTransport,
   receiverFor,
 } from "@quorate/replicate";
@@ -96,8 +98,9 @@ function ownUrl({ id, cluster }: Options): string {
 }
 
 function peerAddress(options: Options): { readonly port: number; readonly host: string } {
-  const own = new URL(ownUrl(options));
-  return { port: Number(own.port), host: own.hostname.replace(/^\[|\]$/g, "") };
+  const address = addressOf(ownUrl(options));
+  assert(address !== undefined, "the options were checked");
+  return address;
 }
 
 class RunningMember implements Member {
@@ -108,7 +111,12 @@ class RunningMember implements Member {
   readonly #logger: Logger;
   readonly #api: Server;
 
-  constructor(options: Options, deps: MemberDeps, storage: DurableStorage, transport: ReplicaTransport) {
+  constructor(
+    options: Options,
+    deps: MemberDeps,
+    storage: DurableStorage & ReplicaStorage,
+    transport: ReplicaTransport,
+  ) {
     this.#options = options;
     this.#logger = deps.logger;
     this.storage = storage;
@@ -136,6 +144,7 @@ class RunningMember implements Member {
           },
           getSnapshot: () => state.snapshot(),
           recover: (data) => state.recover(data),
+          onLeader: (leader) => store.leaderChanged(leader, () => this.raft.reads.confirm()),
           expire: () => store.expire(),
           stop: async () => {
             this.#api.close();

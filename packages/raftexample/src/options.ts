@@ -1,5 +1,7 @@
 /** The command line of one member: the flags of etcd's own raft example, and what is wrong with a set of them. */
 
+import { addressOf } from "@quorate/replicate";
+
 /** A checked command line. */
 export type Options = {
   readonly id: bigint;
@@ -67,7 +69,7 @@ export function parseMemberId(text: string): bigint | undefined {
 
 /** Why `url` is no peer URL (scheme, host and port, nothing else), or undefined. */
 export function peerUrlProblem(url: string): string | undefined {
-  if (!/^https?:\/\/[^/?#@\s]+:[1-9]\d{0,4}$/.test(url) || !URL.canParse(url)) {
+  if (!/^https?:\/\/[^/?#@\s]+:[1-9]\d{0,4}$/.test(url) || !URL.canParse(url) || addressOf(url) === undefined) {
     return `"${url}" is not a peer URL like http://127.0.0.1:9021`;
   }
   return undefined;

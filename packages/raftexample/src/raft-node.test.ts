@@ -425,7 +425,7 @@ describe("raftexample/raft-node", () => {
       assert.equal(h.storage.firstIndex(), index - SNAPSHOT_CATCH_UP_ENTRIES + 1);
     });
 
-    it("go to a follower with the state of the moment, not that of the last file", async () => {
+    it("go to a follower as they were saved, with a configuration that includes it", async () => {
       const h = new Harness(1n, [1n, 2n], 3);
       await h.lead([2n]);
       h.getSnapshot = () => Promise.resolve(text(`state at ${h.raftNode.appliedIndex}`));
@@ -452,9 +452,9 @@ describe("raftexample/raft-node", () => {
       h.node.step(newMessage(reject));
       await h.settle();
       const [sent] = h.snapshotsSent;
-      assert.deepEqual([sent?.to, sent?.snapshot?.metadata.index], [3n, 8]);
-      assert.deepEqual(sent?.snapshot?.metadata.confState.voters, [1n, 2n, 3n]);
-      assert.deepEqual(sent?.snapshot?.data, text("state at 8"));
+      assert.deepEqual([sent?.to, sent?.snapshot?.metadata.index], [3n, file.index]);
+      assert.deepEqual(sent?.snapshot?.metadata.confState, { ...file.confState, learners: [3n] });
+      assert.deepEqual(sent?.snapshot?.data, text(`state at ${file.index}`));
     });
   });
 

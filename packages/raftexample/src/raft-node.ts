@@ -24,11 +24,12 @@ export class RaftNode extends ReadyLoop {
   /** Connects proposeC to raft (steps 3 and 4). From here on Readys may come in through `serveReady`. */
   serveChannels(): void {
     const { node, proposeC, trace, memberId } = this.#deps;
-    proposeC.receive(({ data, dropped }) => {
+    proposeC.receive(({ data, taken, dropped }) => {
       if (trace.active) trace.emit("raftNode.serveChannels", memberId, {});
       if (trace.active) trace.emit("raftNode.propose", memberId, {});
       node.propose(data, (error) => {
-        if (error !== undefined) dropped(error.message);
+        if (error === undefined) taken?.();
+        else dropped(error.message);
       });
     });
   }

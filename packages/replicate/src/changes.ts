@@ -19,9 +19,15 @@ type Waiter = {
   readonly change: ConfChange;
   readonly resolve: () => void;
   readonly reject: (error: ChangeError) => void;
-  readonly deadline: number;
-  proposedAt: number;
+  readonly askedAt: number;
+  proposedAt: number | undefined;
 };
+
+/** Whether a change is safe now, and in which form. */
+export type Admission =
+  | { readonly kind: "propose"; readonly change: ConfChange }
+  | { readonly kind: "wait" }
+  | { readonly kind: "refuse"; readonly problem: string };
 
 export type ChangesOptions = {
   readonly now: () => number;
@@ -29,6 +35,8 @@ export type ChangesOptions = {
   /** 8 random bytes of this process: change ids are unique across members and restarts. */
   readonly origin: Uint8Array;
   readonly propose: (change: ConfChangeAny) => void;
+  /** Asked before each attempt. */
+  readonly admit?: (change: ConfChange, askedAt: number) => Admission;
 };
 
 export class Changes {
@@ -64,12 +72,11 @@ export class Changes {
   expire(): void {
     const now = this.#options.now();
     for (const [id, waiter] of this.#waiting) {
-      if (waiter.deadline <= now) {
+      if (waiter.askedAt + this.#options.timeoutMs <= now) {
         this.#waiting.delete(id);
         waiter.reject(new ChangeError("not applied in time; it may still take effect", { code: "TimedOut" }));
-      } else if (now - waiter.proposedAt >= RETRY_MS) {
-        waiter.proposedAt = now;
-        this.#options.propose({ kind: "v1", change: waiter.change });
+      } else if (waiter.proposedAt === undefined || now - waiter.proposedAt >= RETRY_MS) {
+        this.#attempt(waiter);
       }
     }
   }
@@ -87,10 +94,23 @@ export class Changes {
     const id = this.#nextId;
     this.#nextId = BigInt.asUintN(64, this.#nextId + 2n);
     const change = newConfChange({ id, type, nodeId, context });
-    const now = this.#options.now();
     return new Promise((resolve, reject) => {
-      this.#waiting.set(id, { change, resolve, reject, deadline: now + this.#options.timeoutMs, proposedAt: now });
-      this.#options.propose({ kind: "v1", change });
+      const waiter = { change, resolve, reject, askedAt: this.#options.now(), proposedAt: undefined };
+      this.#waiting.set(id, waiter);
+      this.#attempt(waiter);
     });
+  }
+
+  #attempt(waiter: Waiter): void {
+    const { admit, propose, now } = this.#options;
+    const { change, askedAt } = waiter;
+    const admission = admit?.(change, askedAt) ?? { kind: "propose", change };
+    if (admission.kind === "propose") {
+      waiter.proposedAt = now();
+      propose({ kind: "v1", change: admission.change });
+    } else if (admission.kind === "refuse" && waiter.proposedAt === undefined) {
+      // A change that was proposed may still take effect, so it can only time out.
+      this.applied(change.id, admission.problem);
+    }
   }
 }

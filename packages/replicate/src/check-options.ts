@@ -1,31 +1,57 @@
-/** What is wrong with the options of a replica, in words that name the cause. */
+/** Validates the options of a replica and of its calls. Each function throws ReplicaError `BadOption`. */
+import { parseMemberUrl, warnOfUnknownOptions } from "@quorate/base";
+import type { Conditions } from "./command-codec.ts";
 import { ReplicaError } from "./errors.ts";
-import type { ReplicaOptions } from "./replica.ts";
+import type { CallOptions, ProposeOptions, ReplicaOptions } from "./replica.ts";
 
-/** Largest command: as etcd's largest request. One entry travels and is saved whole, and others wait behind it. */
+/** The same as etcd's largest request. An entry is sent and saved whole, and others wait behind it. */
 export const MAX_COMMAND_BYTES: number = 1.5 * 1024 * 1024;
+const MAX_ID_LENGTH = 256;
+/** Also the longest delay of a timer. */
+const MAX_NUMBER = 2 ** 31 - 1;
 
-/** The members by id, in one order everywhere. @throws ReplicaError `BadOption`. */
+const OPTIONS: readonly (keyof ReplicaOptions<unknown>)[] = [
+  "id",
+  "members",
+  "join",
+  "machine",
+  "codec",
+  "storage",
+  "transport",
+  "cluster",
+  "snapshotEvery",
+  "timeoutMs",
+  "heartbeatMs",
+  "logger",
+  "onLeaderChange",
+];
+
+/** The members by id, in the same order on every replica. */
 export function membersOf(members: Readonly<Record<number, string>>): ReadonlyMap<bigint, string> {
+  if (typeof members !== "object" || members === null) throw bad(`members maps ids to URLs; it is ${nameOf(members)}`);
   const list = Object.entries(members).map(([id, url]): [bigint, string] => [idOf(Number(id)), checkedUrl(url)]);
   if (new Set(list.map(([, url]) => url)).size < list.length) throw bad("two members have the same URL");
   return new Map(list.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** @throws ReplicaError `BadOption`. */
 export function idOf(id: number): bigint {
   if (!Number.isSafeInteger(id) || id < 1) throw bad(`the id of a member is a whole number from 1, not ${String(id)}`);
   return BigInt(id);
 }
 
-/** @throws ReplicaError `BadOption`. */
 export function checkedUrl(url: string): string {
-  if (typeof url === "string" && /^https?:\/\/[^/?#@\s]+:\d+$/.test(url)) return url;
+  const address = typeof url === "string" && /^https?:\/\/[^/?#@\s]+:\d+$/.test(url) ? addressOf(url) : undefined;
+  if (address !== undefined && address.host !== "" && address.port > 0) return url;
   throw bad(`a member is reached at a URL like http://10.0.0.1:7000, not at ${String(url)}`);
 }
 
-/** @throws ReplicaError `BadOption`. */
-export function checkCommand(command: Uint8Array): void {
+/** Unlike `new URL`, this keeps the ports 80 and 443. Returns undefined for a malformed URL. */
+export function addressOf(url: string): { readonly host: string; readonly port: number } | undefined {
+  const parsed = parseMemberUrl(url);
+  return "problem" in parsed ? undefined : parsed.value;
+}
+
+export function checkCommand(command: unknown): asserts command is Uint8Array {
   if (!(command instanceof Uint8Array)) {
     throw bad(`a command is a Uint8Array, such as Buffer.from(text) makes, not ${nameOf(command)}`);
   }
@@ -34,27 +60,69 @@ export function checkCommand(command: Uint8Array): void {
   }
 }
 
-/** @throws ReplicaError `BadOption`. */
-export function checkOptions<Result>(options: ReplicaOptions<Result>): void {
-  const { id, members, machine, storage, transport } = options;
+export function checkOptions<Result, Command>(options: ReplicaOptions<Result, Command>): void {
+  checkNames("startReplica", options, OPTIONS);
+  const { id, members, machine, codec, storage, transport, logger } = options;
   if (!membersOf(members).has(idOf(id))) throw bad(`the members lack this one, ${id}`);
-  for (const name of ["apply", "snapshot", "restore"] as const) {
-    if (typeof machine?.[name] !== "function") throw bad(`the state machine has no function "${name}"`);
-  }
+  const restore = machine?.restoreStream === undefined ? "restore" : "restoreStream";
+  checkFunctions("the state machine", machine, ["apply", "snapshot", restore]);
   if (typeof storage !== "function") throw bad("storage is missing: pass fileStorage(folder), or memoryStorage()");
   if (typeof transport !== "function") throw bad("transport is missing: pass httpTransport()");
-  for (const name of ["snapshotEvery", "timeoutMs", "heartbeatMs"] as const) {
-    const value = options[name] ?? 1;
-    if (!Number.isSafeInteger(value) || value < 1) throw bad(`${name} is a whole number from 1, not ${String(value)}`);
-  }
+  for (const name of ["snapshotEvery", "timeoutMs"] as const) checkNumber(name, options[name], Number.MAX_SAFE_INTEGER);
+  checkNumber("heartbeatMs", options.heartbeatMs);
+  checkNumber("the version of the state machine", machine.version);
+  checkType("join", options.join, "boolean");
+  checkType("cluster", options.cluster, "string");
+  checkType("onLeaderChange", options.onLeaderChange, "function");
+  if (logger !== undefined && logger !== null) checkFunctions("the logger", logger, ["debug", "info", "warn", "error"]);
+  if (codec === undefined) return;
+  const hasResults = codec?.encodeResult !== undefined || codec?.decodeResult !== undefined;
+  checkFunctions("the codec", codec, ["encode", "decode", ...(hasResults ? ["encodeResult", "decodeResult"] : [])]);
 }
 
-/** What somebody passed, for a message. */
+export function signalOf(call: string, options: CallOptions, others: readonly string[] = []): AbortSignal | undefined {
+  checkNames(call, options, ["signal", ...others]);
+  const signal = options.signal ?? undefined;
+  if (signal === undefined || typeof signal.addEventListener === "function") return signal;
+  throw bad(`signal is an AbortSignal, not ${nameOf(signal)}`);
+}
+
+export function conditionsOf({ id, version }: ProposeOptions): Conditions | undefined {
+  if (id === undefined && version === undefined) return undefined;
+  checkNumber("version", version);
+  // Lone surrogates would all be stored as the same character.
+  if (id !== undefined && (typeof id !== "string" || id === "" || id.length > MAX_ID_LENGTH || /\p{Cs}/u.test(id)))
+    throw bad(`the id of a command is a string of 1 to ${MAX_ID_LENGTH} characters`);
+  return { id: id ?? "", version: version ?? 0 };
+}
+
+export function checkNames(call: string, options: object, known: readonly string[]): void {
+  if (typeof options !== "object" || options === null) throw bad(`${call} takes an object, not ${nameOf(options)}`);
+  warnOfUnknownOptions(call, options, known);
+}
+
+export function checkType(name: string, value: unknown, type: "boolean" | "string" | "function"): void {
+  if ((value ?? undefined) !== undefined && typeof value !== type)
+    throw bad(`${name} is a ${type}, not ${nameOf(value)}`);
+}
+
+/** Describes a value for an error message. */
 export function nameOf(value: unknown): string {
-  if (value === null) return "null";
+  if (value === null || value === undefined) return `${value}`;
   return typeof value === "object" ? (value.constructor?.name ?? "an object") : `a ${typeof value}`;
 }
 
-function bad(message: string): ReplicaError {
+export function bad(message: string): ReplicaError {
   return new ReplicaError("BadOption", message);
+}
+
+function checkNumber(name: string, given: number | undefined, max: number = MAX_NUMBER): void {
+  const value = given ?? 1;
+  if (!Number.isSafeInteger(value) || value < 1) throw bad(`${name} is a whole number from 1, not ${String(value)}`);
+  if (value > max) throw bad(`${name} is at most ${max}, not ${value}`);
+}
+
+function checkFunctions(what: string, value: object | undefined, names: readonly string[]): void {
+  const missing = names.find((name) => typeof (value as Record<string, unknown> | undefined)?.[name] !== "function");
+  if (missing !== undefined) throw bad(`${what} has no function "${missing}"`);
 }

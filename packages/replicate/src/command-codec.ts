@@ -1,29 +1,57 @@
 /**
- * A command as it stands in the log. All numbers are big endian.
+ * A command as the log stores it. All numbers are big endian.
  *
- *   | origin u64 | sequence u64 | distance to the oldest that waits, u32 | command |
+ *   | origin u64 | sequence u64 | distance to the oldest that waits, u32 | [conditions] | command |
+ *   conditions, if the top bit of the sequence is set: | version u32 | length u16 | id, UTF-8 |
  */
 import type { Slab } from "@quorate/base";
 import type { CommandId } from "./sessions.ts";
 
 const HEAD_BYTES = 20;
+const CONDITIONS_BYTES = 6;
+const HAS_CONDITIONS = 2 ** 31;
+
+/** What the caller asked for: the id under which the command is applied once, or "", and the least version, or 0. */
+export type Conditions = { readonly id: string; readonly version: number };
+
+export type LoggedCommand = {
+  readonly id: CommandId;
+  readonly conditions: Conditions | undefined;
+  readonly command: Uint8Array;
+};
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** In memory taken from `slab`. */
-export function encodeCommand({ origin, sequence, oldest }: CommandId, command: Uint8Array, slab: Slab): Uint8Array {
-  const data = slab.allocate(HEAD_BYTES + command.length);
-  const view = new DataView(data.buffer, data.byteOffset, HEAD_BYTES);
+export function encodeCommand({ id, conditions, command }: LoggedCommand, slab: Slab): Uint8Array {
+  const { origin, sequence, oldest } = id;
+  const name = conditions && encoder.encode(conditions.id);
+  const start = name === undefined ? HEAD_BYTES : HEAD_BYTES + CONDITIONS_BYTES + name.length;
+  const data = slab.allocate(start + command.length);
+  const view = new DataView(data.buffer, data.byteOffset, start);
   view.setBigUint64(0, origin);
-  view.setUint32(8, sequence / 2 ** 32);
+  view.setUint32(8, Math.floor(sequence / 2 ** 32) + (name === undefined ? 0 : HAS_CONDITIONS));
   view.setUint32(12, sequence);
   view.setUint32(16, sequence - oldest);
-  data.set(command, HEAD_BYTES);
+  if (name !== undefined) {
+    view.setUint32(HEAD_BYTES, conditions?.version ?? 0);
+    view.setUint16(HEAD_BYTES + 4, name.length);
+    data.set(name, HEAD_BYTES + CONDITIONS_BYTES);
+  }
+  data.set(command, start);
   return data;
 }
 
 /** The command shares the memory of `data`. Throws RangeError for bytes that are none. */
-export function decodeCommand(data: Uint8Array): { readonly id: CommandId; readonly command: Uint8Array } {
+export function decodeCommand(data: Uint8Array): LoggedCommand {
   const view = new DataView(data.buffer, data.byteOffset, data.byteLength);
-  const sequence = view.getUint32(8) * 2 ** 32 + view.getUint32(12);
+  const high = view.getUint32(8);
+  const sequence = (high % HAS_CONDITIONS) * 2 ** 32 + view.getUint32(12);
   const id = { origin: view.getBigUint64(0), sequence, oldest: sequence - view.getUint32(16) };
-  return { id, command: data.subarray(HEAD_BYTES) };
+  if (high < HAS_CONDITIONS) return { id, conditions: undefined, command: data.subarray(HEAD_BYTES) };
+  const nameStart = HEAD_BYTES + CONDITIONS_BYTES;
+  const start = nameStart + view.getUint16(HEAD_BYTES + 4);
+  const conditions = { version: view.getUint32(HEAD_BYTES), id: decoder.decode(data.subarray(nameStart, start)) };
+  return { id, conditions, command: data.subarray(start) };
 }

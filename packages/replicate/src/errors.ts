@@ -20,8 +20,19 @@ export type ReplicaErrorCode =
   | "ListenFailed"
   /** The storage holds the data of another replica, or of another cluster. */
   | "Foreign"
+  /** The storage was wiped, or is an old copy. This replica ends, because its vote could lose commands. */
+  | "LostData"
+  /** A command with this id was applied earlier, and its result was not kept. */
+  | "AlreadyApplied"
+  /** The log or a snapshot needs a newer version of the state machine; this replica ends. */
+  | "Outdated"
   /** The state machine broke its contract; this replica ends. */
   | "BadMachine";
+
+/** Thrown by `apply` to reject a command on purpose. A machine with a `version` may throw nothing else. */
+export class Rejection extends Error {
+  override readonly name: string = "Rejection";
+}
 
 export class ReplicaError extends CodedError<{ readonly code: ReplicaErrorCode }> {
   override readonly name = "ReplicaError";

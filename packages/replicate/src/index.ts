@@ -1,9 +1,13 @@
 /** Public surface of replicate inside this workspace. What programs get as `quorate/replicate` is in library.ts. */
+export { addressOf } from "./check-options.ts";
 export {
+  fileStorage,
+  httpTransport,
   type Identity,
   memoryNetwork,
   memoryStorage,
   type ReplicaEnd,
+  type ReplicaStorage,
   type ReplicaTransport,
   startReplica,
 } from "./library.ts";

@@ -59,9 +59,9 @@ describe("replicate/members", () => {
     ["a second removal", remove(3n), "member 3 was removed; an id is never used twice"],
     ["the removal of a stranger", remove(9n), "member 9 is not in the cluster"],
     [
-      "a learner",
-      newConfChange({ type: ConfChangeType.ConfChangeAddLearnerNode, nodeId: 4n }),
-      "this service adds and removes members only",
+      "a voter as a learner",
+      newConfChange({ type: ConfChangeType.ConfChangeAddLearnerNode, nodeId: 1n }),
+      "member 1 is in the cluster already",
     ],
     [
       "an update",

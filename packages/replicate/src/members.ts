@@ -4,50 +4,58 @@
  */
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
 
-/** The members and the ids that must never come back. */
+/** The members, and the ids that must never come back. */
 export type Members = {
+  /** Of voters and learners. */
   readonly urls: Map<bigint, string>;
+  readonly learners: Set<bigint>;
   readonly removed: Set<bigint>;
 };
 
 export function newMembers(): Members {
-  return { urls: new Map(), removed: new Set() };
+  return { urls: new Map(), learners: new Set(), removed: new Set() };
 }
 
-/** Why a committed change must not take effect, or undefined. Depends on replicated state alone. */
+export function votersOf({ urls, learners }: Members): bigint[] {
+  return [...urls.keys()].filter((id) => !learners.has(id));
+}
+
+/** Returns why a committed change must not take effect, if so. Depends on replicated state alone. */
 export function changeProblem(members: Members, change: ConfChange): string | undefined {
   const { type, nodeId } = change;
   const url = urlOf(change);
   if (members.removed.has(nodeId)) return `member ${nodeId} was removed; an id is never used twice`;
   switch (type) {
-    case ConfChangeType.ConfChangeAddNode: {
+    case ConfChangeType.ConfChangeAddNode:
+    case ConfChangeType.ConfChangeAddLearnerNode: {
+      if (type === ConfChangeType.ConfChangeAddNode && members.learners.has(nodeId)) return undefined;
       if (members.urls.has(nodeId)) return `member ${nodeId} is in the cluster already`;
       const holder = [...members.urls].find(([, known]) => known === url);
       return holder === undefined ? undefined : `member ${holder[0]} has peer URL ${url} already`;
     }
     case ConfChangeType.ConfChangeRemoveNode:
       if (!members.urls.has(nodeId)) return `member ${nodeId} is not in the cluster`;
-      return members.urls.size === 1 ? "the last member cannot be removed" : undefined;
+      return votersOf(members).some((id) => id !== nodeId) ? undefined : "the last member cannot be removed";
     default:
       return "this service adds and removes members only";
   }
 }
 
-/** Takes an accepted change into account. */
-export function applyChange(members: Members, change: ConfChange): void {
-  if (change.type === ConfChangeType.ConfChangeAddNode) {
-    members.urls.set(change.nodeId, urlOf(change));
-  } else {
-    members.urls.delete(change.nodeId);
-    members.removed.add(change.nodeId);
-  }
+/** Applies a change that has no problem. Adding a learner as a voter promotes it. */
+export function applyChange({ urls, learners, removed }: Members, change: ConfChange): void {
+  const { type, nodeId } = change;
+  if (type === ConfChangeType.ConfChangeAddLearnerNode) learners.add(nodeId);
+  else learners.delete(nodeId);
+  if (type !== ConfChangeType.ConfChangeRemoveNode) return void urls.set(nodeId, urlOf(change));
+  urls.delete(nodeId);
+  removed.add(nodeId);
 }
 
-/** Takes the members of a snapshot for those known so far. */
-export function replaceMembers(members: Members, { urls, removed }: Members): void {
-  members.urls.clear();
-  members.removed.clear();
+/** Replaces the members by those of a snapshot. */
+export function replaceMembers(members: Members, { urls, learners, removed }: Members): void {
+  for (const part of [members.urls, members.learners, members.removed]) part.clear();
   for (const [id, url] of urls) members.urls.set(id, url);
+  for (const id of learners ?? []) members.learners.add(id);
   for (const id of removed) members.removed.add(id);
 }
 
@@ -61,17 +69,27 @@ export function urlOf(change: ConfChange): string {
   return new TextDecoder().decode(change.context);
 }
 
-/** The members as they stand in a snapshot. */
-export function encodeMembers(members: Members): Uint8Array {
-  const urls = [...members.urls].map(([id, url]) => [id.toString(), url]);
-  return new TextEncoder().encode(JSON.stringify({ urls, removed: [...members.removed].map(String) }));
+type StoredMembers = {
+  readonly urls: readonly (readonly [string, string])[];
+  readonly removed: readonly string[];
+  /** Apart from the voters, so that a legacy replica does not know them and accepts their promotion as an addition. */
+  readonly learners?: readonly (readonly [string, string])[];
+};
+
+/** The members as a snapshot stores them. */
+export function encodeMembers({ urls, learners, removed }: Members): Uint8Array {
+  const listed = (areLearners: boolean): [string, string][] =>
+    [...urls].filter(([id]) => learners.has(id) === areLearners).map(([id, url]) => [`${id}`, url]);
+  const stored: StoredMembers = { urls: listed(false), removed: [...removed].map(String) };
+  return new TextEncoder().encode(JSON.stringify(learners.size > 0 ? { ...stored, learners: listed(true) } : stored));
 }
 
 /** The members of a snapshot. Throws SyntaxError for anything else. */
 export function decodeMembers(bytes: Uint8Array): Members {
-  const { urls, removed } = JSON.parse(new TextDecoder().decode(bytes)) as {
-    urls: [string, string][];
-    removed: string[];
+  const { urls, removed, learners = [] } = JSON.parse(new TextDecoder().decode(bytes)) as StoredMembers;
+  return {
+    urls: new Map([...urls, ...learners].map(([id, url]) => [BigInt(id), url])),
+    learners: new Set(learners.map(([id]) => BigInt(id))),
+    removed: new Set(removed.map(BigInt)),
   };
-  return { urls: new Map(urls.map(([id, url]) => [BigInt(id), url])), removed: new Set(removed.map(BigInt)) };
 }

@@ -3,12 +3,13 @@ import type { Server } from "node:http";
 import { silentTrace, type TracePoints } from "@quorate/base";
 import { MessageType } from "@quorate/proto";
 import { createPeerServer, systemResolver, Transport } from "@quorate/rafthttp";
+import { addressOf, bad, checkNames, checkType } from "./check-options.ts";
 import { ReplicaError } from "./errors.ts";
 import type { Identity, OpenTransport, Receiver, ReplicaTransport } from "./ports.ts";
 
 /** The version claimed towards peers. */
 const PROTOCOL_VERSION = "3.5.30";
-/** The whole state travels inside the snapshot message, which etcd's 64 MiB would cap. */
+/** A state that is not streamed travels inside the snapshot message, which etcd's 64 MiB would cap. */
 const MAX_SNAPSHOT_MESSAGE_BYTES = 1 << 30;
 
 /** Certificates, in PEM. */
@@ -21,26 +22,54 @@ export type TransportTls = {
 };
 
 export type HttpTransportOptions = {
-  /** For members with URLs that begin with https. */
-  readonly tls?: TransportTls;
+  /** For members whose URLs begin with https. */
+  readonly tls?: TransportTls | undefined;
+  /** Where to listen, such as `0.0.0.0:7000` behind NAT or in a container. Default: the host and port of the replica's own URL. */
+  readonly listen?: string | undefined;
 };
 
-/** Listens at the host and port of the replica's own URL. */
-export function httpTransport({ tls }: HttpTransportOptions = {}): OpenTransport {
+type Address = { readonly host: string; readonly port: number };
+
+export function httpTransport(options: HttpTransportOptions = {}): OpenTransport {
+  checkNames("httpTransport", options, ["tls", "listen"]);
+  const { tls } = options;
+  if (tls !== undefined) checkTls(tls);
+  const address = options.listen === undefined ? undefined : listenAddress(options.listen);
   return async (self, receiver) => {
-    if (self.url.startsWith("https:") !== (tls !== undefined)) {
-      throw new ReplicaError("BadOption", "certificates are for URLs with https, and needed for these");
-    }
-    return openHttpTransport(self, receiver, { tls });
+    if (self.url.startsWith("https:") !== (tls !== undefined))
+      throw bad("certificates are for URLs with https, and needed for these");
+    return openHttpTransport(self, receiver, { tls, address });
   };
 }
 
-/** The same with the steps of a write told to `trace`. */
+function checkTls(tls: TransportTls): void {
+  checkNames("httpTransport's tls", tls, ["cert", "key", "ca"]);
+  for (const name of ["cert", "key", "ca"] as const) if (!tls[name]) throw bad(`tls.${name} is missing`);
+}
+
+/** Without a host it listens on all interfaces. */
+function listenAddress(listen: string): Address {
+  checkType("listen", listen, "string");
+  const address = /^[^/?#@\s]*:\d+$/.test(listen) ? addressOf(`http://${listen}`) : undefined;
+  if (address === undefined || address.port === 0) throw bad(`listen is an address like 0.0.0.0:7000, not ${listen}`);
+  return address;
+}
+
+type OpenOptions = {
+  readonly tls?: TransportTls | undefined;
+  readonly address?: Address | undefined;
+  /** Gets the steps of a write. */
+  readonly trace?: TracePoints;
+};
+
 export async function openHttpTransport(
   { id, clusterId, url, logger }: Identity,
   receiver: Receiver,
-  { tls, trace = silentTrace }: { readonly tls?: TransportTls | undefined; readonly trace?: TracePoints },
+  { tls, address = addressOf(url), trace = silentTrace }: OpenOptions,
 ): Promise<ReplicaTransport> {
+  if (address === undefined) throw bad(`${url} is no URL of a member`);
+  const { createState } = receiver;
+  const snapshots = createState === undefined ? {} : { snapshots: { openSink: createState } };
   const secure = tls === undefined ? undefined : { ...tls, clientCertAuth: true };
   const transport = new Transport(
     {
@@ -48,19 +77,20 @@ export async function openHttpTransport(
       limits: { maxSnapshotMessageBytes: MAX_SNAPSHOT_MESSAGE_BYTES },
       ...(secure === undefined ? {} : { tls: secure }),
     },
-    { raft: receiver, logger, trace, onRemoved: () => receiver.removed() },
+    { raft: receiver, logger, trace, ...snapshots, onRemoved: () => receiver.removed() },
   );
   const server = createPeerServer(secure, (request, response) => {
     if (transport.handle(request, response)) return;
     response.writeHead(404);
     response.end();
   });
-  await listen(server, url);
+  await listen(server, address);
   return {
     send: (messages) => {
       transport.send(messages.filter((m) => m.type !== MessageType.MsgSnap));
       for (const m of messages) if (m.type === MessageType.MsgSnap) transport.sendSnapshot(m);
     },
+    sendSnapshot: (message, state) => transport.sendSnapshot(message, state),
     addPeer: (peer, at) => transport.addPeer(peer, [at]),
     removePeer: (peer) => transport.removePeer(peer),
     close: () => {
@@ -72,17 +102,23 @@ export async function openHttpTransport(
   };
 }
 
-function listen(server: Server, url: string): Promise<void> {
-  const { hostname, port } = new URL(url);
+function listen(server: Server, { host, port }: Address): Promise<void> {
   return new Promise((resolve, reject) => {
     const failed = (error: NodeJS.ErrnoException): void => {
       const reason = error.code === "EADDRINUSE" ? "the port is taken" : error.message;
-      reject(new ReplicaError("ListenFailed", `cannot listen on ${hostname}:${port}: ${reason}`, error));
+      reject(
+        new ReplicaError(
+          "ListenFailed",
+          `cannot listen on ${host.includes(":") ? `[${host}]` : host}:${port}: ${reason}`,
+          error,
+        ),
+      );
     };
     server.once("error", failed);
+    if (host === "") return void server.listen(port, resolve);
     systemResolver
-      .addressesOf(hostname.replace(/^\[|\]$/g, ""))
-      .then(([address]) => server.listen(Number(port), address, resolve))
+      .addressesOf(host)
+      .then(([address]) => server.listen(port, address, resolve))
       .catch(failed);
   });
 }

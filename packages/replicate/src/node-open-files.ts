@@ -1,34 +1,57 @@
-/** Opens a member's folder: the hold on it, the storage thread, and whose data it is. */
+/** Opens a member's folder: takes its lock, starts the storage thread, and checks whose data it is. */
+import { readdir, readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
 import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";
-import { type DurableStorage, dataDir, lockDataDir, startStorageThread } from "@quorate/storage";
+import {
+  crc32,
+  type DurableStorage,
+  dataDir,
+  lockDataDir,
+  openFileSink,
+  StorageError,
+  startStorageThread,
+} from "@quorate/storage";
 import { ReplicaError } from "./errors.ts";
-import type { Identity } from "./ports.ts";
+import { removeOldStates, stateFiles } from "./node-state-files.ts";
+import type { Identity, ReplicaStorage } from "./ports.ts";
 
-/** Resolves with what the folder holds; closing it lets go of the folder. @throws StorageError, and ReplicaError `Foreign`. */
-export async function openFiles(folder: string, owner: Identity): Promise<DurableStorage> {
+/** In the directory of the snapshots: a CRC-32 in hex, a space, and the notes. */
+const NOTES_NAME = "peers";
+const CHECKSUM_LENGTH = 9;
+
+/** Closing the result releases the folder. @throws StorageError, and ReplicaError `Foreign`. */
+export async function openFiles(folder: string, owner: Identity): Promise<DurableStorage & ReplicaStorage> {
   const { id: nodeId, clusterId, logger } = owner;
+  const dir = dataDir(folder);
   const lock = await lockDataDir(folder);
-  let storage: DurableStorage | undefined;
+  let opened: DurableStorage | undefined;
   try {
     const metadata = encodeWalMetadata(newWalMetadata({ nodeId, clusterId }));
-    storage = await startStorageThread({ dir: dataDir(folder), metadata, logger });
+    const storage = await startStorageThread({ dir, metadata, logger });
+    opened = storage;
     checkOwner(folder, owner, storage.restored.metadata);
+    const names = await readdir(dir.snap);
+    for (const name of names) if (name.startsWith("tmp")) await rm(join(dir.snap, name));
+    const notes = names.includes(NOTES_NAME) ? await readNotes(join(dir.snap, NOTES_NAME)) : undefined;
+    return {
+      ...storage,
+      restored: { ...storage.restored, notes },
+      saveNotes: (bytes) => writeNotes(dir.snap, bytes),
+      states: stateFiles(dir.snap),
+      release: (index) => storage.release(index).then(() => removeOldStates(dir.snap, index)),
+      close: async () => {
+        try {
+          await storage.close();
+        } finally {
+          await lock.release();
+        }
+      },
+    };
   } catch (error) {
-    await storage?.close().catch(() => undefined);
+    await opened?.close().catch(() => undefined);
     await lock.release();
     throw error;
   }
-  const { close } = storage;
-  return {
-    ...storage,
-    close: async () => {
-      try {
-        await close();
-      } finally {
-        await lock.release();
-      }
-    },
-  };
 }
 
 function checkOwner(folder: string, { id, clusterId }: Identity, metadata: Uint8Array): void {
@@ -37,4 +60,21 @@ function checkOwner(folder: string, { id, clusterId }: Identity, metadata: Uint8
   const wanted = found.clusterId === clusterId ? "" : ` of cluster ${clusterId.toString(16)}`;
   const whose = `member ${found.nodeId} of cluster ${found.clusterId.toString(16)}`;
   throw new ReplicaError("Foreign", `${folder} is the data of ${whose}, not of member ${id}${wanted}`);
+}
+
+function checksumOf(notes: Uint8Array): Buffer {
+  return Buffer.from(`${crc32(notes, 0).toString(16)} `.padStart(CHECKSUM_LENGTH, "0"));
+}
+
+async function readNotes(path: string): Promise<Uint8Array> {
+  const bytes = await readFile(path);
+  const notes = bytes.subarray(CHECKSUM_LENGTH);
+  if (checksumOf(notes).equals(bytes.subarray(0, CHECKSUM_LENGTH))) return notes;
+  throw new StorageError("Corrupt", `${path} is damaged; delete it, and the replica asks its peers again`, { path });
+}
+
+async function writeNotes(dir: string, notes: Uint8Array): Promise<void> {
+  const sink = await openFileSink(dir, NOTES_NAME);
+  await sink.write(Buffer.concat([checksumOf(notes), notes]));
+  await sink.commit();
 }

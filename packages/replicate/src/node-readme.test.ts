@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +13,7 @@ const page = readFileSync(join(PACKAGE, "README.md"), "utf8");
 const WITHIN_MS = 60_000;
 
 function program(name: string): string {
-  const text = page.split(`\`\`\`js ${name}\n`)[1]?.split("```")[0];
+  const text = page.split(new RegExp(`\`\`\`[jt]s ${name}\n`))[1]?.split("```")[0];
   assert.ok(text !== undefined, `the page has no program ${name}`);
   return text;
 }
@@ -98,6 +99,7 @@ describe("replicate/readme", () => {
   it("shows a bank that keeps every acknowledged payment while each replica is killed in turn", async () => {
     for (const id of [1, 2, 3]) bank.start(id);
     await bank.answer(1, "/pay?from=cash&to=ann&amount=10");
+    for (const id of [2, 3]) assert.equal(await bank.answer(id, "/pay?from=cash&to=cy&amount=1&id=once"), "1\n");
     const refused = await bank.ask(2, "/pay?from=ann&to=bob&amount=11");
     assert.deepEqual([refused.status, refused.body], [400, "ann has less than 11\n"]);
     const payers = ["x", "y", "z"].map((name) => new Payer(bank, name));
@@ -136,9 +138,24 @@ describe("replicate/readme", () => {
     assert.equal((await bank.balances(3))["ann"], 10);
   });
 
-  it("shows a test that passes", async () => {
-    writeFileSync(join(bank.folder, "bank.test.mjs"), program("bank.test.mjs"));
-    const { exited, output } = spawnNode(["bank.test.mjs"], join(bank.folder, "test.log"), bank.folder);
+  it("shows a backup that restores", async () => {
+    writeFileSync(join(bank.folder, "backup.mjs"), program("backup.mjs"));
+    const { exited, output } = spawnNode(["backup.mjs"], join(bank.folder, "backup.log"), bank.folder);
+    assert.equal((await exited).code, 0, output());
+  });
+
+  it("shows a TypeScript program that compiles against the package's types, and runs", async () => {
+    writeFileSync(join(bank.folder, "queue.mts"), program("queue.mts"));
+    const flags = ["--strict", "--module", "nodenext", "--target", "es2022", "--types", "node"];
+    const args = [
+      join(ROOT, "node_modules/typescript/bin/tsc"),
+      ...flags,
+      "--typeRoots",
+      join(ROOT, "node_modules/@types"),
+    ];
+    const compiled = spawnSync(process.execPath, [...args, "queue.mts"], { cwd: bank.folder, encoding: "utf8" });
+    assert.equal(compiled.status, 0, compiled.stdout);
+    const { exited, output } = spawnNode(["queue.mjs"], join(bank.folder, "queue.log"), bank.folder);
     assert.equal((await exited).code, 0, output());
   });
 });

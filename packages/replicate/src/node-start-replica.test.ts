@@ -1,10 +1,32 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
+import { spawnSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import {
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pipeline, Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { after, before, describe, it } from "node:test";
-import { createCertificateAuthority, freePort } from "@quorate/testkit";
+import { hasCode } from "@quorate/base";
+import {
+  createCertificateAuthority,
+  freePort,
+  releasedProgram,
+  releasedVersions,
+  skipWithoutReleased,
+  unpackReleased,
+} from "@quorate/testkit";
 import { fileStorage, httpTransport, type ReplicaOptions, startReplica } from "./library.ts";
 
 describe("replicate/node-start-replica", () => {
@@ -15,7 +37,7 @@ describe("replicate/node-start-replica", () => {
   after(() => rmSync(root, { recursive: true, force: true }));
 
   /** A replica that counts, alone. */
-  async function options(name: string): Promise<ReplicaOptions<number> & { readonly count: () => number }> {
+  async function options(name: string): Promise<ReplicaOptions<number>> {
     let count = 0;
     const machine = {
       apply: () => ++count,
@@ -26,7 +48,7 @@ describe("replicate/node-start-replica", () => {
     };
     const members = { 1: `http://127.0.0.1:${await freePort()}` };
     const ports = { storage: fileStorage(join(root, name)), transport: httpTransport() };
-    return { id: 1, members, machine, ...ports, snapshotEvery: 4, count: () => count };
+    return { id: 1, members, machine, ...ports, snapshotEvery: 4 };
   }
 
   it("goes on from its folder", async () => {
@@ -71,7 +93,92 @@ describe("replicate/node-start-replica", () => {
       message: `cannot listen on 127.0.0.1:${port}: the port is taken`,
     });
     await new Promise((done) => taken.close(done));
+    const replica = await startReplica(given);
+    assert.equal(await replica.propose(new Uint8Array()), 1);
+    await replica.stop();
+  });
+
+  it("listens on port 80 if its URL says so", async () => {
+    // An address for documentation, which no machine has.
+    await assert.rejects(startReplica({ ...(await options("eighty")), members: { 1: "http://192.0.2.1:80" } }), {
+      message: /^cannot listen on 192\.0\.2\.1:80: /,
+    });
+  });
+
+  it("listens at another address than its peers dial", async (t) => {
+    const [inner, outer] = [await freePort(), await freePort()];
+    const forwarder = createServer((client) => pipeline(client, connect(inner, "127.0.0.1"), client, () => {}));
+    await once(forwarder.listen(outer, "127.0.0.1"), "listening");
+    t.after(() => void forwarder.close());
+    const members = { 1: `http://127.0.0.1:${outer}`, 2: `http://127.0.0.1:${await freePort()}` };
+    const transport = httpTransport({ listen: `127.0.0.1:${inner}` });
+    const replicas = [
+      await startReplica({ ...(await options("inner")), members, transport }),
+      await startReplica({ ...(await options("other")), members, id: 2 }),
+    ];
+    assert.equal(await replicas[1]?.propose(new Uint8Array()), 1);
+    await Promise.all(replicas.map((replica) => replica.stop()));
+    assert.throws(() => httpTransport({ listen: "7000" }), { code: "BadOption" });
+  });
+
+  it("refuses a folder that was deleted, although its only peer has restarted", async () => {
+    const members = { 1: `http://127.0.0.1:${await freePort()}`, 2: `http://127.0.0.1:${await freePort()}` };
+    const start = async (id: number) => startReplica({ ...(await options(`wiped-${id}`)), id, members });
+    const first = await Promise.all([1, 2].map(start));
+    await first[0]?.propose(new Uint8Array());
+    for (const replica of first) await replica.stop();
+    rmSync(join(root, "wiped-2"), { recursive: true });
+    const [one, two] = [await start(1), await start(2)];
+    const end = await two.ended;
+    await one.stop();
+    assert.ok(end.reason === "failed" && hasCode(end.error, "LostData"));
+  });
+
+  it("streams a large state to its folder and to a joiner, and refuses it once it is damaged", async () => {
+    const state = randomBytes(3_000_000);
+    const members = { 1: `http://127.0.0.1:${await freePort()}`, 2: `http://127.0.0.1:${await freePort()}` };
+    const restored: Buffer[] = [];
+    const machine = {
+      apply: () => 0,
+      snapshot: () => Readable.from([state.subarray(0, 700_001), state.subarray(700_001)]),
+      restoreStream: async (chunks: AsyncIterable<Uint8Array>) => restored.push(await buffer(Readable.from(chunks))),
+    };
+    const first = await startReplica({ ...(await options("large-1")), machine, members: { 1: members[1] } });
+    const states = () => readdirSync(join(root, "large-1/member/snap")).filter((name) => name.endsWith(".state"));
+    const seen = new Set<string>();
+    while (seen.size < 5) {
+      await first.propose(new Uint8Array());
+      for (const name of states()) if (!name.startsWith("tmp")) seen.add(name);
+    }
+    await first.addMember(2, members[2]);
+    const given = { ...(await options("large-2")), id: 2, members, join: true, machine, snapshotEvery: 10_000 };
+    const second = await startReplica({ ...given, timeoutMs: 60_000 });
+    await second.read();
+    await Promise.all([second.stop(), first.stop()]);
+    assert.ok(states().length <= 3, "old states are removed");
     await (await startReplica(given)).stop();
+    assert.ok(restored.length >= 2 && restored.every((bytes) => bytes.equals(state)));
+
+    const folder = join(root, "large-2/member/snap");
+    const path = join(folder, readdirSync(folder).findLast((name) => name.endsWith(".state")) ?? "");
+    const bytes = readFileSync(path);
+    for (const damaged of [bytes.subarray(0, -8), Buffer.from(bytes).fill(0, 2_000_000, 2_000_010)]) {
+      writeFileSync(path, damaged);
+      await assert.rejects(startReplica(given), { code: "Corrupt", message: /\.state cannot be used: it is damaged/ });
+    }
+  });
+
+  it("runs the released programs on their stored data", { skip: skipWithoutReleased() }, () => {
+    assert.ok(releasedVersions("replica").length > 0);
+    for (const version of releasedVersions("replica")) {
+      const folder = join(root, `program-${version}`);
+      mkdirSync(join(folder, "node_modules"), { recursive: true });
+      symlinkSync(join(import.meta.dirname, "../../.."), join(folder, "node_modules/quorate"), "junction");
+      copyFileSync(releasedProgram(version), join(folder, "program.mjs"));
+      const args = ["program.mjs", unpackReleased("replica", version, folder)];
+      const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: "utf8" });
+      assert.deepEqual([stdout, stderr], [`the program of ${version} runs on its stored data\n`, ""]);
+    }
   });
 
   it("talks over TLS to those with a certificate of the same authority", async () => {

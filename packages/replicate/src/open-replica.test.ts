@@ -1,65 +1,7 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { describe, it } from "node:test";
-import { Prng } from "@quorate/base";
-import type { Replica, ReplicaOptions, StateMachine } from "./replica.ts";
-import { World } from "./testing/world.ts";
-
-const url = (id: number): string => `http://10.0.0.${id}:7000`;
-const MEMBERS = { 1: url(1), 2: url(2), 3: url(3) };
-const text = (value: string): Uint8Array => new TextEncoder().encode(value);
-const textOf = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
-
-/** Joins what it is told. */
-class Sentence implements StateMachine<string> {
-  words: string[] = [];
-  restored = 0;
-
-  apply(command: Uint8Array): string {
-    const word = textOf(command);
-    if (word === "bad") throw new RangeError("a bad word");
-    this.words.push(word);
-    return this.words.join(" ");
-  }
-
-  snapshot(): Uint8Array | Promise<Uint8Array> {
-    return text(JSON.stringify(this.words));
-  }
-
-  restore(bytes: Uint8Array): void {
-    this.restored++;
-    this.words = JSON.parse(textOf(bytes)) as string[];
-  }
-}
-
-type Overrides = Partial<ReplicaOptions<string>>;
-
-class Cluster {
-  readonly world = new World(new Prng("open-replica"));
-  readonly machines = new Map<number, Sentence>();
-  readonly replicas = new Map<number, Replica<string>>();
-
-  async start(id: number, overrides: Overrides = {}): Promise<Replica<string>> {
-    const machine = new Sentence();
-    const replica = await this.world.start({ id, members: MEMBERS, machine, ...overrides });
-    this.machines.set(id, machine);
-    this.replicas.set(id, replica);
-    return replica;
-  }
-
-  static async of(ids: readonly number[], overrides: Overrides = {}): Promise<Cluster> {
-    const cluster = new Cluster();
-    for (const id of ids) await cluster.start(id, overrides);
-    return cluster;
-  }
-
-  say(id: number, word: string): Promise<string> {
-    return this.world.until(this.at(id).propose(text(word)));
-  }
-
-  at(id: number): Replica<string> {
-    return this.replicas.get(id) as Replica<string>;
-  }
-}
+import { Cluster, MEMBERS, type Sentence, text, url } from "./testing/cluster.ts";
 
 describe("replicate/open-replica", () => {
   it("answers with what apply returned, whoever is asked", async () => {
@@ -218,6 +160,67 @@ describe("replicate/open-replica", () => {
     });
   });
 
+  it("takes undefined for the default of an option", async () => {
+    const undefinedOptions = { snapshotEvery: undefined, timeoutMs: undefined, heartbeatMs: undefined };
+    const cluster = await Cluster.of([1, 2, 3], { ...undefinedOptions, cluster: undefined, logger: undefined });
+    for (const word of ["a", "b", "c"]) await cluster.say(1, word);
+    await cluster.restart(1);
+    assert.equal(cluster.machines.get(1)?.restored, 0, "no snapshot was taken");
+    for (const id of [2, 3]) await cluster.world.kill(id);
+    const startedMs = cluster.world.nowMs;
+    await assert.rejects(cluster.world.until(cluster.at(1).read({ signal: undefined })), { code: "TimedOut" });
+    assert.equal(Math.floor((cluster.world.nowMs - startedMs) / 1_000), 7);
+  });
+
+  it("warns of an unknown option, and names the nearest", async () => {
+    const warningOf = async (call: () => Promise<unknown>) =>
+      (await Promise.all([once(process, "warning"), call()]))[0][0].message;
+    const cluster = new Cluster({ members: { 1: url(1) } });
+    assert.equal(
+      await warningOf(() => cluster.start(1, { timeout: 5 } as never)),
+      'startReplica ignores the unknown option "timeout"; did you mean "timeoutMs"?',
+    );
+    assert.equal(
+      await warningOf(() => cluster.say(1, "a", { ID: "x" } as never)),
+      'propose ignores the unknown option "ID"; did you mean "id"?',
+    );
+  });
+
+  it("tells of each change of leader, and that a leader has ended", async () => {
+    const cluster = await Cluster.of([2, 3]);
+    await cluster.lead(2);
+    const events: unknown[] = [];
+    await cluster.start(1, { onLeaderChange: (event) => void events.push(event) });
+    await cluster.say(1, "a");
+    const { term = 0 } = cluster.at(1).status() ?? {};
+    await cluster.lead(1);
+    await cluster.wait(100);
+    assert.deepEqual(events.splice(0), [
+      { leader: 2, isLeader: false, term },
+      { leader: undefined, isLeader: false, term: term + 1 },
+      { leader: 1, isLeader: true, term: term + 1 },
+    ]);
+    for (const id of [2, 3]) await cluster.world.kill(id);
+    await cluster.world.until(cluster.at(1).stop());
+    assert.deepEqual(events, [{ leader: undefined, isLeader: false, term: term + 1 }]);
+  });
+
+  it("has a new leader within a second when the old one's process has exited", async () => {
+    for (const leader of [1, 2, 3]) {
+      const cluster = await Cluster.of([1, 2, 3]);
+      await cluster.lead(leader);
+      const follower = (leader % 3) + 1;
+      await cluster.say(follower, "a");
+      await cluster.world.kill(leader);
+      const killedMs = cluster.world.nowMs;
+      const written = cluster.at(follower).propose(text("b"));
+      await cluster.wait(100);
+      cluster.world.reportDown(leader);
+      assert.equal(await cluster.world.until(written), "a b");
+      assert.ok(cluster.world.nowMs - killedMs < 1_000);
+    }
+  });
+
   it("names what is wrong with an option or an argument", async () => {
     const refused = async (overrides: object, message: string): Promise<void> => {
       await assert.rejects(Cluster.of([1], overrides), { name: "ReplicaError", code: "BadOption", message });
@@ -228,6 +231,12 @@ describe("replicate/open-replica", () => {
       { members: { 1: "localhost" } },
       "a member is reached at a URL like http://10.0.0.1:7000, not at localhost",
     );
+    for (const bad of ["http://a:0", "http://a:65536", "http://:80", "http://[::1:80"])
+      await refused({ members: { 1: bad } }, `a member is reached at a URL like http://10.0.0.1:7000, not at ${bad}`);
+    await refused({ members: undefined }, "members maps ids to URLs; it is undefined");
+    await refused({ join: "false" }, "join is a boolean, not a string");
+    await refused({ logger: { info() {} } }, 'the logger has no function "debug"');
+    await refused({ codec: { encode() {} } }, 'the codec has no function "decode"');
     await refused({ members: { 1: url(1), 2: url(1) } }, "two members have the same URL");
     await refused({ machine: { apply() {} } }, 'the state machine has no function "snapshot"');
     await refused({ snapshotEvery: 0.5 }, "snapshotEvery is a whole number from 1, not 0.5");
@@ -236,6 +245,8 @@ describe("replicate/open-replica", () => {
       message: "a command is a Uint8Array, such as Buffer.from(text) makes, not a string",
     });
     await assert.rejects(cluster.at(1).propose(new Uint8Array(2 ** 21)), { code: "BadOption" });
+    for (const options of [{ id: "" }, { id: 1 }, { id: "\ud800" }, { version: 0 }, { signal: 1 }, null])
+      await assert.rejects(cluster.at(1).propose(text("x"), options as never), { code: "BadOption" });
     await assert.rejects(cluster.at(1).addMember(1.5, url(4)), { code: "BadOption" });
   });
 });

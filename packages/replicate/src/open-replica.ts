@@ -1,76 +1,99 @@
-/** A replica put together from its state machine, its ports and a member of a raft group. What it promises is said in replica.ts. */
-import { concatBytes, crc32c, silentLogger, silentTrace } from "@quorate/base";
+/** Assembles a replica from its state machine, its ports and a member of a raft group. replica.ts says what it guarantees. */
+import { crc32c, EMPTY_BYTES, messageOf, silentLogger, silentTrace } from "@quorate/base";
+import type { Message } from "@quorate/proto";
 import { NONE, StateType } from "@quorate/raft";
 import { unlessAborted } from "./abort.ts";
 import type { ChangeError } from "./changes.ts";
-import { checkCommand, checkedUrl, checkOptions, idOf, membersOf, nameOf } from "./check-options.ts";
+import { checkCommand, checkedUrl, checkOptions, conditionsOf, idOf, membersOf, signalOf } from "./check-options.ts";
 import { decodeCommand } from "./command-codec.ts";
 import { ReplicaError } from "./errors.ts";
 import type { ReadError } from "./linearizable-reads.ts";
-import { newMembers, replaceMembers } from "./members.ts";
+import { MachineRunner } from "./machine-runner.ts";
+import { newMembers } from "./members.ts";
 import type { Host, Identity, ReplicaStorage, ReplicaTransport } from "./ports.ts";
-import { type Outcome, Proposals } from "./proposals.ts";
+import { Proposals } from "./proposals.ts";
 import type { CommittedEntry } from "./publisher.ts";
 import { type Application, RaftMember } from "./raft-member.ts";
 import { ReadyLoop } from "./ready-loop.ts";
 import { receiverFor } from "./receiver.ts";
-import type { CallOptions, Replica, ReplicaEnd, ReplicaOptions, ReplicaStatus, StateMachine } from "./replica.ts";
-import { Sessions } from "./sessions.ts";
-import { snapshotHead, splitLength, splitSnapshot, withLength } from "./snapshot-data.ts";
+import type { CallOptions, ProposeOptions, Replica, ReplicaEnd, ReplicaOptions, ReplicaStatus } from "./replica.ts";
+import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "./replica-snapshot.ts";
+import { ELECTION_TICKS } from "./start-raft.ts";
+import { collect } from "./state-stream.ts";
+import { checkConditions } from "./version-gate.ts";
 
 const DEFAULTS = { cluster: "replicate", snapshotEvery: 10_000, timeoutMs: 7_000, heartbeatMs: 100 };
+const PROPOSE_OPTIONS = ["id", "version"];
 
-/** Starts a replica in this host; resolves once others can reach it. @throws what is wrong, with nothing left running. */
-export async function openReplica<Result>(options: ReplicaOptions<Result>, host: Host): Promise<Replica<Result>> {
+/** Resolves once the state is restored and others can reach the replica. If it throws, nothing is left running. */
+export async function openReplica<Result, Command = Uint8Array>(
+  options: ReplicaOptions<Result, Command>,
+  host: Host,
+): Promise<Replica<Result, Command>> {
   checkOptions(options);
   const url = membersOf(options.members).get(idOf(options.id)) as string;
   const clusterId = BigInt(crc32c(new TextEncoder().encode(options.cluster ?? DEFAULTS.cluster)));
   const identity: Identity = { id: idOf(options.id), clusterId, url, logger: options.logger ?? silentLogger };
   const storage = await options.storage(identity);
   let transport: ReplicaTransport | undefined;
+  let running: RunningReplica<Result, Command> | undefined;
   try {
-    let running: RunningReplica<Result> | undefined;
     transport = await options.transport(
       identity,
-      receiverFor(() => running?.member),
+      receiverFor(() => running?.member, storage.states),
     );
     running = new RunningReplica(options, { host, storage, transport });
-    return running;
   } catch (error) {
     await transport?.close();
     await storage.close();
     throw error;
   }
+  await running.member.restored();
+  return running;
 }
 
 type Parts = { readonly host: Host; readonly storage: ReplicaStorage; readonly transport: ReplicaTransport };
 
-class RunningReplica<Result> implements Replica<Result> {
+class RunningReplica<Result, Command> implements Replica<Result, Command> {
   readonly members = newMembers();
   readonly member: RaftMember;
-  readonly #machine: StateMachine<Result>;
+  readonly #options: ReplicaOptions<Result, Command>;
+  readonly #parts: Parts;
+  readonly #runner: MachineRunner<Result, Command>;
   readonly #proposals: Proposals<Result>;
-  readonly #sessions = new Sessions();
   readonly #timeoutMs: number;
+  #announced = { leader: NONE, term: 0 };
 
-  constructor(options: ReplicaOptions<Result>, parts: Parts) {
-    const { snapshotEvery, timeoutMs, heartbeatMs } = { ...DEFAULTS, ...options };
-    const { host } = parts;
+  constructor(options: ReplicaOptions<Result, Command>, parts: Parts) {
+    const { machine, codec } = options;
+    const snapshotEvery = options.snapshotEvery ?? DEFAULTS.snapshotEvery;
+    const timeoutMs = options.timeoutMs ?? DEFAULTS.timeoutMs;
+    const tickMs = options.heartbeatMs ?? DEFAULTS.heartbeatMs;
+    const { host, storage } = parts;
+    const { members } = this;
     const origin = host.newOrigin();
-    this.#machine = options.machine;
+    this.#options = options;
+    this.#parts = parts;
     this.#timeoutMs = timeoutMs;
+    const onThrown = (index: number): void => this.member.peers.outcomes.threw(index);
+    this.#runner = new MachineRunner({ machine, codec, members, states: storage.states, host, onThrown });
     this.#proposals = new Proposals({
       origin: new DataView(origin.buffer, origin.byteOffset).getBigUint64(0),
       now: host.now,
       timeoutMs,
       propose: (data, done) => this.member.node.propose(data, done),
+      check: (conditions, waitedMs) => {
+        const { peers, leader } = this.member;
+        const hasWaited = waitedMs >= Math.min(ELECTION_TICKS * tickMs, timeoutMs / 2);
+        return checkConditions(conditions, { members, peers, hasLeader: leader !== NONE, hasWaited });
+      },
     });
     this.member = new RaftMember(
       {
         id: idOf(options.id),
         firstMembers: membersOf(options.members),
         isJoining: options.join ?? false,
-        tickMs: heartbeatMs,
+        tickMs,
         timeoutMs,
         snapshotCount: snapshotEvery,
         catchUpEntries: Math.ceil(snapshotEvery / 2),
@@ -78,7 +101,7 @@ class RunningReplica<Result> implements Replica<Result> {
         logger: options.logger ?? silentLogger,
         trace: silentTrace,
       },
-      { ...parts, application: this.#application(host) },
+      { ...parts, application: this.#application() },
     );
   }
 
@@ -86,31 +109,39 @@ class RunningReplica<Result> implements Replica<Result> {
     return this.member.ended;
   }
 
-  async propose(command: Uint8Array, { signal }: CallOptions = {}): Promise<Result> {
-    checkCommand(command);
-    this.#checkRuns(signal);
-    const { result, giveUp } = this.#proposals.propose(command);
+  async propose(command: Command, options?: ProposeOptions): Promise<Result> {
+    const { codec } = this.#options;
+    const bytes = codec === undefined ? command : codec.encode(command);
+    checkCommand(bytes);
+    const signal = this.#begin("propose", options, PROPOSE_OPTIONS);
+    const { result, giveUp } = this.#proposals.propose(bytes, options && conditionsOf(options));
     return unlessAborted(result, signal, () => giveUp("the signal was aborted"));
   }
 
-  async read({ signal }: CallOptions = {}): Promise<void> {
-    this.#checkRuns(signal);
+  async read(options?: CallOptions): Promise<void> {
+    const signal = this.#begin("read", options);
     await unlessAborted(this.member.reads.confirm(), signal, aborted).catch((error: ReadError | ReplicaError) => {
-      throw error instanceof ReplicaError ? error : new ReplicaError(error.code, error.message, error);
+      if (error instanceof ReplicaError) throw error;
+      throw error.code === "Stopped"
+        ? this.#stopped(error.message)
+        : new ReplicaError(error.code, error.message, error);
     });
   }
 
-  addMember(id: number, url: string, options: CallOptions = {}): Promise<void> {
-    return this.#change(() => this.member.changes.add(idOf(id), checkedUrl(url)), options);
+  async addMember(id: number, url: string, options?: CallOptions): Promise<void> {
+    const signal = this.#begin("addMember", options);
+    await changed(this.member.changes.add(idOf(id), checkedUrl(url)), signal);
   }
 
-  removeMember(id: number, options: CallOptions = {}): Promise<void> {
-    return this.#change(() => this.member.changes.remove(idOf(id)), options);
+  async removeMember(id: number, options?: CallOptions): Promise<void> {
+    const signal = this.#begin("removeMember", options);
+    await changed(this.member.changes.remove(idOf(id)), signal);
   }
 
-  async transferLeadership(id: number, { signal }: CallOptions = {}): Promise<void> {
-    this.#checkRuns(signal);
-    if (!this.members.urls.has(idOf(id))) throw new ReplicaError("Refused", `member ${id} is not in the cluster`);
+  async transferLeadership(id: number, options?: CallOptions): Promise<void> {
+    const signal = this.#begin("transferLeadership", options);
+    if (!this.member.knownMembers.urls.has(idOf(id)))
+      throw new ReplicaError("Refused", `member ${id} is not in the cluster`);
     await unlessAborted(this.member.transfers.to(idOf(id), this.#timeoutMs), signal, aborted);
   }
 
@@ -118,6 +149,8 @@ class RunningReplica<Result> implements Replica<Result> {
     const status = this.member.status();
     if (status === undefined) return undefined;
     const { id, lead, raftState, hardState } = status;
+    const { peers, knownMembers } = this.member;
+    const records = [...knownMembers.urls.keys()].map((member) => [member, peers.recordOf(member)?.version] as const);
     return {
       id: Number(id),
       role: ROLES[raftState],
@@ -125,7 +158,10 @@ class RunningReplica<Result> implements Replica<Result> {
       term: hardState.term,
       committed: hardState.commit,
       applied: this.member.appliedIndex,
-      members: Object.fromEntries(this.members.urls),
+      members: Object.fromEntries(knownMembers.urls),
+      learners: [...knownMembers.learners].map(Number),
+      versions: Object.fromEntries(records.filter(([, version]) => version !== undefined)),
+      diverged: [...peers.differences].map(([member, difference]) => ({ member: Number(member), ...difference })),
     };
   }
 
@@ -138,66 +174,71 @@ class RunningReplica<Result> implements Replica<Result> {
     return this.stop();
   }
 
-  async #change(change: () => Promise<void>, { signal }: CallOptions): Promise<void> {
-    this.#checkRuns(signal);
-    const unknown = (): ReplicaError =>
-      new ReplicaError("OutcomeUnknown", `the signal was aborted; ${MAY_TAKE_EFFECT}`);
-    await unlessAborted(change(), signal, unknown).catch((error: ChangeError | ReplicaError) => {
-      throw changeError(error);
-    });
-  }
-
-  #checkRuns(signal: AbortSignal | undefined): void {
-    if (this.member.isStopping) throw new ReplicaError("Stopped", "this replica has ended");
+  /** Checks that a call can begin, and returns its signal. */
+  #begin(call: string, options: CallOptions | undefined, others?: readonly string[]): AbortSignal | undefined {
+    const signal = options === undefined ? undefined : signalOf(call, options, others);
+    if (this.member.isStopping) throw this.#stopped("this replica has ended");
     if (signal?.aborted) throw aborted(signal.reason);
+    return signal;
   }
 
-  #application(host: Host): Application {
+  /** Names the failure, because a program may not be watching `ended`. */
+  #stopped(message: string): ReplicaError {
+    const { failure } = this.member;
+    return new ReplicaError("Stopped", failure === undefined ? message : `${message}: ${messageOf(failure)}`, failure);
+  }
+
+  #application(): Application {
     return {
       members: this.members,
+      version: this.#options.machine.version ?? 0,
       createLoop: (deps, start) => new ReadyLoop({ ...deps, publish: (entries) => this.#publish(entries) }, start),
-      // | members | length u32, sessions as JSON | what the machine gave |
-      getSnapshot: async () => {
-        // All of this moment: nothing may come between them.
-        const head = concatBytes([snapshotHead(this.members), withLength(this.#sessions.encode())]);
-        const state = await this.#machine.snapshot();
-        if (state instanceof Uint8Array) return concatBytes([head, state]);
-        throw new ReplicaError("BadMachine", `snapshot() gives a Uint8Array, not ${nameOf(state)}`);
+      getSnapshot: (index) => this.#runner.snapshot(index),
+      recover: (data, index) => this.#runner.restore(data, index),
+      sendSnapshot: (message) => this.#sendSnapshot(message),
+      onLeader: (leader) => {
+        this.#announce(leader);
+        if (leader !== NONE) this.#proposals.leaderChanged();
       },
-      recover: (data) => {
-        const { members, state } = splitSnapshot(data);
-        const [sessions, own] = splitLength(state);
-        replaceMembers(this.members, members);
-        this.#sessions.decode(sessions);
-        this.#machine.restore(own);
-      },
-      onLeader: () => this.#proposals.leaderChanged(),
       expire: () => this.#proposals.expire(),
       stop: () => {
-        this.#proposals.stop();
-        return new Promise((done) => host.nextTurn(done));
+        this.#announce(NONE);
+        this.#runner.stop();
+        this.#proposals.stop(this.#stopped("this replica is stopping").message);
+        return new Promise((done) => this.#parts.host.nextTurn(done));
       },
     };
   }
 
   #publish(entries: readonly CommittedEntry[]): void {
     for (const { data, index } of entries) {
-      const { id, command } = decodeCommand(data);
-      this.#proposals.applied(id, this.#sessions.admit(id) ? this.#apply(command, index) : undefined);
+      const command = decodeCommand(data);
+      this.#proposals.applied(command.id, this.#runner.apply(command, index));
     }
   }
 
-  /** What `apply` throws is an answer as well: it does so on every replica. */
-  #apply(command: Uint8Array, index: number): Outcome<Result> {
-    let value: Result;
-    try {
-      value = this.#machine.apply(command, index);
-    } catch (thrown) {
-      return { thrown };
-    }
-    if (!(value instanceof Promise)) return { value };
-    value.catch(() => undefined);
-    throw new ReplicaError("BadMachine", "apply() returned a promise: the next command would not wait for it");
+  /** The listener runs in a turn of its own, so that neither its calls nor its exceptions disturb raft. */
+  #announce(leader: bigint): void {
+    const { onLeaderChange, id } = this.#options;
+    const term = this.member.status()?.hardState.term ?? this.#announced.term;
+    if (leader === this.#announced.leader && (leader === NONE || term === this.#announced.term)) return;
+    this.#announced = { leader, term };
+    const event = { leader: leader === NONE ? undefined : Number(leader), isLeader: leader === BigInt(id), term };
+    if (onLeaderChange) this.#parts.host.nextTurn(() => onLeaderChange(event));
+  }
+
+  /** A state that is stored apart is streamed if both sides can do that, and otherwise put into the message. */
+  async #sendSnapshot(message: Message): Promise<void> {
+    const { storage, transport } = this.#parts;
+    const { snapshot, to } = message;
+    const parts = decodeReplicaSnapshot(snapshot?.data ?? EMPTY_BYTES);
+    if (snapshot === undefined || parts.state !== undefined || storage.states === undefined)
+      return transport.send([message]);
+    const state = storage.states.read(snapshot.metadata.index);
+    if (transport.sendSnapshot !== undefined && this.member.peers.statusOf(to)?.acceptsStreams)
+      return transport.sendSnapshot(message, state);
+    const data = encodeReplicaSnapshot({ ...parts, state: await collect(state) });
+    transport.send([{ ...message, snapshot: { ...snapshot, data } }]);
   }
 }
 
@@ -214,7 +255,14 @@ function aborted(reason: unknown): ReplicaError {
   return new ReplicaError("Aborted", "the signal was aborted", reason);
 }
 
-/** A change is proposed until it is heard of: one that is given up may be in the log. */
+async function changed(change: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
+  const unknown = (): ReplicaError => new ReplicaError("OutcomeUnknown", `the signal was aborted; ${MAY_TAKE_EFFECT}`);
+  await unlessAborted(change, signal, unknown).catch((error: ChangeError | ReplicaError) => {
+    throw changeError(error);
+  });
+}
+
+/** A change is proposed until it is applied, so one that is given up may be in the log. */
 function changeError(error: ChangeError | ReplicaError): ReplicaError {
   if (error instanceof ReplicaError) return error;
   if (error.code === "Refused" || error.code === "Busy") return new ReplicaError(error.code, error.message, error);

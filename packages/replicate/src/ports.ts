@@ -31,6 +31,27 @@ export type ReplicaStorage = {
   /** Entries up to `index`, and older snapshots, are needed no more. */
   readonly release: (index: number) => Promise<void>;
   readonly close: () => Promise<void>;
+  /** Replaces a few bytes that come back as `restored.notes`. Without it, a replica forgets its peers when it restarts. */
+  readonly saveNotes?: (notes: Uint8Array) => Promise<void>;
+  /** Without it, every snapshot is held in memory. */
+  readonly states?: StateStore;
+};
+
+/** Large states of the machine, each beside the snapshot with the same index. `release` removes the older ones. */
+export type StateStore = {
+  /** Smaller states stay in their snapshots. At least 1. */
+  readonly minBytes: number;
+  readonly create: (index: number) => Promise<StateSink>;
+  /** The caller owns the chunks. Throws rather than yield damaged or incomplete data. */
+  readonly read: (index: number) => AsyncIterable<Uint8Array>;
+};
+
+export type StateSink = {
+  /** The caller may reuse the chunk once this has resolved. */
+  readonly write: (chunk: Uint8Array) => Promise<void>;
+  /** Resolves once the state is on stable storage. Before that, an earlier state with this index stays readable. */
+  readonly commit: () => Promise<void>;
+  readonly abort: () => Promise<void>;
 };
 
 /** What a storage held when it was opened. */
@@ -42,6 +63,7 @@ export type Restored = {
   readonly hardState: HardState;
   /** Those behind the snapshot, without gaps. */
   readonly entries: readonly Entry[];
+  readonly notes?: Uint8Array | undefined;
 };
 
 /** Begins to take messages; resolves once others can reach this replica. */
@@ -51,6 +73,8 @@ export type OpenTransport = (self: Identity, receiver: Receiver) => Promise<Repl
 export type ReplicaTransport = {
   /** Sends each message to its `to`, or drops it; never waits. `encodeMessage` of `quorate/raft` makes bytes of one. */
   readonly send: (messages: readonly Message[]) => void;
+  /** Delivers the state to the peer's `receiver.createState`, and then the MsgSnap. Without it, the state goes into the message. */
+  readonly sendSnapshot?: (message: Message, state: AsyncIterable<Uint8Array>) => void;
   readonly addPeer: (id: bigint, url: string) => void;
   readonly removePeer: (id: bigint) => void;
   readonly close: () => Promise<void>;
@@ -62,6 +86,10 @@ export type Receiver = {
   readonly process: (message: Message) => void;
   /** A message to this peer was dropped. */
   readonly reportUnreachable: (id: bigint) => void;
+  /** Nothing listens at this peer's address. If it was the leader, the others elect a new one without waiting for a timeout. */
+  readonly reportDown?: (id: bigint) => void;
+  /** Takes the state that belongs to the MsgSnap with this index. */
+  readonly createState?: StateStore["create"];
   /** How the sending of a MsgSnap to this peer ended. Each must be reported: the leader waits for it. */
   readonly reportSnapshot: (id: bigint, outcome: "finish" | "failure") => void;
   /** Whether messages of this sender are to be refused, because it was removed. */

@@ -4,7 +4,7 @@
  */
 import { Slab } from "@quorate/base";
 import type { Proposal, ProposalDone, RaftError } from "@quorate/raft";
-import { encodeCommand } from "./command-codec.ts";
+import { type Conditions, encodeCommand } from "./command-codec.ts";
 import { ReplicaError } from "./errors.ts";
 import type { CommandId } from "./sessions.ts";
 
@@ -25,6 +25,8 @@ type Waiter<Result> = {
   readonly reject: (error: unknown) => void;
   readonly deadline: number;
   readonly data: Uint8Array;
+  /** Until they are met. */
+  conditions: Conditions | undefined;
   /** The last time that it was proposed. */
   proposal: Proposal | undefined;
   /** When to propose it again; undefined while it waits for a leader. */
@@ -38,6 +40,8 @@ export type ProposalsOptions = {
   readonly now: () => number;
   readonly timeoutMs: number;
   readonly propose: (data: Uint8Array, done: ProposalDone) => Proposal;
+  /** Returns true if a command with these conditions may be proposed, false to be asked again, or the refusal. */
+  readonly check: (conditions: Conditions, waitedMs: number) => boolean | ReplicaError;
 };
 
 export class Proposals<Result> {
@@ -54,7 +58,10 @@ export class Proposals<Result> {
   }
 
   /** Settles with the result once the command is applied here. `giveUp` ends the waiting, and the command if it has not left. */
-  propose(command: Uint8Array): { readonly result: Promise<Result>; readonly giveUp: (why: string) => ReplicaError } {
+  propose(
+    command: Uint8Array,
+    conditions: Conditions | undefined,
+  ): { readonly result: Promise<Result>; readonly giveUp: (why: string) => ReplicaError } {
     if (this.#waiting.size >= MAX_PENDING_COMMANDS) {
       const busy = new ReplicaError("Busy", "too many commands wait for their result");
       return { result: Promise.reject(busy), giveUp: () => busy };
@@ -63,8 +70,8 @@ export class Proposals<Result> {
     const result = new Promise<Result>((resolve, reject) => {
       const { origin, now, timeoutMs } = this.#options;
       while (this.#oldest < sequence && !this.#waiting.has(this.#oldest)) this.#oldest++;
-      const data = encodeCommand({ origin, sequence, oldest: this.#oldest }, command, this.#blocks);
-      const waiter = { resolve, reject, deadline: now() + timeoutMs, data };
+      const data = encodeCommand({ id: { origin, sequence, oldest: this.#oldest }, conditions, command }, this.#blocks);
+      const waiter = { resolve, reject, deadline: now() + timeoutMs, data, conditions };
       this.#send(sequence, { ...waiter, proposal: undefined, retryAt: undefined, hasLeft: false });
     });
     return { result, giveUp: (why) => this.#giveUp(sequence, "Aborted", why) };
@@ -95,12 +102,20 @@ export class Proposals<Result> {
     }
   }
 
-  stop(): void {
-    for (const sequence of [...this.#waiting.keys()]) this.#giveUp(sequence, "Stopped", "this replica is stopping");
+  stop(why: string): void {
+    for (const sequence of [...this.#waiting.keys()]) this.#giveUp(sequence, "Stopped", why);
   }
 
   #send(sequence: number, waiter: Waiter<Result>): void {
     this.#waiting.set(sequence, waiter);
+    if (waiter.conditions !== undefined) {
+      const { check, now, timeoutMs } = this.#options;
+      const verdict = check(waiter.conditions, now() + timeoutMs - waiter.deadline);
+      waiter.retryAt = now();
+      if (verdict === false) return;
+      if (verdict !== true) return this.#fail(sequence, verdict);
+      waiter.conditions = undefined;
+    }
     waiter.retryAt = undefined;
     waiter.proposal = this.#options.propose(waiter.data, (error) => {
       waiter.retryAt = this.#options.now();

@@ -3,7 +3,7 @@
  * leader in the place of all before it. It owns how far this replica has come, and the configuration in force there.
  */
 import { assert, EMPTY_BYTES, type Logger, type TracePoints } from "@quorate/base";
-import type { ConfState, Entry, Snapshot } from "@quorate/proto";
+import { ConfChangeType, type ConfState, type Entry, type Snapshot } from "@quorate/proto";
 import { type ConfChangeAny, confChangeAsV2, confChangeOfEntry, NONE, type Node } from "@quorate/raft";
 import { applyChange, changeProblem, type Members, neutralized, urlOf } from "./members.ts";
 
@@ -20,8 +20,8 @@ export type PublisherDeps = {
   };
   /** Applies committed entries, in order; each comes once in a run. */
   readonly publish: (entries: readonly CommittedEntry[]) => void;
-  /** Replaces members and application state by a snapshot's data. */
-  readonly recover: (data: Uint8Array) => void;
+  /** Replaces members and application state by a snapshot's data. If it returns a promise, nothing is applied before that resolves. */
+  readonly recover: (data: Uint8Array, index: number) => unknown;
   readonly onApplied: (index: number) => void;
   /** A configuration change came through the log: applied, or refused for the reason given. */
   readonly onConfChange: (id: bigint, problem: string | undefined) => void;
@@ -50,14 +50,17 @@ export class Publisher {
     return this.#confState;
   }
 
-  /** A received snapshot, which is on disk. */
-  publishSnapshot(snapshot: Snapshot): void {
+  /** Restores a received snapshot, which is on disk. Returns a promise if that takes time. */
+  publishSnapshot(snapshot: Snapshot): Promise<void> | undefined {
     const { index, confState } = snapshot.metadata;
     this.#deps.logger.info(`publishing snapshot at index ${index}, applied ${this.#appliedIndex}`);
     assert(index > this.#appliedIndex, `snapshot index ${index} is ahead of the applied index ${this.#appliedIndex}`);
-    this.#deps.recover(snapshot.data ?? EMPTY_BYTES);
-    this.#confState = confState;
-    this.#setApplied(index);
+    const restored = (): undefined => {
+      this.#confState = confState;
+      this.#setApplied(index);
+    };
+    const restoring = this.#deps.recover(snapshot.data ?? EMPTY_BYTES, index);
+    return restoring instanceof Promise ? restoring.then(restored) : restored();
   }
 
   /** Committed entries (step 20). */
@@ -95,7 +98,7 @@ export class Publisher {
     const effective: ConfChangeAny = problem === undefined ? any : { kind: "v1", change: neutralized(change) };
     this.#confState = node.applyConfChange(confChangeAsV2(effective));
     if (problem === undefined) {
-      const isRemoval = members.urls.has(change.nodeId);
+      const isRemoval = change.type === ConfChangeType.ConfChangeRemoveNode;
       applyChange(members, change);
       if (change.nodeId !== memberId) {
         if (isRemoval) peers.removePeer(change.nodeId);

@@ -2,12 +2,19 @@
  * One member of a raft group put together: log, raft, transport, members, reads and changes, and their end in good order. What the committed entries
  * mean is the application's business; every decision about consensus is raft's.
  */
-import { type Cancel, EMPTY_BYTES } from "@quorate/base";
-import { type MemoryStorage, NONE, type Node, RaftError, StateType, type Status } from "@quorate/raft";
+import { type Cancel, EMPTY_BYTES, messageOf } from "@quorate/base";
+import { chooseSuccessor } from "@quorate/control";
+import { Succession } from "@quorate/member";
+import type { Message } from "@quorate/proto";
+import { type MemoryStorage, NONE, type Node, RaftError, type Status } from "@quorate/raft";
 import { Changes } from "./changes.ts";
 import { LeaderTransfers } from "./leader-transfers.ts";
 import { LinearizableReads } from "./linearizable-reads.ts";
-import type { Members } from "./members.ts";
+import { type Members, newMembers, votersOf } from "./members.ts";
+import { MembershipPolicy } from "./membership-policy.ts";
+import { isEmpty } from "./peers/notes.ts";
+import { PeerView } from "./peers/peer-view.ts";
+import { mark } from "./peers/status.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "./ports.ts";
 import { encodeReadContext, readNumberOf } from "./read-context.ts";
 import type { ReadyLoop, ReadyLoopDeps, StartPoint } from "./ready-loop.ts";
@@ -29,13 +36,18 @@ export type RaftMemberOptions = RaftOptions & {
 export type Application = {
   /** Who is in the cluster; kept up to date by the member. */
   readonly members: Members;
+  /** Of the state machine; peers are told. */
+  readonly version?: number;
   /** Makes the loop that hands over what is committed. */
   readonly createLoop: (deps: Omit<ReadyLoopDeps, "publish">, start: StartPoint) => ReadyLoop;
   /** The members and the state of this moment. The bytes may be made beside later entries. */
-  readonly getSnapshot: () => Promise<Uint8Array>;
-  readonly recover: (data: Uint8Array) => void;
-  /** Another member leads. */
-  readonly onLeader?: () => void;
+  readonly getSnapshot: (index: number) => Promise<Uint8Array>;
+  /** Replaces the members at once, and the state too unless it returns a promise. */
+  readonly recover: (data: Uint8Array, index: number) => unknown;
+  /** For snapshots whose data refers to more. A rejection counts as a failed transfer. */
+  readonly sendSnapshot?: (message: Message) => Promise<void>;
+  /** Another member leads, or none (0). */
+  readonly onLeader?: (id: bigint) => void;
   /** Gives up what waits for too long. Called at each tick. */
   readonly expire: () => void;
   /** Gives up all that waits; resolves once those who waited were told. */
@@ -55,12 +67,18 @@ export class RaftMember {
   readonly changes: Changes;
   readonly reads: LinearizableReads;
   readonly transfers: LeaderTransfers;
+  readonly peers: PeerView;
   readonly #options: RaftMemberOptions;
   readonly #parts: RaftMemberParts;
   readonly #loop: ReadyLoop;
+  readonly #policy: MembershipPolicy;
+  readonly #succession = new Succession();
+  readonly #firstMembers: Members;
+  readonly #restoring: Promise<void> | undefined;
   readonly #timers: Cancel[] = [];
   #resolveEnded: (end: ReplicaEnd) => void = () => {};
-  #isStopping = false;
+  #leader = NONE;
+  #end: ReplicaEnd | undefined;
 
   constructor(options: RaftMemberOptions, parts: RaftMemberParts) {
     this.#options = options;
@@ -76,6 +94,7 @@ export class RaftMember {
       timeoutMs,
       origin,
       propose: (change) => void this.node.proposeConfChange(change),
+      admit: (change, askedAt) => this.#policy.admit(change, askedAt),
     });
     this.reads = new LinearizableReads({ now, timeoutMs, readIndex: (context) => this.#readIndex(context) });
     this.transfers = new LeaderTransfers({
@@ -86,30 +105,62 @@ export class RaftMember {
     const { restored } = storage;
     const { snapshot } = restored;
     const log = replayLog(restored);
-    if (snapshot !== undefined) application.recover(snapshot.data ?? EMPTY_BYTES);
-    // There may be nothing behind the snapshot to be applied.
-    this.reads.applied(snapshot?.metadata.index ?? 0);
+    const { members } = application;
+    const { index, confState } = log.snapshot().metadata;
+    this.#firstMembers = { ...newMembers(), urls: new Map(options.firstMembers) };
+    const restoring = snapshot && application.recover(snapshot.data ?? EMPTY_BYTES, index);
+    // There may be nothing after the snapshot to be applied.
+    if (restoring instanceof Promise) this.#restoring = restoring.then(() => this.reads.applied(index));
+    else this.reads.applied(index);
+    this.peers = this.#createPeerView(log);
+    this.peers.outcomes.restartAt(index);
+    this.#policy = new MembershipPolicy({ members, peers: this.peers, leader: () => this.#leader, now, tickMs });
     this.node = startRaft(options, restored, log, {
       schedule: (turn) => host.nextTurn(() => this.#guard(turn)),
       onReady: (ready) => this.#loop.serveReady(ready),
-      takesReady: () => this.#loop.takesReady,
+      takesReady: () => this.#loop.takesReady && !this.peers.isFounding,
       onRefused: (error) => {
         // Entries that this member acknowledged are gone: it must not vote or acknowledge any more.
-        if (error.code === "CommitOutOfRange") this.end({ reason: "failed", error });
+        if (error.code === "CommitOutOfRange") this.#fail(error);
       },
     });
-    this.#loop = this.#createLoop(log);
-    const peers = snapshot === undefined ? options.firstMembers : application.members.urls;
-    for (const [id, url] of peers) if (id !== options.id) transport.addPeer(id, url);
+    const start = { confState, appliedIndex: index, snapshotIndex: index, snapshot, restoring: this.#restoring };
+    this.#loop = application.createLoop(this.#loopDeps(log), start);
+    // The options may name a leader that is newer than the snapshot.
+    for (const [id, url] of new Map([...options.firstMembers, ...members.urls]))
+      if (id !== options.id && !members.removed.has(id)) transport.addPeer(id, url);
     this.#timers.push(host.every(tickMs, () => this.#guard(() => this.#tick())));
+    host.nextTurn(() => this.#guard(() => this.peers.tick()));
+  }
+
+  /** Resolves once the state of the saved snapshot is restored. If that fails, it rejects after this member has ended. */
+  async restored(): Promise<void> {
+    await this.#restoring?.catch(async (error: unknown) => {
+      await this.ended;
+      throw error;
+    });
   }
 
   get members(): Members {
     return this.#parts.application.members;
   }
 
+  /** The members, or the configured ones until the log has named any. */
+  get knownMembers(): Members {
+    return this.members.urls.size > 0 ? this.members : this.#firstMembers;
+  }
+
   get isStopping(): boolean {
-    return this.#isStopping;
+    return this.#end !== undefined;
+  }
+
+  get failure(): Error | undefined {
+    return this.#end?.reason === "failed" ? this.#end.error : undefined;
+  }
+
+  /** 0 while there is none. */
+  get leader(): bigint {
+    return this.#leader;
   }
 
   get isLeader(): boolean {
@@ -125,27 +176,63 @@ export class RaftMember {
     return this.node.status();
   }
 
+  /** Takes a message from the transport. Throws to refuse it. */
+  receive(message: Message): void {
+    if (this.peers.receive(message)) this.node.step(message);
+  }
+
+  /** If the leader's process has exited, the others take turns to campaign, without waiting for an election timeout. */
+  reportDown(id: bigint): void {
+    if (id !== this.#leader || this.isLeader) return;
+    this.node.forgetLeader();
+    const left = votersOf(this.members).filter((voter) => voter !== id);
+    this.#succession.begin(this.#options.id, left);
+  }
+
   /** Begins to end it; the first reason counts. A member that is stopped hands leadership over first. */
   end(end: ReplicaEnd): void {
-    if (this.#isStopping) return;
-    this.#isStopping = true;
+    if (this.#end !== undefined) return;
+    this.#end = end;
     this.#shutDown(end.reason === "stopped").then(
       () => this.#resolveEnded(end),
       (error: Error) => this.#resolveEnded(end.reason === "failed" ? end : { reason: "failed", error }),
     );
   }
 
-  #createLoop(log: MemoryStorage): ReadyLoop {
+  #createPeerView(log: MemoryStorage): PeerView {
+    const { id, origin, firstMembers, isJoining, logger } = this.#options;
+    const { storage, transport, application, host } = this.#parts;
+    return new PeerView({
+      id,
+      origin,
+      version: application.version ?? 0,
+      acceptsStreams: storage.states !== undefined && transport.sendSnapshot !== undefined,
+      isFounding: isEmpty(storage.restored) && !isJoining && firstMembers.size > 1,
+      storage,
+      log,
+      members: () => this.knownMembers,
+      appliedIndex: () => this.appliedIndex,
+      host,
+      send: (message) => transport.send([message]),
+      onFailed: (error) => this.#fail(error),
+      logger,
+    });
+  }
+
+  #loopDeps(log: MemoryStorage): Omit<ReadyLoopDeps, "publish"> {
     const { id, tickMs, snapshotCount, catchUpEntries, origin, logger, trace } = this.#options;
     const { storage, transport, application, host } = this.#parts;
-    const deps: Omit<ReadyLoopDeps, "publish"> = {
+    return {
       memberId: id,
       node: this.node,
       storage: log,
       log: storage,
       peers: {
-        send: (messages) => transport.send(messages),
-        sendSnapshot: (m) => transport.send([m]),
+        send: (messages) => {
+          for (const message of messages) mark(message);
+          transport.send(messages);
+        },
+        sendSnapshot: (message) => this.#sendSnapshot(message),
         addPeer: (peer, url) => transport.addPeer(peer, url),
         removePeer: (peer) => transport.removePeer(peer),
       },
@@ -153,38 +240,68 @@ export class RaftMember {
       snapshotCount,
       ...(catchUpEntries === undefined ? {} : { catchUpEntries }),
       getSnapshot: application.getSnapshot,
-      recover: (data) => this.#recover(data),
+      recover: (data, index) => this.#recover(data, index),
       onReadState: (context, at) => this.reads.confirmed(readNumberOf(context, origin), at),
       onApplied: (applied) => this.reads.applied(applied),
-      onLeader: (leader) => {
-        this.transfers.leads(leader);
-        if (leader === NONE) return;
-        this.reads.askAgain();
-        application.onLeader?.();
-      },
+      onLeader: (leader) => this.#leaderChanged(leader),
       onConfChange: (change, problem) => this.changes.applied(change, problem),
       onRemoved: () => void host.after(LINGER_TICKS * tickMs, () => this.end({ reason: "removed" })),
       onFatal: (error) => this.end({ reason: "failed", error: error as Error }),
       logger,
       trace,
     };
-    const { index, confState } = log.snapshot().metadata;
-    return application.createLoop(deps, { confState, appliedIndex: index, snapshotIndex: index });
   }
 
-  /** Takes a snapshot that came from the leader: who the peers are may have changed. */
-  #recover(data: Uint8Array): void {
+  #leaderChanged(leader: bigint): void {
+    this.#leader = leader;
+    this.transfers.leads(leader);
+    if (leader !== NONE) {
+      this.#succession.end();
+      this.reads.askAgain();
+    }
+    this.#parts.application.onLeader?.(leader);
+  }
+
+  #sendSnapshot(message: Message): void {
+    const { application, transport } = this.#parts;
+    if (application.sendSnapshot === undefined) return transport.send([message]);
+    application.sendSnapshot(message).catch((error: unknown) => {
+      this.#options.logger.warn(`sending a snapshot to member ${message.to} failed: ${messageOf(error)}`);
+      this.node.reportSnapshot(message.to, "failure");
+    });
+  }
+
+  /** Restores a snapshot from the leader, in which the members may have changed. */
+  #recover(data: Uint8Array, index: number): unknown {
     const { application, transport } = this.#parts;
     const former = new Map([...this.#options.firstMembers, ...application.members.urls]);
-    application.recover(data);
-    const { urls } = application.members;
-    for (const [id, url] of former) if (urls.get(id) !== url) transport.removePeer(id);
+    // No read may see a state that is half restored.
+    this.reads.applied(0);
+    this.peers.outcomes.restartAt(index);
+    const restoring = application.recover(data, index);
+    const { urls, removed } = application.members;
+    for (const [id, url] of former) if (removed.has(id) || (urls.get(id) ?? url) !== url) transport.removePeer(id);
     for (const [id, url] of urls) if (id !== this.#options.id) transport.addPeer(id, url);
+    return restoring;
+  }
+
+  #promoteLearner(): void {
+    const status = this.isLeader && this.members.learners.size > 0 ? this.node.status() : undefined;
+    const change = status && this.#policy.promotion(status);
+    if (change !== undefined) this.node.proposeConfChange({ kind: "v1", change });
+  }
+
+  #fail(error: unknown): void {
+    if (!this.isStopping) this.#options.logger.error(messageOf(error));
+    this.end({ reason: "failed", error: error as Error });
   }
 
   #tick(): void {
     this.#loop.tick();
-    this.node.tick();
+    this.peers.tick();
+    if (!this.peers.isFounding) this.node.tick();
+    if (this.#succession.tick()) this.node.campaign();
+    this.#promoteLearner();
     this.#parts.application.expire();
     this.reads.expire();
     this.changes.expire();
@@ -196,7 +313,7 @@ export class RaftMember {
     try {
       work();
     } catch (error) {
-      this.end({ reason: "failed", error: error as Error });
+      this.#fail(error);
     }
   }
 
@@ -217,8 +334,8 @@ export class RaftMember {
     this.reads.stop();
     this.changes.stop();
     this.transfers.stop();
-    await application.stop();
-    await this.#loop.stop();
+    // All at once: a member that has failed must not take another step.
+    await Promise.all([application.stop(), this.#loop.stop(), this.peers.stop()]);
     await transport.close();
     // After a failed write there is nothing to be saved any more.
     if (isGraceful) await storage.close();
@@ -227,13 +344,10 @@ export class RaftMember {
 
   /** A leader that stops hands over to the most up-to-date voter first, so that nobody waits for an election. */
   async #handOver(): Promise<void> {
+    const { tickMs } = this.#options;
     const status = this.node.status();
-    if (status?.raftState !== StateType.Leader) return;
-    const others = [...status.progress.values()].filter(
-      (peer) => peer.id !== this.#options.id && !peer.isLearner && peer.recentActive,
-    );
-    const best = others.sort((a, b) => b.match - a.match)[0];
-    if (best === undefined) return;
-    await this.transfers.to(best.id, ELECTION_TICKS * this.#options.tickMs).catch(() => undefined);
+    const since = this.#parts.host.now() - ELECTION_TICKS * tickMs;
+    const successor = status && chooseSuccessor(status, (id) => this.peers.wasHeardAfter(id, since));
+    if (successor !== undefined) await this.transfers.to(successor, ELECTION_TICKS * tickMs).catch(() => undefined);
   }
 }

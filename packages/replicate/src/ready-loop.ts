@@ -5,13 +5,22 @@
  * Its trace points are steps 17 to 21 of the path of a write, most under the names that etcd's example gives them.
  */
 import { type Logger, messageOf, type TracePoints } from "@quorate/base";
-import { type ConfState, type Entry, EntryType, type HardState, type Message, MessageType } from "@quorate/proto";
+import {
+  type ConfState,
+  type Entry,
+  EntryType,
+  type HardState,
+  type Message,
+  MessageType,
+  type Snapshot,
+} from "@quorate/proto";
 import {
   type Append,
   AppendLine,
   LogBacklog,
   type Node,
   type Ready,
+  type ReadyParts,
   StateType,
   type Status,
   splitReady,
@@ -54,7 +63,16 @@ export type StartPoint = {
   readonly confState: ConfState;
   readonly appliedIndex: number;
   readonly snapshotIndex: number;
+  /** That snapshot with its data, for followers that need it. */
+  readonly snapshot?: Snapshot | undefined;
+  /** Resolves when the state machine has restored it. */
+  readonly restoring?: Promise<void> | undefined;
 };
+
+type Apply = NonNullable<ReadyParts["apply"]>;
+
+/** What waits while the state machine restores a snapshot. Raft bounds the entries, since they are not reported as applied. */
+type Deferred = { snapshot: Snapshot | undefined; readonly applies: Apply[] };
 
 export class ReadyLoop {
   readonly #deps: ReadyLoopDeps;
@@ -63,12 +81,19 @@ export class ReadyLoop {
   readonly #snapshots: Snapshots;
   #isLeader = false;
   readonly #backlog = new LogBacklog(ELECTION_TICKS);
+  #deferred: Deferred | undefined;
+  #restoring: Promise<void> = Promise.resolve();
   #stopped = false;
 
   constructor(deps: ReadyLoopDeps, start: StartPoint) {
     this.#deps = deps;
     this.#publisher = new Publisher(deps, start);
-    this.#snapshots = new Snapshots(deps, start.snapshotIndex);
+    this.#snapshots = new Snapshots(deps, start, {
+      applied: () => (this.#stopped || this.#deferred !== undefined ? undefined : this.#publisher),
+      status: () => deps.node.status(),
+      onFailed: (error) => this.#fatal(error),
+    });
+    if (start.restoring !== undefined) this.#deferUntil(start.restoring, []);
     const log = withCallbacks(deps.log, (error) => this.#fatal(error));
     this.#appends = new AppendLine(
       {
@@ -115,11 +140,11 @@ export class ReadyLoop {
     }
   }
 
-  /** Stops taking Readys; resolves once a snapshot that is being saved is done. */
+  /** Stops taking Readys; resolves once no snapshot is being saved or restored. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#deps.node.stop();
-    await this.#snapshots.settled();
+    await Promise.all([this.#snapshots.settled(), this.#restoring]);
   }
 
   #serve(ready: Ready): void {
@@ -133,12 +158,41 @@ export class ReadyLoop {
     // Step 19: at once. A leader's own copy counts only when it is durable, as a follower's does (thesis 10.2.1).
     this.#send(messages);
     // Step 20.
-    if (apply !== undefined) {
-      this.#publisher.publishEntries(apply.entries);
-      this.#respond(apply.responses);
-      this.#snapshots.maybeSave(this.#publisher).catch((error: unknown) => this.#fatal(error));
-    }
+    if (apply !== undefined) this.#apply(apply);
     for (const { requestCtx, index } of ready.readStates) this.#deps.onReadState(requestCtx, index);
+  }
+
+  #apply(apply: Apply): void {
+    if (this.#deferred !== undefined) return void this.#deferred.applies.push(apply);
+    this.#publisher.publishEntries(apply.entries);
+    this.#respond(apply.responses);
+    this.#snapshots.maybeSave();
+  }
+
+  #restore(snapshot: Snapshot, applies: Apply[] = []): void {
+    if (this.#deferred !== undefined) {
+      // The newer snapshot contains whatever waits.
+      for (const { responses } of this.#deferred.applies.splice(0)) this.#respond(responses);
+      this.#deferred.snapshot = snapshot;
+      return;
+    }
+    const restoring = this.#publisher.publishSnapshot(snapshot);
+    if (restoring !== undefined) this.#deferUntil(restoring, applies);
+    else for (const apply of applies) this.#apply(apply);
+  }
+
+  /** Raft continues meanwhile: this member votes and appends, but applies nothing. */
+  #deferUntil(restoring: Promise<void>, applies: Apply[]): void {
+    const deferred: Deferred = { snapshot: undefined, applies };
+    this.#deferred = deferred;
+    const resume = (): void => {
+      if (this.#stopped) return;
+      this.#deferred = undefined;
+      if (deferred.snapshot !== undefined) return this.#restore(deferred.snapshot, applies);
+      for (const apply of applies) this.#apply(apply);
+      this.#snapshots.maybeSave();
+    };
+    this.#restoring = restoring.then(resume).catch((error: unknown) => this.#fatal(error));
   }
 
   #append(append: Append): void {
@@ -154,7 +208,10 @@ export class ReadyLoop {
     const { snapshot, entries, responses } = append;
     this.#backlog.remove(append);
     this.#deps.storage.save({ ...append, snapshot: snapshot && { ...snapshot, data: undefined } });
-    if (snapshot !== undefined) this.#publisher.publishSnapshot(snapshot);
+    if (snapshot !== undefined) {
+      this.#snapshots.saved(snapshot);
+      this.#restore(snapshot);
+    }
     this.#trace("raftNode.appended", entries);
     this.#respond(responses);
   }
@@ -178,10 +235,9 @@ export class ReadyLoop {
   }
 
   #sendSnapshot(m: Message): void {
-    this.#snapshots.ofNow(m, this.#publisher).then(
-      (full) => this.#deps.peers.sendSnapshot(full),
-      (error: unknown) => this.#fatal(error),
-    );
+    const full = this.#snapshots.withSaved(m);
+    if (full === undefined) this.#deps.node.reportSnapshot(m.to, "failure");
+    else this.#deps.peers.sendSnapshot(full);
   }
 
   #fatal(error: unknown): void {

@@ -1,17 +1,19 @@
 /** From the transport to the member, which may not stand yet when the first message comes. */
 import { ReplicaError } from "./errors.ts";
-import type { Receiver } from "./ports.ts";
+import type { Receiver, StateStore } from "./ports.ts";
 import type { RaftMember } from "./raft-member.ts";
 
 /** What comes before there is a member is lost, as on any network. */
-export function receiverFor(member: () => RaftMember | undefined): Receiver {
+export function receiverFor(member: () => RaftMember | undefined, states?: StateStore): Receiver {
   return {
     process: (message) => {
       const receiving = member();
       if (receiving === undefined) throw new ReplicaError("Busy", "this member is starting");
-      receiving.node.step(message);
+      receiving.receive(message);
     },
     reportUnreachable: (id) => member()?.node.reportUnreachable(id),
+    reportDown: (id) => member()?.reportDown(id),
+    ...(states === undefined ? {} : { createState: (index) => states.create(index) }),
     reportSnapshot: (id, outcome) => member()?.node.reportSnapshot(id, outcome),
     isIdRemoved: (id) => member()?.members.removed.has(id) ?? false,
     removed: () => member()?.end({ reason: "removed" }),

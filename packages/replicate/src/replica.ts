@@ -1,53 +1,90 @@
 /**
- * A replicated state machine as a program sees it: commands go in, results come out, and every replica applies the same commands in the same order.
+ * A replicated state machine as a program sees it: every replica applies the same commands in the same order.
  *
- *   propose -> the leader's log -> disks of a quorum -> apply, everywhere -> the result, to who proposed
+ *   propose -> the leader's log -> the disks of a quorum -> apply, on every replica -> the result, to the caller
  *
- * These types go into the package `quorate` with all that they name.
+ * These types are published in the package `quorate`, with all that they name.
  */
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Logger } from "@quorate/base";
+import type { Codec } from "./codec.ts";
 import type { OpenStorage, OpenTransport } from "./ports.ts";
 
+/** A whole state, or its chunks: a generator, a Node stream or a web stream. */
+export type State = Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+
 /**
- * What is replicated. The state follows from the commands alone: `apply` reads no clock, draws no random numbers and waits for nothing; what it needs
- * of that stands in the command.
+ * What is replicated. The state follows from the commands alone: `apply` reads no clock, draws no random numbers and waits for
+ * nothing. Put such values into the command.
  */
-export type StateMachine<Result> = {
+export type StateMachine<Result, Command = Uint8Array> = {
   /**
-   * Carries out a command, at once; what it returns, or throws, is the answer to who proposed it. After a restart it gets the commands since the last
-   * snapshot again. `index` grows with every command: a state that is kept elsewhere tells by it what it has.
+   * Applies a command synchronously. The caller of `propose` gets what it returns or throws. After a restart it gets the commands
+   * since the last snapshot again. `index` grows with every command.
    */
-  readonly apply: (command: Uint8Array, index: number) => Result;
-  /** The state of the moment of the call. The bytes may come later; commands that are applied meanwhile must not show in them. */
-  readonly snapshot: () => Uint8Array | Promise<Uint8Array>;
-  /** Replaces the whole state by that of a snapshot. */
-  readonly restore: (bytes: Uint8Array) => void;
+  readonly apply: (command: Command, index: number) => Result;
+  /** The state at the moment of the call. The bytes may come later, but commands that are applied meanwhile must not show in them. */
+  readonly snapshot: () => State | Promise<State>;
+  /** Replaces the whole state by that of a snapshot. A promise is awaited. Required unless there is `restoreStream`. */
+  readonly restore?: (bytes: Uint8Array) => unknown;
+  /** Called instead of `restore`. The chunks are not cut where `snapshot` cut them. */
+  readonly restoreStream?: (chunks: AsyncIterable<Uint8Array>) => Promise<unknown>;
+  /** A whole number from 1 that commands can require. With it, any exception of `apply` but a `Rejection` ends the replica. */
+  readonly version?: number | undefined;
 };
 
-export type ReplicaOptions<Result> = {
+/** `undefined` means the default. */
+export type ReplicaOptions<Result, Command = Uint8Array> = {
   /** Which of the members this is. */
   readonly id: number;
-  /** Where the members reach each other, by id: a whole number from 1 that is never used again. All begin with the same ones. */
+  /** The URL of each member, by id. An id is a whole number from 1 and is never reused. The first members have the same list. */
   readonly members: Readonly<Record<number, string>>;
-  /** It was added to a cluster that runs, and starts for the first time. */
-  readonly join?: boolean;
-  readonly machine: StateMachine<Result>;
+  /** True for a replica that was added to a running cluster. */
+  readonly join?: boolean | undefined;
+  readonly machine: StateMachine<Result, Command>;
+  /** For commands that are not bytes; see `jsonCodec`. */
+  readonly codec?: Codec<Command, Result> | undefined;
   readonly storage: OpenStorage;
   readonly transport: OpenTransport;
-  /** Name of the cluster, `replicate` without it: replicas of another one are refused. */
-  readonly cluster?: string;
-  /** A snapshot is taken each time that so many commands were applied; 10,000 without it. */
-  readonly snapshotEvery?: number;
-  /** What waits for longer fails: 7,000 ms without it. */
-  readonly timeoutMs?: number;
-  /** The leader shows a sign of life so often, 100 ms without it; after ten to twenty without one, there is another leader. */
-  readonly heartbeatMs?: number;
-  /** Takes what there is to tell. Without one nothing is told. */
-  readonly logger?: Logger;
+  /** Replicas of a cluster with another name are refused. Default: `replicate`. */
+  readonly cluster?: string | undefined;
+  /** Commands between two snapshots. Default: 10,000. */
+  readonly snapshotEvery?: number | undefined;
+  /** When a call without a result fails. Default: 7,000. */
+  readonly timeoutMs?: number | undefined;
+  /** A leader that is silent for ten to twenty heartbeats is replaced. Default: 100. */
+  readonly heartbeatMs?: number | undefined;
+  /** Without one, nothing is logged. */
+  readonly logger?: Logger | undefined;
+  /** Called when this replica learns of a new leader, loses its leader, or ends. */
+  readonly onLeaderChange?: ((event: LeaderChange) => void) | undefined;
 };
 
-export type CallOptions = { readonly signal?: AbortSignal };
+export type LeaderChange = {
+  /** Undefined while there is none. */
+  readonly leader: number | undefined;
+  readonly isLeader: boolean;
+  /** Each term has at most one leader, so it can serve as a fencing token. */
+  readonly term: number;
+};
+
+export type CallOptions = { readonly signal?: AbortSignal | undefined };
+
+export type ProposeOptions = CallOptions & {
+  /** Of the calls with one id, on any replicas, only the first applies its command. The others get its result. */
+  readonly id?: string | undefined;
+  /** The command is refused unless the state machine of every member has at least this version. */
+  readonly version?: number | undefined;
+};
+
+/** `apply` threw for a command on one replica, and did not on another. */
+export type Divergence = {
+  readonly member: number;
+  /** The first such command. */
+  readonly index: number;
+  /** The outcome on this replica. */
+  readonly here: "applied" | "thrown";
+};
 
 export type ReplicaStatus = {
   readonly id: number;
@@ -55,26 +92,33 @@ export type ReplicaStatus = {
   /** Undefined while there is none. */
   readonly leader: number | undefined;
   readonly term: number;
-  /** Index of the last entry that a quorum has, and of the last that was applied here. */
+  /** The index of the last entry that a quorum has, and of the last that was applied here. */
   readonly committed: number;
   readonly applied: number;
   readonly members: Readonly<Record<number, string>>;
+  /** The members that do not vote yet. */
+  readonly learners: readonly number[];
+  /** The last known version of each member's state machine; 0 if it declares none. */
+  readonly versions: Readonly<Record<number, number>>;
+  /** The members whose state differs from this replica's. Empty in a healthy cluster. */
+  readonly diverged: readonly Divergence[];
 };
 
-/** How a replica ended: by `stop`, because the others removed it, or because it could not go on. */
+/** How a replica ended: by `stop`, because the others removed it, or because it could not continue. */
 export type ReplicaEnd =
   | { readonly reason: "stopped" }
   | { readonly reason: "removed" }
   | { readonly reason: "failed"; readonly error: Error };
 
-/** All that fails does so with a ReplicaError, but for what `apply` throws. */
-export type Replica<Result> = {
+/** Calls reject with a ReplicaError, or with what `apply` threw. */
+export type Replica<Result, Command = Uint8Array> = {
   /** Resolves with what `apply` returned here, once a quorum has the command on disk. Any replica takes commands. */
-  propose(command: Uint8Array, options?: CallOptions): Promise<Result>;
-  /** Resolves once the state here holds everything that was acknowledged anywhere before the call: then read it. */
+  propose(command: Command, options?: ProposeOptions): Promise<Result>;
+  /** Resolves once the state here holds everything that was acknowledged anywhere before the call. */
   read(options?: CallOptions): Promise<void>;
-  /** Resolves once the member belongs to the cluster. Start it afterwards, with `join`. */
+  /** Resolves once the member is a learner. Start it afterwards, with `join`; it becomes a voter when it has caught up. */
   addMember(id: number, url: string, options?: CallOptions): Promise<void>;
+  /** Refused if the remaining voters that respond would be no quorum. */
   removeMember(id: number, options?: CallOptions): Promise<void>;
   /** Resolves once that member leads. */
   transferLeadership(id: number, options?: CallOptions): Promise<void>;
@@ -82,7 +126,7 @@ export type Replica<Result> = {
   status(): ReplicaStatus | undefined;
   /** Resolves when the replica has ended, whatever the reason, and never rejects. */
   readonly ended: Promise<ReplicaEnd>;
-  /** Ends it in good order; a leader hands over first. */
+  /** Stops gracefully; a leader transfers its leadership first. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 };

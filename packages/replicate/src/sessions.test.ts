@@ -26,7 +26,7 @@ describe("replicate/sessions", () => {
     const sessions = new Sessions();
     for (let sequence = 2; sequence <= 1_000; sequence++) sessions.admit(command(sequence, sequence - 1));
     assert.equal(sessions.admit(command(1)), false);
-    assert.equal(new TextDecoder().decode(sessions.encode()), '[["7",999,999,1000]]');
+    assert.equal(JSON.stringify(sessions.list()), '[["7",999,999,1000]]');
   });
 
   it("goes on from its bytes", () => {
@@ -34,7 +34,7 @@ describe("replicate/sessions", () => {
     sessions.admit(command(5, 4, 2n ** 64n - 1n));
     const other = new Sessions();
     other.admit(command(1));
-    other.decode(sessions.encode());
+    other.replace(sessions.list());
     assert.equal(other.admit(command(5, 4, 2n ** 64n - 1n)), false);
     assert.equal(other.admit(command(4, 4, 2n ** 64n - 1n)), true);
     assert.equal(other.admit(command(1)), true);
@@ -43,13 +43,15 @@ describe("replicate/sessions", () => {
   it("forgets a run when a thousand others were heard of since", () => {
     const sessions = new Sessions();
     for (let origin = 0n; origin < 5_000n; origin++) sessions.admit(command(1, 1, origin));
-    assert.equal((JSON.parse(new TextDecoder().decode(sessions.encode())) as unknown[]).length, 1_024);
+    assert.equal(sessions.list().length, 1_024);
   });
 
   it("knows a command by the bytes in the log", () => {
     const id = { origin: 2n ** 64n - 2n, sequence: 2 ** 40, oldest: 2 ** 40 - 2 ** 20 };
-    const decoded = decodeCommand(encodeCommand(id, Uint8Array.of(1, 2), new Slab(64)));
-    assert.deepEqual(decoded, { id, command: Uint8Array.of(1, 2) });
+    for (const conditions of [undefined, { id: "\ufeffjob-\u00e9", version: 0 }, { id: "", version: 7 }]) {
+      const command = { id, conditions, command: Uint8Array.of(1, 2) };
+      assert.deepEqual(decodeCommand(encodeCommand(command, new Slab(64))), command);
+    }
     assert.throws(() => decodeCommand(new Uint8Array(3)), RangeError);
   });
 });

@@ -33,17 +33,16 @@ export class Sessions {
     return true;
   }
 
-  encode(): Uint8Array {
-    const list = [...this.#sessions].map(([origin, { oldest, applied }]) => [`${origin}`, oldest, ...applied]);
-    return new TextEncoder().encode(JSON.stringify(list));
+  /** For a snapshot, as JSON data. */
+  list(): unknown[] {
+    return [...this.#sessions].map(([origin, { oldest, applied }]) => [`${origin}`, oldest, ...applied]);
   }
 
-  /** Replaces all by what `encode` gave. */
-  decode(bytes: Uint8Array): void {
+  /** Replaces all sessions by what `list` returned. */
+  replace(list: readonly unknown[]): void {
     this.#sessions.clear();
     this.#last = undefined;
-    const list = JSON.parse(new TextDecoder().decode(bytes)) as [string, number, ...number[]][];
-    for (const [origin, oldest, ...applied] of list) {
+    for (const [origin, oldest, ...applied] of list as [string, number, ...number[]][]) {
       this.#sessions.set(BigInt(origin), { origin: BigInt(origin), oldest, applied: new Set(applied) });
     }
   }

@@ -1,21 +1,24 @@
 /**
- * Snapshots of this replica's own state. Every so many entries one is saved, after which the log before it may go; a follower that needs one gets the
- * state of that moment. It owns which snapshot is the last; the state is the application's.
+ * Decides when this replica saves a snapshot and how much of the log it keeps. A follower that needs a snapshot gets the saved
+ * one, so a join costs the state machine nothing.
  */
-import { assert, EMPTY_BYTES, type Logger } from "@quorate/base";
+import { EMPTY_BYTES, type Logger } from "@quorate/base";
 import type { ConfState, Message, Snapshot } from "@quorate/proto";
-import type { MemoryStorage } from "@quorate/raft";
+import type { MemoryStorage, Status } from "@quorate/raft";
 
-/** Entries kept in memory behind a snapshot, so that a follower that is a little behind needs no snapshot. */
+/** Entries before a snapshot that stay in memory, so that a follower that lags a little needs no snapshot. */
 export const SNAPSHOT_CATCH_UP_ENTRIES = 5_000;
+/** How much more is kept for a follower that is receiving a snapshot. With less, it needs another snapshot afterwards. */
+const MAX_RETAINED_BYTES = 64 * 1024 * 1024;
+const MAX_RETAINED_ENTRIES = 500_000;
 
 export type SnapshotsDeps = {
   readonly storage: MemoryStorage;
   readonly snapshotCount: number;
-  /** Entries kept in memory behind a snapshot; SNAPSHOT_CATCH_UP_ENTRIES without it. */
+  /** Default: SNAPSHOT_CATCH_UP_ENTRIES. */
   readonly catchUpEntries?: number;
-  /** The state at the moment of the call (members and store) as snapshot data: what `recover` takes. */
-  readonly getSnapshot: () => Promise<Uint8Array>;
+  /** The members and the state at the moment of the call, which is at that index, as `recover` takes them. */
+  readonly getSnapshot: (index: number) => Promise<Uint8Array>;
   readonly log: {
     /** Writes the snapshot file, then its WAL record, both synced. Takes over the memory of its data. */
     readonly saveSnapshot: (snapshot: Snapshot) => Promise<void>;
@@ -25,70 +28,110 @@ export type SnapshotsDeps = {
   readonly logger: Logger;
 };
 
-/** Up to where the state reaches, and who takes part from there on. */
-export type AppliedPoint = { readonly appliedIndex: number; readonly confState: ConfState };
+/** The index of the state, and the configuration at that index. */
+type AppliedPoint = { readonly appliedIndex: number; readonly confState: ConfState };
+
+type Loop = {
+  /** Undefined while the state cannot be read. */
+  readonly applied: () => AppliedPoint | undefined;
+  readonly status: () => Status | undefined;
+  readonly onFailed: (error: unknown) => void;
+};
 
 export class Snapshots {
   readonly #deps: SnapshotsDeps;
+  readonly #loop: Loop;
+  /** The index of the snapshot that each follower was sent, until it has caught up. */
+  readonly #sent = new Map<bigint, number>();
+  #saved: Snapshot | undefined;
   #lastIndex: number;
   #receivedIndex = 0;
-  #saving: Promise<void> = Promise.resolve();
+  #saving: Promise<void> | undefined;
 
-  /** @param lastIndex where the one ends that this replica started from. */
-  constructor(deps: SnapshotsDeps, lastIndex: number) {
+  constructor(
+    deps: SnapshotsDeps,
+    start: { readonly snapshotIndex: number; readonly snapshot?: Snapshot | undefined },
+    loop: Loop,
+  ) {
     this.#deps = deps;
-    this.#lastIndex = lastIndex;
+    this.#loop = loop;
+    this.#lastIndex = start.snapshotIndex;
+    this.#saved = start.snapshot;
   }
 
-  /** One that came from the leader goes to the log: what is made of an older state must not follow it there. */
+  /** A snapshot from the leader is on its way to the log. A snapshot of an older state must not follow it. */
   received(index: number): void {
     this.#lastIndex = index;
     this.#receivedIndex = index;
   }
 
-  /** Saves a snapshot if it is time for one, beside later entries. Rejects where it cannot be made or saved. */
-  async maybeSave({ appliedIndex, confState }: AppliedPoint): Promise<void> {
-    if (appliedIndex - this.#lastIndex < this.#deps.snapshotCount) return;
-    this.#deps.logger.info(`start snapshot [applied index: ${appliedIndex} | last snapshot index: ${this.#lastIndex}]`);
-    this.#lastIndex = appliedIndex;
-    // The state is captured now; turning it into bytes and saving them takes its time.
-    const data = this.#deps.getSnapshot();
-    const saving = Promise.all([data, this.#saving]).then(([bytes]) => this.#save(appliedIndex, confState, bytes));
-    this.#saving = saving.catch(() => undefined);
-    await saving;
+  saved(snapshot: Snapshot): void {
+    this.#saved = snapshot;
   }
 
-  /** Resolves once nothing is being saved. */
+  /** Starts a snapshot if one is due and none is in progress. Later entries are applied meanwhile. */
+  maybeSave(): void {
+    const { applied, onFailed } = this.#loop;
+    const point = this.#saving === undefined ? applied() : undefined;
+    if (point === undefined || point.appliedIndex - this.#lastIndex < this.#deps.snapshotCount) return;
+    this.#saving = this.#save(point).then(() => {
+      this.#saving = undefined;
+      this.maybeSave();
+    }, onFailed);
+  }
+
   async settled(): Promise<void> {
     await this.#saving;
   }
 
-  /**
-   * A MsgSnap with the state of this moment instead of the snapshot that raft picked: it is newer, and its configuration holds members that were
-   * added since, who would refuse an older one.
-   */
-  async ofNow(m: Message, { appliedIndex, confState }: AppliedPoint): Promise<Message> {
-    const { snapshot } = m;
-    assert(snapshot !== undefined, "MsgSnap carries a snapshot");
-    const term = this.#deps.storage.term(appliedIndex);
-    const data = await this.#deps.getSnapshot();
-    return {
-      ...m,
-      snapshot: { ...snapshot, data, metadata: { ...snapshot.metadata, confState, index: appliedIndex, term } },
-    };
+  /** Puts the saved snapshot into a MsgSnap. */
+  withSaved(m: Message): Message | undefined {
+    const saved = this.#saved;
+    if (saved === undefined) return undefined;
+    const { index, confState } = saved.metadata;
+    this.#sent.set(m.to, index);
+    if (confState.voters.includes(m.to) || confState.learners.includes(m.to)) return { ...m, snapshot: saved };
+    // Raft refuses a snapshot that lacks its recipient. A learner changes no quorum, and the entry that added it follows.
+    const metadata = { ...saved.metadata, confState: { ...confState, learners: [...confState.learners, m.to] } };
+    return { ...m, snapshot: { ...saved, metadata } };
   }
 
-  async #save(index: number, confState: ConfState, data: Uint8Array): Promise<void> {
-    const { storage, log, logger, catchUpEntries = SNAPSHOT_CATCH_UP_ENTRIES } = this.#deps;
+  async #save({ appliedIndex: index, confState }: AppliedPoint): Promise<void> {
+    const { storage, log, logger, getSnapshot, catchUpEntries = SNAPSHOT_CATCH_UP_ENTRIES } = this.#deps;
+    logger.info(`start snapshot [applied index: ${index} | last snapshot index: ${this.#lastIndex}]`);
+    this.#lastIndex = index;
+    const data = await getSnapshot(index);
     if (index <= this.#receivedIndex) return;
-    // Raft needs to know how far it reaches; what is sent to a follower is the state of that moment.
     const snapshot = storage.createSnapshot(index, confState, EMPTY_BYTES);
-    await log.saveSnapshot({ ...snapshot, data });
-    const compactIndex = index - catchUpEntries;
+    this.#saved = { ...snapshot, data };
+    await log.saveSnapshot({ ...snapshot, data: new Uint8Array(data) });
+    const compactIndex = this.#retainForFollowers(index - catchUpEntries);
     if (compactIndex >= storage.firstIndex()) {
       storage.compact(compactIndex);
       logger.info(`compacted log at index ${compactIndex}`);
     }
     await log.release(index);
+  }
+
+  /** Returns the index up to which the log in memory can go. */
+  #retainForFollowers(wanted: number): number {
+    const progress = this.#loop.status()?.progress;
+    let index = wanted;
+    for (const [id, sent] of this.#sent) {
+      const match = progress?.get(id)?.match;
+      const needed = Math.max(sent, match ?? wanted);
+      if (match === undefined || match >= Math.max(sent, wanted) || !this.#canRetain(needed, wanted))
+        this.#sent.delete(id);
+      else index = Math.min(index, needed);
+    }
+    return index;
+  }
+
+  #canRetain(after: number, upTo: number): boolean {
+    const { storage } = this.#deps;
+    const count = upTo - after;
+    if (count <= 0) return true;
+    if (count > MAX_RETAINED_ENTRIES || after + 1 < storage.firstIndex()) return false;
+    return storage.entries(after + 1, upTo + 1, MAX_RETAINED_BYTES).length === count;
   }
 }

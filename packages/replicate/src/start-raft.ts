@@ -2,6 +2,7 @@
 import { assert, type Logger, Prng, type TracePoints } from "@quorate/base";
 import { type HardState, newHardState, type Snapshot } from "@quorate/proto";
 import { type Config, MemoryStorage, type Node, type NodeDeps, restartNode, startNode } from "@quorate/raft";
+import { isEmpty } from "./peers/notes.ts";
 import type { Restored } from "./ports.ts";
 
 export const ELECTION_TICKS = 10;
@@ -51,11 +52,12 @@ export function startRaft(options: RaftOptions, restored: Restored, log: MemoryS
     maxUncommittedEntriesSize: MAX_UNCOMMITTED_BYTES,
     checkQuorum: true,
     preVote: true,
+    commitInVoteRequests: true,
     logger,
     trace,
     random: new Prng(`${id}:${origin.join()}`),
   };
-  if (!restored.isNew || isJoining) return restartNode(config, deps);
+  if (!isEmpty(restored) || isJoining) return restartNode(config, deps);
   const peers = [...firstMembers].map(([peer, url]) => ({ id: peer, context: new TextEncoder().encode(url) }));
   return startNode(config, peers, deps);
 }

@@ -52,6 +52,7 @@ export { StorageError, type StorageErrorCode } from "./errors.ts";
 export { LogRequests } from "./log-requests.ts";
 export { type DiskStep, LogWork } from "./log-work.ts";
 export { MemberStorage, type MemberStorageOptions, type Restored } from "./member-storage.ts";
+export { crc32 } from "./node-crc32.ts";
 export { newSha256, sha1 } from "./node-digests.ts";
 export { createNodeDisk } from "./node-disk.ts";
 export { checkRoomFor, freeBytes } from "./node-disk-room.ts";
@@ -63,6 +64,7 @@ export type { BackendObserver, LogObserver } from "./observer.ts";
 export {
   type CleanOptions,
   cleanSnapDir,
+  openFileSink,
   openImageSink,
   openNativeSink,
   type SnapDbSink,

@@ -52,7 +52,7 @@ export {
   type MemberStatus,
   ProcessCluster,
 } from "./node-process-cluster.ts";
-export { releasedVersions, skipWithoutReleased, unpackReleased } from "./node-released.ts";
+export { releasedProgram, releasedVersions, skipWithoutReleased, unpackReleased } from "./node-released.ts";
 export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";
 export { collectWarnings, until } from "./node-wait.ts";
 export { WriteLoad } from "./node-write-load.ts";

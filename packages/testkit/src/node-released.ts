@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 
-/** What an archive holds: a member's data, or the example's. */
-type ReleasedKind = "data" | "example";
+/** What an archive holds: the data of a member, of the example, or of a replica. */
+type ReleasedKind = "data" | "example" | "replica";
 
 /** The folder of archives: QUORATE_RELEASED, or the one beside the checkout; undefined where there is none. */
 function releasedFolder(): string | undefined {
@@ -18,6 +18,11 @@ export function releasedVersions(kind: ReleasedKind): string[] {
   if (folder === undefined) return [];
   const names = readdirSync(folder).flatMap((file) => new RegExp(`^${kind}-(.+)\\.tar\\.xz$`).exec(file)?.[1] ?? []);
   return names.sort();
+}
+
+/** A program that was written against that release. */
+export function releasedProgram(version: string): string {
+  return join(releasedFolder() ?? "", `program-${version}.mjs`);
 }
 
 /** For the `skip` option of a test: false, or the reason. */

@@ -1,11 +1,12 @@
 /**
- * Replicas in a world of their own for tests: time, disks and network are the test's, so that a replica can be killed between any two of its steps, and
- * minutes take a moment. A killed replica does nothing more; what its disk had not acknowledged may be lost.
+ * A test's own time, disks and network for replicas: a replica can be killed between any two of its steps, and minutes take a
+ * moment. A killed replica does nothing more, and what its disk had not acknowledged may be lost.
  */
 import type { Cancel, Prng } from "@quorate/base";
+import type { Message } from "@quorate/proto";
 import { type MemoryNetwork, memoryNetwork, memoryStorage } from "../memory.ts";
 import { openReplica } from "../open-replica.ts";
-import type { Host, OpenStorage } from "../ports.ts";
+import type { Host, OpenStorage, OpenTransport, Receiver, StateStore } from "../ports.ts";
 import type { Replica, ReplicaOptions } from "../replica.ts";
 
 const WAIT_MS = 20;
@@ -19,13 +20,25 @@ class Run {
   readonly timers = new Set<Timer>();
   readonly turns: (() => void)[] = [];
   readonly writes: Write[] = [];
+  receiver: Receiver | undefined;
   isStalled = false;
+}
+
+/** A state of this size is stored apart from its snapshot. */
+const MIN_STATE_BYTES = 200;
+
+export class Disk {
+  readonly open: OpenStorage = memoryStorage();
+  readonly states: Map<number, readonly Uint8Array[]> = new Map();
 }
 
 export class World {
   readonly network: MemoryNetwork = memoryNetwork();
+  /** Delete one to wipe it. */
+  readonly disks: Map<number, Disk> = new Map();
+  /** Returns what arrives in place of a message, if anything. */
+  filter: (message: Message) => Message | undefined = (message) => message;
   readonly #prng: Prng;
-  readonly #disks = new Map<number, OpenStorage>();
   readonly #runs = new Map<number, Run>();
   #nowMs = 0;
 
@@ -34,14 +47,30 @@ export class World {
   }
 
   /** Starts a replica on the disk that it had before. */
-  start<Result>(options: Omit<ReplicaOptions<Result>, "storage" | "transport">): Promise<Replica<Result>> {
+  start<Result, Command = Uint8Array>(
+    options: Omit<ReplicaOptions<Result, Command>, "storage" | "transport">,
+  ): Promise<Replica<Result, Command>> {
     const { id } = options;
     const run = new Run();
     this.#runs.set(id, run);
-    const disk = this.#disks.get(id) ?? memoryStorage();
-    this.#disks.set(id, disk);
+    const disk = this.disks.get(id) ?? new Disk();
+    this.disks.set(id, disk);
     const storage = slow(disk, run);
-    return openReplica({ ...options, storage, transport: this.network.transport }, this.#hostOf(run));
+    return openReplica({ ...options, storage, transport: this.#transportOf(run) }, this.#hostOf(run));
+  }
+
+  get nowMs(): number {
+    return this.#nowMs;
+  }
+
+  /** Resolves after so much of the world's time, unless that replica is killed before. */
+  sleep(id: number, ms: number): Promise<void> {
+    return new Promise((wake) => void this.#hostOf(this.#run(id)).after(ms, wake));
+  }
+
+  /** Tells the others that nothing listens at this replica's address. */
+  reportDown(id: number): void {
+    for (const [other, { receiver }] of this.#runs) if (other !== id) receiver?.reportDown?.(BigInt(id));
   }
 
   /** From now on it does nothing more. Of what its disk was writing a part may have arrived. */
@@ -127,6 +156,29 @@ export class World {
     timer.wake();
   }
 
+  #transportOf(run: Run): OpenTransport {
+    return async (self, receiver) => {
+      run.receiver = receiver;
+      const transport = await this.network.transport(self, receiver);
+      const isAlive = (): boolean => this.#runs.get(Number(self.id)) === run;
+      const send = (messages: readonly Message[]): void => {
+        if (isAlive()) transport.send(messages.flatMap((message) => this.filter(message) ?? []));
+      };
+      const stream = async (message: Message, state: AsyncIterable<Uint8Array>): Promise<void> => {
+        const peer = this.#runs.get(Number(message.to));
+        const sink = await peer?.receiver?.createState?.(message.snapshot?.metadata.index ?? 0);
+        if (sink === undefined) throw new Error("the peer does not run");
+        for await (const chunk of state) await sink.write(chunk);
+        // A peer that is killed never finishes its write.
+        await Promise.race([sink.commit(), this.sleep(Number(self.id), 1_000).then(() => Promise.reject(new Error()))]);
+        send([message]);
+      };
+      const sendSnapshot = (message: Message, state: AsyncIterable<Uint8Array>): void =>
+        void stream(message, state).catch(() => receiver.reportSnapshot(message.to, "failure"));
+      return { ...transport, send, sendSnapshot };
+    };
+  }
+
   #hostOf({ timers, turns }: Run): Host {
     const add = (ms: number, everyMs: number | undefined, wake: () => void): Cancel => {
       const timer = { at: this.#nowMs + ms, everyMs, wake };
@@ -144,16 +196,38 @@ export class World {
 }
 
 /** The same storage, whose writes wait until the world does them, in order. */
-function slow(open: OpenStorage, run: Run): OpenStorage {
+function slow({ open, states }: Disk, run: Run): OpenStorage {
   return async (owner) => {
     const disk = await open(owner);
     const queued = (what: string, save: () => Promise<void>): Promise<void> =>
       new Promise((done) => void run.writes.push({ what, save, done }));
+    const store: StateStore = {
+      minBytes: MIN_STATE_BYTES,
+      create: async (index) => {
+        const chunks: Uint8Array[] = [];
+        return {
+          write: async (chunk) => void chunks.push(chunk.slice()),
+          commit: () => queued("saveState", async () => void states.set(index, chunks)),
+          abort: async () => undefined,
+        };
+      },
+      async *read(index) {
+        const chunks = states.get(index);
+        if (chunks === undefined) throw new Error(`there is no state at index ${index}`);
+        for (const chunk of chunks) yield chunk.slice();
+      },
+    };
+    const release = async (index: number): Promise<void> => {
+      for (const saved of states.keys()) if (saved < index) states.delete(saved);
+      await disk.release(index);
+    };
     return {
       ...disk,
+      states: store,
+      saveNotes: (notes) => queued("saveNotes", async () => disk.saveNotes?.(notes)),
       save: (hardState, entries, mustSync) => queued("save", () => disk.save(hardState, entries, mustSync)),
       saveSnapshot: (snapshot) => queued("saveSnapshot", () => disk.saveSnapshot(snapshot)),
-      release: (index) => queued("release", () => disk.release(index)),
+      release: (index) => queued("release", () => release(index)),
     };
   };
 }

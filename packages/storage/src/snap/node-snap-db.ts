@@ -50,6 +50,11 @@ export function openImageSink(dir: string, name: string): Promise<SnapDbSink> {
   return openSink(dir, name, checkBbolt);
 }
 
+/** A sink for any file that must be there whole or not at all. */
+export function openFileSink(dir: string, name: string): Promise<SnapDbSink> {
+  return openSink(dir, name, () => {});
+}
+
 /** A sink for the native image of the snapshot at `index`. */
 export async function openNativeSink(dir: string, index: number): Promise<SnapDbSink> {
   let crc = 0;

@@ -1,0 +1,37 @@
+/** How typed commands and results become bytes. */
+import { ReplicaError } from "./errors.ts";
+
+export type Codec<Command, Result> = {
+  readonly encode: (command: Command) => Uint8Array;
+  readonly decode: (bytes: Uint8Array) => Command;
+  /** With both of these, a retry under the same `id` gets any kind of result. Without them: bytes and JSON data. */
+  readonly encodeResult?: ((result: Result) => Uint8Array) | undefined;
+  readonly decodeResult?: ((bytes: Uint8Array) => Result) | undefined;
+};
+
+const MAX_JSON_DEPTH = 100;
+
+/** Commands as JSON. One that JSON would change, such as a Date, a Map or NaN, is refused with `BadOption`. */
+export function jsonCodec<Command>(): Pick<Codec<Command, unknown>, "encode" | "decode"> {
+  const encoder = new TextEncoder();
+  const decoder = new TextDecoder();
+  return {
+    encode: (command) => {
+      if (isJsonData(command)) return encoder.encode(JSON.stringify(command));
+      const kinds = "plain objects, arrays, strings, finite numbers, booleans and null";
+      throw new ReplicaError("BadOption", `a JSON command consists of ${kinds}, without cycles`);
+    },
+    decode: (bytes) => JSON.parse(decoder.decode(bytes)) as Command,
+  };
+}
+
+/** Whether a value survives JSON unchanged, apart from properties that are undefined. */
+export function isJsonData(value: unknown, depth = 0): boolean {
+  if (value === null || typeof value === "string" || typeof value === "boolean") return true;
+  if (typeof value !== "object") return Number.isFinite(value);
+  if (depth >= MAX_JSON_DEPTH) return false;
+  if (Array.isArray(value)) return value.every((item) => isJsonData(item, depth + 1));
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) return false;
+  return Object.values(value).every((item) => item === undefined || isJsonData(item, depth + 1));
+}

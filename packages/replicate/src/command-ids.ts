@@ -1,0 +1,130 @@
+/**
+ * The ids that callers gave to the most recent commands, with their results. Every replica keeps the same ids, and they are part
+ * of each snapshot, so a retry is recognized anywhere. Results are kept as far as they can be serialized and fit a budget.
+ */
+import { base64Decode, base64Encode, messageOf } from "@quorate/base";
+import { type Codec, isJsonData } from "./codec.ts";
+import { Rejection, ReplicaError } from "./errors.ts";
+import type { Outcome } from "./proposals.ts";
+
+/** Part of the protocol: replicas with different limits would diverge. */
+export const MAX_COMMAND_IDS = 100_000;
+const MAX_RESULT_LENGTH = 64 * 1024;
+const MAX_RESULTS_LENGTH = 16 * 1024 * 1024;
+
+type StoredOutcome =
+  | readonly ["none"]
+  | readonly ["json", unknown]
+  | readonly ["bytes" | "encoded" | "rejected" | "thrown", string];
+
+type ResultCodec<Result> = Pick<Codec<unknown, Result>, "encodeResult" | "decodeResult">;
+
+/** An id and its outcome as JSON; "" if that is not kept. */
+export type StoredId = readonly [id: string, outcome: string];
+
+export class CommandIds<Result> {
+  readonly #codec: ResultCodec<Result>;
+  readonly #outcomes = new Map<string, string>();
+  /** A ring: the id that was added as number n is at n % MAX_COMMAND_IDS. */
+  readonly #order: string[] = [];
+  #added = 0;
+  /** The ids before this number have no results any more. */
+  #firstWithResult = 0;
+  #resultsLength = 0;
+
+  constructor(codec: ResultCodec<Result>) {
+    this.#codec = codec;
+  }
+
+  /** Returns undefined for an id that is new. */
+  outcomeOf(id: string): Outcome<Result> | undefined {
+    const text = this.#outcomes.get(id);
+    if (text === undefined) return undefined;
+    try {
+      return this.#parse(text);
+    } catch (error) {
+      const message = `the command with the id ${JSON.stringify(id)} was applied earlier; its result was not kept`;
+      return { thrown: new ReplicaError("AlreadyApplied", message, text === "" ? undefined : error) };
+    }
+  }
+
+  add(id: string, outcome: Outcome<Result>): void {
+    this.#add(id, this.#serialize(outcome));
+  }
+
+  list(): StoredId[] {
+    return [...this.#outcomes];
+  }
+
+  clear(): void {
+    this.#outcomes.clear();
+    this.#order.length = 0;
+    this.#added = 0;
+    this.#firstWithResult = 0;
+    this.#resultsLength = 0;
+  }
+
+  /** Appends a part of what `list` returned. */
+  restore(list: readonly StoredId[]): void {
+    for (const [id, text] of list) this.#add(id, text);
+  }
+
+  #add(id: string, text: string): void {
+    const slot = this.#added % MAX_COMMAND_IDS;
+    const oldest = this.#order[slot];
+    if (oldest !== undefined) {
+      if (this.#firstWithResult + MAX_COMMAND_IDS === this.#added) this.#dropResult();
+      this.#outcomes.delete(oldest);
+    }
+    this.#order[slot] = id;
+    this.#added++;
+    this.#outcomes.set(id, text);
+    this.#resultsLength += text.length;
+    while (this.#resultsLength > MAX_RESULTS_LENGTH) this.#dropResult();
+  }
+
+  #dropResult(): void {
+    const id = this.#order[this.#firstWithResult++ % MAX_COMMAND_IDS] ?? "";
+    this.#resultsLength -= this.#outcomes.get(id)?.length ?? 0;
+    this.#outcomes.set(id, "");
+  }
+
+  #serialize(outcome: Outcome<Result>): string {
+    try {
+      const stored = this.#store(outcome);
+      const text = stored === undefined ? "" : JSON.stringify(stored);
+      return text.length <= MAX_RESULT_LENGTH ? text : "";
+    } catch {
+      // The command was applied, and its first caller gets the result itself.
+      return "";
+    }
+  }
+
+  #store(outcome: Outcome<Result>): StoredOutcome | undefined {
+    if ("thrown" in outcome)
+      return [outcome.thrown instanceof Rejection ? "rejected" : "thrown", messageOf(outcome.thrown)];
+    const { value } = outcome;
+    if (this.#codec.encodeResult !== undefined) return ["encoded", base64Encode(this.#codec.encodeResult(value))];
+    if (value === undefined) return ["none"];
+    if (value instanceof Uint8Array) return ["bytes", base64Encode(value)];
+    return isJsonData(value) ? ["json", value] : undefined;
+  }
+
+  #parse(text: string): Outcome<Result> {
+    const [kind, content] = JSON.parse(text) as StoredOutcome;
+    switch (kind) {
+      case "none":
+      case "json":
+        return { value: content as Result };
+      case "bytes":
+        return { value: base64Decode(content) as Result };
+      case "encoded":
+        if (this.#codec.decodeResult === undefined) throw new TypeError("the codec has no decodeResult");
+        return { value: this.#codec.decodeResult(base64Decode(content) as Uint8Array) };
+      case "rejected":
+        return { thrown: new Rejection(content) };
+      case "thrown":
+        return { thrown: new Error(content) };
+    }
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * Runs the program's state machine: applies each command once, decides what an exception means, and makes and restores
+ * snapshots. It owns all replicated state but the members. The machine gets only copies of the log's memory.
+ */
+import { assert, messageOf } from "@quorate/base";
+import type { Codec } from "./codec.ts";
+import type { LoggedCommand } from "./command-codec.ts";
+import { CommandIds, type StoredId } from "./command-ids.ts";
+import { Rejection, ReplicaError } from "./errors.ts";
+import { decodeMembers, encodeMembers, type Members, replaceMembers } from "./members.ts";
+import type { Host, StateStore } from "./ports.ts";
+import type { Outcome } from "./proposals.ts";
+import type { StateMachine } from "./replica.ts";
+import { decodeReplicaSnapshot, encodeReplicaSnapshot, fromJson, toJson } from "./replica-snapshot.ts";
+import { Sessions } from "./sessions.ts";
+import { chunksOf, collect, oneChunk, saveIfLarge } from "./state-stream.ts";
+
+/** Ids that are serialized or parsed in one turn of the event loop. */
+const IDS_PER_TURN = 2_000;
+
+export type MachineRunnerDeps<Result, Command> = {
+  readonly machine: StateMachine<Result, Command>;
+  readonly codec: Codec<Command, Result> | undefined;
+  readonly members: Members;
+  readonly states: StateStore | undefined;
+  readonly host: Pick<Host, "nextTurn">;
+  readonly onThrown: (index: number) => void;
+};
+
+export class MachineRunner<Result, Command> {
+  readonly #deps: MachineRunnerDeps<Result, Command>;
+  readonly #sessions = new Sessions();
+  readonly #ids: CommandIds<Result>;
+  #requiredVersion = 0;
+  #isStopped = false;
+
+  constructor(deps: MachineRunnerDeps<Result, Command>) {
+    this.#deps = deps;
+    this.#ids = new CommandIds(deps.codec ?? {});
+  }
+
+  /** Returns undefined for a repeated entry whose result is unknown. Throws if this replica must end. */
+  apply({ id, conditions, command }: LoggedCommand, index: number): Outcome<Result> | undefined {
+    const isNew = this.#sessions.admit(id);
+    if (conditions === undefined) return isNew ? this.#run(command, index) : undefined;
+    const earlier = conditions.id === "" ? undefined : this.#ids.outcomeOf(conditions.id);
+    if (earlier !== undefined || !isNew) return earlier;
+    this.#require(conditions.version, `command ${index}`);
+    const outcome = this.#run(command, index);
+    if (conditions.id !== "") this.#ids.add(conditions.id, outcome);
+    return outcome;
+  }
+
+  /** Captures everything before it first waits. */
+  async snapshot(index: number): Promise<Uint8Array> {
+    const { machine, members, states } = this.#deps;
+    const head = { members: encodeMembers(members), sessions: this.#sessions.list(), version: this.#requiredVersion };
+    const ids = this.#ids.list();
+    const state = await saveIfLarge(this.#untilStopped(chunksOf(machine.snapshot())), states, index);
+    const idLists: Uint8Array[] = [];
+    for (let at = 0; at < ids.length; at += IDS_PER_TURN) {
+      if (at > 0) await this.#nextTurn();
+      idLists.push(toJson(ids.slice(at, at + IDS_PER_TURN)));
+    }
+    return encodeReplicaSnapshot({ ...head, idLists, state });
+  }
+
+  /** Replaces the members before it first waits. */
+  async restore(data: Uint8Array, index: number): Promise<void> {
+    const { machine, members, states } = this.#deps;
+    const { state, idLists, ...head } = decodeReplicaSnapshot(data);
+    replaceMembers(members, decodeMembers(head.members));
+    this.#requiredVersion = 0;
+    this.#require(head.version, `the snapshot at index ${index}`);
+    this.#sessions.replace(head.sessions);
+    const chunks = state === undefined ? states?.read(index) : oneChunk(new Uint8Array(state));
+    assert(chunks !== undefined, "a storage that has saved a state apart from its snapshot can read it");
+    if (machine.restoreStream !== undefined) await machine.restoreStream(this.#untilStopped(chunks));
+    else await machine.restore?.(await collect(chunks));
+    this.#ids.clear();
+    for (const [i, list] of idLists.entries()) {
+      if (i > 0) await this.#nextTurn();
+      this.#ids.restore(fromJson(list) as StoredId[]);
+    }
+  }
+
+  /** Cuts streams short. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  #require(version: number, what: string): void {
+    const own = this.#deps.machine.version ?? 0;
+    if (version > own)
+      throw new ReplicaError("Outdated", `${what} needs version ${version} of the state machine; this one has ${own}`);
+    this.#requiredVersion = Math.max(this.#requiredVersion, version);
+  }
+
+  #run(bytes: Uint8Array, index: number): Outcome<Result> {
+    const { machine, codec, onThrown } = this.#deps;
+    const copy = new Uint8Array(bytes);
+    let value: Result;
+    try {
+      value = machine.apply(codec === undefined ? (copy as Command) : codec.decode(copy), index);
+    } catch (thrown) {
+      if (machine.version !== undefined && !(thrown instanceof Rejection)) {
+        const message = `apply() threw something other than a Rejection for command ${index}: ${messageOf(thrown)}`;
+        throw new ReplicaError("BadMachine", message, thrown);
+      }
+      onThrown(index);
+      return { thrown };
+    }
+    if (!(value instanceof Promise)) return { value };
+    value.catch(() => undefined);
+    throw new ReplicaError("BadMachine", "apply() returned a promise: the next command would not wait for it");
+  }
+
+  async *#untilStopped(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    let count = 0;
+    for await (const chunk of chunks) {
+      if (this.#isStopped && count++ > 0) throw new ReplicaError("Stopped", "this replica is stopping");
+      yield chunk;
+    }
+  }
+
+  #nextTurn(): Promise<void> {
+    return new Promise((done) => this.#deps.host.nextTurn(done));
+  }
+}

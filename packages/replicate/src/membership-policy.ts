@@ -1,0 +1,79 @@
+/**
+ * Which membership changes are safe now, judged by who is alive, and when the leader promotes a learner. Whether a change is
+ * legal is decided when it is applied, on every replica alike (members.ts).
+ */
+import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
+import { NONE, type Status } from "@quorate/raft";
+import type { Admission } from "./changes.ts";
+import { type Members, votersOf } from "./members.ts";
+import type { PeerView } from "./peers/peer-view.ts";
+import { ELECTION_TICKS } from "./start-raft.ts";
+
+export type MembershipPolicyDeps = {
+  readonly members: Members;
+  readonly peers: Pick<PeerView, "recordOf" | "statusOf" | "wasHeardAfter">;
+  readonly leader: () => bigint;
+  readonly now: () => number;
+  readonly tickMs: number;
+};
+
+/** A learner has caught up once it reaches, within an election timeout, what was committed before (thesis 4.2.1). */
+type Round = { readonly target: number; readonly startedMs: number };
+
+export class MembershipPolicy {
+  readonly #deps: MembershipPolicyDeps;
+  readonly #rounds = new Map<bigint, Round>();
+
+  constructor(deps: MembershipPolicyDeps) {
+    this.#deps = deps;
+  }
+
+  /** Only signs of life after `askedMs` count: a member may have died a moment before. */
+  admit(change: ConfChange, askedMs: number): Admission {
+    const { members, peers, leader, now, tickMs } = this.#deps;
+    const voters = votersOf(members);
+    if (leader() === NONE || voters.length === 0) return { kind: "wait" };
+    const { nodeId, type } = change;
+    const isAddition = type === ConfChangeType.ConfChangeAddNode;
+    // A legacy leader would neither replicate to a learner nor promote it.
+    if (isAddition && (members.urls.has(nodeId) || !voters.some((id) => peers.recordOf(id)?.isLegacy)))
+      return { kind: "propose", change: newConfChange({ ...change, type: ConfChangeType.ConfChangeAddLearnerNode }) };
+    const isLastMember = members.urls.size === 1 && voters.includes(nodeId);
+    // Under a legacy leader nobody can tell who is alive.
+    if (isLastMember || peers.recordOf(leader())?.isLegacy) return { kind: "propose", change };
+    const after = isAddition ? [...voters, nodeId] : voters.filter((id) => id !== nodeId);
+    const isAlive = (id: bigint): boolean => peers.wasHeardAfter(id, askedMs + tickMs);
+    if (hasQuorum(after, isAlive)) return { kind: "propose", change };
+    const mayBecomeSafe = !hasQuorum(voters, isAlive) || [...members.learners].some(isAlive);
+    if (mayBecomeSafe || now() - askedMs < ELECTION_TICKS * tickMs) return { kind: "wait" };
+    const silent = after.filter((id) => !isAlive(id));
+    const cause =
+      after.length === 0 ? "no other member is a voter yet" : `member ${silent.join(", ")} does not respond`;
+    const what = `${isAddition ? "adding" : "removing"} member ${nodeId}`;
+    return { kind: "refuse", problem: `${what} would leave no quorum: ${cause}` };
+  }
+
+  /** Returns the promotion that the leader is to propose, if any. Called at each tick while there are learners. */
+  promotion({ progress, hardState }: Status): ConfChange | undefined {
+    const { members, peers, now, tickMs } = this.#deps;
+    const since = now() - ELECTION_TICKS * tickMs;
+    for (const id of this.#rounds.keys()) if (!members.learners.has(id)) this.#rounds.delete(id);
+    for (const id of members.learners) {
+      const match = progress.get(id)?.match ?? 0;
+      const round = this.#rounds.get(id);
+      if (round !== undefined && Math.min(match, peers.statusOf(id)?.applied ?? match) < round.target) continue;
+      this.#rounds.set(id, { target: hardState.commit, startedMs: now() });
+      if (round === undefined || round.startedMs < since) continue;
+      // With the learner alive, a quorum of the old voters makes one of the new voters.
+      if (!peers.wasHeardAfter(id, now() - 2 * tickMs)) continue;
+      // With its URL, because for a legacy replica this entry adds the member.
+      const context = new TextEncoder().encode(members.urls.get(id));
+      return newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: id, context });
+    }
+    return undefined;
+  }
+}
+
+function hasQuorum(voters: readonly bigint[], isAlive: (id: bigint) => boolean): boolean {
+  return voters.filter(isAlive).length > voters.length / 2;
+}

@@ -1,0 +1,81 @@
+/** What a replica keeps beside its log: the id of its storage, and what it knows about its peers. */
+import type { ReplicaStorage, Restored } from "../ports.ts";
+import type { Difference } from "./outcomes.ts";
+import type { PeerRecord } from "./status.ts";
+
+type Stored = {
+  readonly disk: string;
+  readonly startedEmpty: boolean;
+  readonly peers: readonly (readonly [string, PeerRecord])[];
+  readonly differences: readonly (readonly [string, Difference])[];
+};
+
+export function isEmpty({ snapshot, hardState, entries }: Restored): boolean {
+  return snapshot === undefined && hardState.term === 0 && entries.length === 0;
+}
+
+export class Notes {
+  readonly disk: string;
+  readonly startedEmpty: boolean;
+  /** The storage has data of a legacy replica, and is opened for the first time since. */
+  readonly isUpgraded: boolean;
+  /** Call `save` after changing either map. */
+  readonly peers: Map<bigint, PeerRecord>;
+  readonly differences: Map<bigint, Difference>;
+  readonly #storage: ReplicaStorage;
+  readonly #onSaved: () => void;
+  readonly #onFailed: (error: unknown) => void;
+  #saving: Promise<void> | undefined;
+  #hasChanged = false;
+
+  /** @param run A random text, which becomes the id of a storage that has none. */
+  constructor(storage: ReplicaStorage, run: string, onSaved: () => void, onFailed: (error: unknown) => void) {
+    const { restored } = storage;
+    const bytes = restored.isNew ? undefined : restored.notes;
+    const stored = bytes && (JSON.parse(new TextDecoder().decode(bytes)) as Stored);
+    this.#storage = storage;
+    this.#onSaved = onSaved;
+    this.#onFailed = onFailed;
+    this.disk = stored?.disk ?? run;
+    this.startedEmpty = stored?.startedEmpty ?? isEmpty(restored);
+    this.isUpgraded = this.areKept && stored === undefined && !this.startedEmpty;
+    this.peers = new Map(stored?.peers.map(([id, record]) => [BigInt(id), record]));
+    this.differences = new Map(stored?.differences.map(([id, difference]) => [BigInt(id), difference]));
+    if (stored === undefined) this.save();
+  }
+
+  /** False for a storage without `saveNotes`: then they last only for this run. */
+  get areKept(): boolean {
+    return this.#storage.saveNotes !== undefined;
+  }
+
+  get isSaving(): boolean {
+    return this.#saving !== undefined;
+  }
+
+  save(): void {
+    if (!this.areKept) return;
+    this.#hasChanged = true;
+    this.#saving ??= this.#saveChanges().catch(this.#onFailed);
+  }
+
+  async settled(): Promise<void> {
+    await this.#saving;
+  }
+
+  async #saveChanges(): Promise<void> {
+    while (this.#hasChanged) {
+      this.#hasChanged = false;
+      const { disk, startedEmpty } = this;
+      const stored: Stored = { disk, startedEmpty, peers: byText(this.peers), differences: byText(this.differences) };
+      await this.#storage.saveNotes?.(new TextEncoder().encode(JSON.stringify(stored)));
+    }
+    this.#saving = undefined;
+    this.#onSaved();
+  }
+}
+
+/** JSON has no bigints. */
+export function byText<T>(map: Iterable<readonly [bigint, T]>): [string, T][] {
+  return Array.from(map, ([id, value]) => [`${id}`, value]);
+}

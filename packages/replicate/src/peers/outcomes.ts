@@ -1,0 +1,76 @@
+/**
+ * The commands for which `apply` threw, and their comparison with a peer's. Replicas that disagree about a command have
+ * different states from then on, typically because only one of them was upgraded.
+ */
+
+/** Beyond this many, the older half is forgotten. */
+const MAX_THROWN = 65_536;
+const MAX_REPORTED = 2_000;
+
+/** The indexes in (after, upTo] at which `apply` threw. */
+export type OutcomeReport = { readonly after: number; readonly upTo: number; readonly thrown: readonly number[] };
+
+/** The first command with different outcomes. */
+export type Difference = { readonly index: number; readonly here: "applied" | "thrown" };
+
+export class Outcomes {
+  /** Outcomes up to this index are unknown. */
+  #after = 0;
+  #thrown: number[] = [];
+
+  threw(index: number): void {
+    if (this.#thrown.push(index) <= MAX_THROWN) return;
+    this.#after = this.#thrown[MAX_THROWN / 2 - 1] ?? 0;
+    this.#thrown = this.#thrown.slice(MAX_THROWN / 2);
+  }
+
+  /** The state was replaced by a snapshot. */
+  restartAt(index: number): void {
+    this.#after = index;
+    this.#thrown = [];
+  }
+
+  /** Returns what is known of that range, or of its beginning. Both replicas must have applied `upTo`. */
+  report(after: number, upTo: number): OutcomeReport | undefined {
+    const from = Math.max(after, this.#after);
+    if (from >= upTo) return undefined;
+    const start = this.#positionAfter(from);
+    const end = this.#positionAfter(upTo);
+    const thrown = this.#thrown.slice(start, Math.min(end, start + MAX_REPORTED));
+    return { after: from, upTo: start + thrown.length < end ? (thrown.at(-1) ?? upTo) : upTo, thrown };
+  }
+
+  /** A known difference remains until the peer, or this replica, has applied that command again with the other outcome. */
+  compare({ after, upTo, thrown }: OutcomeReport, known: Difference | undefined): Difference | undefined {
+    const from = Math.max(after, this.#after);
+    const ours = this.#thrown.slice(this.#positionAfter(from), this.#positionAfter(upTo));
+    if (known !== undefined) {
+      const { index, here } = known;
+      const hasThrown = index > from ? ours.includes(index) : here === "thrown";
+      if (index <= after || index > upTo || hasThrown !== thrown.includes(index)) return known;
+    }
+    return firstDifference(
+      ours,
+      thrown.filter((index) => index > from),
+    );
+  }
+
+  #positionAfter(index: number): number {
+    let [low, high] = [0, this.#thrown.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#thrown[middle] ?? 0) <= index) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+function firstDifference(ours: readonly number[], theirs: readonly number[]): Difference | undefined {
+  for (let i = 0; i < Math.max(ours.length, theirs.length); i++) {
+    const here = ours[i] ?? Number.POSITIVE_INFINITY;
+    const there = theirs[i] ?? Number.POSITIVE_INFINITY;
+    if (here !== there) return here < there ? { index: here, here: "thrown" } : { index: there, here: "applied" };
+  }
+  return undefined;
+}

@@ -1,0 +1,302 @@
+/**
+ * What a replica knows about its peers, from the statuses that they exchange: who is alive, who runs which version, whose
+ * outcomes differ, and whether this replica may take part at all.
+ *
+ * A replica that has lost its data must not vote. So every storage has a random id, which peers save and pass on, and a
+ * replica ignores a peer's raft messages until that peer has accepted its current run.
+ */
+import { type Logger, toHex } from "@quorate/base";
+import { checkLogRegression, formatProgressReport, PeerAckTracker, parseProgressReport } from "@quorate/control";
+import type { Message } from "@quorate/proto";
+import type { MemoryStorage } from "@quorate/raft";
+import { ReplicaError } from "../errors.ts";
+import { type Members, votersOf } from "../members.ts";
+import type { Host, ReplicaStorage } from "../ports.ts";
+import { byText, Notes } from "./notes.ts";
+import { type Difference, Outcomes } from "./outcomes.ts";
+import { isFromLegacy, type PeerRecord, type PeerStatus, statusIn, statusMessage, type Verdict } from "./status.ts";
+
+/** Senders that are tracked, members or not. */
+const MAX_PEERS = 256;
+const REPLACE_IT = "remove it from the cluster, and add it again under a new id";
+
+export type PeerViewDeps = {
+  readonly id: bigint;
+  readonly origin: Uint8Array;
+  readonly version: number;
+  readonly acceptsStreams: boolean;
+  readonly isFounding: boolean;
+  readonly storage: ReplicaStorage;
+  /** What is on this replica's disk. */
+  readonly log: MemoryStorage;
+  /** The members, or the configured ones while none are known. */
+  readonly members: () => Members;
+  readonly appliedIndex: () => number;
+  readonly host: Pick<Host, "now" | "nextTurn">;
+  readonly send: (message: Message) => void;
+  /** This replica must end. */
+  readonly onFailed: (error: unknown) => void;
+  readonly logger: Logger;
+};
+
+type Peer = {
+  /** It has accepted this replica's run, or it is a legacy replica, which cannot be asked. */
+  hasAccepted: boolean;
+  heardAtMs: number;
+  status: PeerStatus | undefined;
+  verdict: Verdict | undefined;
+  compared: number;
+  isStatusDue: boolean;
+};
+
+export class PeerView {
+  readonly outcomes: Outcomes = new Outcomes();
+  readonly #deps: PeerViewDeps;
+  readonly #run: string;
+  readonly #notes: Notes;
+  readonly #acks: PeerAckTracker;
+  readonly #peers = new Map<bigint, Peer>();
+  readonly #startCommit: number;
+  #isFounding: boolean;
+  #presumesLegacy: boolean;
+  #isStopped = false;
+
+  constructor(deps: PeerViewDeps) {
+    this.#deps = deps;
+    this.#run = toHex(deps.origin);
+    this.#notes = new Notes(deps.storage, this.#run, () => this.#sendDue(), deps.onFailed);
+    this.#acks = new PeerAckTracker(deps.log);
+    this.#startCommit = deps.storage.restored.hardState.commit;
+    this.#isFounding = deps.isFounding;
+    this.#presumesLegacy = this.#notes.isUpgraded;
+  }
+
+  /** True until a peer has accepted this replica as one of the first members. Nothing may be saved before that. */
+  get isFounding(): boolean {
+    return this.#isFounding;
+  }
+
+  get differences(): ReadonlyMap<bigint, Difference> {
+    return this.#notes.differences;
+  }
+
+  recordOf(id: bigint): PeerRecord | undefined {
+    return id === this.#deps.id ? { version: this.#deps.version, isLegacy: false } : this.#notes.peers.get(id);
+  }
+
+  statusOf(id: bigint): PeerStatus | undefined {
+    return this.#peers.get(id)?.status;
+  }
+
+  /** Whether this replica or another has heard from that one after the given time. */
+  wasHeardAfter(id: bigint, ms: number): boolean {
+    return id === this.#deps.id || (this.#peers.get(id)?.heardAtMs ?? ms) > ms;
+  }
+
+  /** Returns whether raft is to get the message. */
+  receive(message: Message): boolean {
+    const { from } = message;
+    const peer = this.#peerOf(from);
+    if (peer === undefined || this.#isStopped) return false;
+    const status = statusIn(message);
+    if (status !== undefined) {
+      this.#receiveStatus(from, peer, status);
+      return false;
+    }
+    if (isFromLegacy(message)) this.#noteLegacy(from, peer);
+    this.#acks.note(message);
+    if (peer.hasAccepted) peer.heardAtMs = this.#deps.host.now();
+    return peer.hasAccepted;
+  }
+
+  /** Sends the status to all members. */
+  tick(): void {
+    const { urls, removed } = this.#deps.members();
+    for (const id of removed) this.#forget(id);
+    for (const id of urls.keys()) {
+      const peer = this.#peerOf(id);
+      if (peer === undefined) continue;
+      peer.isStatusDue = true;
+      if (this.#presumesLegacy && this.recordOf(id) === undefined) this.#record(id, { version: 0, isLegacy: true });
+    }
+    if (this.#hasReplayed) this.#presumesLegacy = false;
+    this.#sendDue();
+  }
+
+  stop(): Promise<void> {
+    this.#isStopped = true;
+    return this.#notes.settled();
+  }
+
+  get #hasReplayed(): boolean {
+    return this.#deps.appliedIndex() >= this.#startCommit;
+  }
+
+  #peerOf(id: bigint): Peer | undefined {
+    const known = this.#peers.get(id);
+    if (known !== undefined || id === this.#deps.id || this.#peers.size >= MAX_PEERS) return known;
+    const peer = {
+      hasAccepted: false,
+      heardAtMs: Number.NEGATIVE_INFINITY,
+      status: undefined,
+      verdict: undefined,
+      compared: 0,
+      isStatusDue: false,
+    };
+    this.#peers.set(id, peer);
+    return peer;
+  }
+
+  #receiveStatus(id: bigint, peer: Peer, status: PeerStatus): void {
+    const isNewRun = status.run !== peer.status?.run;
+    if (isNewRun) peer.compared = 0;
+    peer.status = status;
+    if (isNewRun || peer.verdict === undefined) peer.verdict = this.#judge(id, status);
+    // A new run gets a reply at once. A sender that is no member gets one at the next tick, as members do.
+    peer.isStatusDue = true;
+    if (isNewRun) this.#deps.host.nextTurn(() => this.#sendDue(peer));
+    if (!peer.hasAccepted && status.verdict?.run === this.#run) this.#obey(id, peer, status.verdict);
+    if (peer.verdict === undefined || peer.verdict.problem !== undefined) return;
+    peer.heardAtMs = this.#deps.host.now();
+    this.#learn(id, status);
+    this.#compareOutcomes(id, peer, status);
+  }
+
+  /** Returns undefined while this replica does not know enough. */
+  #judge(id: bigint, { run, disk, startedEmpty, isFounding }: PeerStatus): Verdict | undefined {
+    const report = formatProgressReport(this.#acks.reportOn(id));
+    const knownDisk = this.recordOf(id)?.disk ?? disk;
+    if (startedEmpty && knownDisk !== disk) return { run, report, problem: "lostData" };
+    if (!isFounding) return { run, report };
+    // A replica that is joining has only its options, which also list others that must join.
+    if (!this.#isFounding && this.#deps.appliedIndex() === 0) return undefined;
+    return { run, report, problem: votersOf(this.#deps.members()).includes(id) ? undefined : "mustJoin" };
+  }
+
+  #obey(id: bigint, peer: Peer, { problem, report }: Verdict): void {
+    const self = `replica ${this.#deps.id}`;
+    if (problem === "lostData") {
+      const advice = `put its storage back, or ${REPLACE_IT}`;
+      return this.#fail(
+        "LostData",
+        `${self} has lost its data: replica ${id} knows it with another storage; ${advice}`,
+      );
+    }
+    if (problem === "mustJoin" && this.#isFounding) {
+      const advice = "add it with addMember, and start it with join: true";
+      return this.#fail("BadOption", `${self} is not among the first members of replica ${id}'s cluster; ${advice}`);
+    }
+    const regression = this.#findRegression(id, report);
+    if (regression !== undefined) {
+      return this.#fail("LostData", `${self} has lost data: ${regression}; put its newest data back, or ${REPLACE_IT}`);
+    }
+    peer.hasAccepted = true;
+    this.#isFounding = false;
+  }
+
+  /** Finds an old copy of the storage, which has the right id. */
+  #findRegression(peer: bigint, text: string): string | undefined {
+    const { id, log, members } = this.#deps;
+    const report = parseProgressReport(text);
+    if (report === undefined) return undefined;
+    const { term, vote } = log.initialState().hardState;
+    const own = { id, term, vote, lastIndex: log.lastIndex(), voters: votersOf(members()) };
+    // What it committed as the leader can be checked only against the voters of that time.
+    return checkLogRegression(own, new Map([[peer, this.#hasReplayed ? report : { ...report, ledCommit: 0 }]]));
+  }
+
+  #fail(code: "LostData" | "BadOption", message: string): void {
+    this.#isStopped = true;
+    this.#deps.onFailed(new ReplicaError(code, message));
+  }
+
+  #learn(id: bigint, { disk, isDurable, version, records, silentMs }: PeerStatus): void {
+    this.#record(id, { disk: isDurable ? disk : undefined, version, isLegacy: false });
+    for (const [other, record] of records) {
+      const known = this.recordOf(BigInt(other));
+      if (known?.disk === undefined && (known === undefined || record.disk !== undefined))
+        this.#record(BigInt(other), record);
+    }
+    for (const [other, ms] of silentMs) {
+      const peer = this.#peers.get(BigInt(other));
+      if (peer !== undefined) peer.heardAtMs = Math.max(peer.heardAtMs, this.#deps.host.now() - ms);
+    }
+  }
+
+  #noteLegacy(id: bigint, peer: Peer): void {
+    peer.hasAccepted = true;
+    peer.status = undefined;
+    this.#isFounding = false;
+    this.#record(id, { disk: this.recordOf(id)?.disk ?? "", version: 0, isLegacy: true });
+  }
+
+  #record(id: bigint, record: PeerRecord): void {
+    const { peers } = this.#notes;
+    const known = peers.get(id);
+    const { disk, version, isLegacy } = record;
+    if (known !== undefined && known.disk === disk && known.version === version && known.isLegacy === isLegacy) return;
+    if (id === this.#deps.id || this.#deps.members().removed.has(id)) return;
+    if (known === undefined && peers.size >= MAX_PEERS) return;
+    peers.set(id, record);
+    this.#notes.save();
+  }
+
+  #forget(id: bigint): void {
+    this.#peers.delete(id);
+    const { peers, differences } = this.#notes;
+    if ([peers.delete(id), differences.delete(id)].includes(true)) this.#notes.save();
+  }
+
+  #compareOutcomes(id: bigint, peer: Peer, { outcomes }: PeerStatus): void {
+    // The report may be meant for an earlier run, which had applied more.
+    if (outcomes === undefined || outcomes.upTo > this.#deps.appliedIndex()) return;
+    const { differences } = this.#notes;
+    const known = differences.get(id);
+    const found = this.outcomes.compare(outcomes, known);
+    peer.compared = outcomes.upTo;
+    if (found === known) return;
+    if (found === undefined) differences.delete(id);
+    else differences.set(id, found);
+    this.#notes.save();
+    if (found === undefined) return;
+    const [threw, applied] = found.here === "thrown" ? [this.#deps.id, id] : [id, this.#deps.id];
+    this.#deps.logger.error(
+      `replicas have diverged: command ${found.index} threw on replica ${threw} and was applied on replica ${applied}`,
+    );
+  }
+
+  /** Nothing is sent during a save: a verdict counts on the record of that peer being durable. */
+  #sendDue(only?: Peer): void {
+    if (this.#isStopped || this.#notes.isSaving) return;
+    for (const [id, peer] of this.#peers) {
+      if (!peer.isStatusDue || peer !== (only ?? peer)) continue;
+      peer.isStatusDue = false;
+      this.#deps.send(statusMessage(this.#deps.id, id, this.#statusFor(peer)));
+    }
+  }
+
+  #statusFor({ status, verdict, compared }: Peer): PeerStatus {
+    const { version, acceptsStreams, log, host } = this.#deps;
+    const { disk, startedEmpty, areKept, peers } = this.#notes;
+    const applied = this.#deps.appliedIndex();
+    const heard = [...this.#peers].filter(([, { heardAtMs }]) => Number.isFinite(heardAtMs));
+    return {
+      run: this.#run,
+      disk,
+      startedEmpty,
+      isDurable: areKept || log.lastIndex() > 0,
+      isFounding: this.#isFounding,
+      version,
+      applied,
+      acceptsStreams,
+      records: byText(peers),
+      silentMs: heard.map(([id, { heardAtMs }]) => [`${id}`, Math.ceil(host.now() - heardAtMs)]),
+      verdict,
+      compared,
+      outcomes:
+        status?.verdict?.run === this.#run
+          ? this.outcomes.report(status.compared, Math.min(applied, status.applied))
+          : undefined,
+    };
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * The status that replicas send each other at every tick, beside raft's messages. It travels as a message of a type that
+ * raft ignores, so any transport can carry it, and a replica of the first release, a "legacy" one, is not disturbed.
+ */
+import { type Message, MessageType, newMessage } from "@quorate/proto";
+import type { OutcomeReport } from "./outcomes.ts";
+
+const STATUS_TYPE = 100 as MessageType;
+
+/** Raft does not use `rejectHint` in these messages. Only a legacy replica leaves it at zero. */
+const MARKED_TYPES: ReadonlySet<MessageType> = new Set([
+  MessageType.MsgHeartbeat,
+  MessageType.MsgHeartbeatResp,
+  MessageType.MsgPreVote,
+  MessageType.MsgPreVoteResp,
+  MessageType.MsgVote,
+  MessageType.MsgVoteResp,
+]);
+
+/** What is remembered about another replica. */
+export type PeerRecord = {
+  /** The random id of its storage. Empty if it has data but has not told the id; missing if it may never have run. */
+  readonly disk?: string | undefined;
+  /** The version of its state machine, or 0. */
+  readonly version: number;
+  readonly isLegacy: boolean;
+};
+
+/** Whether one run of a replica may take part, in the sender's view. */
+export type Verdict = {
+  readonly run: string;
+  readonly problem?: "lostData" | "mustJoin" | undefined;
+  /** What the sender had received from that replica before this run, as a `PeerProgressReport`. */
+  readonly report: string;
+};
+
+/** Member ids are decimal strings. */
+export type PeerStatus = {
+  /** Random for each start. */
+  readonly run: string;
+  readonly disk: string;
+  /** The storage was empty when it got that id. */
+  readonly startedEmpty: boolean;
+  /** False while a restart would look like a wiped storage. */
+  readonly isDurable: boolean;
+  /** The sender is about to write the first entries of a new cluster. */
+  readonly isFounding: boolean;
+  readonly version: number;
+  readonly applied: number;
+  readonly acceptsStreams: boolean;
+  readonly records: readonly (readonly [string, PeerRecord])[];
+  /** How long ago the sender last heard from each peer. Legacy followers talk only to the leader. */
+  readonly silentMs: readonly (readonly [string, number])[];
+  readonly verdict?: Verdict | undefined;
+  /** The index up to which the sender has compared the recipient's outcomes. */
+  readonly compared: number;
+  readonly outcomes?: OutcomeReport | undefined;
+};
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
+export function statusMessage(from: bigint, to: bigint, status: PeerStatus): Message {
+  return newMessage({ type: STATUS_TYPE, from, to, context: encoder.encode(JSON.stringify(status)) });
+}
+
+/** Returns undefined for a message of raft. Throws for a status that cannot be read. */
+export function statusIn({ type, context }: Message): PeerStatus | undefined {
+  if (type !== STATUS_TYPE) return undefined;
+  const status = JSON.parse(decoder.decode(context)) as PeerStatus;
+  if (typeof status.run === "string" && Array.isArray(status.records) && Array.isArray(status.silentMs)) return status;
+  throw new TypeError("the status of a replica is malformed");
+}
+
+/** Marks an outgoing message as one of a replica that sends its status. */
+export function mark(message: Message): void {
+  if (MARKED_TYPES.has(message.type)) message.rejectHint = 1;
+}
+
+export function isFromLegacy({ type, rejectHint }: Message): boolean {
+  return rejectHint === 0 && MARKED_TYPES.has(type);
+}

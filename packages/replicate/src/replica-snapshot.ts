@@ -1,0 +1,68 @@
+/**
+ * The data of a replica's snapshot. All parts but the last have a length in front (u32, big endian).
+ *
+ *   | members, JSON | header, JSON | lists of command ids, JSON ... | the machine's state, unless it is stored apart |
+ *
+ * A snapshot that needs only the sessions has just their list as its header. That is format 2, which a legacy replica reads;
+ * it fails on any other header, instead of misreading the rest.
+ */
+import { concatBytes } from "@quorate/base";
+import { splitLength, withLength } from "./snapshot-data.ts";
+
+export type ReplicaSnapshot = {
+  readonly members: Uint8Array;
+  readonly sessions: unknown[];
+  /** The highest version that an applied command required. */
+  readonly version: number;
+  readonly idLists: readonly Uint8Array[];
+  /** Undefined if it is in the storage's `states`. */
+  readonly state: Uint8Array | undefined;
+};
+
+type Header = {
+  readonly format: typeof FORMAT;
+  readonly sessions: unknown[];
+  readonly version: number;
+  readonly idLists: number;
+  readonly hasState: boolean;
+};
+
+const FORMAT = 4;
+
+export function encodeReplicaSnapshot({ members, sessions, version, idLists, state }: ReplicaSnapshot): Uint8Array {
+  const hasState = state !== undefined;
+  const header: Header = { format: FORMAT, sessions, version, idLists: idLists.length, hasState };
+  const isPlain = hasState && version === 0 && idLists.length === 0;
+  const parts = [members, toJson(isPlain ? sessions : header), ...idLists].map(withLength);
+  return concatBytes(hasState ? [...parts, state] : parts);
+}
+
+/** The parts share the memory of `data`. */
+export function decodeReplicaSnapshot(data: Uint8Array): ReplicaSnapshot {
+  let rest = data;
+  const next = (): Uint8Array => {
+    const [part, after] = splitLength(rest);
+    rest = after;
+    return part;
+  };
+  const members = next();
+  const header = fromJson(next()) as Header | unknown[];
+  if (Array.isArray(header)) return { members, sessions: header, version: 0, idLists: [], state: rest };
+  if (header.format !== FORMAT) throw new RangeError("the snapshot was written by a newer release of quorate");
+  const idLists = Array.from({ length: header.idLists }, next);
+  return {
+    members,
+    sessions: header.sessions,
+    version: header.version,
+    idLists,
+    state: header.hasState ? rest : undefined,
+  };
+}
+
+export function toJson(value: unknown): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(value));
+}
+
+export function fromJson(bytes: Uint8Array): unknown {
+  return JSON.parse(new TextDecoder().decode(bytes));
+}

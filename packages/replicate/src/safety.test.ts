@@ -1,0 +1,383 @@
+/** The ways in which a program could lose data, and what the library does about each. */
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { Prng, silentLogger } from "@quorate/base";
+import { MessageType } from "@quorate/proto";
+import { jsonCodec } from "./codec.ts";
+import { CommandIds, MAX_COMMAND_IDS } from "./command-ids.ts";
+import { Rejection } from "./errors.ts";
+import { statusIn } from "./peers/status.ts";
+import { Cluster, MEMBERS, Sentence, text, textOf, url } from "./testing/cluster.ts";
+import { Disk, World } from "./testing/world.ts";
+
+const ALL = [1, 2, 3];
+const LETTERS = [..."abcdefghijklmno"];
+
+async function assertFails(cluster: Cluster, id: number, expected: object): Promise<void> {
+  const end = await cluster.ended(id);
+  assert.throws(() => {
+    if (end.reason === "failed") throw end.error;
+  }, expected);
+}
+
+/** Does not know the word "new". */
+class Old extends Sentence {
+  override apply(command: Uint8Array): string {
+    if (textOf(command) === "new") throw new TypeError("handlers.new is not a function");
+    if (textOf(command) === "no") throw new Rejection("not allowed");
+    return super.apply(command);
+  }
+}
+
+const versioned = (version: number) => () => Object.assign(version < 2 ? new Old() : new Sentence(), { version });
+
+/** The others see this replica as one of the first release, which neither sends a status nor marks its messages. */
+function makeLegacy(cluster: Cluster, id: number): void {
+  cluster.world.filter = (m) => {
+    if (m.from !== BigInt(id) && m.to !== BigInt(id)) return m;
+    return statusIn(m) ? undefined : { ...m, rejectHint: m.type === MessageType.MsgAppResp ? m.rejectHint : 0 };
+  };
+}
+
+describe("replicate/upgrades", () => {
+  it("reports on all replicas that one threw for a command, until it has applied that again", async () => {
+    const errors: string[] = [];
+    const cluster = await Cluster.of([1, 2]);
+    await cluster.start(3, {
+      make: () => new Old(),
+      logger: { ...silentLogger, error: (line) => void errors.push(line) },
+    });
+    await assert.rejects(cluster.say(1, "bad"), RangeError);
+    await cluster.wait(400);
+    assert.deepEqual(cluster.at(3).status()?.diverged, []);
+    await cluster.say(1, "new");
+    const index = cluster.at(1).status()?.applied;
+    await cluster.wait(400);
+    assert.deepEqual(cluster.at(1).status()?.diverged, [{ member: 3, index, here: "applied" }]);
+    assert.deepEqual(
+      cluster
+        .at(3)
+        .status()
+        ?.diverged.map(({ member, here }) => `${member} ${here}`)
+        .sort(),
+      ["1 thrown", "2 thrown"],
+    );
+    assert.deepEqual(
+      errors.sort(),
+      [1, 2].map(
+        (id) => `replicas have diverged: command ${index} threw on replica 3 and was applied on replica ${id}`,
+      ),
+    );
+    await cluster.restart(3);
+    await cluster.wait(1_000);
+    for (const id of ALL) assert.deepEqual(cluster.at(id).status()?.diverged, []);
+  });
+
+  it("still reports a difference that snapshots have covered, after all have restarted", async () => {
+    const cluster = await Cluster.of(ALL, { snapshotEvery: 2, make: (id) => (id === 3 ? new Old() : new Sentence()) });
+    for (const word of ["a", "new", ...LETTERS]) await cluster.say(1, word);
+    await cluster.wait(400);
+    for (const id of ALL) await cluster.restart(id, { make: () => new Sentence() });
+    await cluster.wait(1_000);
+    assert.deepEqual(
+      ALL.map((id) => cluster.at(id).status()?.diverged.length),
+      [1, 1, 2],
+    );
+  });
+
+  it("with a version, answers with a Rejection and ends at any other exception", async () => {
+    const cluster = await Cluster.of(ALL, { make: versioned(1) });
+    await assert.rejects(cluster.say(1, "no"), { name: "Rejection", message: "not allowed" });
+    for (const id of [1, 2])
+      await cluster.restart(id, {
+        make: () =>
+          Object.assign(new Sentence(), {
+            version: 2,
+            apply: (command: Uint8Array) => (textOf(command) === "no" ? new Old().apply(command) : "done"),
+          }),
+      });
+    assert.equal(await cluster.say(1, "new"), "done");
+    await assertFails(cluster, 3, { code: "BadMachine", message: /for command \d+: handlers.new is not a function$/ });
+    await assert.rejects(cluster.at(3).read(), { code: "Stopped", message: /handlers.new is not a function$/ });
+  });
+
+  it("takes a command that requires a version only once all members have it", async () => {
+    const cluster = await Cluster.of(ALL, { make: versioned(1), snapshotEvery: 10 });
+    await cluster.say(1, "a");
+    for (const id of [1, 2]) await cluster.restart(id, { make: versioned(2) });
+    const refusal = { code: "Refused", message: "member 3 has version 1, not 2; the command was not proposed" };
+    await assert.rejects(cluster.say(1, "new", { version: 2 }), refusal);
+    assert.deepEqual(cluster.at(1).status()?.versions, { 1: 2, 2: 2, 3: 1 });
+    await cluster.restart(3, { make: versioned(2) });
+    assert.equal(await cluster.say(1, "new", { version: 2 }), "a new");
+
+    // A downgrade meets that command in the log, or in a snapshot.
+    await cluster.wordsAt(3);
+    await cluster.restart(3);
+    await assertFails(cluster, 3, {
+      code: "Outdated",
+      message: /^command \d+ needs version 2 of the state machine; this one has 1$/,
+    });
+    for (const word of LETTERS) await cluster.say(1, word);
+    await cluster.wait(200);
+    await assert.rejects(cluster.restart(2), {
+      code: "Outdated",
+      message: /^the snapshot at index \d+ needs version 2/,
+    });
+  });
+
+  it("uses neither ids nor learners beside a replica of the first release", async () => {
+    const cluster = await Cluster.of([1, 2]);
+    await cluster.lead(1);
+    makeLegacy(cluster, 3);
+    await cluster.start(3);
+    assert.equal(await cluster.say(3, "a"), "a");
+    await cluster.wait(300);
+    await assert.rejects(cluster.say(2, "b", { id: "b" }), {
+      code: "Refused",
+      message: /^member 3 runs a release of quorate without command ids/,
+    });
+    await cluster.world.until(cluster.at(2).addMember(4, url(4)));
+    assert.deepEqual(cluster.at(2).status()?.learners, []);
+    await cluster.world.kill(3);
+    await assert.rejects(cluster.world.until(cluster.at(2).addMember(5, url(5))), { code: "OutcomeUnknown" });
+    assert.equal(cluster.at(2).status()?.members[5], undefined);
+  });
+});
+
+describe("replicate/the machine's memory and time", () => {
+  const slow =
+    (cluster: () => Cluster, taken: number[] = []) =>
+    (id: number) => {
+      const machine = new Sentence();
+      const { snapshot, restore } = Sentence.prototype;
+      machine.snapshot = async () => {
+        taken.push(id);
+        const state = snapshot.call(machine);
+        await cluster().world.sleep(id, 2_500);
+        return state;
+      };
+      machine.restore = (bytes) =>
+        cluster()
+          .world.sleep(id, 2_500)
+          .then(() => restore.call(machine, bytes));
+      return machine;
+    };
+
+  it("waits for an async restore, at a restart and for a snapshot from the leader", async () => {
+    const cluster: Cluster = await Cluster.of([1, 2], {
+      snapshotEvery: 8,
+      make: slow(() => cluster),
+      timeoutMs: 20_000,
+    });
+    for (const word of LETTERS) await cluster.say(1, word);
+    await cluster.wait(6_000);
+    await cluster.start(3);
+    assert.equal(await cluster.say(3, "p"), `${LETTERS.join(" ")} p`);
+    await cluster.restart(1);
+    assert.equal(cluster.machines.get(1)?.restored, 1);
+    assert.equal(await cluster.wordsAt(1), `${LETTERS.join(" ")} p`);
+  });
+
+  it("fails the start if restore rejects", async () => {
+    const cluster = await Cluster.of([1], { members: { 1: url(1) }, snapshotEvery: 1 });
+    await cluster.say(1, "a");
+    await cluster.world.until(cluster.at(1).stop());
+    const make = () => Object.assign(new Sentence(), { restore: () => Promise.reject(new Error("cannot restore")) });
+    await assert.rejects(cluster.start(1, { make }), /cannot restore/);
+  });
+
+  it("gives a joiner the saved snapshot, once, while commands continue", async () => {
+    const taken: number[] = [];
+    const cluster: Cluster = await Cluster.of(ALL, { snapshotEvery: 10, make: slow(() => cluster, taken) });
+    for (const word of LETTERS) await cluster.say(1, word.repeat(30));
+    await cluster.wait(3_000);
+    const { term } = cluster.at(1).status() ?? {};
+    taken.length = 0;
+    await cluster.world.until(cluster.at(1).addMember(4, url(4)));
+    await cluster.join(4);
+    await cluster.wait(500);
+    assert.deepEqual(taken, []);
+    while (cluster.at(1).status()?.learners.length !== 0) await cluster.say(1, "x");
+    assert.equal(await cluster.wordsAt(4), await cluster.wordsAt(1));
+    assert.deepEqual([cluster.machines.get(4)?.restored, cluster.at(4).status()?.term], [1, term]);
+  });
+
+  it("gives apply and restore bytes of their own", async () => {
+    class Scribbler extends Sentence {
+      override apply(command: Uint8Array): string {
+        const result = super.apply(command);
+        command.fill(63);
+        return result;
+      }
+      override restore(bytes: Uint8Array): void {
+        super.restore(bytes);
+        bytes.fill(63);
+      }
+    }
+    const cluster = await Cluster.of([1, 2], { make: () => new Scribbler(), snapshotEvery: 10 });
+    for (const word of LETTERS) await cluster.say(1, word);
+    await cluster.wait(200);
+    for (const id of [1, 2, 3]) await cluster.restart(id);
+    for (const id of ALL) assert.equal(await cluster.wordsAt(id), LETTERS.join(" "));
+  });
+});
+
+describe("replicate/membership changes", () => {
+  it("refuses to remove a member that the quorum needs, also right after another has died", async () => {
+    for (const caller of [1, 2]) {
+      const cluster = await Cluster.of(ALL);
+      await cluster.lead(1);
+      await cluster.world.kill(3);
+      await assert.rejects(cluster.world.until(cluster.at(caller).removeMember(2)), {
+        code: "Refused",
+        message: "removing member 2 would leave no quorum: member 3 does not respond",
+      });
+      await cluster.world.until(cluster.at(caller).removeMember(3));
+      assert.equal(await cluster.say(caller, "a"), "a");
+    }
+  });
+
+  it("adds a learner while a member is down, and promotes it when it has caught up", async () => {
+    const cluster = await Cluster.of(ALL);
+    await cluster.lead(1);
+    await cluster.world.kill(3);
+    await cluster.world.until(cluster.at(2).addMember(4, url(4)));
+    await cluster.wait(3_000);
+    assert.deepEqual(cluster.at(2).status()?.learners, [4]);
+    assert.equal(await cluster.say(2, "a"), "a");
+    await assert.rejects(cluster.world.until(cluster.at(1).addMember(4, url(4))), { code: "Refused" });
+    await cluster.join(4);
+    await cluster.lead(4);
+    assert.deepEqual(cluster.at(4).status()?.learners, []);
+  });
+
+  it("moves a cluster of one to another replica", async () => {
+    const cluster = await Cluster.of([1], { members: { 1: url(1) } });
+    await cluster.say(1, "a");
+    await cluster.world.until(cluster.at(1).addMember(2, url(2)));
+    await assert.rejects(cluster.world.until(cluster.at(1).removeMember(1)), {
+      message: /no other member is a voter yet$/,
+    });
+    await cluster.start(2, { members: { 1: url(1), 2: url(2) }, join: true });
+    await cluster.world.until(cluster.at(1).removeMember(1));
+    assert.deepEqual(await cluster.ended(1), { reason: "removed" });
+    assert.equal(await cluster.say(2, "b"), "a b");
+  });
+
+  it("tells a replica that join is missing, and then lets it join with the same storage", async () => {
+    const cluster = await Cluster.of(ALL);
+    await cluster.say(1, "a");
+    await cluster.world.until(cluster.at(1).addMember(4, url(4)));
+    await cluster.join(4, { join: undefined });
+    await assertFails(cluster, 4, { code: "BadOption", message: /start it with join: true$/ });
+    await cluster.join(4);
+    assert.equal(await cluster.say(4, "b"), "a b");
+  });
+});
+
+describe("replicate/lost data", () => {
+  /** Only 1 and 2 have the command "b". */
+  async function withLagging(overrides = {}): Promise<Cluster> {
+    const cluster = await Cluster.of(ALL, overrides);
+    await cluster.lead(1);
+    await cluster.say(1, "a");
+    await cluster.world.kill(3);
+    await cluster.say(1, "b");
+    return cluster;
+  }
+
+  it("refuses a wiped replica at each start, although the only peer has restarted", async () => {
+    const cluster = await withLagging();
+    for (const id of [1, 2]) await cluster.world.kill(id);
+    cluster.world.disks.delete(2);
+    await cluster.start(3);
+    for (const join of [false, false, true]) {
+      await cluster.start(2, { join });
+      await assertFails(cluster, 2, { code: "LostData", message: /^replica 2 has lost its data: .* under a new id$/ });
+    }
+    await cluster.start(1);
+    assert.equal(await cluster.wordsAt(3), "a b");
+  });
+
+  it("refuses an old copy of a replica's storage", async () => {
+    const cluster = await withLagging();
+    const { restored } = await (cluster.world.disks.get(2) as Disk).open(undefined as never);
+    const copy = new Disk();
+    const storage = await copy.open(undefined as never);
+    await storage.save(restored.hardState, restored.entries, true);
+    await storage.saveNotes?.(restored.notes as Uint8Array);
+    await cluster.say(1, "c");
+    cluster.world.disks.set(2, copy);
+    await cluster.restart(2);
+    await assertFails(cluster, 2, { code: "LostData", message: /put its newest data back/ });
+  });
+
+  it("lets a first member start late, when another is down", async () => {
+    const cluster = await Cluster.of([1, 2]);
+    await cluster.say(1, "a");
+    await cluster.world.kill(1);
+    await cluster.start(3);
+    assert.equal(await cluster.say(3, "b"), "a b");
+  });
+});
+
+describe("replicate/command ids and codecs", () => {
+  it("applies a retry after OutcomeUnknown once, at any replica and across snapshots", async () => {
+    const cluster = await Cluster.of(ALL, { snapshotEvery: 4 });
+    await cluster.lead(1);
+    await cluster.say(2, "a");
+    cluster.world.filter = (m) => (m.to === 2n ? undefined : m);
+    await assert.rejects(cluster.say(2, "b", { id: "job" }), { code: "OutcomeUnknown" });
+    cluster.world.filter = (m) => m;
+    for (const word of ["c", "d", "e", "f"]) await cluster.say(1, word);
+    await cluster.wait(500);
+    for (const id of ALL) await cluster.restart(id);
+    for (const id of ALL) assert.equal(await cluster.say(id, "b", { id: "job" }), "a b");
+    assert.equal(await cluster.wordsAt(2), "a b c d e f");
+  });
+
+  it("keeps the results that it can serialize, and says so of others", () => {
+    const ids = new CommandIds<unknown>({});
+    const values = [undefined, null, 0, "", { a: [1] }, Uint8Array.of(1, 2)];
+    for (const [i, value] of values.entries()) ids.add(`${i}`, { value });
+    for (const [i, value] of values.entries()) assert.deepEqual(ids.outcomeOf(`${i}`), { value });
+    ids.add("no", { thrown: new Rejection("not allowed") });
+    assert.deepEqual(ids.outcomeOf("no"), { thrown: new Rejection("not allowed") });
+    for (const [i, value] of [new Map(), 1n, "x".repeat(70_000)].entries()) {
+      ids.add(`lost-${i}`, { value });
+      assert.match(JSON.stringify(ids.outcomeOf(`lost-${i}`)), /AlreadyApplied/);
+    }
+    const bigints = new CommandIds<bigint>({
+      encodeResult: (n) => text(`${n}`),
+      decodeResult: (bytes) => BigInt(textOf(bytes)),
+    });
+    bigints.add("big", { value: 5n });
+    assert.deepEqual(bigints.outcomeOf("big"), { value: 5n });
+  });
+
+  it("remembers a bounded number of ids, and fewer large results", () => {
+    const ids = new CommandIds<string>({});
+    const value = "x".repeat(200);
+    for (let n = 0; n < MAX_COMMAND_IDS + 5; n++) ids.add(`${n}`, { value });
+    assert.equal(ids.outcomeOf("4"), undefined);
+    assert.match(JSON.stringify(ids.outcomeOf("5")), /AlreadyApplied/);
+    assert.deepEqual(ids.outcomeOf(`${MAX_COMMAND_IDS / 2}`), { value });
+  });
+
+  it("takes typed commands as JSON, and refuses one that JSON would change", async () => {
+    const world = new World(new Prng("json"));
+    const machine = { apply: ({ add }: { add: number }) => ({ sum: add + 1 }), snapshot: () => text(""), restore() {} };
+    const replica = await world.start({
+      id: 1,
+      members: { 1: MEMBERS[1] as string },
+      machine,
+      codec: jsonCodec<{ add: number }>(),
+    });
+    assert.deepEqual(await world.until(replica.propose({ add: 2 })), { sum: 3 });
+    const cyclic: Record<string, unknown> = {};
+    cyclic["self"] = cyclic;
+    for (const add of [Number.NaN, new Date(0), 1n, [undefined], cyclic])
+      await assert.rejects(replica.propose({ add } as never), { code: "BadOption" });
+  });
+});

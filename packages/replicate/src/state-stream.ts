@@ -1,0 +1,73 @@
+/** The state of a machine as chunks: from what `snapshot()` returns, into a storage, and back into one array. */
+import { concatBytes } from "@quorate/base";
+import { nameOf } from "./check-options.ts";
+import { ReplicaError } from "./errors.ts";
+import type { StateStore } from "./ports.ts";
+
+/** Call it with the result of `snapshot()` at once: it takes the first step of a generator, which captures its state. */
+export function chunksOf(state: unknown): AsyncIterable<Uint8Array> {
+  if (state instanceof Promise) return awaited(state.then(chunksOf));
+  // A copy, because the machine may change its array while the state is saved.
+  if (state instanceof Uint8Array) return oneChunk(new Uint8Array(state));
+  const source =
+    typeof state === "object" ? (state as Partial<AsyncIterable<unknown> & Iterable<unknown>> | null) : null;
+  const iterator = source?.[Symbol.asyncIterator]?.() ?? source?.[Symbol.iterator]?.();
+  if (iterator === undefined)
+    throw new ReplicaError("BadMachine", `snapshot() gives a Uint8Array, not ${nameOf(state)}`);
+  return continued(iterator, iterator.next());
+}
+
+export async function* oneChunk(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes;
+}
+
+async function* awaited(chunks: Promise<AsyncIterable<Uint8Array>>): AsyncGenerator<Uint8Array> {
+  yield* await chunks;
+}
+
+async function* continued(
+  iterator: AsyncIterator<unknown> | Iterator<unknown>,
+  first: Promise<IteratorResult<unknown>> | IteratorResult<unknown>,
+): AsyncGenerator<Uint8Array> {
+  try {
+    for (let next = await first; !next.done; next = await iterator.next()) {
+      if (next.value instanceof Uint8Array) yield next.value;
+      else throw new ReplicaError("BadMachine", `a snapshot's chunk is a Uint8Array, not ${nameOf(next.value)}`);
+    }
+  } finally {
+    await iterator.return?.();
+  }
+}
+
+/** Writes a large state to the store and returns undefined. Returns any other state as one array. */
+export async function saveIfLarge(
+  chunks: AsyncIterable<Uint8Array>,
+  store: StateStore | undefined,
+  index: number,
+): Promise<Uint8Array | undefined> {
+  const held: Uint8Array[] = [];
+  let heldBytes = 0;
+  let sink: Awaited<ReturnType<StateStore["create"]>> | undefined;
+  try {
+    for await (const chunk of chunks) {
+      if (sink === undefined && store !== undefined && heldBytes + chunk.length >= store.minBytes) {
+        sink = await store.create(index);
+        await sink.write(concatBytes(held.splice(0)));
+      }
+      if (sink !== undefined) await sink.write(chunk);
+      else held.push(new Uint8Array(chunk));
+      heldBytes += chunk.length;
+    }
+    await sink?.commit();
+  } catch (error) {
+    await sink?.abort();
+    throw error;
+  }
+  return sink === undefined ? concatBytes(held) : undefined;
+}
+
+export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+  const parts: Uint8Array[] = [];
+  for await (const chunk of chunks) parts.push(chunk);
+  return concatBytes(parts);
+}

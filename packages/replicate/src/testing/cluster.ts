@@ -1,0 +1,95 @@
+/** A few replicas of a small state machine in a test's own world. */
+import { Prng } from "@quorate/base";
+import type { Replica, ReplicaEnd, ReplicaOptions, State, StateMachine } from "../replica.ts";
+import { World } from "./world.ts";
+
+export const url = (id: number): string => `http://10.0.0.${id}:7000`;
+export const MEMBERS: Readonly<Record<number, string>> = { 1: url(1), 2: url(2), 3: url(3) };
+export const text = (value: string): Uint8Array => new TextEncoder().encode(value);
+export const textOf = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
+
+/** Joins the words that it gets. */
+export class Sentence implements StateMachine<string> {
+  words: string[] = [];
+  restored = 0;
+
+  apply(command: Uint8Array): string {
+    const word = textOf(command);
+    if (word === "bad") throw new RangeError("a bad word");
+    this.words.push(word);
+    return this.words.join(" ");
+  }
+
+  snapshot(): State | Promise<State> {
+    return text(JSON.stringify(this.words));
+  }
+
+  restore(bytes: Uint8Array): unknown {
+    this.restored++;
+    this.words = JSON.parse(textOf(bytes)) as string[];
+    return undefined;
+  }
+}
+
+export type Overrides = Partial<ReplicaOptions<string>> & { readonly make?: (id: number) => Sentence };
+
+export class Cluster {
+  readonly world: World = new World(new Prng("open-replica"));
+  readonly machines: Map<number, Sentence> = new Map();
+  readonly #replicas = new Map<number, Replica<string>>();
+  readonly #overrides: Overrides;
+
+  constructor(overrides: Overrides) {
+    this.#overrides = overrides;
+  }
+
+  /** The overrides hold for later starts too. */
+  static async of(ids: readonly number[], overrides: Overrides = {}): Promise<Cluster> {
+    const cluster = new Cluster(overrides);
+    for (const id of ids) await cluster.start(id);
+    return cluster;
+  }
+
+  async start(id: number, overrides: Overrides = {}): Promise<Replica<string>> {
+    const { make, ...options } = { ...this.#overrides, ...overrides };
+    const machine = make?.(id) ?? new Sentence();
+    const replica = await this.world.until(this.world.start({ id, members: MEMBERS, machine, ...options }));
+    this.machines.set(id, machine);
+    this.#replicas.set(id, replica);
+    return replica;
+  }
+
+  async restart(id: number, overrides: Overrides = {}): Promise<Replica<string>> {
+    await this.world.kill(id);
+    return this.start(id, overrides);
+  }
+
+  async join(id: number, overrides: Overrides = {}): Promise<Replica<string>> {
+    return this.start(id, { members: { ...MEMBERS, [id]: url(id) }, join: true, ...overrides });
+  }
+
+  say(id: number, word: string, options?: { readonly id?: string; readonly version?: number }): Promise<string> {
+    return this.world.until(this.at(id).propose(text(word), options));
+  }
+
+  async lead(id: number): Promise<void> {
+    await this.world.until(this.at(id).transferLeadership(id));
+  }
+
+  async wordsAt(id: number): Promise<string | undefined> {
+    await this.world.until(this.at(id).read());
+    return this.machines.get(id)?.words.join(" ");
+  }
+
+  ended(id: number): Promise<ReplicaEnd> {
+    return this.world.until(this.at(id).ended);
+  }
+
+  async wait(ms: number): Promise<void> {
+    for (let waited = 0; waited < ms; waited += 20) await this.world.pass(20);
+  }
+
+  at(id: number): Replica<string> {
+    return this.#replicas.get(id) as Replica<string>;
+  }
+}

@@ -1,0 +1,281 @@
+/**
+ * One random schedule for whole replicas: clients write, retry and read while replicas crash, lose their disks, are replaced and
+ * upgraded, and take their time over snapshots. Nothing acknowledged may be lost, and nothing may be applied twice.
+ */
+import { assert, hasCode, messageOf, Prng } from "@quorate/base";
+import { jsonCodec } from "../codec.ts";
+import { Rejection } from "../errors.ts";
+import type { Replica, ReplicaEnd, StateMachine } from "../replica.ts";
+import { collect } from "../state-stream.ts";
+import { type Disk, World } from "./world.ts";
+
+const STEPS = 150;
+const FIRST = [1, 2, 3];
+const MAX_ID = 7;
+
+/** A command that is `isNew` makes version 1 throw a TypeError. */
+type Command = { readonly n: number; readonly isNew?: boolean; readonly isRejected?: boolean };
+
+type Running = { readonly replica: Replica<number, Command>; readonly journal: Journal };
+
+/** What happened, so that a test can tell that the schedules reach everything. */
+export type Tally = Record<
+  | "acknowledged"
+  | "reads"
+  | "retries"
+  | "crashes"
+  | "refusedWipes"
+  | "promotions"
+  | "removals"
+  | "newCommands"
+  | "restores",
+  number
+>;
+
+const url = (id: number): string => `http://10.0.0.${id}:7000`;
+const membersOf = (ids: readonly number[]): Record<number, string> =>
+  Object.fromEntries(ids.map((id) => [id, url(id)]));
+
+/** Lists the commands that it got. The result is a command's position. */
+class Journal implements StateMachine<number, Command> {
+  commands: number[] = [];
+  readonly version: number;
+  readonly #pause: () => Promise<void>;
+  readonly #tally: Tally;
+
+  constructor(version: number, pause: () => Promise<void>, tally: Tally) {
+    this.version = version;
+    this.#pause = pause;
+    this.#tally = tally;
+  }
+
+  apply({ n, isNew, isRejected }: Command): number {
+    if (isNew && this.version < 2) throw new TypeError("an unknown command");
+    if (isRejected) throw new Rejection("rejected");
+    return this.commands.push(n);
+  }
+
+  async *snapshot(): AsyncGenerator<Uint8Array> {
+    const bytes = new TextEncoder().encode(JSON.stringify(this.commands));
+    yield bytes.subarray(0, 100);
+    await this.#pause();
+    yield bytes.subarray(100);
+  }
+
+  async restoreStream(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.#tally.restores++;
+    this.commands = [];
+    await this.#pause();
+    this.commands = JSON.parse(new TextDecoder().decode(await collect(chunks))) as number[];
+  }
+}
+
+class Schedule {
+  readonly #prng: Prng;
+  readonly #world: World;
+  readonly #tally: Tally;
+  /** Undefined while it starts. */
+  readonly #running = new Map<number, Running | undefined>();
+  /** All that were members, or may be. */
+  readonly #ids = [...FIRST];
+  readonly #versions = new Map<number, number>();
+  /** The disks that were taken away. They come back in the end, unless their replicas were removed. */
+  readonly #lostDisks = new Map<number, Disk>();
+  readonly #acknowledged = new Map<number, number>();
+  readonly #withoutEffect: number[] = [];
+  readonly #toRetry: Command[] = [];
+  readonly #problems: string[] = [];
+  readonly #snapshotEvery: number;
+  #last = 0;
+  #loss = 0;
+
+  constructor(prng: Prng, tally: Tally) {
+    this.#prng = prng;
+    this.#tally = tally;
+    this.#world = new World(prng.fork("world"));
+    this.#snapshotEvery = prng.pick([3, 10, 40]);
+    // Raft relies on the transport's report for a snapshot, so those are not dropped here.
+    this.#world.filter = (message) => (message.snapshot === undefined && prng.chance(this.#loss) ? undefined : message);
+  }
+
+  async run(): Promise<void> {
+    for (const id of FIRST) this.#start(id);
+    for (let step = 0; step < STEPS; step++) {
+      await this.#act(this.#prng.pick(this.#ids));
+      await this.#world.pass(this.#prng.below(120));
+    }
+    this.#check(await this.#heal());
+  }
+
+  async #act(id: number): Promise<void> {
+    const prng = this.#prng;
+    const running = this.#running.get(id);
+    if (prng.chance(0.005)) for (const each of this.#ids) await this.#kill(each);
+    else if (!this.#running.has(id)) prng.chance(0.5) && this.#start(id);
+    else if (prng.chance(0.03)) await this.#kill(id);
+    else if (running === undefined) return;
+    else if (prng.chance(0.04)) await this.#wipe(id);
+    else if (prng.chance(0.1) && running.journal.version === 1) await this.#upgrade(id);
+    else if (prng.chance(0.015)) this.#world.network.cut(id);
+    else if (prng.chance(0.08)) this.#mend(prng.pick([0, 0, 0.1]));
+    else if (prng.chance(0.07)) this.#changeMembers(running);
+    else if (prng.chance(0.2)) this.#read(running);
+    else for (let n = prng.below(3); n >= 0; n--) this.#write(running);
+  }
+
+  #start(id: number): void {
+    const pause = async (): Promise<void> => {
+      if (this.#prng.chance(0.4)) await this.#world.sleep(id, this.#prng.below(1_500));
+    };
+    const journal = new Journal(this.#versions.get(id) ?? (FIRST.includes(id) ? 1 : 2), pause, this.#tally);
+    const isFirst = FIRST.includes(id);
+    const options = { id, members: membersOf(isFirst ? FIRST : this.#ids), join: !isFirst, timeoutMs: 1_500 };
+    const started = (replica: Replica<number, Command>): void => {
+      this.#running.set(id, { replica, journal });
+      void replica.ended.then((end) => this.#ended(id, end));
+    };
+    this.#running.set(id, undefined);
+    this.#world
+      .start({ ...options, machine: journal, codec: jsonCodec<Command>(), snapshotEvery: this.#snapshotEvery })
+      .then(started, (error: Error) => this.#ended(id, { reason: "failed", error }));
+  }
+
+  #ended(id: number, end: ReplicaEnd): void {
+    if (end.reason === "removed") return;
+    if (end.reason === "failed" && hasCode(end.error, "LostData") && this.#lostDisks.has(id))
+      this.#tally.refusedWipes++;
+    else this.#problems.push(`replica ${id} ended: ${end.reason === "failed" ? end.error.stack : end.reason}`);
+  }
+
+  async #kill(id: number): Promise<void> {
+    this.#tally.crashes++;
+    this.#running.delete(id);
+    await this.#world.kill(id);
+    if (this.#prng.chance(0.7)) this.#world.reportDown(id);
+  }
+
+  /** One disk at a time, of a first member that the others have on record: nothing can protect one that they never heard of. */
+  async #wipe(id: number): Promise<void> {
+    const disk = this.#world.disks.get(id);
+    if (disk === undefined || this.#lostDisks.size > 0) return;
+    for (const other of this.#ids) if (other !== id && !(await this.#hasOnRecord(other, id))) return;
+    await this.#kill(id);
+    this.#lostDisks.set(id, disk);
+    this.#world.disks.delete(id);
+  }
+
+  async #hasOnRecord(holder: number, id: number): Promise<boolean> {
+    const storage = await this.#world.disks.get(holder)?.open(undefined as never);
+    return new TextDecoder().decode(storage?.restored.notes).includes(`["${id}",{"disk"`);
+  }
+
+  async #upgrade(id: number): Promise<void> {
+    await this.#kill(id);
+    this.#versions.set(id, 2);
+    this.#start(id);
+  }
+
+  #mend(loss: number): void {
+    this.#loss = loss;
+    for (const id of this.#ids) this.#world.network.mend(id);
+  }
+
+  #changeMembers({ replica }: Running): void {
+    const members = Object.keys(replica.status()?.members ?? {}).map(Number);
+    const id = this.#ids.length + 1;
+    if (members.length > 3 || this.#lostDisks.size > 0) {
+      const [leaving = this.#prng.pick(this.#ids)] = [...this.#lostDisks.keys()].filter((lost) =>
+        members.includes(lost),
+      );
+      replica.removeMember(leaving).then(() => this.#tally.removals++, ignore);
+    } else if (id <= MAX_ID) {
+      this.#ids.push(id);
+      replica.addMember(id, url(id)).catch(ignore);
+    }
+  }
+
+  #write({ replica }: Running): void {
+    const retried = this.#toRetry.pop();
+    if (retried !== undefined) this.#tally.retries++;
+    const command = retried ?? { n: ++this.#last, isNew: this.#prng.chance(0.15), isRejected: this.#prng.chance(0.1) };
+    const { n, isNew } = command;
+    const id = n % 2 === 0 ? `job-${n}` : undefined;
+    // A client may retry at any time, such as after its own connection broke.
+    if (id !== undefined && this.#prng.chance(0.2)) this.#toRetry.unshift(command);
+    const acknowledged = (position: number): void => {
+      if ((this.#acknowledged.get(n) ?? position) !== position) this.#problems.push(`command ${n} had two results`);
+      this.#acknowledged.set(n, position);
+      this.#tally.acknowledged++;
+      if (isNew) this.#tally.newCommands++;
+    };
+    replica.propose(command, { id, version: isNew ? 2 : undefined }).then(acknowledged, (error: unknown) => {
+      if (
+        error instanceof Rejection !== (command.isRejected && !("code" in (error as object))) ||
+        hasCode(error, "AlreadyApplied")
+      )
+        this.#problems.push(`command ${n} failed with: ${messageOf(error)}`);
+      if (hasCode(error, "OutcomeUnknown") && id !== undefined) this.#toRetry.push(command);
+      else if (!hasCode(error, "OutcomeUnknown") && id === undefined) this.#withoutEffect.push(n);
+    });
+  }
+
+  #read({ replica, journal }: Running): void {
+    const before = [...this.#acknowledged];
+    replica.read().then(() => {
+      this.#tally.reads++;
+      const missing = before.find(([n, position]) => journal.commands[position - 1] !== n);
+      if (missing !== undefined) this.#problems.push(`a read misses command ${missing[0]}`);
+    }, ignore);
+  }
+
+  /** Ends all faults, and returns the journals of the members once they have caught up. */
+  async #heal(): Promise<(readonly number[])[]> {
+    this.#mend(0);
+    for (const [id, disk] of this.#lostDisks) {
+      await this.#kill(id);
+      this.#world.disks.set(id, disk);
+    }
+    this.#lostDisks.clear();
+    for (const id of this.#ids) if (!this.#running.has(id)) this.#start(id);
+    // Longer than any call waits.
+    for (let n = 0; n < 17; n++) await this.#world.pass(100);
+    for (let waitedMs = 0; this.#problems.length === 0; waitedMs += 100) {
+      const members = this.#settledMembers();
+      if (members !== undefined) return members.map(({ journal }) => journal.commands);
+      const statuses = [...this.#running].map(([id, running]) => JSON.stringify(running?.replica.status() ?? id));
+      assert(waitedMs < 60_000, `the cluster does not recover:\n${statuses.join("\n")}`);
+      await this.#world.pass(100);
+    }
+    return [];
+  }
+
+  #settledMembers(): Running[] | undefined {
+    const statuses = [...this.#running.values()].flatMap((running) => running?.replica.status() ?? []);
+    const leader = statuses.find(({ role, id, members }) => role === "leader" && id in members);
+    if (leader === undefined || leader.learners.length > 0) return undefined;
+    const members = Object.keys(leader.members).map((id) => this.#running.get(Number(id)));
+    for (const member of members) {
+      const status = member?.replica.status();
+      if (status?.leader !== leader.id || status.applied !== leader.committed) return undefined;
+      if (status.diverged.length > 0) this.#problems.push(`replica ${status.id} reports a divergence`);
+    }
+    if (leader.committed < Math.max(...statuses.map(({ committed }) => committed))) return undefined;
+    this.#tally.promotions += Object.keys(leader.members).filter((id) => !FIRST.includes(Number(id))).length;
+    return members as Running[];
+  }
+
+  #check([first = [], ...others]: (readonly number[])[]): void {
+    assert(this.#problems.length === 0, this.#problems.join("\n"));
+    for (const other of others) assert(other.join() === first.join(), "all members have the same state");
+    assert(new Set(first).size === first.length, "no command is applied twice");
+    for (const [n, position] of this.#acknowledged) assert(first[position - 1] === n, `command ${n} is lost`);
+    for (const n of this.#withoutEffect) assert(!first.includes(n), `command ${n} was refused, and applied`);
+  }
+}
+
+function ignore(): void {}
+
+/** Throws what went wrong. */
+export function runSchedule(seed: number, tally: Tally): Promise<void> {
+  return new Schedule(new Prng(seed), tally).run();
+}

@@ -1,0 +1,31 @@
+/** Holds back a command with an id or a version until every member is known to understand it, and refuses it otherwise. */
+import type { Conditions } from "./command-codec.ts";
+import { ReplicaError } from "./errors.ts";
+import type { Members } from "./members.ts";
+import type { PeerView } from "./peers/peer-view.ts";
+
+export type VersionGateDeps = {
+  readonly members: Members;
+  readonly peers: Pick<PeerView, "recordOf">;
+  /** With a leader, this replica has also heard what the leader knows. */
+  readonly hasLeader: boolean;
+  /** A member that was upgraded a moment ago has had time to say so. */
+  readonly hasWaited: boolean;
+};
+
+/** Returns true if the command may be proposed, false to ask again later, or the refusal. */
+export function checkConditions({ version }: Conditions, deps: VersionGateDeps): boolean | ReplicaError {
+  const { members, peers, hasLeader, hasWaited } = deps;
+  if (!hasLeader || members.urls.size === 0) return false;
+  for (const id of members.urls.keys()) {
+    const record = peers.recordOf(id);
+    let problem: string | undefined;
+    if (record?.isLegacy) problem = "runs a release of quorate without command ids and versions";
+    else if (record !== undefined && record.version < version)
+      problem = `has version ${record.version}, not ${version}`;
+    else if (record === undefined && version > 0 && !members.learners.has(id)) problem = "has not told its version yet";
+    if (problem === undefined) continue;
+    return hasWaited && new ReplicaError("Refused", `member ${id} ${problem}; the command was not proposed`);
+  }
+  return true;
+}
