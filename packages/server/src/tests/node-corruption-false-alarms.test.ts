@@ -11,7 +11,7 @@ import * as proto from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
 import { drawSeed, rerun, skipWithoutEtcd } from "@quorate/testkit";
 import { PeerClient } from "../peers/node-peer-client.ts";
-import { MixedWatch } from "./node-corruption-watch-mixed.ts";
+import { MixedWatch } from "../corruption/node-corruption-watch-mixed.ts";
 
 const { ClusterService, KVService, LeaseService, MaintenanceService } = proto;
 const WRITERS = 4;
