@@ -27,7 +27,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   rafthttp: ["base", "proto", "tls"],
   grpc: ["base", "tls"],
   api: ["base", "proto", "mvcc", "machine", "member", "host"],
-  control: ["base", "proto", "raft", "machine", "member", "host"],
+  control: ["base", "proto", "raft", "mvcc", "machine", "member", "host", "api"],
   flags: ["base", "proto", "tls"],
   telemetry: ["base", "proto", "control", "grpc", "flags"],
   http: ["base", "proto", "tls", "grpc", "flags", "telemetry"],

@@ -1,6 +1,11 @@
-/** Public surface of control: a member's decisions about its memory and about defragmentation. */
+/** Public surface of control: a member's operational decisions. */
 export { Controller } from "./controller.ts";
+export { CorruptionChecker } from "./corruption/checker.ts";
+export { type InitialCheck, type InitialMismatch, initialCheck } from "./corruption/initial-check.ts";
+export { WHOLE_CLUSTER } from "./corruption/verdict.ts";
 export { DEFAULT_DEFRAG_OPTIONS, type DefragOptions } from "./defrag-policy.ts";
+export { DiskGuard, type DiskGuardDeps } from "./disk/guard.ts";
+export type { DiskMonitor } from "./disk/monitor.ts";
 export { forceNewCluster } from "./force-new-cluster.ts";
 export { type HandOverDeps, handOver, type StoppingMember } from "./hand-over.ts";
 export { membershipAfter, votersInLog } from "./log-membership.ts";
@@ -17,6 +22,13 @@ export {
 } from "./lost-disk/peer-acks.ts";
 export { clusterPortOf } from "./member-ports.ts";
 export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from "./member-status.ts";
-export { type ClusterPort, MEMORY_KINDS, type MemoryPort, type MemorySample, type PeerResponse } from "./ports.ts";
+export {
+  type ClusterPort,
+  MEMORY_KINDS,
+  type MemoryPort,
+  type MemorySample,
+  type PeerGet,
+  type PeerResponse,
+} from "./ports.ts";
 export { chooseSuccessor } from "./successor.ts";
 export { type ClusterVersion, claimVersion, runningClusterVersion, type VersionResponse } from "./version-claim.ts";

@@ -1,19 +1,34 @@
 /** What the decisions of this package need from the process around them. The server and the simulator each provide it. */
 import type { Random, Timers } from "@quorate/base";
 
-type LogLine = (line: string, fields: Readonly<Record<string, string | number>>) => void;
+export type LogFields = { readonly [name: string]: string | number | undefined | readonly string[] | LogFields };
+
+export type Log = Readonly<Record<"debug" | "info" | "warn" | "error", (line: string, fields?: LogFields) => void>>;
 
 export type Runtime = {
   /** Monotonic milliseconds. */
   readonly now: () => number;
   readonly timers: Pick<Timers, "every">;
   readonly random: Random;
-  readonly logger: { readonly info: LogLine; readonly warn: LogLine; readonly error: LogLine };
+  readonly logger: Log;
 };
 
 export type Peer = { readonly id: bigint; readonly isLearner: boolean };
 
 export type PeerResponse = { readonly status: number; readonly body: Uint8Array };
+
+/** Sends a GET request to a peer URL. Calls back exactly once, with undefined if there is no response in time. */
+export type PeerGet = (
+  request: {
+    readonly url: string;
+    readonly path: string;
+    readonly headers?: Readonly<Record<string, string>>;
+    readonly body?: Uint8Array;
+    readonly connectMs: number;
+    readonly timeoutMs: number;
+  },
+  done: (response: (PeerResponse & { readonly headers: Readonly<Record<string, unknown>> }) | undefined) => void,
+) => void;
 
 export type ClusterPort = {
   /** The other members, as far as this member has applied the log. */

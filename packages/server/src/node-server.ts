@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as after } from "node:timers/promises";
 import type { ServiceLimits } from "@quorate/api";
 import { assert, idToHex, messageOf, Prng } from "@quorate/base";
-import { type BlankLogGate, blankLogGateOf, claimVersion } from "@quorate/control";
+import { type BlankLogGate, blankLogGateOf, CorruptionChecker, claimVersion } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import { type CallObserver, type HealthDeps, Services } from "@quorate/fronts";
 import { Router, Turn } from "@quorate/grpc";
@@ -20,13 +20,12 @@ import { Metrics, RecentLogs, SlowLog, type StructuredLogger, TurnClock } from "
 import { NodePasswords } from "./auth/node-passwords.ts";
 import { newSecret } from "./auth/node-secret.ts";
 import { NodeSignedTokens } from "./auth/node-signed-tokens.ts";
+import { verifyHash } from "./bootstrap/node-initial-check.ts";
 import { askSpokenVersion } from "./bootstrap/node-join.ts";
 import { type KnownPeers, lostDiskDeps, undoFirstStart, verifyRestart } from "./bootstrap/node-lost-disk.ts";
 import { planStart, type StartPlan } from "./bootstrap/node-start-plan.ts";
 import type { Config } from "./config/config.ts";
 import { featureMetrics } from "./config/feature-gates.ts";
-import { refuseCorrupt } from "./corruption/node-corruption-check.ts";
-import { CorruptionWatch } from "./corruption/node-corruption-watch.ts";
 import { handledMember, promotionCounter } from "./member/node-handled-member.ts";
 import { MemberServer, type MemberServerDeps, type MemberServerOptions } from "./member/node-member-server.ts";
 import { type FirstStart, type OpenedMember, openMember } from "./member/node-open-member.ts";
@@ -135,7 +134,7 @@ class QuorateServer implements RunningServer {
   #traces: Traces | undefined;
   #readyTimer: NodeJS.Timeout | undefined;
   #pollTimer: NodeJS.Timeout | undefined;
-  #corruptionWatch: CorruptionWatch | undefined;
+  #corruptionChecker: CorruptionChecker | undefined;
   #resolveReady: () => void = () => {};
   #resolveEnded: (end: ServerEnd) => void = () => {};
   #isStopping = false;
@@ -178,7 +177,7 @@ class QuorateServer implements RunningServer {
         const known = this.#knownPeers(opened, peers);
         await verifyRestart(known, opened.start, this.#deps.dir);
         const { initialCorruptCheck: extent } = this.#options;
-        if (extent !== "off") await refuseCorrupt(known, opened, { extent, logger: this.#deps.logger });
+        if (extent !== "off") await verifyHash(known, opened, { extent, logger: this.#deps.logger });
       }
       this.#member = this.#createMember(opened, version, this.#gateOf(opened, peers));
       this.#openServices(this.#member);
@@ -373,12 +372,13 @@ class QuorateServer implements RunningServer {
     const { electionTimeoutMs, logger } = { ...this.#options, ...this.#deps };
     this.#pollTimer = setInterval(() => this.#services?.pollLeader(), electionTimeoutMs);
     const { corruptCheckTimeMs, compactHashCheckTimeMs, featureGates } = this.#options;
-    this.#corruptionWatch = new CorruptionWatch(member, {
-      intervalMs: corruptCheckTimeMs,
-      compactionIntervalMs: featureGates.CompactHashCheck ? compactHashCheckTimeMs : 0,
-      client: this.#deps.peerClient,
-      logger,
-    });
+    this.#corruptionChecker = new CorruptionChecker(
+      {
+        intervalMs: corruptCheckTimeMs,
+        compactionIntervalMs: featureGates.CompactHashCheck ? compactHashCheckTimeMs : 0,
+      },
+      { server: member, get: this.#deps.peerClient.get, logger },
+    );
     logger.info("starting local member", {
       "local-member-id": idToHex(opened.id),
       "cluster-id": idToHex(opened.clusterId),
@@ -434,7 +434,7 @@ class QuorateServer implements RunningServer {
    */
   async #drain({ transfersLeadership, graceMs }: ShutdownOptions): Promise<void> {
     clearInterval(this.#readyTimer);
-    this.#corruptionWatch?.stop();
+    this.#corruptionChecker?.stop();
     const closed = this.#ports.closeForClients(graceMs);
     // A member that fails during the transfer never reports its end.
     if (transfersLeadership) await Promise.race([this.#member?.handOver(), after(graceMs, undefined, { ref: false })]);

@@ -10,7 +10,7 @@ const RECOVERED_BYTES = 1.25 * LOW_DISK_BYTES;
 
 export type DiskRoom = "enough" | "low";
 
-/** What to think of a disk with this much free, after `before`. */
+/** The level of a disk with this much free, after `before`. @deprecated The server decides this in `control`. */
 export function judgeDiskRoom(freeBytes: number, before: DiskRoom): DiskRoom {
   if (freeBytes < LOW_DISK_BYTES) return "low";
   return before === "low" && freeBytes < RECOVERED_BYTES ? "low" : "enough";

@@ -18,6 +18,8 @@ import {
   Controller,
   clusterPortOf,
   DEFAULT_DEFRAG_OPTIONS,
+  DiskGuard,
+  type DiskMonitor,
   type HandOverDeps,
   handOver,
   type PeerAckTracker,
@@ -28,10 +30,9 @@ import { nodeTimers } from "@quorate/http";
 import type { MemberOptions } from "@quorate/member";
 import type { InternalRaftRequestBody } from "@quorate/proto";
 import type { Transport } from "@quorate/rafthttp";
-import { type DurableStorage, type LmdbBackend, LOW_DISK_BYTES, withCallbacks } from "@quorate/storage";
+import { type DurableStorage, freeBytes, type LmdbBackend, LOW_DISK_BYTES, withCallbacks } from "@quorate/storage";
 import type { SlowLog } from "@quorate/telemetry";
-import type { DiskWatch } from "../disk/disk-watch.ts";
-import { DiskGuard } from "../disk/node-disk-guard.ts";
+import { askVersion } from "../bootstrap/node-join.ts";
 import { EtcdCopy } from "../etcd-backend/node-etcd-copy.ts";
 import { memberObserver, timed, timedExport } from "../metrics/observers.ts";
 import { ServiceTimes } from "../metrics/service-times.ts";
@@ -48,6 +49,7 @@ const MAX_COMMIT_WAIT_MS = 5_000;
 
 /** How long a peer may take to respond to a forwarded request or a request for its status. */
 const PEER_TIMEOUT_MS = 5_000;
+const VERSION_TIMEOUT_MS = 3_000;
 /** A removed member keeps running this long, so that its peers learn that the removal is committed (as in etcd). */
 const LINGER_AFTER_REMOVAL_MS = 1_000;
 /** The longest that slices of background work hold the event loop. */
@@ -113,23 +115,11 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.signedTokens = options.signedTokens;
     this.storage = opened.storage;
     this.observer = new ServiceTimes(deps.metrics, () => performance.now());
-    this.#guard = new DiskGuard({
-      dir: options.dir,
-      logger: deps.logger,
-      memberId: this.memberId,
-      version: this.version,
-      peerClient: deps.peerClient,
-      cluster: () => this.machine.parts.cluster,
-      isLeader: () => this.raft.isLeader,
-      handOver: () => this.handOver(),
-      leaveClients: deps.leaveClients,
-      welcomeClients: deps.welcomeClients,
-      tell: (space) => this.host.push({ kind: "disk", space }),
-    });
+    this.#guard = this.#newDiskGuard();
     this.#etcdCopy = new EtcdCopy({
       dir: options.dir,
       backend: () => backends.maintenance.backend,
-      hasRoom: () => this.disk.room === "enough",
+      hasRoom: () => this.disk.level === "enough",
       logger: deps.logger,
     });
     this.#checkpoints = new IndexCheckpoints({
@@ -140,6 +130,26 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.memory = new NodeMemory(() => this.machine, options.memoryLimitBytes);
     host.watchable.maxRevisionEvents = this.memory.maxRevisionEvents;
     this.controller = this.#newController();
+  }
+
+  #newDiskGuard(): DiskGuard {
+    const { logger, peerClient, leaveClients, welcomeClients } = this.#deps;
+    return new DiskGuard({
+      memberId: this.memberId,
+      version: this.version,
+      timers: this.timers,
+      logger,
+      dirs: [this.#options.dir.root, this.#options.dir.wal],
+      lowBytes: LOW_DISK_BYTES,
+      freeBytes: (dir, done, failed) => void freeBytes(dir).then(done, failed),
+      members: () => this.machine.parts.cluster.list(),
+      requestVersion: ({ peerUrls }, done) => void askVersion(peerClient, peerUrls, VERSION_TIMEOUT_MS).then(done),
+      isLeader: () => this.raft.isLeader,
+      transferLeadership: (done) => void this.handOver().then(done),
+      suspendClients: (done) => void leaveClients().then(done),
+      resumeClients: welcomeClients,
+      onState: (space) => this.host.push({ kind: "disk", space }),
+    });
   }
 
   #newController(): Controller {
@@ -176,8 +186,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
         afterStep();
       },
       leadChanged: onLeadChanged,
-      askVersions: () =>
-        void this.#guard.survey.ask().then((versions) => this.host.push({ kind: "versions", versions })),
+      askVersions: () => this.#guard.poll((versions) => this.host.push({ kind: "versions", versions })),
       removed: () => void setTimeout(onRemoved, LINGER_AFTER_REMOVAL_MS),
       failed: onFatal,
     });
@@ -217,7 +226,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.storage.endWaits?.();
     await new Promise<void>((done) => this.host.stop(done));
     this.transport.stop();
-    if (this.disk.room === "enough") await this.#commitApplied();
+    if (this.disk.level === "enough") await this.#commitApplied();
     await this.#etcdCopy.stop();
     try {
       await this.#backends.maintenance.close();
@@ -238,7 +247,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   }
 
   #endOnFullDisk(error: unknown): void {
-    if (this.disk.room === "enough") throw error;
+    if (this.disk.level === "enough") throw error;
     this.#deps.logger.warn("the log was closed on a full disk", { error: messageOf(error) });
   }
 
@@ -246,8 +255,8 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     return this.#links.transport;
   }
 
-  get disk(): DiskWatch {
-    return this.#guard.disk;
+  get disk(): DiskMonitor {
+    return this.#guard.monitor;
   }
 
   /** The votes and acknowledgements that this member has received. */
@@ -260,7 +269,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   }
 
   get isDiskLow(): boolean {
-    return this.#guard.isLow;
+    return this.#guard.refusesGrowth;
   }
 
   get isMemoryLow(): boolean {
@@ -275,7 +284,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   handOver(): Promise<void> {
     const deps: HandOverDeps = {
       heartbeatMs: this.#options.member.tickMs,
-      hasDiskSpace: (id) => this.#guard.survey.hasRoom(id),
+      hasDiskSpace: (id) => this.#guard.hasSpace(id),
       lastForwardedMs: () => this.#links.lastForwardedMs,
       timers: nodeTimers,
       logger: this.#deps.logger,

@@ -1,5 +1,6 @@
 /** Short HTTP requests to other members' peer ports, bounded in size and time. Retrying is left to the caller. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import type { PeerGet } from "@quorate/control";
 import { createDialer, DEFAULT_LIMITS, type Dialer, type TlsOptions } from "@quorate/rafthttp";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { descriptorBudget } from "@quorate/tls";
@@ -57,6 +58,11 @@ export class PeerClient {
       return this.#send({ ...request, timeoutMs: Math.max(1, deadlineMs - performance.now()) });
     });
   }
+
+  /** `ask` with a callback, as the port of `control`. */
+  readonly get: PeerGet = (request, done) => {
+    this.ask({ ...request, method: "GET" }).then(done, () => done(undefined));
+  };
 
   close(): void {
     this.#isClosed = true;

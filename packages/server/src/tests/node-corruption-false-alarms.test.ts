@@ -1,31 +1,31 @@
 // @ts-nocheck: a test needs no annotations.
 /**
- * A mixed cluster that is well is never taken for corrupt: members compare without a pause, while clients write and members compact, defragment, restart,
- * fall behind, get snapshots, come, go, and change their kind in place.
+ * A healthy mixed cluster never gets a CORRUPT alarm. Members compare without a pause while clients write and members
+ * compact, defragment, restart, fall behind, get snapshots, join, leave, and switch between etcd and Quorate in place.
  */
 import assert from "node:assert/strict";
 import { it } from "node:test";
 import { Prng } from "@quorate/base";
+import { CorruptionChecker } from "@quorate/control";
 import { deleteOp, MixedCluster, put, putOp } from "@quorate/harness";
 import * as proto from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
 import { drawSeed, rerun, skipWithoutEtcd } from "@quorate/testkit";
 import { PeerClient } from "../peers/node-peer-client.ts";
-import { MixedWatch } from "../corruption/node-corruption-watch-mixed.ts";
 
 const { ClusterService, KVService, LeaseService, MaintenanceService } = proto;
 const WRITERS = 4;
 const KEYS = 50;
-/** Writes between two troubles. */
+/** Writes between two faults. */
 const WRITES = 50;
-const PATIENCE = { timeoutMs: 1_000 };
-/** So few entries are kept that who was away needs a snapshot. */
+const CALL_OPTIONS = { timeoutMs: 1_000 };
+/** So few entries are kept that a member that was down needs a snapshot. */
 const FLAGS = ["--snapshot-count=50", "--experimental-snapshot-catchup-entries=10", "--strict-reconfig-check=false"];
-/** The members have a little time for something else. */
-const NO_PAUSE = { lookMs: 10, restMs: 0, restFactor: 0 };
+/** Only the check of mixed clusters, with just enough of a pause for the members to do other work. */
+const NO_PAUSE = { intervalMs: 0, compactionIntervalMs: 0, mixedPace: { pollMs: 10, pauseMs: 0, pauseFactor: 0 } };
 
-/** Compares without a pause for as long as a member of ours runs, and remembers what was found. */
-class Watchers {
+/** Compares without a pause for as long as a member of ours runs, and records the results. */
+class Checkers {
   readonly #running = new Map();
   readonly #logs = new Set();
   same = 0;
@@ -40,8 +40,8 @@ class Watchers {
     };
     const client = new PeerClient(undefined);
     const logger = createLogger({ level: "debug", format: "json" }, { sink: { write }, wallMs: Date.now });
-    const watch = new MixedWatch(ours.running.server.member, { client, logger, pace: NO_PAUSE });
-    this.#running.set(ours, { watch, client });
+    const checker = new CorruptionChecker(NO_PAUSE, { server: ours.running.server.member, get: client.get, logger });
+    this.#running.set(ours, { checker, client });
   }
 
   /** By members of ours. */
@@ -50,8 +50,8 @@ class Watchers {
   }
 
   ends({ ours }) {
-    const { watch, client } = this.#running.get(ours) ?? {};
-    watch?.stop();
+    const { checker, client } = this.#running.get(ours) ?? {};
+    checker?.stop();
     client?.close();
     this.#running.delete(ours);
   }
@@ -91,17 +91,17 @@ class Load {
         [KVService.txn, txn()],
         [LeaseService.leaseGrant, proto.newLeaseGrantRequest({ TTL: 1 })],
       ]);
-      const { response } = await client.call(method, request, PATIENCE);
+      const { response } = await client.call(method, request, CALL_OPTIONS);
       if (response === undefined) continue;
       this.writes++;
       if (method === LeaseService.leaseGrant)
-        await client.call(KVService.put, put(key(), value, { lease: response.ID }), PATIENCE);
+        await client.call(KVService.put, put(key(), value, { lease: response.ID }), CALL_OPTIONS);
     }
   }
 }
 
 /** What happens to a cluster, by name. Each ends when all members serve again. */
-const TROUBLES = {
+const FAULTS = {
   async compact({ cluster, prng }) {
     const { client } = prng.pick(cluster.members);
     const { header } = await client.ok(KVService.range, proto.newRangeRequest({ key: proto.encodeUtf8("k") }));
@@ -111,72 +111,72 @@ const TROUBLES = {
   async defragment({ cluster, prng }) {
     await prng.pick(cluster.members).client.call(MaintenanceService.defragment, proto.newDefragmentRequest());
   },
-  async restart({ prng, cluster, watchers, load, untilWrites }) {
+  async restart({ prng, cluster, checkers, load, untilWrites }) {
     const member = prng.pick(cluster.members);
-    watchers.ends(member);
+    checkers.ends(member);
     await member.stop();
-    // So long that its entries are gone.
+    // Until the entries that it missed are compacted.
     await untilWrites(load.writes + 2 * WRITES);
     await cluster.boot(member);
-    watchers.began(member);
+    checkers.began(member);
   },
-  async replaceInPlace({ prng, cluster, watchers }) {
+  async replaceInPlace({ prng, cluster, checkers }) {
     const member = prng.pick(cluster.members);
-    watchers.ends(member);
+    checkers.ends(member);
     await member.stop();
     member.kind = member.kind === "etcd" ? "quorate" : "etcd";
     await cluster.boot(member);
-    watchers.began(member);
+    checkers.began(member);
   },
-  async comeAndGo({ prng, cluster, watchers, load, untilWrites }) {
+  async comeAndGo({ prng, cluster, checkers, load, untilWrites }) {
     const through = prng.pick(cluster.members);
     const member = await cluster.join(prng.pick(["etcd", "quorate"]), through);
-    watchers.began(member);
+    checkers.began(member);
     await untilWrites(load.writes + WRITES);
     const ID = await cluster.idOf(member);
     cluster.members.splice(cluster.members.indexOf(member), 1);
     await through.client.ok(ClusterService.memberRemove, proto.newMemberRemoveRequest({ ID }));
-    watchers.ends(member);
+    checkers.ends(member);
     await member.stop();
   },
 };
 
-it("server/node-corruption-watch: a mixed cluster that is well is never taken for corrupt", {
+it("server/corruption-false-alarms: a healthy mixed cluster never gets an alarm", {
   skip: skipWithoutEtcd(),
 }, async (t) => {
   const seed = drawSeed();
   const prng = new Prng(seed);
   const ours = ["--compact-hash-check-time=50ms"];
   const cluster = await MixedCluster.start(["quorate", "etcd", "quorate"], { all: FLAGS, ours });
-  const watchers = new Watchers();
-  for (const member of cluster.members) watchers.began(member);
+  const checkers = new Checkers();
+  for (const member of cluster.members) checkers.began(member);
   const load = new Load(cluster, prng);
   t.after(async () => {
     await load.stop();
-    for (const member of cluster.members) watchers.ends(member);
+    for (const member of cluster.members) checkers.ends(member);
     await cluster.stop();
   });
   const untilWrites = async (wanted) => {
     while (load.writes < wanted) {
       const before = load.writes;
-      await cluster.wait("writes go on", () => (load.writes > before ? true : undefined));
+      await cluster.wait("writes continue", () => (load.writes > before ? true : undefined));
     }
   };
   const done = [];
   try {
-    for (const left = Object.keys(TROUBLES); left.length > 0; ) {
+    for (const left = Object.keys(FAULTS); left.length > 0; ) {
       await untilWrites(load.writes + WRITES);
       const [name] = left.splice(prng.below(left.length), 1);
       done.push(name);
-      await TROUBLES[name]({ cluster, prng, watchers, load, untilWrites });
+      await FAULTS[name]({ cluster, prng, checkers, load, untilWrites });
       assert.deepEqual(await cluster.alarms(), []);
     }
     await load.stop();
-    assert.deepEqual(watchers.warnings, []);
-    assert.ok(watchers.same > 0, "members were compared");
-    const { same, snapshotsInstalled } = watchers;
+    assert.deepEqual(checkers.warnings, []);
+    assert.ok(checkers.same > 0, "members were compared");
+    const { same, snapshotsInstalled } = checkers;
     t.diagnostic(`${done.join(" ")}: ${load.writes} writes, ${same} comparisons, ${snapshotsInstalled} snapshots`);
   } catch (error) {
-    throw new Error(`${done.join(" ")}: ${rerun("corruption-watch-peace", seed)}`, { cause: error });
+    throw new Error(`${done.join(" ")}: ${rerun("corruption-false-alarms", seed)}`, { cause: error });
   }
 });

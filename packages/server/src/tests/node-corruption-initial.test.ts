@@ -1,4 +1,4 @@
-/** The check at the start, on members that run: whose data differs stays out, and everybody else comes back. */
+/** The initial corruption check on real members: one whose data differs is refused, and all others start. */
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { LabCluster, type LabMember, put } from "@quorate/harness";
@@ -8,14 +8,14 @@ import { alterNewestRow } from "../testing/node-altered-row.ts";
 
 const PASSED = "initial corruption checking passed; no corruption";
 
-describe("server/corruption/node-corruption-check", () => {
+describe("server/corruption-initial", () => {
   let cluster: LabCluster;
   before(async () => {
     cluster = await LabCluster.start({ mode: "inside", size: 3 });
     const leader = await cluster.leader();
     for (let i = 0; i < 20; i++) await leader.client.ok(KVService.put, put(`k${i % 5}`, `${i}`));
     await leader.client.ok(KVService.compact, newCompactionRequest({ revision: 9, physical: true }));
-    // A member compares what it finds on its disk, and some of that comes a moment later.
+    // A member compares what it finds on its disk, and the backend commits a moment later.
     const applied = await cluster.settled();
     await cluster.wait("all members have stored everything", () =>
       cluster.running.every(({ running }) => running.kind === "inside" && storedIndex(running.server) >= applied)
@@ -29,7 +29,7 @@ describe("server/corruption/node-corruption-check", () => {
 
   const passes = ({ log }: LabMember): number => log.split(PASSED).length - 1;
 
-  it("lets a member back whose data is that of the others", async () => {
+  it("starts a member whose data equals its peers'", async () => {
     const [member] = await cluster.followers();
     assert.ok(member !== undefined);
     const before = passes(member);
@@ -40,7 +40,7 @@ describe("server/corruption/node-corruption-check", () => {
     await cluster.leader();
   });
 
-  it("lets all back that start together, or with nobody to ask", async () => {
+  it("starts members that start together, or have no running peer", async () => {
     await Promise.all(cluster.members.map((member) => member.stop()));
     const [first, ...others] = cluster.members;
     assert.ok(first !== undefined);
@@ -51,7 +51,7 @@ describe("server/corruption/node-corruption-check", () => {
     await cluster.settled();
   });
 
-  it("refuses a member whose data was changed on its disk, whether or not anybody asked for the check", async () => {
+  it("refuses a member whose data was changed on its disk, in the quick and in the full check", async () => {
     const [member] = await cluster.followers();
     assert.ok(member !== undefined);
     await member.stop();
@@ -64,7 +64,7 @@ describe("server/corruption/node-corruption-check", () => {
       });
     }
     assert.match(member.log, /found different hash values from remote peer.*"remote-peer-revision":21/);
-    // The others go on without it.
+    // The others continue without it.
     const leader = await cluster.leader();
     await leader.client.ok(KVService.put, put("after", "1"));
   });

@@ -1,5 +1,5 @@
 // @ts-nocheck: a test needs no annotations.
-/** Members of ours beside members of etcd: whose data is another closes the cluster, whoever leads; where all is well nothing ever does. */
+/** Quorate and etcd in one cluster: a member whose data differs raises the alarm, whichever of them leads. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { get, MixedCluster, put, putOp } from "@quorate/harness";
@@ -8,7 +8,7 @@ import { skipWithoutEtcd } from "@quorate/testkit";
 import { alterNewestRow } from "../testing/node-altered-row.ts";
 
 const CORRUPT = "15 etcdserver: corrupt cluster";
-/** A member that looks before it serves would not come so far. */
+/** The initial check would refuse the damaged member. */
 const NO_START_CHECK = "--feature-gates=InitialCorruptCheck=false";
 
 async function clusterOf(t, kinds) {
@@ -30,7 +30,7 @@ async function damage(cluster, member) {
   await cluster.boot(member);
 }
 
-describe("server/corruption/node-corruption-watch-mixed", { skip: skipWithoutEtcd() }, () => {
+describe("server/corruption-mixed", { skip: skipWithoutEtcd() }, () => {
   for (const [kinds, leader, blamed] of [
     [["quorate", "etcd", "etcd"], 1, "it"],
     [["quorate", "etcd", "etcd"], 0, "it"],
@@ -38,7 +38,7 @@ describe("server/corruption/node-corruption-watch-mixed", { skip: skipWithoutEtc
     [["quorate", "quorate", "etcd"], 1, "it"],
     [["quorate", "etcd"], 1, "the whole cluster"],
   ]) {
-    it(`raises the alarm for ${blamed} where a member has other data: ${kinds.join(", ")}, led by ${kinds[leader]}`, async (t) => {
+    it(`raises the alarm for ${blamed} if a member's data differs: ${kinds.join(", ")}, led by ${kinds[leader]}`, async (t) => {
       const cluster = await clusterOf(t, kinds);
       const [member] = cluster.members;
       await damage(cluster, member);
@@ -62,14 +62,14 @@ describe("server/corruption/node-corruption-watch-mixed", { skip: skipWithoutEtc
   it("raises it for one of two etcds, one of which refused a write that the other applied", async (t) => {
     const cluster = await clusterOf(t, ["quorate", "etcd", "etcd"]);
     const [ours, refuser, other] = cluster.members;
-    // Only the member that is asked looks at the reads of a transaction, until 3.7.
+    // Before 3.7 only the member that receives a transaction validates its reads.
     const read = newRequestOp({ request: { kind: "requestRange", value: get("k", { revision: 1_000 }) } });
     const txn = newTxnRequest({ success: [putOp("a", "1"), read] });
     assert.equal(
       await refuser.client.failure(KVService.txn, txn),
       "11 etcdserver: mvcc: required revision is a future revision",
     );
-    // While nobody writes there is no revision at which both have rows, and other ones.
+    // Without another write there is no revision at which both have rows that differ.
     await ours.client.ok(KVService.put, put("b", "1"));
     const [{ memberID, alarm }] = await cluster.untilAlarm();
     assert.equal(alarm, AlarmType.CORRUPT);
@@ -77,7 +77,7 @@ describe("server/corruption/node-corruption-watch-mixed", { skip: skipWithoutEtc
     assert.ok([await cluster.idOf(refuser), await cluster.idOf(other)].includes(memberID));
   });
 
-  it("notices who is of which kind, also where one takes the other's place", async (t) => {
+  it("tells etcd from Quorate, also when one replaces the other in place", async (t) => {
     const cluster = await clusterOf(t, ["quorate", "quorate", "etcd"]);
     const [{ ours }, , member] = cluster.members;
     const takeOver = async (kind) => {

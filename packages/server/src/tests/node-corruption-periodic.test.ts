@@ -1,5 +1,5 @@
 // @ts-nocheck: a test needs no annotations.
-/** The leader of a cluster that runs finds the member whose data is another, and the operator's way back. */
+/** The leader of a running cluster finds the member whose data differs, and the operator recovers from the alarm. */
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { describe, it } from "node:test";
@@ -18,11 +18,11 @@ import {
 import { alterNewestRow } from "../testing/node-altered-row.ts";
 
 const CORRUPT = "15 etcdserver: corrupt cluster";
-/** A member that looks before it serves would not come so far. */
+/** The initial check would refuse the damaged member. */
 const NO_START_CHECK = "--feature-gates=InitialCorruptCheck=false";
 const CHECKED = "successfully checked hash on whole cluster";
 
-/** Three members that hold ten keys, and a follower of them whose newest row is not the others'. */
+/** Three members that hold ten keys, one of them a follower whose newest row differs. */
 async function clusterWithDamage(t, flags) {
   const cluster = await LabCluster.start({ mode: "inside", size: 3, flags: [NO_START_CHECK, ...flags] });
   t.after(() => cluster.stop());
@@ -52,15 +52,15 @@ function untilAlarm(cluster) {
   });
 }
 
-describe("server/corruption/node-corruption-watch", () => {
-  it("raises the alarm for the member whose data is another, and for nobody else", async (t) => {
+describe("server/corruption-periodic", () => {
+  it("raises the alarm for the member whose data differs, and for no other", async (t) => {
     const { cluster, member, id } = await clusterWithDamage(t, ["--corrupt-check-time=200ms"]);
     assert.deepEqual(await untilAlarm(cluster), [{ memberID: id, alarm: AlarmType.CORRUPT }]);
     const leader = await cluster.leader();
     assert.equal(await leader.client.failure(KVService.put, put("a", "1")), CORRUPT);
-    // Whoever led when it was found out.
+    // Logged by the leader at that time.
     assert.ok(cluster.members.some(({ log }) => log.includes("found hash mismatch")));
-    // The way back: without that member there is nothing wrong.
+    // Recovery: without that member the cluster is consistent.
     await member.stop();
     const disarm = newAlarmRequest({ action: AlarmAction.DEACTIVATE, memberID: id, alarm: AlarmType.CORRUPT });
     const next = await cluster.leader();
@@ -68,7 +68,7 @@ describe("server/corruption/node-corruption-watch", () => {
     await next.client.ok(KVService.put, put("a", "1"));
   });
 
-  it("finds it after a compaction too, and the member can be removed while the alarm stands", async (t) => {
+  it("finds it after a compaction too, and the member can be removed while the alarm is active", async (t) => {
     // Two checks are made: all members must have compacted by the second.
     const { cluster, member, id } = await clusterWithDamage(t, ["--compact-hash-check-time=3s"]);
     const leader = await cluster.leader();
@@ -90,7 +90,7 @@ describe("server/corruption/node-corruption-watch", () => {
     assert.equal(members.length, 2);
   });
 
-  it("finds nothing wrong in a cluster where all is well", async (t) => {
+  it("raises no alarm in a healthy cluster", async (t) => {
     const cluster = await LabCluster.start({ mode: "inside", size: 3, flags: ["--compact-hash-check-time=50ms"] });
     t.after(() => cluster.stop());
     const leader = await cluster.leader();

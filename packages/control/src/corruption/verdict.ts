@@ -1,12 +1,12 @@
-/** What the hashes of members at one revision say of their data. Pure: who asks for them is elsewhere. */
+/** Decides from the members' hashes at one revision whose data is corrupt. */
 
-/** By member. */
+/** By member id. */
 export type MemberHashes = ReadonlyMap<bigint, number>;
 
-/** Stands for the whole cluster where nobody can say whose data is wrong, as in etcd. */
+/** The member id of an alarm for which no single member can be blamed, as in etcd. */
 export const WHOLE_CLUSTER = 0n;
 
-/** For whom the alarm is: those who have other data than more than half of all members, or the whole cluster where no data has that many. */
+/** Returns the members that differ from a majority of all members, or the whole cluster if no hash has a majority. */
 export function corruptMembers(hashes: MemberHashes, memberCount: number): readonly bigint[] {
   const found = [...hashes.values()];
   if (areSame(hashes)) return [];
@@ -20,8 +20,8 @@ export function areSame(hashes: MemberHashes): boolean {
 }
 
 /**
- * Of a second comparison, those who stand to the member that compares as they stood in the first: with the same data, or with other data. Undefined
- * where that settles nothing, because somebody who had other data has no hash now.
+ * Returns the hashes of a second comparison for the members that agreed with `comparer` both times, or differed both
+ * times. Returns undefined if that is inconclusive, because a member that differed has no hash now.
  */
 export function confirmedHashes(first: MemberHashes, second: MemberHashes, comparer: bigint): MemberHashes | undefined {
   const differs = (hashes: MemberHashes, id: bigint): boolean => hashes.get(id) !== hashes.get(comparer);

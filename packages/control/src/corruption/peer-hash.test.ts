@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { parsePeerHash } from "./peer-hash.ts";
 
-describe("server/corruption/peer-hash", () => {
+describe("control/corruption/peer-hash", () => {
   for (const [status, body, expected] of [
     [
       200,

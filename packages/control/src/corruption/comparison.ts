@@ -1,0 +1,88 @@
+/** The steps that the checks of a running member share: collecting the peers' hashes, and raising the CORRUPT alarm. */
+import type { EtcdServer } from "@quorate/api";
+import { assert, idToHex } from "@quorate/base";
+import type { ClusterMember } from "@quorate/machine";
+import type { HashResult } from "@quorate/mvcc";
+import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
+import { gather } from "../gather.ts";
+import type { Log, LogFields, PeerGet } from "../ports.ts";
+import { requestPeerHash } from "./peer-hash.ts";
+import { type MemberHashes, WHOLE_CLUSTER } from "./verdict.ts";
+
+export type CheckerDeps = { readonly server: EtcdServer; readonly get: PeerGet; readonly logger: Log };
+
+export type Comparison = {
+  readonly revision: number;
+  /** Of the members that have a comparable hash, including this one. */
+  readonly hashes: MemberHashes;
+  /** Every member has one. */
+  readonly isComplete: boolean;
+  /** The longest time that a peer took. */
+  readonly slowestMs: number;
+};
+
+export type Mismatch = Pick<Comparison, "revision" | "hashes"> & {
+  /** Tells "etcd" from "quorate" in a mixed cluster. */
+  readonly kindOf?: (id: bigint) => string | undefined;
+};
+
+const REPLACE =
+  "stop the corrupt member, remove it from the cluster, disarm the alarm, and add the member again with an empty " +
+  "data directory";
+const CHOOSE =
+  "no majority of members has the same data: find out which data is right, remove the members with other data, " +
+  "disarm the alarm, and add them again with empty data directories";
+
+/** Asks one peer at a time, because etcd serves no requests while it reads all its data. `own` must be comparable. */
+export function compareHashes(
+  { server, get }: CheckerDeps,
+  own: Omit<HashResult, "isComparable">,
+  timeoutMs: number,
+  done: (comparison: Comparison) => void,
+): void {
+  const { revision } = own;
+  assert(revision > 0, "0 means the latest revision, which differs between members");
+  const members = server.machine.parts.cluster.list();
+  const hashes = new Map([[server.memberId, own.hash]]);
+  const next = ([peer, ...rest]: readonly ClusterMember[], slowestMs: number): void => {
+    if (peer === undefined) return done({ revision, hashes, isComplete: hashes.size === members.length, slowestMs });
+    if (peer.id === server.memberId || server.activeSince(peer.id) === undefined) return next(rest, slowestMs);
+    const startedMs = server.now();
+    requestPeerHash({ get, clusterId: server.clusterId, revision, timeoutMs }, peer.peerUrls, (theirs) => {
+      // A different compaction leaves different rows, so that peer cannot be compared until it has caught up.
+      if (theirs.kind === "hashed" && theirs.compactRevision === own.compactRevision) hashes.set(peer.id, theirs.hash);
+      next(rest, Math.max(slowestMs, server.now() - startedMs));
+    });
+  };
+  next(members, 0);
+}
+
+/** Logs the mismatch and proposes the alarms that are not active yet. Calls back with false if a proposal failed. */
+export function raiseAlarms(
+  { server, logger }: CheckerDeps,
+  blamed: readonly bigint[],
+  mismatch: Mismatch,
+  done: (isRaised: boolean) => void,
+): void {
+  const { auth, alarms } = server.machine.parts;
+  const active = alarms.list(AlarmType.CORRUPT).map(({ memberID }) => memberID);
+  const corrupt = blamed.filter((id) => !active.includes(id));
+  if (corrupt.length === 0) return done(true);
+  logger.error("found hash mismatch", {
+    ...describeMismatch(server, mismatch),
+    corrupt: corrupt.includes(WHOLE_CLUSTER) ? "unknown" : corrupt.map(idToHex),
+    "what-to-do": corrupt.includes(WHOLE_CLUSTER) ? CHOOSE : REPLACE,
+  });
+  const propose = (memberID: bigint, proposed: (isRaised: boolean) => void): void => {
+    const value = newAlarmRequest({ action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.CORRUPT });
+    server.propose(auth.ofMembers, { kind: "alarm", value }, ({ kind }) => proposed(kind !== "failed"));
+  };
+  gather(corrupt, propose, (results) => done(results.every(Boolean)));
+}
+
+/** Names each hash by its member's id, name and kind. */
+export function describeMismatch(server: EtcdServer, { revision, hashes, kindOf }: Mismatch): LogFields {
+  const { members } = server.machine.parts.cluster;
+  const label = (id: bigint): string => [idToHex(id), members.get(id)?.name, kindOf?.(id)].filter(Boolean).join(" ");
+  return { revision, hashes: Object.fromEntries([...hashes].map(([id, hash]) => [label(id), hash])) };
+}

@@ -1,0 +1,103 @@
+/**
+ * etcd's InitialCorruptCheck: before a member rejoins, it compares a hash of its data with those of the running members
+ * at the same revision. A mismatch stops the start; a peer without a comparable hash is only logged. The quick check,
+ * which is the default, must not delay a start: it skips a large database, which the next compaction hash check covers.
+ */
+import { idToHex } from "@quorate/base";
+import type { ClusterMember } from "@quorate/machine";
+import type { HashResult, Store } from "@quorate/mvcc";
+import { gather } from "../gather.ts";
+import type { Log, LogFields, PeerGet } from "../ports.ts";
+import { HASH_TIMEOUT_MS, type PeerHash, requestPeerHash } from "./peer-hash.ts";
+
+/** Rows hashed in one turn of the event loop. */
+const HASH_SLICE = 5_000;
+/** The quick check reads at most this much, in about a tenth of a second. */
+const QUICK_BYTES = 8 * 1024 * 1024;
+const QUICK_TIMEOUT_MS = 1_000;
+
+export type InitialCheck = {
+  readonly extent: "quick" | "full";
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  readonly members: readonly ClusterMember[];
+  readonly store: Store;
+  readonly sizeInUseBytes: number;
+  readonly get: PeerGet;
+  readonly nextTurn: (run: () => void) => void;
+  readonly logger: Log;
+};
+
+/** The peers that have different data at this member's revision. */
+export type InitialMismatch = { readonly revision: number; readonly peers: readonly bigint[] };
+
+/** Calls back with undefined if the member may start, or with `failed` if its data cannot be read. */
+export function initialCheck(
+  check: InitialCheck,
+  done: (mismatch: InitialMismatch | undefined) => void,
+  failed: (error: unknown) => void,
+): void {
+  const { extent, memberId, clusterId, get, logger } = check;
+  const peers = check.members.filter(({ id }) => id !== memberId);
+  if (extent === "quick" && (peers.length === 0 || check.sizeInUseBytes > QUICK_BYTES)) return done(undefined);
+  const local = { "local-member-id": idToHex(memberId) };
+  const timeoutMs = extent === "quick" ? QUICK_TIMEOUT_MS : HASH_TIMEOUT_MS;
+  logger.info("starting initial corruption check", { ...local, timeout: `${timeoutMs / 1_000}s` });
+  const compare = (own: HashResult): void => {
+    const { revision } = own;
+    const ask = ({ id, peerUrls }: ClusterMember, differs: (result: boolean) => void): void => {
+      const fields = { ...local, ...ownFields(own), "remote-peer-id": idToHex(id), "remote-peer-endpoints": peerUrls };
+      const request = { get, clusterId, revision, timeoutMs };
+      requestPeerHash(request, peerUrls, (theirs) => differs(isMismatch(own, theirs, logger, fields)));
+    };
+    gather(peers, ask, (differs) => {
+      if (differs.includes(true)) return done({ revision, peers: peers.filter((_, i) => differs[i]).map((p) => p.id) });
+      logger.info("initial corruption checking passed; no corruption", local);
+      done(undefined);
+    });
+  };
+  const run = check.store.hashKv(0);
+  const slice = (): void => {
+    try {
+      if (!run.step(HASH_SLICE)) return check.nextTurn(slice);
+    } catch (error) {
+      return failed(error);
+    }
+    compare(run.result());
+  };
+  slice();
+}
+
+function ownFields({ revision, compactRevision, hash }: HashResult): LogFields {
+  return {
+    "local-member-revision": revision,
+    "local-member-compact-revision": compactRevision,
+    "local-member-hash": hash,
+  };
+}
+
+/** True only if the same history, compacted at the same revision, has a different hash. */
+function isMismatch(own: HashResult, theirs: PeerHash, logger: Log, fields: LogFields): boolean {
+  switch (theirs.kind) {
+    case "unknown":
+      logger.warn("failed hash kv request", { ...fields, error: theirs.why });
+      return false;
+    case "behind":
+      logger.warn("cannot fetch hash from slow remote peer", fields);
+      return false;
+    case "compacted":
+      logger.warn("cannot fetch hash from remote peer; local member is behind", fields);
+      return false;
+    case "hashed": {
+      if (theirs.hash === own.hash || !own.isComparable) return false;
+      const isSameHistory = theirs.compactRevision === own.compactRevision;
+      logger.warn(`found different ${isSameHistory ? "hash" : "compact revision"} values from remote peer`, {
+        ...fields,
+        "remote-peer-revision": theirs.revision,
+        "remote-peer-compact-revision": theirs.compactRevision,
+        "remote-peer-hash": theirs.hash,
+      });
+      return isSameHistory;
+    }
+  }
+}

@@ -1,0 +1,178 @@
+/**
+ * Compares the members' data while some run etcd and some run Quorate. It does not depend on who leads, because etcd's
+ * own checks are off by default, and it runs often, so that a divergence cannot grow. One Quorate member does it at a
+ * time. A false alarm would stop the writes of a healthy cluster, so it uses only hashes that all versions compute
+ * alike: fresh ones, at a revision above every compaction. A mismatch counts only when it is found twice.
+ */
+import { type HashKvAnswer, hashKv } from "@quorate/api";
+import { type Cancel, messageOf } from "@quorate/base";
+import { AlarmType } from "@quorate/proto";
+import { type CheckerDeps, compareHashes, describeMismatch, type Mismatch, raiseAlarms } from "./comparison.ts";
+import { PeerKinds } from "./peer-kinds.ts";
+import { areSame, confirmedHashes, corruptMembers, type MemberHashes, WHOLE_CLUSTER } from "./verdict.ts";
+
+export type MixedPace = {
+  /** Between two polls of the membership. */
+  readonly pollMs: number;
+  /** The shortest pause between two comparisons. */
+  readonly pauseMs: number;
+  /** The pause is this many times as long as the slowest hash took, because etcd serves no requests while it hashes. */
+  readonly pauseFactor: number;
+};
+
+const DEFAULT_PACE: MixedPace = { pollMs: 1_000, pauseMs: 2_000, pauseFactor: 100 };
+/** Every member hashes at least this fast. A response that took longer waited for something else. */
+const BYTES_PER_MS = 20 * 1024;
+/** Longer than any member needs for a database of the largest size. */
+const TIMEOUT_MS = 60_000;
+/** Comparisons in a row, once one has found a mismatch. */
+const MAX_ATTEMPTS = 10;
+const RETRY_MS = 100;
+
+export class MixedChecker {
+  readonly kinds: PeerKinds;
+  readonly #deps: CheckerDeps;
+  readonly #pace: MixedPace;
+  #cancel: Cancel | undefined;
+  #isStopped = false;
+  #dueMs = 0;
+  /**
+   * The revision to compare next: the latest at the time of the last comparison. Every member that keeps up has it by
+   * now, even one that missed a write and so counts fewer revisions. It does not advance while a mismatch is open.
+   */
+  #revision = -1;
+  /** The cluster is mixed, or has not had a complete and equal comparison since it was. */
+  #needsCheck = false;
+
+  /** Starts checking. Each round ends by scheduling the next poll. */
+  constructor(deps: CheckerDeps, pace: MixedPace = DEFAULT_PACE) {
+    this.#deps = deps;
+    this.#pace = pace;
+    this.kinds = new PeerKinds(deps);
+    this.#endRound();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel?.();
+  }
+
+  /** Compares at the next poll. */
+  checkSoon(): void {
+    this.#dueMs = 0;
+  }
+
+  #after(ms: number, run: () => void): void {
+    if (!this.#isStopped) this.#cancel = this.#deps.server.timers.after(ms, run);
+  }
+
+  #endRound(): void {
+    this.#after(this.#pace.pollMs, () => this.#poll());
+  }
+
+  #poll(): void {
+    const { server, logger } = this.#deps;
+    const wasMixed = this.kinds.isMixed;
+    this.kinds.refresh((hasChanged) => {
+      const { isMixed, isFirst } = this.kinds;
+      if (hasChanged) this.checkSoon();
+      if (isMixed) this.#needsCheck = true;
+      if (isMixed && !wasMixed) logger.info("members of etcd are in this cluster: their data is compared with ours");
+      if (!isMixed && wasMixed) logger.info("no member of etcd is left in this cluster");
+      const hasAlarm = server.machine.parts.alarms.has(AlarmType.CORRUPT);
+      if (this.#needsCheck && isFirst && !hasAlarm && server.now() >= this.#dueMs) this.#check();
+      else this.#endRound();
+    });
+  }
+
+  #check(): void {
+    const { server, logger } = this.#deps;
+    const { currentRev } = server.machine.parts.store;
+    this.#compare((found) => {
+      if (found === undefined || areSame(found.hashes)) {
+        this.#revision = currentRev;
+        return this.#endRound();
+      }
+      logger.warn("found different data, comparing again", describeMismatch(server, found));
+      this.#confirm(found.hashes, 2);
+    });
+  }
+
+  /** Compares again, until the mismatch in `last` is confirmed or gone. */
+  #confirm(last: MemberHashes, attempt: number): void {
+    const { server, logger } = this.#deps;
+    this.#compare((found) => {
+      const hashes = found && confirmedHashes(last, found.hashes, server.memberId);
+      if (found === undefined || hashes === undefined) return this.#retry(last, attempt);
+      if (areSame(hashes)) {
+        logger.warn("found the same data now", describeMismatch(server, found));
+        return this.#endRound();
+      }
+      const corrupt = corruptMembers(hashes, server.machine.parts.cluster.members.size);
+      // A connected member that had no hash may still decide whose data is right.
+      if (corrupt.includes(WHOLE_CLUSTER) && hashes.size < this.#connectedCount && attempt < MAX_ATTEMPTS)
+        return this.#retry(found.hashes, attempt);
+      raiseAlarms(this.#deps, corrupt, { ...found, hashes }, (isRaised) => {
+        if (!isRaised) this.checkSoon();
+        this.#endRound();
+      });
+    });
+  }
+
+  #retry(last: MemberHashes, attempt: number): void {
+    if (attempt < MAX_ATTEMPTS) return this.#after(RETRY_MS, () => this.#confirm(last, attempt + 1));
+    this.checkSoon();
+    this.#endRound();
+  }
+
+  /** Calls back with undefined unless the hashes are certain to cover the same rows. An error ends the round. */
+  #compare(done: (found: Mismatch | undefined) => void): void {
+    const { server, logger } = this.#deps;
+    const { currentRev, compactRev } = server.machine.parts.store;
+    const revision = this.#revision > compactRev ? this.#revision : currentRev;
+    const startedMs = server.now();
+    this.#dueMs = startedMs + this.#pace.pauseMs;
+    this.#revision = revision;
+    // For a compacted revision a member may return a stored hash instead of reading its data.
+    if (revision <= compactRev) return done(undefined);
+    hashKv(
+      server,
+      revision,
+      (own) => this.#compareWith(own, server.now() - startedMs, done),
+      (error) => {
+        if (!this.#isStopped) logger.warn("comparing data failed", { error: messageOf(error) });
+        this.#endRound();
+      },
+    );
+  }
+
+  #compareWith(own: HashKvAnswer, ownMs: number, done: (found: Mismatch | undefined) => void): void {
+    // If no key is left, the hash depends on how far a member has compacted.
+    if (own.kind === "failed" || !own.isComparable) return done(undefined);
+    const { server, logger } = this.#deps;
+    const revision = this.#revision;
+    compareHashes(this.#deps, { ...own, revision }, TIMEOUT_MS, ({ hashes, isComplete, slowestMs }) => {
+      if (this.#isStopped) return;
+      const hashingMs = Math.min(Math.max(ownMs, slowestMs), server.backendSize.sizeInUseBytes / BYTES_PER_MS);
+      this.#dueMs = server.now() + Math.max(this.#pace.pauseMs, this.#pace.pauseFactor * hashingMs);
+      const found = { revision, hashes, kindOf: (id: bigint) => this.kinds.kindOf(id) };
+      if (areSame(hashes)) {
+        logger.debug("members have the same data", { revision, members: hashes.size });
+        if (isComplete) this.#needsCheck = this.kinds.isMixed;
+        return done(found);
+      }
+      // A peer may have applied a compaction of this revision before this member did.
+      server.confirmRead((failure) => {
+        const isCertain = failure === undefined && server.machine.parts.store.compactRev === own.compactRevision;
+        done(isCertain ? found : undefined);
+      });
+    });
+  }
+
+  /** Includes this member. */
+  get #connectedCount(): number {
+    const { server } = this.#deps;
+    const ids = [...server.machine.parts.cluster.members.keys()];
+    return ids.filter((id) => id === server.memberId || server.activeSince(id) !== undefined).length;
+  }
+}

@@ -1,0 +1,69 @@
+/** Requests the hash of a peer's data at a revision from /members/hashkv, which etcd serves too. */
+import { idToHex } from "@quorate/base";
+import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
+import type { PeerGet } from "../ports.ts";
+
+/** A host that has not accepted a connection by then is taken to be down. */
+export const CONNECT_MS = 500;
+/** The peer has to read all its data. This is etcd's timeout for any request. */
+export const HASH_TIMEOUT_MS = 7_000;
+
+export type HashRequest = {
+  readonly get: PeerGet;
+  readonly clusterId: bigint;
+  readonly revision: number;
+  readonly timeoutMs: number;
+};
+
+export type PeerHash =
+  | { readonly kind: "hashed"; readonly hash: number; readonly compactRevision: number; readonly revision: number }
+  /** The peer has not reached the revision. */
+  | { readonly kind: "behind" }
+  | { readonly kind: "compacted" }
+  | { readonly kind: "unknown"; readonly why: string };
+
+/** Tries the peer's URLs in order, until one gives a definite response. */
+export function requestPeerHash(request: HashRequest, urls: readonly string[], done: (hash: PeerHash) => void): void {
+  const { get, revision, timeoutMs } = request;
+  const clusterId = idToHex(request.clusterId);
+  const body = encodeUtf8(JSON.stringify({ revision }));
+  const headers = {
+    "Content-Type": "application/json",
+    // etcd expects a body in this GET, so its length must be explicit.
+    "Content-Length": String(body.length),
+    "X-Etcd-Cluster-ID": clusterId,
+  };
+  const next = ([url, ...rest]: readonly string[], last: PeerHash): void => {
+    if (url === undefined || last.kind !== "unknown") return done(last);
+    get({ url, path: "/members/hashkv", headers, body, connectMs: CONNECT_MS, timeoutMs }, (response) => {
+      const isForeign = response?.status === 200 && response.headers["x-etcd-cluster-id"] !== clusterId;
+      if (response === undefined || isForeign) next(rest, last);
+      else next(rest, parsePeerHash(response.status, decodeUtf8(response.body) ?? ""));
+    });
+  };
+  next(urls, { kind: "unknown", why: "no answer" });
+}
+
+export function parsePeerHash(status: number, body: string): PeerHash {
+  if (status === 400) {
+    if (body.includes("mvcc: required revision is a future revision")) return { kind: "behind" };
+    if (body.includes("mvcc: required revision has been compacted")) return { kind: "compacted" };
+  }
+  const unknown = { kind: "unknown", why: `status ${status}: ${body.trim()}` } as const;
+  if (status !== 200) return unknown;
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(body);
+  } catch {
+    return unknown;
+  }
+  if (typeof parsed !== "object" || parsed === null) return unknown;
+  const { header, hash, compact_revision: compactRevision } = parsed as Readonly<Record<string, unknown>>;
+  const revision = typeof header === "object" && header !== null && "revision" in header ? header.revision : undefined;
+  return { kind: "hashed", hash: number(hash), compactRevision: number(compactRevision), revision: number(revision) };
+}
+
+/** Go omits fields that are 0. */
+function number(value: unknown): number {
+  return typeof value === "number" ? value : 0;
+}

@@ -1,0 +1,77 @@
+/**
+ * Tracks which peers run Quorate and which run etcd. A peer is asked once for each connection, because a process that
+ * replaces it under the same id and URL has to reconnect. So a stable cluster sends no requests.
+ */
+import { idToHex, latin1FromBytes } from "@quorate/base";
+import type { ClusterMember } from "@quorate/machine";
+import { gather } from "../gather.ts";
+import { PROGRESS_REPORT_PATH, parseProgressReport } from "../lost-disk/peer-acks.ts";
+import type { CheckerDeps } from "./comparison.ts";
+import { CONNECT_MS } from "./peer-hash.ts";
+
+type MemberKind = "quorate" | "etcd";
+type Known = { readonly id: bigint; readonly kind: MemberKind; readonly activeSince: number };
+
+const TIMEOUT_MS = 2_000;
+
+export class PeerKinds {
+  readonly #deps: CheckerDeps;
+  #known: readonly Known[] = [];
+
+  constructor(deps: CheckerDeps) {
+    this.#deps = deps;
+  }
+
+  /** Asks the peers that have connected since the last call. Calls back with true if one is new or has a new kind. */
+  refresh(done: (hasChanged: boolean) => void): void {
+    const { memberId, machine } = this.#deps.server;
+    const peers = machine.parts.cluster.list().filter(({ id }) => id !== memberId);
+    gather<ClusterMember, Known | undefined>(
+      peers,
+      (peer, found) => this.#identify(peer, found),
+      (results) => {
+        const known = results.filter((result) => result !== undefined);
+        const hasChanged = known.some(({ id, kind }) => this.kindOf(id) !== kind);
+        this.#known = known;
+        done(hasChanged);
+      },
+    );
+  }
+
+  /** Undefined while it is not known. */
+  kindOf(id: bigint): MemberKind | undefined {
+    return id === this.#deps.server.memberId ? "quorate" : this.#known.find((peer) => peer.id === id)?.kind;
+  }
+
+  /** Whether the cluster has a member that runs etcd, even one that is down. */
+  get isMixed(): boolean {
+    return this.#known.some(({ kind }) => kind === "etcd");
+  }
+
+  /** Whether this member has the lowest id of the running Quorate members. They all reach the same result. */
+  get isFirst(): boolean {
+    const { server } = this.#deps;
+    return !this.#known.some(
+      ({ id, kind }) => kind === "quorate" && id < server.memberId && server.activeSince(id) !== undefined,
+    );
+  }
+
+  /** Keeps what was known if the peer has not reconnected, or does not respond. */
+  #identify({ id, peerUrls }: ClusterMember, done: (known: Known | undefined) => void): void {
+    const { server, get } = this.#deps;
+    const before = this.#known.find((peer) => peer.id === id);
+    const activeSince = server.activeSince(id);
+    if (activeSince === undefined || activeSince === before?.activeSince) return done(before);
+    // etcd has no such endpoint.
+    const path = `${PROGRESS_REPORT_PATH}${idToHex(server.memberId)}`;
+    const next = ([url, ...rest]: readonly string[]): void => {
+      if (url === undefined) return done(before);
+      get({ url, path, connectMs: CONNECT_MS, timeoutMs: TIMEOUT_MS }, (response) => {
+        if (response === undefined) return next(rest);
+        const isQuorate = response.status === 200 && parseProgressReport(latin1FromBytes(response.body)) !== undefined;
+        done({ id, kind: isQuorate ? "quorate" : "etcd", activeSince });
+      });
+    };
+    next(peerUrls);
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * Runs the full-disk policy of a member: measures its disks, polls the peers' /version for theirs, and acts on both.
+ * The leader's regular poll for versions is the same request, so it also learns when a majority is low on space.
+ */
+import type { Cancel, Timers } from "@quorate/base";
+import type { ClusterMember } from "@quorate/machine";
+import { gather } from "../gather.ts";
+import { DiskMonitor, type DiskMonitorDeps } from "./monitor.ts";
+import { type DiskActions, DiskPolicy } from "./policy.ts";
+
+/** At a gigabyte a second a disk could fill up between two measurements; members write far less. */
+const MEASURE_MS = 1_000;
+
+type PeerVersion = { readonly server: string; readonly isDiskLow: boolean };
+
+export type DiskGuardDeps = DiskMonitorDeps &
+  DiskActions & {
+    readonly memberId: bigint;
+    readonly version: string;
+    readonly timers: Pick<Timers, "every">;
+    readonly members: () => readonly ClusterMember[];
+    /** Calls back exactly once, with undefined if the peer does not respond. */
+    readonly requestVersion: (peer: ClusterMember, done: (version: PeerVersion | undefined) => void) => void;
+  };
+
+export class DiskGuard {
+  readonly monitor: DiskMonitor;
+  readonly #deps: DiskGuardDeps;
+  readonly #policy: DiskPolicy;
+  #responses: ReadonlyMap<bigint, PeerVersion | undefined> = new Map();
+  /** At the last poll a peer was low on space, and the reachable voters with space were no majority. */
+  #isClusterLow = false;
+  #cancel: Cancel | undefined;
+
+  constructor(deps: DiskGuardDeps) {
+    this.#deps = deps;
+    this.monitor = new DiskMonitor(deps);
+    this.#policy = new DiskPolicy({ ...deps, checkMajority: (done) => this.poll(() => done(this.#majorityHasSpace)) });
+  }
+
+  start(): void {
+    const measure = (): void => this.monitor.measure((level) => this.#policy.update(level));
+    measure();
+    this.#cancel = this.#deps.timers.every(MEASURE_MS, measure);
+  }
+
+  stop(): void {
+    this.#cancel?.();
+  }
+
+  /** Whether requests that add data must be refused. */
+  get refusesGrowth(): boolean {
+    return this.#policy.refusesGrowth || (this.#isClusterLow && this.#deps.isLeader());
+  }
+
+  /** Whether this member takes part in nothing until its disk has space. */
+  get isAway(): boolean {
+    return this.#policy.state === "away";
+  }
+
+  /** For a peer, as of the last poll. */
+  hasSpace(id: bigint): boolean {
+    return id === this.#deps.memberId ? this.monitor.level === "enough" : this.#responses.get(id)?.isDiskLow === false;
+  }
+
+  /** Asks all members, and calls back with their versions: undefined for one that did not respond. */
+  poll(done: (versions: (string | undefined)[]) => void): void {
+    const { memberId, version: server, requestVersion } = this.#deps;
+    const members = this.#deps.members();
+    const ask: DiskGuardDeps["requestVersion"] = (member, respond) =>
+      member.id === memberId ? respond({ server, isDiskLow: false }) : requestVersion(member, respond);
+    gather(members, ask, (responses) => {
+      this.#responses = new Map(members.map(({ id }, i) => [id, responses[i]]));
+      this.#isClusterLow = responses.some((response) => response?.isDiskLow) && !this.#majorityHasSpace;
+      done(responses.map((response) => response?.server));
+    });
+  }
+
+  get #majorityHasSpace(): boolean {
+    const voters = this.#deps.members().filter(({ isLearner }) => !isLearner);
+    return 2 * voters.filter(({ id }) => this.hasSpace(id)).length > voters.length;
+  }
+}

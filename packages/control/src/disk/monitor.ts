@@ -1,0 +1,98 @@
+/** Measures the free space of a member's directories, off the request path, and logs changes of its level. */
+import { messageOf } from "@quorate/base";
+import { gather } from "../gather.ts";
+import type { Log } from "../ports.ts";
+
+/** `low`: data should grow elsewhere. `full`: nothing more should be written. */
+export type DiskLevel = "enough" | "low" | "full";
+
+export type DiskMonitorDeps = {
+  /** The directories that the member writes to; they may share a disk. */
+  readonly dirs: readonly string[];
+  /** With less than this free, a disk is low. */
+  readonly lowBytes: number;
+  readonly freeBytes: (dir: string, done: (bytes: number) => void, failed: (error: unknown) => void) => void;
+  readonly logger: Log;
+};
+
+/** With less than this free, a disk is full: writes in progress may still need the rest. */
+const FULL_BYTES = 16 * 1024 * 1024;
+/** A level is left only this far above its threshold, so that it does not change with every file. */
+const RECOVERY = { low: 1.25, full: 2 };
+
+type Measurement = { readonly dir: string; readonly level: DiskLevel; readonly freeBytes: number };
+
+export class DiskMonitor {
+  readonly #deps: DiskMonitorDeps;
+  readonly #latest = new Map<string, Measurement>();
+  readonly #unreadable = new Set<string>();
+  #fullest: Measurement | undefined;
+  #isMeasuring = false;
+
+  constructor(deps: DiskMonitorDeps) {
+    this.#deps = deps;
+  }
+
+  /** Of the fullest disk. */
+  get level(): DiskLevel {
+    return this.#fullest?.level ?? "enough";
+  }
+
+  /** The directory that is short of space, if there is one. */
+  get shortDir(): string | undefined {
+    return this.level === "enough" ? undefined : this.#fullest?.dir;
+  }
+
+  /** Of the fullest disk; undefined before the first measurement. */
+  get freeBytes(): number | undefined {
+    return this.#fullest?.freeBytes;
+  }
+
+  /** Measures every directory. A call during a measurement is ignored, and does not call back. */
+  measure(done: (level: DiskLevel) => void): void {
+    if (this.#isMeasuring) return;
+    this.#isMeasuring = true;
+    gather<string, void>(
+      this.#deps.dirs,
+      (dir, measured) => this.#measureDir(dir, measured),
+      () => {
+        const before = this.level;
+        this.#isMeasuring = false;
+        this.#fullest = [...this.#latest.values()].sort((a, b) => a.freeBytes - b.freeBytes)[0];
+        if (this.level !== before) this.#log(before);
+        done(this.level);
+      },
+    );
+  }
+
+  #measureDir(dir: string, done: () => void): void {
+    const { freeBytes, lowBytes, logger } = this.#deps;
+    freeBytes(
+      dir,
+      (bytes) => {
+        const level = levelOf(bytes, lowBytes, this.#latest.get(dir)?.level ?? "enough");
+        this.#latest.set(dir, { dir, level, freeBytes: bytes });
+        done();
+      },
+      (error) => {
+        // A disk that cannot be measured is assumed to have space, as it would be without this monitor.
+        if (!this.#unreadable.has(dir)) logger.warn("cannot measure free disk space", { dir, error: messageOf(error) });
+        this.#unreadable.add(dir);
+        done();
+      },
+    );
+  }
+
+  #log(before: DiskLevel): void {
+    const { logger, lowBytes } = this.#deps;
+    const fields = { dir: this.#fullest?.dir, "free-bytes": this.freeBytes, "needed-bytes": lowBytes };
+    if (this.level === "enough") logger.info("disk space is available again", fields);
+    else if (this.level === "full") logger.error("the disk is full", fields);
+    else if (before === "enough") logger.error("disk space is low", fields);
+  }
+}
+
+function levelOf(freeBytes: number, lowBytes: number, before: DiskLevel): DiskLevel {
+  if (freeBytes < FULL_BYTES * (before === "full" ? RECOVERY.full : 1)) return "full";
+  return freeBytes < lowBytes * (before === "enough" ? 1 : RECOVERY.low) ? "low" : "enough";
+}

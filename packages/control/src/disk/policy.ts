@@ -1,0 +1,74 @@
+/**
+ * What a member does when its disk fills up. While a majority of voters has space, that is the member's own problem: it
+ * transfers leadership while it still can, and with a full disk it leaves clients and peers until there is space. If no
+ * majority has space, clients would be no better off elsewhere, so every member stays and refuses requests that add data.
+ */
+import type { DiskSpace } from "@quorate/member";
+import type { DiskLevel } from "./monitor.ts";
+
+export type DiskActions = {
+  readonly isLeader: () => boolean;
+  /** Transfers leadership, preferably to a member that has space. Calls back whether or not that succeeded. */
+  readonly transferLeadership: (done: () => void) => void;
+  /** Sends clients to other members. Calls back when their calls have ended. */
+  readonly suspendClients: (done: () => void) => void;
+  readonly resumeClients: () => void;
+  /** Passes the new state to the member. */
+  readonly onState: (state: DiskSpace) => void;
+};
+
+type DiskPolicyDeps = DiskActions & { readonly checkMajority: (done: (hasSpace: boolean) => void) => void };
+
+export class DiskPolicy {
+  readonly #deps: DiskPolicyDeps;
+  #state: DiskSpace = "enough";
+  #refusesGrowth = false;
+  #isActing = false;
+
+  constructor(deps: DiskPolicyDeps) {
+    this.#deps = deps;
+  }
+
+  get state(): DiskSpace {
+    return this.#state;
+  }
+
+  /** Whether requests that add data are refused, because neither this member nor a majority can take them. */
+  get refusesGrowth(): boolean {
+    return this.#refusesGrowth;
+  }
+
+  /** Acts on a measurement. One that arrives while the last is still being acted on is ignored. */
+  update(level: DiskLevel): void {
+    if (this.#isActing) return;
+    if (level === "enough") return this.#finish("enough", false);
+    this.#isActing = true;
+    const { checkMajority, isLeader, transferLeadership } = this.#deps;
+    checkMajority((hasSpace) => {
+      if (!hasSpace) return this.#finish(level, true);
+      // This comes first, so that two members that are low on space do not pass leadership back and forth.
+      if (this.#state === "enough") this.#enter("low");
+      if (isLeader()) transferLeadership(() => this.#stepAside(level));
+      else this.#stepAside(level);
+    });
+  }
+
+  #stepAside(level: "low" | "full"): void {
+    if (level === "low") this.#finish("low", false);
+    else if (this.#deps.isLeader()) this.#finish("full", true);
+    else if (this.#state === "away") this.#finish("away", false);
+    else this.#deps.suspendClients(() => this.#finish("away", false));
+  }
+
+  #finish(state: DiskSpace, refusesGrowth: boolean): void {
+    this.#isActing = false;
+    this.#refusesGrowth = refusesGrowth;
+    if (state !== this.#state) this.#enter(state);
+  }
+
+  #enter(state: DiskSpace): void {
+    if (this.#state === "away") this.#deps.resumeClients();
+    this.#state = state;
+    this.#deps.onState(state);
+  }
+}

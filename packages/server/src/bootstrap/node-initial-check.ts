@@ -1,0 +1,22 @@
+/** Runs the initial corruption check on a member's opened data. */
+import { idToHex, StartError } from "@quorate/base";
+import { type InitialCheck, type InitialMismatch, initialCheck } from "@quorate/control";
+import type { OpenedMember } from "../member/node-open-member.ts";
+import type { KnownPeers } from "./node-lost-disk.ts";
+
+/** @throws StartError `BadData` if a peer has different data at this member's revision. */
+export async function verifyHash(
+  { id: memberId, others: members, client }: KnownPeers,
+  { state, clusterId }: OpenedMember,
+  options: Pick<InitialCheck, "extent" | "logger">,
+): Promise<void> {
+  const data = { store: state.machine.parts.store, sizeInUseBytes: state.backend.stats.sizeInUseBytes };
+  const check = { ...options, ...data, memberId, clusterId, members, get: client.get, nextTurn: setImmediate };
+  const mismatch = await new Promise<InitialMismatch | undefined>((done, failed) => initialCheck(check, done, failed));
+  if (mismatch === undefined) return;
+  throw new StartError(
+    "BadData",
+    `${idToHex(memberId)} found data inconsistency with peers: at revision ${mismatch.revision} they have other data ` +
+      "than this member; if this member is wrong, remove it from the cluster, delete its data directory, and add it again",
+  );
+}
