@@ -1,7 +1,7 @@
 /**
  * What a member does when its disk fills up. While a majority of voters has space, that is the member's own problem: it
  * transfers leadership while it still can, and with a full disk it leaves clients and peers until there is space. If no
- * majority has space, clients would be no better off elsewhere, so every member stays and refuses requests that add data.
+ * majority has space, clients would be no better off elsewhere, so every member stays and refuses to add data.
  */
 import type { DiskSpace } from "@quorate/member";
 import type { DiskLevel } from "./monitor.ts";

@@ -47,6 +47,7 @@ export type PeerHandledServer = Pick<
   | "storageVersion"
   | "members"
   | "memberStatus"
+  | "shortDisk"
   | "promote"
   | "hashKv"
   | "renewLease"

@@ -5,6 +5,7 @@
 import {
   type CallSink,
   type EtcdServer,
+  hashKv,
   MethodRegistry,
   type PeerResponse,
   promoteMember,
@@ -20,6 +21,8 @@ import { requestTimeoutMs } from "@quorate/member";
 import { newSha256, sha1 } from "@quorate/storage";
 import type { Process } from "./process.ts";
 import { type ControlWorld, controllerOf } from "./process-control.ts";
+import { type CorruptionWorld, startCorruptionChecks } from "./process-corruption.ts";
+import { type DiskWorld, ProcessDisk } from "./process-disk.ts";
 import { type AuthPorts, authPorts } from "./sim-auth.ts";
 import type { SimBackend } from "./sim-backend.ts";
 import { isSimCaller, SimCall } from "./sim-call.ts";
@@ -41,6 +44,8 @@ export type ProcessServerDeps = {
   readonly control: ControlWorld;
   readonly progressReportOn: (id: bigint) => PeerProgressReport;
   readonly askPeer: (to: bigint, request: PeerRequest, answer: (answer: PeerResponse | undefined) => void) => void;
+  readonly corruption: CorruptionWorld;
+  readonly disk: DiskWorld;
 };
 
 const MAX_REQUEST_BYTES = 1_572_864;
@@ -51,8 +56,9 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly version: string;
   readonly limits: ServiceLimits;
   readonly timers: Timers;
-  readonly isDiskLow = false;
   readonly signedTokens: AuthPorts["signedTokens"];
+  /** Undefined unless the plan turns the full-disk policy on. */
+  readonly disk: ProcessDisk | undefined;
   readonly #process: Process;
   readonly #deps: ProcessServerDeps;
   readonly #registry = new MethodRegistry(this);
@@ -93,16 +99,27 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     });
     const cluster = clusterPortOf(this, (id, done) => deps.askPeer(id, STATUS_REQUEST, done));
     this.#controller = controllerOf(process, cluster, deps.control, deps.random.fork("control"));
+    this.disk = settings.guardsDisk === true ? new ProcessDisk(this, settings.tickMs, deps) : undefined;
     this.#pages = peerHandlers(this.#pagesOf());
     process.clock.every(this.limits.electionTimeoutMs, () => this.#services.pollLeader());
   }
 
   start(): void {
-    this.#process.start(() => {
+    const guard = this.disk?.guard;
+    const afterStep = (): void => {
       this.afterStep();
       this.#services.afterStep();
-    });
+    };
+    const askVersions = guard && (() => guard.poll((versions) => this.host.push({ kind: "versions", versions })));
+    this.#process.start(afterStep, askVersions);
+    guard?.start();
+    const { corruptCheckMs } = this.#process.settings;
+    if (corruptCheckMs !== undefined) startCorruptionChecks(this, corruptCheckMs, this.#deps);
     if (this.#process.settings.memoryBytes !== undefined) this.#controller.start();
+  }
+
+  get isDiskLow(): boolean {
+    return this.disk?.guard.refusesGrowth === true;
   }
 
   get isMemoryLow(): boolean {
@@ -197,8 +214,15 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       memberStatus: () => this.#controller.status,
       promote: (id, _token, done) =>
         promoteMember(this, id, (code) => done(code === undefined ? { kind: "promoted" } : { kind: "failed", code })),
-      hashKv: () => fail("nobody asks for hashes over the peer port"),
       progressReportOn: this.#deps.progressReportOn,
+      hashKv: (revision, done) =>
+        hashKv(
+          this,
+          revision,
+          (own) => done(own.kind === "failed" ? own : { ...own, hashed: { ...own, revision: own.currentRevision } }),
+          (error) => this.host.fail(error),
+        ),
+      shortDisk: () => this.disk?.guard.monitor.shortDir,
       ...leaseHandlersOf(this.#services.keeper),
       downgradeEnabled: () => fail("nobody asks for downgrades over the peer port"),
     };

@@ -88,8 +88,8 @@ export class Process {
     });
   }
 
-  /** @param afterStep the services' part. */
-  start(afterStep: () => void): void {
+  /** @param afterStep the services' part. @param askVersions replaces the world's answer. */
+  start(afterStep: () => void, askVersions?: () => void): void {
     const { clock, random } = this.#parts;
     const host = this.host;
     const world = this.#world;
@@ -98,10 +98,12 @@ export class Process {
       stepped: (effects) => world.stepped(host, effects),
       afterStep,
       leadChanged() {},
-      askVersions: () =>
-        void clock.after(random.below(MAX_VERSIONS_MS), () => {
+      askVersions: () => {
+        if (askVersions !== undefined) return askVersions();
+        clock.after(random.below(MAX_VERSIONS_MS), () => {
           host.push({ kind: "versions", versions: world.versions(host) });
-        }),
+        });
+      },
       removed: () => world.removed(),
       failed: (error) => world.failed(error),
     });

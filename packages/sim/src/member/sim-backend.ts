@@ -2,16 +2,21 @@
  * The backend of a simulated member: rows in memory whose commits take time, and a file that grows and shrinks only by a
  * defragmentation, as LMDB's does. It says what a crash leaves; it decides nothing.
  */
-import { type AppliedPosition, BUCKETS, type BucketName, MemoryBackend } from "@quorate/base";
+import { type AppliedPosition, BUCKETS, type BucketName, concatBytes, equalBytes, MemoryBackend } from "@quorate/base";
+import { decodeRevision } from "@quorate/mvcc";
 
 /** Bytes of a row beyond key and value. */
 const ROW_OVERHEAD = 24;
+/** A field that KeyValue does not have: it changes the hash, but no response, so all other rules still apply. */
+const ALTERATION = Uint8Array.of(15 << 3, 1);
 
 export class SimBackend extends MemoryBackend {
   /** A commit has begun: `finishCommit` is to be called some time later. */
   onCommitStarted: (() => void) | undefined = undefined;
   /** The file beside it. */
   indexCheckpoint: Uint8Array = new Uint8Array(0);
+  /** The row of bucket `key` that is read with an alteration. Copies and snapshots have the original. */
+  alteredKey: Uint8Array | undefined = undefined;
   #liveBytes = 0;
   #fileBytes = 0;
   #commitsStarted = 0;
@@ -46,8 +51,30 @@ export class SimBackend extends MemoryBackend {
     this.#fileBytes = this.#liveBytes;
   }
 
+  /** Alters the row with this number, modulo their count. Returns its revision, or undefined if there are no rows. */
+  alterRow(nth: number): number | undefined {
+    const keys: Uint8Array[] = [];
+    super.range("key", new Uint8Array(0), undefined, (key) => keys.push(key) > 0);
+    this.alteredKey = keys[nth % keys.length];
+    return this.alteredKey && decodeRevision(this.alteredKey).main;
+  }
+
+  override get(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
+    const value = super.get(bucket, key);
+    return value && this.#read(bucket, key, value);
+  }
+
+  override range(...[bucket, from, to, visit]: Parameters<MemoryBackend["range"]>): void {
+    super.range(bucket, from, to, (key, value) => visit(key, this.#read(bucket, key, value)));
+  }
+
+  #read(bucket: BucketName, key: Uint8Array, value: Uint8Array): Uint8Array {
+    const isAltered = this.alteredKey !== undefined && bucket === "key" && equalBytes(key, this.alteredKey);
+    return isAltered ? concatBytes([value, ALTERATION]) : value;
+  }
+
   override put(bucket: BucketName, key: Uint8Array, value: Uint8Array): void {
-    const before = this.get(bucket, key);
+    const before = super.get(bucket, key);
     if (before !== undefined) this.#liveBytes -= before.length + key.length + ROW_OVERHEAD;
     this.#liveBytes += key.length + value.length + ROW_OVERHEAD;
     this.#fileBytes = Math.max(this.#fileBytes, this.#liveBytes);
@@ -55,7 +82,7 @@ export class SimBackend extends MemoryBackend {
   }
 
   override delete(bucket: BucketName, key: Uint8Array): void {
-    const before = this.get(bucket, key);
+    const before = super.get(bucket, key);
     if (before !== undefined) this.#liveBytes -= before.length + key.length + ROW_OVERHEAD;
     super.delete(bucket, key);
   }

@@ -135,7 +135,7 @@ export class SimMember {
       { id: this.id, clock, log: opened, random, settings, start: { ...start, backend } },
       world,
     );
-    const { unixSeconds, askPeer, control } = this.#deps;
+    const { unixSeconds, askPeer, control, corruption, disk } = this.#deps;
     const server = new ProcessServer(process, {
       clusterId: this.options.clusterId,
       version: this.version,
@@ -144,6 +144,8 @@ export class SimMember {
       askPeer,
       progressReportOn: this.#deps.progressReportOn,
       control,
+      corruption,
+      disk,
     });
     this.#running = { process, host: process.host, server, clock, log: opened };
     server.start();
@@ -159,6 +161,7 @@ export class SimMember {
     this.#disk.lose(loss, this.#random);
     this.#backend = SimBackend.copyOf(running.host.backend.crash(this.#random.chance(0.5)));
     this.#backend.indexCheckpoint = running.host.backend.indexCheckpoint;
+    this.#backend.alteredKey = running.host.backend.alteredKey;
   }
 
   /** The process ends in good order. */

@@ -2,6 +2,7 @@
 
 import { BACKEND_MUTANTS } from "./catalogue/backend.ts";
 import { CONSENSUS_MUTANTS } from "./catalogue/consensus.ts";
+import { CORRUPTION_AND_FULL_DISK_MUTANTS } from "./catalogue/corruption-and-full-disk.ts";
 import { DISK_MUTANTS } from "./catalogue/disk.ts";
 import { HOST_MUTANTS } from "./catalogue/host.ts";
 import { KEYSPACE_MUTANTS } from "./catalogue/keyspace.ts";
@@ -16,6 +17,7 @@ import type { Mutant } from "./mutant.ts";
 export const MUTANTS: readonly Mutant[] = [
   ...DISK_MUTANTS,
   ...HOST_MUTANTS,
+  ...CORRUPTION_AND_FULL_DISK_MUTANTS,
   ...BACKEND_MUTANTS,
   ...KEYSPACE_MUTANTS,
   ...READ_MUTANTS,

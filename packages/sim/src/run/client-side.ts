@@ -91,7 +91,7 @@ export class ClientSide implements ClientWorld {
     const { cluster } = this.#deps;
     const { running, isLost } = cluster.roster.byId(id) ?? {};
     // A server takes clients only once it is published, which a member on a lost disk never is.
-    if (running === undefined || isLost) return undefined;
+    if (running === undefined || isLost || running.server.disk?.isSuspended === true) return undefined;
     const { server, clock } = running;
     /** In a turn of the process, in the order in which it was asked for. */
     const soon = (run: () => void): unknown => clock.after(0, () => cluster.guard(id, run));

@@ -17,7 +17,9 @@ import type { TraceKind, TraceSink } from "../trace/trace-event.ts";
 import type { EventQueue } from "../world/event-queue.ts";
 import { FaultAtlas } from "../world/fault-atlas.ts";
 import { type NetworkHost, SimNetwork } from "../world/network.ts";
+import { CorruptionCheck } from "./corruption-check.ts";
 import { DefragCheck } from "./defrag-check.ts";
+import { FullDiskCheck } from "./full-disk-check.ts";
 import { PeerRequests } from "./peer-requests.ts";
 import type { Loss, Plan, Slot } from "./plan.ts";
 import { Roster } from "./roster.ts";
@@ -66,6 +68,8 @@ export class Cluster {
   readonly atlas: FaultAtlas = new FaultAtlas();
   readonly lostDisks: LostDisks;
   readonly versionClaims: VersionClaims = new VersionClaims(this);
+  readonly corruption: CorruptionCheck;
+  readonly fullDisk: FullDiskCheck;
   /** Told of members whose identity is to be replaced. */
   onLost: (member: SimMember) => void = () => {};
   /** Whether the operator is at work: what is decided now may not hold when its change is made. */
@@ -105,6 +109,8 @@ export class Cluster {
       this.#random.fork("peer requests"),
     );
     this.lostDisks = new LostDisks(this, plan.options.member.protectsLostDisks === true, this.#peerRequests);
+    this.corruption = new CorruptionCheck(this, plan.options.member);
+    this.fullDisk = new FullDiskCheck(this, plan.options.member);
     const ids = this.roster.founders.map(({ id }) => id);
     this.#configuration = { index: 0, voters: new Set(ids), learners: new Set() };
     for (const [slot, id] of ids.entries()) this.#place(slot, id, true);
@@ -265,7 +271,9 @@ export class Cluster {
 
   /** Returns a separate cluster whose only member, not yet started, has the identity and the flags of `survivor`. */
   branch(survivor: SimMember, deps: Partial<ClusterDeps>): Cluster {
-    const options = { ...this.#plan.options, spares: this.#plan.options.spares + 1 };
+    // The copy may have a CORRUPT alarm whose cause the branch does not know.
+    const member = { ...this.#plan.options.member, corruptCheckMs: undefined };
+    const options = { ...this.#plan.options, member, spares: this.#plan.options.spares + 1 };
     const branch = new Cluster({ ...this.#plan, options }, { ...this.#deps, ...deps });
     for (const founder of branch.current) branch.#dismiss(founder);
     branch.#place(survivor.slot, survivor.id, false).advertiseVersion = survivor.advertiseVersion;
@@ -313,6 +321,8 @@ export class Cluster {
         worldOf: (own) => this.#worldOf(own),
         unixSeconds: () => EPOCH_SECONDS + Math.floor(timeline.nowMs / 1_000),
         askPeer: (to, request, answer) => this.#peerRequests.ask({ from: id, to, request }, answer),
+        corruption: this.corruption.worldOf(() => member),
+        disk: this.fullDisk.worldOf(() => member),
         control: {
           memoryLimitBytes: () => (this.isHealing ? Infinity : (slot + 1) * (options.member.memoryBytes ?? Infinity)),
           defragmenting: () => this.#defragCheck.begin(member),

@@ -44,6 +44,8 @@ function describeMember({ member }: SimOptions): string[] {
     member.autoCompactionMs === undefined ? "" : `compaction every ${member.autoCompactionMs} ms`,
     member.memoryBytes === undefined ? "" : `memory ${kib(member.memoryBytes)}, automatic defragmentation`,
     member.snapshotBytes === undefined ? "" : `a snapshot after ${counted(member.snapshotBytes, "byte")}`,
+    member.corruptCheckMs === undefined ? "" : `corruption checks every ${member.corruptCheckMs} ms`,
+    member.guardsDisk === true ? "full-disk policy" : "",
     member.quotaBytes === undefined ? "" : `quota ${kib(member.quotaBytes)}`,
   ].filter((text) => text !== "");
   return [

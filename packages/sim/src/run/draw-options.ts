@@ -112,9 +112,17 @@ function drawMember(prng: Prng, mix: Mix): MemberSettings {
     snapshotBytes: prng.fork("snapshotBytes").pick([undefined, undefined, 500, 4_000, 30_000]),
     tokens: prng.fork("tokens").pick(TOKEN_KINDS),
     protectsLostDisks: prng.fork("lostDisks").chance(0.8),
+    corruptCheckMs: drawCorruptCheck(prng.fork("corruptCheck"), mix),
+    guardsDisk: mix.meanMs.has("diskFull") || undefined,
     clockRates: drawClocks(prng.fork("clocks"), mix.voters + mix.spares),
     versions: drawVersions(prng.fork("versions"), mix),
   };
+}
+
+/** The checks also run without a divergence, where any alarm is false. */
+function drawCorruptCheck(prng: Prng, mix: Mix): number | undefined {
+  const intervalMs = prng.pick([500, 1_000, 3_000]);
+  return mix.meanMs.has("diverge") || prng.chance(0.4) ? intervalMs : undefined;
 }
 
 /** Most clocks are exact; some drift as bad quartz does, and a few as a broken virtual machine does. */

@@ -45,6 +45,7 @@ const ERRORS = ["EIO", "ENOSPC", "short"] as const;
 const DAMAGES = ["bitrot", "latent", "misdirected"] as const;
 /** Some of these fit no cluster, and some only one that was upgraded. */
 const CLAIMS = ["same", "same", "same", "unset", "unset", "3.4.0", "3.5.0", "3.6.0", "3.7.0", "3.8.0"];
+const DISK_LEVELS = ["low", "full", "exhausted"] as const;
 const ONE_WAY = 0.3;
 
 const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
@@ -127,6 +128,23 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
     fields: { target, what: oneOf(ERRORS), operations: whole },
     draw: ({ prng, target }) => ({ target, what: prng.pick(ERRORS), operations: logBetween(prng, 1, 100) }),
     says: (f) => `${f.what} from the disk of ${whom(f.target)}, in operation ${f.operations} from now`,
+  },
+  diskFull: {
+    needs: ANY,
+    fields: { target, count: whole, level: oneOf(DISK_LEVELS), ms: whole },
+    draw: ({ prng, target, options }) => ({
+      target,
+      count: prng.chance(0.5) ? 1 : between(prng, 1, options.voters),
+      level: prng.pick(DISK_LEVELS),
+      ms: between(prng, 500, 10_000),
+    }),
+    says: (f) => `the disks of ${whom(f.target)} and ${f.count - 1} more are ${f.level}${lasting(f.ms)}`,
+  },
+  diverge: {
+    needs: PAIR,
+    fields: { target, row: whole },
+    draw: ({ prng, target }) => ({ target, row: prng.below(10_000) }),
+    says: (f) => `a stored row of ${whom(f.target)} changes silently`,
   },
   damage: {
     // Where a whole directory is lost, the others still have to be a quorum.

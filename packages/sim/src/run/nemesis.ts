@@ -83,6 +83,13 @@ export class Nemesis {
           cluster.forgiveFailure(member, RESTART_AFTER_ERROR_MS);
           member.disk.armError(fault.what, fault.operations);
         });
+      case "diskFull":
+      case "diverge": {
+        const member = this.#find(fault.target);
+        if (member === undefined) return false;
+        if (fault.kind === "diskFull") return cluster.fullDisk.fill(member, fault);
+        return cluster.corruption.diverge(member, fault.row);
+      }
       case "damage":
         return this.#damage(fault);
       case "wipe":
@@ -137,6 +144,8 @@ export class Nemesis {
       const space = DISK_SPACES[ms % DISK_SPACES.length]!;
       this.#cluster.tell(member, "damage", `its disk stalls for ${ms} ms, and has room: ${space}`, "stall");
       running?.log.stall(ms);
+      // Where the full-disk policy runs, only it sets the member's state.
+      if (running?.server.disk !== undefined) return;
       running?.host.push({ kind: "disk", space });
       this.#cluster.queue.after(ms, () => running?.host.push({ kind: "disk", space: "enough" }));
     });

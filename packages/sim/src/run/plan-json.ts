@@ -53,6 +53,8 @@ const MEMBER = {
   memoryBytes: optional(whole),
   tokens: optional(oneOf(TOKEN_KINDS)),
   protectsLostDisks: optional(flag),
+  corruptCheckMs: optional(whole),
+  guardsDisk: optional(flag),
   clockRates: list(number),
   versions: list(text),
 };
@@ -114,6 +116,8 @@ export function parsePlan(source: string): Plan {
     memoryBytes,
     snapshotBytes,
     sliceUnits,
+    corruptCheckMs: options.member.corruptCheckMs,
+    guardsDisk: options.member.guardsDisk,
   };
   const maxOperations = (options.workload.maxOperations as number | null) ?? Infinity;
   const read = { seed, options: { ...options, member, workload: { ...options.workload, maxOperations } }, faults };

@@ -37,6 +37,16 @@ export type Fault = { readonly atMs: number } & (
       readonly what: "EIO" | "ENOSPC" | "short";
       readonly operations: number;
     }
+  /** The disks of `count` members, from the target on, fill up. At `exhausted` writes of the log wait. */
+  | {
+      readonly kind: "diskFull";
+      readonly target: Target;
+      readonly count: number;
+      readonly level: "low" | "full" | "exhausted";
+      readonly ms: number;
+    }
+  /** One stored row of the keyspace changes silently: the one with this number, modulo their count. */
+  | { readonly kind: "diverge"; readonly target: Target; readonly row: number }
   /** Bits flip in what is on disk, a sector cannot be read, or a write landed elsewhere. The member is down meanwhile and found damaged. */
   | {
       readonly kind: "damage";
@@ -110,6 +120,10 @@ export type MemberSettings = {
   readonly tokens?: (typeof TOKEN_KINDS)[number];
   /** Members run the lost-disk protection, so they are also restarted on wiped disks, and voters on old copies. */
   readonly protectsLostDisks?: boolean | undefined;
+  /** Turns on the corruption checks, with this interval for the periodic one. `diverge` needs them. */
+  readonly corruptCheckMs?: number | undefined;
+  /** Turns on the full-disk policy. `diskFull` needs it. */
+  readonly guardsDisk?: boolean | undefined;
   /** The clock of slot i runs this much faster than the world's (1: exact). */
   readonly clockRates: readonly number[];
   /** Version of each slot's first start. */

@@ -128,6 +128,8 @@ function plainerMembers(plan: Plan): Plan[] {
     { snapshotBytes: undefined },
     { memoryBytes: undefined },
     { sliceUnits: undefined },
+    { corruptCheckMs: undefined },
+    { guardsDisk: undefined },
   ];
   return changed(member, plain).map((plainer) => withOptions(plan, { member: { ...member, ...plainer } }));
 }

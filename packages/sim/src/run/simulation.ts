@@ -25,6 +25,7 @@ import type { RunResult } from "./run-result.ts";
 const START_WITHIN_MS = 100;
 /** How often the healing is looked at. */
 const LOOK_MS = 100;
+const SETTLE_STEP_MS = 500;
 
 /** Runs a plan. What breaks a promise is a violation of the result; what is thrown is a bug of the simulator. */
 export function runPlan(plan: Plan, options: RunOptions): RunResult {
@@ -116,6 +117,7 @@ class Simulation {
     this.#nemesis.stop();
     this.#operator.stop();
     this.#workload.stop();
+    this.#settle();
     const healing = new Healing({
       cluster: this.#cluster,
       workload: this.#workload,
@@ -139,6 +141,15 @@ class Simulation {
       }
       const lookMs = this.#queue.nowMs + LOOK_MS;
       while (this.#queue.step(lookMs));
+    }
+  }
+
+  /** Gives a divergence time to be found, and full disks time to recover. Each check bounds its own wait. */
+  #settle(): void {
+    const { fullDisk, corruption } = this.#cluster;
+    while (!(fullDisk.settle() && corruption.settle())) {
+      const untilMs = this.#queue.nowMs + SETTLE_STEP_MS;
+      while (this.#queue.step(untilMs));
     }
   }
 

@@ -1,0 +1,32 @@
+/** Bugs in the corruption checks and in the full-disk policy. */
+import type { Mutant } from "../mutant.ts";
+
+export const CORRUPTION_AND_FULL_DISK_MUTANTS: readonly Mutant[] = [
+  {
+    name: "compares-across-compactions",
+    bug: "The corruption check compared hashes that were taken after different compactions.",
+    expects: "C15 no alarm without a divergence",
+    module: "control/dist/corruption/comparison.js",
+    find: " && theirs.compactRevision === own.compactRevision",
+    replace: "",
+    hint: { favour: ["crash"], only: [], voters: 3, member: { corruptCheckMs: 500, autoCompactionMs: 2_000 } },
+  },
+  {
+    name: "trusts-own-hash",
+    bug: "The member that compared took its own hash for the right one, so a corrupt leader blamed its followers.",
+    expects: "C15 the alarm names the member that diverged",
+    module: "control/dist/corruption/verdict.js",
+    find: "const right = found.find(",
+    replace: "const right = found[0] ?? found.find(",
+    hint: { favour: ["diverge"], voters: 3 },
+  },
+  {
+    name: "counts-own-full-disk-as-free",
+    bug: "A member counted itself among the voters with space, so two of three left the cluster at once.",
+    expects: "C16 members stay if no majority has space",
+    module: "control/dist/disk/guard.js",
+    find: 'this.monitor.level === "enough"',
+    replace: "true",
+    hint: { favour: ["diskFull"], voters: 3 },
+  },
+];

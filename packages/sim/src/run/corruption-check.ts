@@ -1,0 +1,178 @@
+/**
+ * The fault `diverge`, the operator's reaction to it, and rule C15: only a divergence raises the CORRUPT alarm or
+ * refuses a start, the alarm names the member that diverged, and a divergence that can be seen is found.
+ *
+ * One member diverges in a run at most, so the majority is always right.
+ */
+import { idToHex } from "@quorate/base";
+import { type InitialMismatch, WHOLE_CLUSTER } from "@quorate/control";
+import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
+import { RuleBroken } from "../check/raft-rule-broken.ts";
+import type { CorruptionWorld } from "../member/process-corruption.ts";
+import type { SimMember } from "../member/sim-member.ts";
+import type { Cluster } from "./cluster.ts";
+import { type MemberSettings, OLD_VERSION } from "./plan.ts";
+
+const POLL_MS = 200;
+/** The operator's reaction time, and how long a member then stays down. */
+const OPERATOR_MS = 1_000;
+/** Allows for several lost requests and proposals in a row. */
+const DETECTION_MS = 60_000;
+/** How long the run waits after its faults for a state in which the divergence can be seen. */
+const CALM_WAIT_MS = 5_000;
+
+type Divergence = {
+  readonly member: SimMember;
+  state: "hidden" | "detected" | "repaired";
+  /** At the time of the fault. */
+  readonly memberCount: number;
+  readonly membershipChanges: number;
+};
+
+export class CorruptionCheck {
+  readonly #cluster: Cluster;
+  readonly #settings: MemberSettings;
+  #divergence: Divergence | undefined;
+  #hasMetEtcd = false;
+  /** After the faults: whether the divergence can be seen, and since when that is so. */
+  #visibility: { readonly isVisible: boolean; readonly sinceMs: number } | undefined;
+
+  constructor(cluster: Cluster, settings: MemberSettings) {
+    this.#cluster = cluster;
+    this.#settings = settings;
+    if (settings.corruptCheckMs !== undefined) this.#pollLater();
+  }
+
+  worldOf(member: () => SimMember): CorruptionWorld {
+    return {
+      isEtcd: (id) => {
+        const isEtcd = this.#cluster.roster.byId(id)?.version === OLD_VERSION;
+        this.#hasMetEtcd ||= isEtcd;
+        return isEtcd;
+      },
+      refused: (mismatch) => this.#refused(member(), mismatch),
+    };
+  }
+
+  /** Alters one stored row of the member. Returns false if that is not possible. */
+  diverge(member: SimMember, row: number): boolean {
+    if (this.#divergence !== undefined || this.#settings.corruptCheckMs === undefined) return false;
+    const revision = member.backend.alterRow(row);
+    if (revision === undefined) return false;
+    const { configuration, counts } = this.#cluster;
+    const memberCount = configuration.voters.size + configuration.learners.size;
+    // A change that is under way counts as one after the fault.
+    const membershipChanges = this.#cluster.isChanging ? -1 : counts.membershipChanges;
+    this.#divergence = { member, state: "hidden", memberCount, membershipChanges };
+    this.#cluster.tell(member, "damage", `its row at revision ${revision} changes silently`, "divergence");
+    return true;
+  }
+
+  /** Call repeatedly after the faults, until it returns true. Then no member has a divergence. @throws RuleBroken */
+  settle(): boolean {
+    const divergence = this.#divergence;
+    if (divergence?.state === "hidden") {
+      const { nowMs } = this.#cluster.queue;
+      const isVisible = this.#isVisible(divergence.member);
+      if (this.#visibility?.isVisible !== isVisible) this.#visibility = { isVisible, sinceMs: nowMs };
+      if (nowMs - this.#visibility.sinceMs < (isVisible ? DETECTION_MS : CALM_WAIT_MS)) return false;
+      const sentence = `${divergence.member.lane} has had a different hash for ${DETECTION_MS / 1_000} s, without an alarm`;
+      if (isVisible) throw broken("missed divergence", sentence);
+    }
+    this.#repair();
+    return true;
+  }
+
+  #pollLater(): void {
+    this.#cluster.queue.after(POLL_MS, () => {
+      for (const member of this.#cluster.current) {
+        const alarms = member.running?.host.machine.parts.alarms.list(AlarmType.CORRUPT) ?? [];
+        for (const { memberID } of alarms) this.#alarmSeen(member, memberID);
+      }
+      this.#pollLater();
+    });
+  }
+
+  #alarmSeen(at: SimMember, memberID: bigint): void {
+    const divergence = this.#divergence;
+    const { roster } = this.#cluster;
+    const named = memberID === WHOLE_CLUSTER ? "the whole cluster" : (roster.byId(memberID)?.lane ?? idToHex(memberID));
+    const alarm = `a CORRUPT alarm names ${named}`;
+    if (divergence === undefined) throw broken("false alarm", `${alarm}, but no member has diverged`);
+    if (!this.#mayBlame(memberID, divergence))
+      throw broken("wrong member", `${alarm}, but ${divergence.member.lane} has diverged`);
+    this.#detected(divergence, alarm);
+    const server = at.running?.server;
+    if (divergence.state !== "repaired" || server?.raft.isLeader !== true) return;
+    const value = newAlarmRequest({ action: AlarmAction.DEACTIVATE, memberID, alarm: AlarmType.CORRUPT });
+    server.propose(server.machine.parts.auth.ofMembers, { kind: "alarm", value }, () => {});
+  }
+
+  /** The whole cluster is blamed if no majority is known: with two members, during a change, or beside an etcd. */
+  #mayBlame(id: bigint, { member, memberCount, membershipChanges }: Divergence): boolean {
+    const { counts, configuration } = this.#cluster;
+    const hasChanged = counts.membershipChanges !== membershipChanges;
+    if (id === WHOLE_CLUSTER) return memberCount <= 2 || hasChanged || this.#hasMetEtcd;
+    // A member that is removed during a comparison may leave the one that diverged as the majority.
+    return id === member.id || !(configuration.voters.has(id) || configuration.learners.has(id));
+  }
+
+  /** As in etcd, the initial check also refuses a healthy member whose peer has diverged. */
+  #refused(member: SimMember, { revision, peers }: InitialMismatch): void {
+    const cluster = this.#cluster;
+    const divergence = this.#divergence;
+    const refusal = `the initial check refuses ${member.lane} at revision ${revision}`;
+    if (divergence === undefined || (member !== divergence.member && peers.some((id) => id !== divergence.member.id)))
+      throw broken("false refusal", `${refusal}, but neither it nor the peers that differ have diverged`);
+    this.#detected(divergence, refusal);
+    const { running } = member;
+    cluster.queue.after(0, () => member.running === running && this.#restart(member));
+  }
+
+  #detected(divergence: Divergence, how: string): void {
+    if (divergence.state !== "hidden") return;
+    divergence.state = "detected";
+    this.#cluster.tell(divergence.member, "damage", how, "detected");
+    this.#cluster.queue.after(OPERATOR_MS, () => this.#repair());
+  }
+
+  /** The operator restores the row. The restart drops the compaction hashes that included it. */
+  #repair(): void {
+    const divergence = this.#divergence;
+    if (divergence === undefined || divergence.state === "repaired") return;
+    divergence.state = "repaired";
+    if (divergence.member.isUp) this.#restart(divergence.member);
+    divergence.member.backend.alteredKey = undefined;
+  }
+
+  #restart(member: SimMember): void {
+    this.#cluster.crash(member, "kill");
+    this.#cluster.startLater(member, OPERATOR_MS);
+  }
+
+  /** All members are connected and at one uncompacted revision, some run the checks, and this one's hash differs. */
+  #isVisible(diverged: SimMember): boolean {
+    const { configuration, roster, network, leader } = this.#cluster;
+    const ids = [...configuration.voters, ...configuration.learners];
+    const members = ids.flatMap((id) => roster.byId(id) ?? []);
+    const hashes = members.flatMap(({ id, running }) => {
+      const isReachable = running?.clock.isPaused === false && ids.every((to) => id === to || network.isOpen(id, to));
+      return isReachable ? running.host.machine.parts.store.hashKv(0).finish() : [];
+    });
+    const own = hashes[members.indexOf(diverged)];
+    if (leader === undefined || hashes.length < ids.length || own === undefined) return false;
+    return (
+      own.isComparable &&
+      own.revision > own.compactRevision &&
+      members.some(({ version }) => version !== OLD_VERSION) &&
+      hashes.every(
+        ({ revision, compactRevision }) => revision === own.revision && compactRevision === own.compactRevision,
+      ) &&
+      hashes.some(({ hash }) => hash !== own.hash)
+    );
+  }
+}
+
+function broken(rule: string, sentence: string): RuleBroken {
+  return new RuleBroken({ rule: `C15 ${rule}`, sentence, at: undefined, operations: [] });
+}
