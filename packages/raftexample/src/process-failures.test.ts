@@ -44,6 +44,20 @@ describe("raftexample/processes, hurt", () => {
     await cluster.leader(MEMBERS);
   });
 
+  it("waits neither for an election timeout nor for a request's timeout when the leader is killed", async () => {
+    const old = await cluster.leader(MEMBERS);
+    const rest = MEMBERS.filter((id) => id !== old);
+    await cluster.settled(MEMBERS);
+    await cluster.end(old, "SIGKILL");
+    const reply = await request(cluster.apiPort(rest[0] as number), "PUT", "/lost", { body: "first" });
+    // It fails if the follower has forwarded it before it noticed.
+    if (reply.status !== 204) assertUnavailable(reply, "the leader changed; the write may still take effect\n");
+    await put(await cluster.leader(rest), "lost", "again");
+    assert.match(rest.map((id) => cluster.process(id).output()).join(), new RegExp(`forgetting leader ${old}`));
+    cluster.startMember(old);
+    await cluster.leader(MEMBERS);
+  });
+
   it("goes on from log and snapshot after all three were killed", async () => {
     const leader = await cluster.leader(MEMBERS);
     for (let n = 0; n < 120; n++) await put(leader, `durable-${n % 40}`, `${n}`);

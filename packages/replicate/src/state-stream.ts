@@ -6,7 +6,8 @@ import type { StateStore } from "./ports.ts";
 
 /** Call it with the result of `snapshot()` at once: it takes the first step of a generator, which captures its state. */
 export function chunksOf(state: unknown): AsyncIterable<Uint8Array> {
-  if (state instanceof Promise) return awaited(state.then(chunksOf));
+  if (typeof (state as Partial<PromiseLike<unknown>> | undefined)?.then === "function")
+    return awaited(Promise.resolve(state).then(chunksOf));
   // A copy, because the machine may change its array while the state is saved.
   if (state instanceof Uint8Array) return oneChunk(new Uint8Array(state));
   const source =
