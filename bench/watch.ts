@@ -8,7 +8,9 @@ import { bytesFromLatin1, MemoryBackend } from "@quorate/base";
 import { bytesMethod, GrpcClient, GrpcServer, Router, Turn } from "@quorate/grpc";
 import { openStore, WatchableStore } from "@quorate/mvcc";
 import { encodeWatchRequest, newWatchCreateRequest } from "@quorate/proto";
-import { type EtcdServer, nodeTimers, ServiceRouter, WatchPump, WatchService } from "@quorate/server";
+import { type EtcdServer, WatchPump, WatchService } from "@quorate/api";
+import { ServiceRouter } from "@quorate/fronts";
+import { nodeTimers } from "@quorate/http";
 import { WatchTally } from "./etcd/watch-tally.ts";
 import { atLeast, atMost, type Result } from "./measure.ts";
 
