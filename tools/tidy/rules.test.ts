@@ -90,6 +90,12 @@ describe("tools/tidy", () => {
       want: "a file that loads a node-*.ts file needs the prefix too",
     },
     {
+      rule: "a comment wider than the code",
+      path: "packages/server/src/x.ts",
+      body: `// ${"x".repeat(118)}\n`,
+      want: "wrap this comment at 120 columns",
+    },
+    {
       rule: "async in a pure package",
       path: RAFT,
       body: "export async function f() {}\n",

@@ -9,6 +9,9 @@ import { importsOf, lineAt, type SourceFile } from "./source-file.ts";
 export type Finding = { readonly path: string; readonly line: number; readonly message: string };
 
 const MAX_FILE_LINES = 500;
+const MAX_COMMENT_COLUMNS = 120;
+/** The packages whose comments are checked for width. Add a package once its comments fit. */
+const WIDTH_CHECKED: readonly string[] = ["control", "flags", "telemetry", "http", "fronts", "server", "proxy", "cli", "harness"];
 const NODE_FILE = /\/node-[^/]+\.ts$/;
 const NODE_GLOBAL = /\b(Buffer|NodeJS|process|setImmediate)\b|\.unref\(/;
 
@@ -20,6 +23,7 @@ export function checkFiles(files: readonly SourceFile[]): Finding[] {
     ...checkNodePrefix(file),
     ...checkBanned(file),
     ...checkShape(file),
+    ...checkCommentWidth(file),
   ]);
   return [...perFile, ...checkDeadFiles(files)];
 }
@@ -133,6 +137,15 @@ function checkShape(file: SourceFile): Finding[] {
       findings.push({ path, line: i + 1, message: "name the issue of a to-do" });
   });
   return findings;
+}
+
+/** The formatter wraps code, but not comments. */
+function checkCommentWidth({ packageName, path, lines }: SourceFile): Finding[] {
+  if (!WIDTH_CHECKED.includes(packageName ?? "")) return [];
+  const message = `wrap this comment at ${MAX_COMMENT_COLUMNS} columns`;
+  return lines.flatMap((content, i) =>
+    content.length > MAX_COMMENT_COLUMNS && /^\s*(\/\/|\/?\*)/.test(content) ? [{ path, line: i + 1, message }] : [],
+  );
 }
 
 /** A source file that nothing imports and nobody starts is dead. What stands in a folder `testing` is there for tests. */
