@@ -1,7 +1,8 @@
 /** What an answer of the KV service costs, from what the machine found to its bytes. */
+
+import { type HeaderSource, KvEncoder } from "@quorate/api";
 import { type PutOutcome, type RangeOutcome, toPutResponse, toRangeResponse } from "@quorate/machine";
 import { encodeKeyValue, encodePutResponse, encodeRangeResponse, newKeyValue, newResponseHeader } from "@quorate/proto";
-import { type HeaderSource, KvEncoder } from "@quorate/api";
 import { atLeast, atMost, medianSeconds, type Result } from "./measure.ts";
 
 const VALUE_BYTES = 256;

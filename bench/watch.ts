@@ -4,13 +4,13 @@
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
+import { type EtcdServer, WatchPump, WatchService } from "@quorate/api";
 import { bytesFromLatin1, MemoryBackend } from "@quorate/base";
+import { ServiceRouter } from "@quorate/fronts";
 import { bytesMethod, GrpcClient, GrpcServer, Router, Turn } from "@quorate/grpc";
+import { nodeTimers } from "@quorate/http";
 import { openStore, WatchableStore } from "@quorate/mvcc";
 import { encodeWatchRequest, newWatchCreateRequest } from "@quorate/proto";
-import { type EtcdServer, WatchPump, WatchService } from "@quorate/api";
-import { ServiceRouter } from "@quorate/fronts";
-import { nodeTimers } from "@quorate/http";
 import { WatchTally } from "./etcd/watch-tally.ts";
 import { atLeast, atMost, type Result } from "./measure.ts";
 

@@ -11,7 +11,20 @@ export type Finding = { readonly path: string; readonly line: number; readonly m
 const MAX_FILE_LINES = 500;
 const MAX_COMMENT_COLUMNS = 120;
 /** The packages whose comments are checked for width. Add a package once its comments fit. */
-const WIDTH_CHECKED: readonly string[] = ["control", "flags", "telemetry", "http", "fronts", "server", "proxy", "cli", "harness"];
+const WIDTH_CHECKED: readonly string[] = [
+  "api",
+  "tls",
+  "grpc",
+  "control",
+  "flags",
+  "telemetry",
+  "http",
+  "fronts",
+  "server",
+  "proxy",
+  "cli",
+  "harness",
+];
 const NODE_FILE = /\/node-[^/]+\.ts$/;
 const NODE_GLOBAL = /\b(Buffer|NodeJS|process|setImmediate)\b|\.unref\(/;
 

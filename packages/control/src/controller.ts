@@ -1,4 +1,6 @@
-/** Drives a member's memory guard and automatic defragmentation from one timer, and tells services and peers the result. */
+/**
+ * Drives a member's memory guard and automatic defragmentation from one timer, and tells services and peers the result.
+ */
 import type { Cancel } from "@quorate/base";
 import type { DefragOptions } from "./defrag-policy.ts";
 import { Defragmenter, type DefragmenterDeps } from "./defragmenter.ts";

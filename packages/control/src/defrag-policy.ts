@@ -1,4 +1,7 @@
-/** Decides whether defragmenting the backend is worthwhile: much of the file is free, and writes are not about to reuse that space. */
+/**
+ * Decides whether defragmenting the backend is worthwhile: much of the file is free, and writes are not about to reuse
+ * that space.
+ */
 import type { BackendSize } from "./ports.ts";
 
 export type DefragOptions = {
@@ -7,7 +10,10 @@ export type DefragOptions = {
   readonly minFreeShare: number;
   /** How long the rate of growth is observed first. */
   readonly settleMs: number;
-  /** Replaces `settleMs` if the file has grown back since a recent defragmentation, as it does when writes come in bursts. */
+  /**
+   * Replaces `settleMs` if the file has grown back since a recent defragmentation, as it does when writes come in
+   * bursts.
+   */
   readonly regrownSettleMs: number;
   /** Free space that writes will reuse within this time is kept. */
   readonly horizonMs: number;

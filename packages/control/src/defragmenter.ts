@@ -1,9 +1,10 @@
 /**
  * Runs this member's defragmentations, and starts automatic ones on one member at a time.
  *
- * A member first shows a claim in its status, then reads the status of every other member, and starts only if none shows a claim. Of two
- * members, the one that claims later always sees the other's claim. This needs neither a coordinator nor a clock, and a claim ends with
- * its process. A member that does not respond may be defragmenting, so it blocks the others.
+ * A member first shows a claim in its status, then reads the status of every other member, and starts only if none
+ * shows a claim. Of two members, the one that claims later always sees the other's claim. This needs neither a
+ * coordinator nor a clock, and a claim ends with its process. A member that does not respond may be defragmenting, so
+ * it blocks the others.
  */
 import { idToHex, messageOf } from "@quorate/base";
 import { type DefragOptions, DefragPolicy } from "./defrag-policy.ts";
@@ -45,14 +46,18 @@ export class Defragmenter {
     if (backend.spareDiskBytes() < COPY_MARGIN * backend.size().sizeInUseBytes)
       return this.#postpone("not enough disk space for a copy of the database");
     this.#state = "claiming";
-    // The list of members must be at least as new as the claim. A member that is added later knows this one, and sees the claim.
+    // The list of members must be at least as new as the claim. A member that is added later knows this one, and sees
+    // the claim.
     cluster.catchUp((isCurrent) => {
       if (isCurrent) this.#checkPeers(cluster.peers().map(({ id }) => id));
       else this.#postpone("no contact with a leader");
     });
   }
 
-  /** An operator's request. It follows an automatic run instead of joining it, whose copy may predate the last compaction. */
+  /**
+   * An operator's request. It follows an automatic run instead of joining it, whose copy may predate the last
+   * compaction.
+   */
   runManually(done: () => void, failed: (error: unknown) => void): void {
     if (this.#state === "running") return void this.#waiting.push(() => this.runManually(done, failed));
     this.#manualRuns++;

@@ -1,4 +1,7 @@
-/** The status that members request from each other's peer ports. It is not in the raft log, so etcd and older releases never receive it. */
+/**
+ * The status that members request from each other's peer ports. It is not in the raft log, so etcd and older releases
+ * never receive it.
+ */
 import { latin1FromBytes } from "@quorate/base";
 import type { PeerResponse } from "./ports.ts";
 

@@ -1,6 +1,6 @@
 /**
- * The level of one kind of memory. A sample includes garbage, so it is an upper bound: any sample may lower the level, but only one taken
- * after a full collection may raise it.
+ * The level of one kind of memory. A sample includes garbage, so it is an upper bound: any sample may lower the level,
+ * but only one taken after a full collection may raise it.
  */
 import { MEMORY_LEVELS, type MemoryLevel } from "./member-status.ts";
 import type { MemoryUsage } from "./ports.ts";
@@ -10,9 +10,14 @@ export type Thresholds = { readonly high: number; readonly exhausted: number };
 
 /** A level ends this share of the limit below its threshold. */
 const HYSTERESIS = 0.05;
-/** If data takes less than this share of the limit, something else fills the memory, and refusing writes would not help. */
+/**
+ * If data takes less than this share of the limit, something else fills the memory, and refusing writes would not help.
+ */
 const MIN_DATA_SHARE = 0.1;
-/** Allocators keep freed memory. So refusals also end when the data has shrunk to this share of its size when they began. */
+/**
+ * Allocators keep freed memory. So refusals also end when the data has shrunk to this share of its size when they
+ * began.
+ */
 const SHRUNK_SHARE = 0.8;
 /** The factor by which `dataBytes` may underestimate growth without a threshold being overrun. */
 const ESTIMATE_MARGIN = 3;
@@ -60,7 +65,10 @@ export class MemoryBudget {
     this.#measured = usage;
   }
 
-  /** Whether a collection could raise the level. Garbage alone does not ask for one again: the data must have changed enough. */
+  /**
+   * Whether a collection could raise the level. Garbage alone does not ask for one again: the data must have changed
+   * enough.
+   */
   mayRise(usage: MemoryUsage): boolean {
     if (rank(this.#levelOf(usage)) <= rank(this.#level)) return false;
     if (this.#measured === undefined) return true;

@@ -1,4 +1,7 @@
-/** Watches this member's memory: samples it, decides when a full collection is worth its pause, and logs changes of the level. */
+/**
+ * Watches this member's memory: samples it, decides when a full collection is worth its pause, and logs changes of the
+ * level.
+ */
 import type { MemoryLevel } from "./member-status.ts";
 import { MemoryBudget, rank } from "./memory-budget.ts";
 import { MEMORY_KINDS, type MemoryKind, type MemoryPort, type MemorySample, type Runtime } from "./ports.ts";
@@ -23,7 +26,10 @@ export class MemoryGuard {
     heap: new MemoryBudget({ high: 0.4, exhausted: 0.5 }),
     process: new MemoryBudget({ high: 0.7, exhausted: 0.8 }),
   };
-  /** The sample after a collection. It is evaluated at the next tick, because freed pages go back to the system in the background. */
+  /**
+   * The sample after a collection. It is evaluated at the next tick, because freed pages go back to the system in the
+   * background.
+   */
   #collected: MemorySample | undefined;
   #recheckAtMs = 0;
 

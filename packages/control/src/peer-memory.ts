@@ -1,6 +1,6 @@
 /**
- * Polls the memory levels of the other voters. Every member applies every write, so the voter with the least memory sets the limit for
- * all. Learners do not count: adding one that is too small must not stop the cluster.
+ * Polls the memory levels of the other voters. Every member applies every write, so the voter with the least memory
+ * sets the limit for all. Learners do not count: adding one that is too small must not stop the cluster.
  */
 import { idToHex } from "@quorate/base";
 import { type MemberStatus, type MemoryLevel, parseStatus, UNSUPPORTED } from "./member-status.ts";
@@ -8,7 +8,9 @@ import type { ClusterPort, Runtime } from "./ports.ts";
 
 const POLL_MS: Readonly<Record<MemoryLevel, number>> = { ok: 1_000, high: 250, exhausted: 1_000 };
 const UNSUPPORTED_POLL_MS = 10_000;
-/** The level of a peer that does not respond is kept long enough for a restart; then the cluster continues without it. */
+/**
+ * The level of a peer that does not respond is kept long enough for a restart; then the cluster continues without it.
+ */
 const EXPIRY_MS = 15_000;
 
 type PeerState = {

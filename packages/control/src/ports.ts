@@ -1,4 +1,6 @@
-/** What the decisions of this package need from the process around them. The server and the simulator each provide it. */
+/**
+ * What the decisions of this package need from the process around them. The server and the simulator each provide it.
+ */
 import type { Random, Timers } from "@quorate/base";
 
 export type LogFields = { readonly [name: string]: string | number | undefined | readonly string[] | LogFields };
@@ -61,8 +63,8 @@ export type MemoryUsage = {
   /** The estimated part of `usedBytes` that keys, revisions and leases take. */
   readonly dataBytes: number;
   /**
-   * The part of `dataBytes` that cannot be freed without another write. A compaction keeps the tombstones of its own revision, so if that
-   * is the current revision, no compaction can remove them yet.
+   * The part of `dataBytes` that cannot be freed without another write. A compaction keeps the tombstones of its own
+   * revision, so if that is the current revision, no compaction can remove them yet.
    */
   readonly pinnedBytes?: number;
 };

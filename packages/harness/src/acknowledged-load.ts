@@ -1,6 +1,6 @@
 /**
- * Clients that write while a cluster is being hurt, and remember what was acknowledged. A write without an answer may take effect at any
- * later time, or never; one with an answer must not be lost. Values are numbers that only grow.
+ * Clients that write while a cluster is being hurt, and remember what was acknowledged. A write without an answer may
+ * take effect at any later time, or never; one with an answer must not be lost. Values are numbers that only grow.
  */
 
 import { decodeUtf8, KVService } from "@quorate/proto";

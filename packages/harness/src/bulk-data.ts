@@ -6,7 +6,10 @@ import { get, putOp } from "./requests.ts";
 
 export const KEYS_PER_BATCH = 100;
 
-/** Puts the keys of one batch. Each begins with a hash in 8 hexadecimal digits, so key order is unrelated to write order. */
+/**
+ * Puts the keys of one batch. Each begins with a hash in 8 hexadecimal digits, so key order is unrelated to write
+ * order.
+ */
 export function scatteredPuts(batch: number, keyBytes: number, valueBytes: number): TxnRequest {
   const success = Array.from({ length: KEYS_PER_BATCH }, (_, i) => {
     const hash = Math.imul(batch * KEYS_PER_BATCH + i, 0x9e3779b1) >>> 0;

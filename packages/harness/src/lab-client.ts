@@ -1,4 +1,7 @@
-/** A client of the services as tests hold it: promises, failures as text, streams that can be waited for. On one real socket. */
+/**
+ * A client of the services as tests hold it: promises, failures as text, streams that can be waited for. On one real
+ * socket.
+ */
 
 import {
   type ClientCall,

@@ -1,6 +1,7 @@
 /**
- * Clients that write to a cluster while its members are changed: `migration-load-main.js PORT...`, until SIGTERM. They know all members, and a write
- * that fails is made again at another one. Then every member must have all that was acknowledged; the last line says how it went.
+ * Clients that write to a cluster while its members are changed: `migration-load-main.js PORT...`, until SIGTERM. They
+ * know all members, and a write that fails is made again at another one. Then every member must have all that was
+ * acknowledged; the last line says how it went.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { MaintenanceService, newStatusRequest } from "@quorate/proto";

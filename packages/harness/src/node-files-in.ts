@@ -4,7 +4,10 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { LOCK_NAME } from "@quorate/storage";
 
-/** Every path below `dir` but the hold on it, files with a sum of their content. The room at the end of a log's file is none. */
+/**
+ * Every path below `dir` but the hold on it, files with a sum of their content. The room at the end of a log's file is
+ * none.
+ */
 export function filesIn(dir: string): string[] {
   const paths = readdirSync(dir, { recursive: true, encoding: "utf8" }).filter((path) => path !== LOCK_NAME);
   return paths.sort().map((path) => {

@@ -1,4 +1,6 @@
-/** A cluster of Quorate members in this process and etcd members. Either kind can take over the other's data directory. */
+/**
+ * A cluster of Quorate members in this process and etcd members. Either kind can take over the other's data directory.
+ */
 import {
   type AlarmMember,
   ClusterService,

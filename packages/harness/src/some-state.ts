@@ -21,7 +21,10 @@ import { getPrefix, put } from "./requests.ts";
 
 const KEYS = 15;
 
-/** @param round a number that was not used before: keys of the last one are overwritten or deleted, and history before it is compacted. */
+/**
+ * @param round a number that was not used before: keys of the last one are overwritten or deleted, and history before
+ * it is compacted.
+ */
 export async function writeSome(client: LabClient, round: number): Promise<void> {
   const { ID: lease } = await client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL: 6_000 }));
   let revision = 0;

@@ -21,7 +21,7 @@ import { NodePasswords } from "./auth/node-passwords.ts";
 import { newSecret } from "./auth/node-secret.ts";
 import { NodeSignedTokens } from "./auth/node-signed-tokens.ts";
 import { verifyHash } from "./bootstrap/node-initial-check.ts";
-import { askSpokenVersion } from "./bootstrap/node-join.ts";
+import { askClusterVersion } from "./bootstrap/node-join.ts";
 import { type KnownPeers, lostDiskDeps, undoFirstStart, verifyRestart } from "./bootstrap/node-lost-disk.ts";
 import { planStart, type StartPlan } from "./bootstrap/node-start-plan.ts";
 import type { Config } from "./config/config.ts";
@@ -253,7 +253,7 @@ class QuorateServer implements RunningServer {
     const others = [...initialCluster].filter(([other]) => other !== name);
     const peers = others.map(([, urls]) => ({ peerUrls: textsOf(urls) }));
     const version =
-      state.machine.parts.cluster.version ?? (await askSpokenVersion(this.#deps.peerClient, peers, PEER_CONNECT_MS));
+      state.machine.parts.cluster.version ?? (await askClusterVersion(this.#deps.peerClient, peers, PEER_CONNECT_MS));
     const by = `the cluster of ${this.#deps.dir.root}`;
     return claimVersion(advertiseVersion, version === undefined ? undefined : { version, by });
   }
@@ -312,8 +312,8 @@ class QuorateServer implements RunningServer {
         this.#turn.flush();
       },
       onLeadChanged: () => this.#leadChanged(),
-      leaveClients: () => this.#ports.suspend(DRAIN_MS),
-      welcomeClients: () => this.#ports.resume(),
+      suspendClients: () => this.#ports.suspend(DRAIN_MS),
+      resumeClients: () => this.#ports.resume(),
       onRemoved: () => this.#end({ kind: "removed" }),
       onFatal: (error) => this.#end({ kind: "failed", error }),
     };

@@ -50,7 +50,10 @@ function overwrite(prng: Prng, kind: number, bytes: Uint8Array, number: number):
   return `bit ${bit} of byte ${at} flipped`;
 }
 
-/** Most pages of a backend are leaves of keys. Headers, branches and the pages of the last commits are few, and matter more. */
+/**
+ * Most pages of a backend are leaves of keys. Headers, branches and the pages of the last commits are few, and matter
+ * more.
+ */
 function drawPage(prng: Prng, name: string, bytes: Uint8Array): number {
   const count = Math.ceil(bytes.length / PAGE_BYTES);
   if (!name.endsWith(".lmdb") || prng.chance(0.35)) return prng.below(count);

@@ -1,4 +1,7 @@
-/** `npm run damage -- [--seed N] [--count N] [--only I] [--jobs N]`: fails if a random damage of a data directory is silent or unexplained. */
+/**
+ * `npm run damage -- [--seed N] [--count N] [--only I] [--jobs N]`: fails if a random damage of a data directory is
+ * silent or unexplained.
+ */
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { drawSeed } from "@quorate/testkit";

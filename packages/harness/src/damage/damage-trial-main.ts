@@ -1,4 +1,7 @@
-/** A process that runs a member on one damaged directory after another, and reports what became of each. Damage may crash it. */
+/**
+ * A process that runs a member on one damaged directory after another, and reports what became of each. Damage may
+ * crash it.
+ */
 import { writeSync } from "node:fs";
 import { messageOf } from "@quorate/base";
 import { KVService } from "@quorate/proto";

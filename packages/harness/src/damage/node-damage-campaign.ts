@@ -1,4 +1,7 @@
-/** Damages copies of data directories at random, and starts a member on each. It must serve the right data, or name the file and the remedy. */
+/**
+ * Damages copies of data directories at random, and starts a member on each. It must serve the right data, or name the
+ * file and the remedy.
+ */
 import { type ChildProcess, fork } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -20,7 +20,9 @@ export type Sample = {
   readonly served: Served;
 };
 
-/** A store that is verified when it opens, and one that is verified in the background: after a stop, and after kill -9. */
+/**
+ * A store that is verified when it opens, and one that is verified in the background: after a stop, and after kill -9.
+ */
 export async function makeSamples(): Promise<Sample[]> {
   const cluster = await LabCluster.start({
     mode: "spawned",
@@ -40,7 +42,8 @@ export async function makeSamples(): Promise<Sample[]> {
       await member.ready();
       await putKeys(member.client, from, to);
       await writeSome(member.client, round);
-      // Waits for the backend's commit. Damage to the end of a log that is ahead of it cannot be told from a torn write.
+      // Waits for the backend's commit. Damage to the end of a log that is ahead of it cannot be told from a torn
+      // write.
       await member.client.ok(MaintenanceService.hash, {});
       const served = await servedBy(member.client);
       await end();

@@ -51,7 +51,7 @@ export async function askVersion(
 }
 
 /** The version of a running cluster, or undefined if no member reports it. */
-export async function askSpokenVersion(
+export async function askClusterVersion(
   client: PeerClient,
   others: readonly Pick<ClusterMember, "peerUrls">[],
   connectMs: number = ASK_TIMEOUT_MS,

@@ -28,7 +28,7 @@ import type { FirstStart } from "../member/node-open-member.ts";
 import type { PeerClient } from "../peers/node-peer-client.ts";
 import { planFirstStart, planJoining } from "./node-cluster-plan.ts";
 import { checkDataDir, foreignFilesIn, permissionProblem } from "./node-data-checks.ts";
-import { askMembers, askSpokenVersion } from "./node-join.ts";
+import { askClusterVersion, askMembers } from "./node-join.ts";
 import { verifyFirstStart } from "./node-lost-disk.ts";
 import { type ClusterPlan, planNewCluster } from "./plan.ts";
 
@@ -115,8 +115,8 @@ async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<St
   const options = hasLog ? given : await withDiscoveredMembers(given, { lookup, logger });
   if (options.initialClusterState === "existing") {
     if (hasLog) return { first: undefined, peers: [], version };
-    const { plan, spoken } = await joinPlan(options, deps);
-    const claimed = claim({ version: spoken, by: "current running cluster" });
+    const { plan, clusterVersion } = await joinPlan(options, deps);
+    const claimed = claim({ version: clusterVersion, by: "current running cluster" });
     await verifyFirstStart({ client, id: plan.id, others: plan.members }, false);
     const first = { id: plan.id, clusterId: plan.clusterId, bootstrap: undefined };
     return { first, peers: plan.members, version: claimed };
@@ -141,14 +141,14 @@ function tryPlan(options: Config): ClusterPlan | undefined {
 async function joinPlan(
   options: Config,
   { client, logger }: StartDeps,
-): Promise<{ readonly plan: ClusterPlan; readonly spoken: string }> {
+): Promise<{ readonly plan: ClusterPlan; readonly clusterVersion: string }> {
   const others = [...options.initialCluster]
     .filter(([name]) => name !== options.name)
     .flatMap(([, urls]) => textsOf(urls));
   const plan = await planJoining(options, await askMembers(client, others), warnUnknownHost(logger));
   const known = plan.members.filter(({ id }) => id !== plan.id);
-  const spoken = await askSpokenVersion(client, known);
-  if (spoken !== undefined) return { plan, spoken };
+  const clusterVersion = await askClusterVersion(client, known);
+  if (clusterVersion !== undefined) return { plan, clusterVersion };
   throw new StartError("Incompatible", "incompatible with current running cluster: no member said its version");
 }
 

@@ -1,4 +1,4 @@
-/** A port that nobody listens on just now. */
+/** Picks a port that is free at the moment. */
 import { type AddressInfo, createServer } from "node:net";
 import { addressOf } from "@quorate/http";
 

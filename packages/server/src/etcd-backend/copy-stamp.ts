@@ -1,6 +1,7 @@
 /**
- * The stamp after the last page of a bbolt file that we write as `member/snap/db`: when it was written, and a checksum, which bbolt lacks.
- * bbolt ignores the stamp and overwrites it with its first commit. Files of etcd and of earlier releases have none.
+ * The stamp after the last page of a bbolt file that we write as `member/snap/db`: when it was written, and a checksum,
+ * which bbolt lacks. bbolt ignores the stamp and overwrites it with its first commit. Files of etcd and of earlier
+ * releases have none.
  *
  *     "quorate-copy" | format: u32 | Unix time in ms: u64 | CRC-32C of the file up to here: u32 | zeros
  */

@@ -16,7 +16,7 @@ export type EtcdCopyDeps = {
   readonly dir: DataDir;
   /** Returns the current backend. */
   readonly backend: () => LmdbBackend;
-  readonly hasRoom: () => boolean;
+  readonly hasSpace: () => boolean;
   readonly logger: StructuredLogger;
 };
 
@@ -60,7 +60,7 @@ export class EtcdCopy {
   /** A copy that cannot be kept up to date is removed: it would be mistaken for the data. */
   get #wanted(): CopyState {
     const { stats, committed } = this.#deps.backend();
-    return stats.sizeInUseBytes > MAX_BYTES || !this.#deps.hasRoom() ? "none" : committed.index;
+    return stats.sizeInUseBytes > MAX_BYTES || !this.#deps.hasSpace() ? "none" : committed.index;
   }
 
   get #wantedBytes(): number {
@@ -84,8 +84,8 @@ export class EtcdCopy {
   }
 
   async #remove(): Promise<void> {
-    const { dir, logger, hasRoom } = this.#deps;
-    const reason = hasRoom() ? "the database is larger than 256 MiB" : "the disk is low";
+    const { dir, logger, hasSpace } = this.#deps;
+    const reason = hasSpace() ? "the database is larger than 256 MiB" : "the disk is low";
     await removeEtcdBackend(dir);
     logger.info("keeping no member/snap/db; back up with etcdctl snapshot save", { reason });
   }

@@ -73,9 +73,9 @@ export type MemberServerDeps = Omit<PeerLinksDeps, "host"> & {
   /** Called after each step of the member. */
   readonly afterStep: () => void;
   readonly onLeadChanged: () => void;
-  /** Redirects clients to other members until `welcomeClients`. Resolves when their open calls have ended. */
-  readonly leaveClients: () => Promise<void>;
-  readonly welcomeClients: () => void;
+  /** Redirects clients to other members until `resumeClients`. Resolves when their open calls have ended. */
+  readonly suspendClients: () => Promise<void>;
+  readonly resumeClients: () => void;
   readonly onFatal: (error: unknown) => void;
 };
 
@@ -119,7 +119,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.#etcdCopy = new EtcdCopy({
       dir: options.dir,
       backend: () => backends.maintenance.backend,
-      hasRoom: () => this.disk.level === "enough",
+      hasSpace: () => this.disk.level === "enough",
       logger: deps.logger,
     });
     this.#checkpoints = new IndexCheckpoints({
@@ -133,7 +133,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   }
 
   #newDiskGuard(): DiskGuard {
-    const { logger, peerClient, leaveClients, welcomeClients } = this.#deps;
+    const { logger, peerClient, suspendClients, resumeClients } = this.#deps;
     return new DiskGuard({
       memberId: this.memberId,
       version: this.version,
@@ -146,8 +146,8 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       requestVersion: ({ peerUrls }, done) => void askVersion(peerClient, peerUrls, VERSION_TIMEOUT_MS).then(done),
       isLeader: () => this.raft.isLeader,
       transferLeadership: (done) => void this.handOver().then(done),
-      suspendClients: (done) => void leaveClients().then(done),
-      resumeClients: welcomeClients,
+      suspendClients: (done) => void suspendClients().then(done),
+      resumeClients,
       onState: (space) => this.host.push({ kind: "disk", space }),
     });
   }

@@ -52,7 +52,7 @@ export class PeerLinks implements Peers<PeerImage> {
         raft: {
           process: (message) => {
             const isQueued = gate?.receive(message, (accepted) => this.#receive(accepted)) ?? this.#receive(message);
-            if (!isQueued) throw new Error("no room for another message");
+            if (!isQueued) throw new Error("the event queue is full");
           },
           isIdRemoved: (peer) => host().machine.parts.cluster.removed.has(peer),
           reportUnreachable: (peer) => void host().push({ kind: "unreachable", id: peer }),
