@@ -13,6 +13,7 @@ export type MembershipPolicyDeps = {
   readonly members: Members;
   readonly peers: Pick<PeerView, "recordOf" | "statusOf" | "wasHeardAfter">;
   readonly leader: () => bigint;
+  readonly transfer: (to: bigint) => void;
   readonly now: () => number;
   readonly tickMs: number;
 };
@@ -43,7 +44,13 @@ export class MembershipPolicy {
     if (isLastMember || peers.recordOf(leader())?.isLegacy) return { kind: "propose", change };
     const after = isAddition ? [...voters, nodeId] : voters.filter((id) => id !== nodeId);
     const isAlive = (id: bigint): boolean => peers.wasHeardAfter(id, askedMs + tickMs);
-    if (hasQuorum(after, isAlive)) return { kind: "propose", change };
+    if (hasQuorum(after, isAlive)) {
+      const [survivor] = after;
+      if (survivor === undefined || after.length > 1 || nodeId !== leader()) return { kind: "propose", change };
+      // If the leader crashed after its removal, with the longer log, the only other voter could never be elected.
+      this.#deps.transfer(survivor);
+      return { kind: "wait" };
+    }
     const mayBecomeSafe = !hasQuorum(voters, isAlive) || [...members.learners].some(isAlive);
     if (mayBecomeSafe || now() - askedMs < ELECTION_TICKS * tickMs) return { kind: "wait" };
     const silent = after.filter((id) => !isAlive(id));

@@ -114,7 +114,14 @@ export class RaftMember {
     else this.reads.applied(index);
     this.peers = this.#createPeerView(log);
     this.peers.outcomes.restartAt(index);
-    this.#policy = new MembershipPolicy({ members, peers: this.peers, leader: () => this.#leader, now, tickMs });
+    this.#policy = new MembershipPolicy({
+      members,
+      peers: this.peers,
+      leader: () => this.#leader,
+      transfer: (to) => this.node.transferLeadership(to),
+      now,
+      tickMs,
+    });
     this.node = startRaft(options, restored, log, {
       schedule: (turn) => host.nextTurn(() => this.#guard(turn)),
       onReady: (ready) => this.#loop.serveReady(ready),
@@ -220,8 +227,8 @@ export class RaftMember {
   }
 
   #loopDeps(log: MemoryStorage): Omit<ReadyLoopDeps, "publish"> {
-    const { id, tickMs, snapshotCount, catchUpEntries, origin, logger, trace } = this.#options;
-    const { storage, transport, application, host } = this.#parts;
+    const { id, snapshotCount, catchUpEntries, origin, logger, trace } = this.#options;
+    const { storage, transport, application } = this.#parts;
     return {
       memberId: id,
       node: this.node,
@@ -245,8 +252,10 @@ export class RaftMember {
       onApplied: (applied) => this.reads.applied(applied),
       onLeader: (leader) => this.#leaderChanged(leader),
       onConfChange: (change, problem) => this.changes.applied(change, problem),
-      onRemoved: () => void host.after(LINGER_TICKS * tickMs, () => this.end({ reason: "removed" })),
-      onFatal: (error) => this.end({ reason: "failed", error: error as Error }),
+      onRemoved: () => this.#linger(),
+      // After its removal a member may meet commands that it cannot apply.
+      onFatal: (error) =>
+        this.end(this.members.removed.has(id) ? { reason: "removed" } : { reason: "failed", error: error as Error }),
       logger,
       trace,
     };
@@ -283,6 +292,18 @@ export class RaftMember {
     for (const [id, url] of former) if (removed.has(id) || (urls.get(id) ?? url) !== url) transport.removePeer(id);
     for (const [id, url] of urls) if (id !== this.#options.id) transport.addPeer(id, url);
     return restoring;
+  }
+
+  /** Of two voters, the remaining one needs this member's vote until it has applied the removal, and then falls silent. */
+  #linger(): void {
+    const { host } = this.#parts;
+    const sinceMs = host.now();
+    const check = (): void => {
+      const voters = votersOf(this.members);
+      if (voters.length === 1 && voters.every((id) => this.peers.wasHeardAfter(id, sinceMs))) this.#linger();
+      else this.end({ reason: "removed" });
+    };
+    if (!this.isStopping) host.after(LINGER_TICKS * this.#options.tickMs, check);
   }
 
   #promoteLearner(): void {

@@ -163,13 +163,13 @@ export class PeerView {
   }
 
   /** Returns undefined while this replica does not know enough. */
-  #judge(id: bigint, { run, disk, startedEmpty, isFounding }: PeerStatus): Verdict | undefined {
+  #judge(id: bigint, { run, disk, startedEmpty, isFounding, applied }: PeerStatus): Verdict | undefined {
     const report = formatProgressReport(this.#acks.reportOn(id));
     const knownDisk = this.recordOf(id)?.disk ?? disk;
     if (startedEmpty && knownDisk !== disk) return { run, report, problem: "lostData" };
+    // A joiner that has nothing yet cannot tell a new replica from a wiped one, nor who the first members are.
+    if (applied === 0 && !this.#isFounding && this.#deps.appliedIndex() === 0) return undefined;
     if (!isFounding) return { run, report };
-    // A replica that is joining has only its options, which also list others that must join.
-    if (!this.#isFounding && this.#deps.appliedIndex() === 0) return undefined;
     return { run, report, problem: votersOf(this.#deps.members()).includes(id) ? undefined : "mustJoin" };
   }
 
@@ -241,10 +241,12 @@ export class PeerView {
     this.#notes.save();
   }
 
+  /** The record stays while there is space: after a restart, that replica is a member until its removal is applied again. */
   #forget(id: bigint): void {
     this.#peers.delete(id);
     const { peers, differences } = this.#notes;
-    if ([peers.delete(id), differences.delete(id)].includes(true)) this.#notes.save();
+    if (peers.size > MAX_PEERS / 2) peers.delete(id);
+    if (differences.delete(id)) this.#notes.save();
   }
 
   #compareOutcomes(id: bigint, peer: Peer, { outcomes }: PeerStatus): void {
@@ -289,7 +291,7 @@ export class PeerView {
       version,
       applied,
       acceptsStreams,
-      records: byText(peers),
+      records: byText([...peers].filter(([id]) => !this.#deps.members().removed.has(id))),
       silentMs: heard.map(([id, { heardAtMs }]) => [`${id}`, Math.ceil(host.now() - heardAtMs)]),
       verdict,
       compared,

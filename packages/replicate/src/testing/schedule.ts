@@ -100,6 +100,7 @@ class Schedule {
 
   async run(): Promise<void> {
     for (const id of FIRST) this.#start(id);
+    await this.#world.pass(0);
     for (let step = 0; step < STEPS; step++) {
       await this.#act(this.#prng.pick(this.#ids));
       await this.#world.pass(this.#prng.below(120));
@@ -241,7 +242,8 @@ class Schedule {
     for (let n = 0; n < 17; n++) await this.#world.pass(100);
     for (let waitedMs = 0; this.#problems.length === 0; waitedMs += 100) {
       const members = this.#settledMembers();
-      if (members !== undefined) return members.map(({ journal }) => journal.commands);
+      const reads = this.#world.until(Promise.all(members?.map(({ replica }) => replica.read()) ?? []));
+      if ((await reads.catch(ignore)) && members !== undefined) return members.map(({ journal }) => journal.commands);
       const statuses = [...this.#running].map(([id, running]) => JSON.stringify(running?.replica.status() ?? id));
       assert(waitedMs < 60_000, `the cluster does not recover:\n${statuses.join("\n")}`);
       await this.#world.pass(100);
