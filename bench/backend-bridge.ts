@@ -1,4 +1,4 @@
-/** The backend on its way out and in: exported as a bbolt image, imported from one, copied by defragmentation; and what that costs the event loop. */
+/** Exporting the backend as a bbolt image, importing one, and defragmenting; and what each costs the event loop. */
 import { closeSync, openSync, writeSync } from "node:fs";
 import { performance } from "node:perf_hooks";
 import { importImage, type LmdbBackend, mapSizeForQuota } from "@quorate/storage";
@@ -10,7 +10,7 @@ const QUOTA_BYTES = 8 * 1024 * 1024 * 1024;
 
 type Measured<T> = { readonly value: T; readonly ms: number; readonly loopMs: number };
 
-/** Time that passes, and of it the time in which this thread was busy. */
+/** The elapsed time, and how much of it this thread was busy. */
 async function measure<T>(work: () => Promise<T>): Promise<Measured<T>> {
   const before = performance.eventLoopUtilization();
   const start = performance.now();
@@ -24,7 +24,7 @@ async function exportTo(backend: LmdbBackend, take: (chunk: Uint8Array) => void)
   return image.byteLength;
 }
 
-/** `dir` takes the image and what is imported from it. */
+/** The image and the imported backend are written to `dir`. */
 export async function benchBridge(backend: LmdbBackend, dir: string): Promise<Result[]> {
   const exported = await measure(() => exportTo(backend, () => {}));
   const hashed = await measure(() => backend.hash());

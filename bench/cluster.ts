@@ -1,6 +1,6 @@
 /**
- * Three members as processes on this machine under load from keep-alive connections: acknowledged PUTs a second, proposals a sync, and
- * the latency of a single client. The load generator writes requests straight to sockets, so that it costs little beside what it measures.
+ * Three member processes under load from keep-alive connections: acknowledged PUTs per second, proposals per fsync, and
+ * the latency of a single client. The load generator writes requests directly to sockets, so that it uses little CPU.
  */
 import { connect, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";
@@ -9,7 +9,7 @@ import { atLeast, atMost, percentile, type Result } from "./measure.ts";
 
 const CONNECTIONS = 100;
 const VALUE_BYTES = 256;
-/** A member is measured as it runs for days: its code compiled, its first segments prepared. */
+/** Members are measured in steady state: their code is compiled, and their first segments are prepared. */
 const WARM_UP_MS = 10_000;
 const MEASURE_MS = 8_000;
 const MEMBERS = 3;
@@ -40,7 +40,7 @@ export async function benchCluster(): Promise<Result[]> {
 
 type Load = { count: number; elapsedMs: number; readonly latenciesMs: number[] };
 
-/** Writes with so many connections, each with one request under way. */
+/** Writes on `connections` connections, each with one request in flight. */
 async function load(port: number, connections: number, warmUpMs: number, measureMs: number): Promise<Load> {
   const result: Load = { count: 0, elapsedMs: measureMs, latenciesMs: [] };
   const startAt = performance.now() + warmUpMs;
@@ -71,7 +71,7 @@ function client(
       socket.write(Buffer.concat([Buffer.from(head), value]));
     };
     socket.on("connect", next);
-    // Answers are short and come whole; a split one shows as a fragment that does not start with the status line.
+    // Responses are short and arrive whole; a split one shows as a fragment without the status line.
     socket.on("data", (chunk) => {
       if (!chunk.subarray(0, 12).equals(NO_CONTENT))
         return reject(new Error(`answered ${chunk.toString().split("\r\n")[0]}`));

@@ -37,7 +37,7 @@ const VALUE_BYTES = 256;
 const KEY_BYTES = 32;
 const KVS = 100;
 const REPEAT = 2_000;
-/** For what takes less than a microsecond: enough for the compiler to have done its work. */
+/** For operations below a microsecond: enough calls for the JIT compiler to finish. */
 const REPEAT_SHORT = 100_000;
 const MEGA = 1e6;
 const NANO = 1e9;
@@ -83,7 +83,7 @@ function rangeOf100(): RangeResponse {
   return newRangeResponse({ header: newResponseHeader({ ...ids, revision: 90_100, raftTerm: 5 }), kvs, count: KVS });
 }
 
-/** What a client's request costs: read from the wire, written into the log, read from it, and an answer written. */
+/** The cost of a client's request: decoding it, writing it to the log, reading it back, and encoding a response. */
 function benchRequests(): Result[] {
   const put = putOf256();
   const putBytes = encodePutRequest(put);
@@ -93,7 +93,7 @@ function benchRequests(): Result[] {
     header: newRequestHeader({ ID: 0xd605d0600b00f124n }),
     body: { kind: "put", value: put },
   });
-  // As the server does it: into an output buffer that is there.
+  // Into an existing output buffer, as the server does.
   const room = new Uint8Array(sizeRangeResponse(range));
   const requestRoom = new Uint8Array(sizeInternalRaftRequest(request));
   return [

@@ -1,6 +1,6 @@
 /**
- * What a unary call costs the server: 100 connections with 10 calls open on each, 256 octets each way. The client runs in a process of its
- * own, so that the CPU of this one is the server's alone.
+ * The server's cost of a unary call: 100 connections with 10 open calls each, 256 bytes each way. The client runs in a
+ * separate process, so that this one's CPU time is only the server's.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";

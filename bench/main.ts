@@ -33,7 +33,7 @@ const GROUPS: Readonly<Record<string, () => Result[] | Promise<Result[]>>> = {
   backend: benchBackend,
 };
 
-/** Runs one group in a process of its own: what the others left on the heap and in the compiler is none of its business. */
+/** Runs one group in its own process, unaffected by the heap and compiled code of the others. */
 function runApart(name: string): Result[] {
   const lines = execFileSync(process.execPath, ["--expose-gc", import.meta.filename, ALONE, name], {
     encoding: "utf8",

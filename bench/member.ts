@@ -1,6 +1,6 @@
 /**
- * One member alone, without sockets and disks: what a put costs between its proposal and its answer where it is led, and what it costs
- * a follower. Steps of 100 proposals, as under load.
+ * One member without sockets and disks: the cost of a put from proposal to response on the leader, and on a follower.
+ * Each step has 100 proposals, as under load.
  */
 import { MemoryBackend, Prng } from "@quorate/base";
 import { encodeContext, newMember, openMachine } from "@quorate/machine";
@@ -62,7 +62,7 @@ function openMember(ids: readonly bigint[]): Hosted {
   return { member, backend };
 }
 
-/** Steps with a disk that answers in the next step, until nothing is left; gives back how many waiters were answered. */
+/** Steps until idle, with a disk that completes in the next step. Returns how many waiters got a result. */
 function settle({ member, backend }: Hosted, nowMs: number, first: readonly MemberEvent<number>[]): number {
   let events = first;
   let answers = 0;

@@ -49,7 +49,7 @@ function microseconds(count: number, run: () => void): number {
   return ((performance.now() - start) / count) * 1000;
 }
 
-/** Longest and total milliseconds of steps until `step` says that it is done. */
+/** The longest and the total milliseconds of the steps until `step` reports completion. */
 function stepped(step: () => boolean): { readonly longest: number; readonly p99: number; readonly total: number } {
   const times: number[] = [];
   for (let done = false; !done; ) {

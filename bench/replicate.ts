@@ -8,7 +8,7 @@ import { atMost, percentile, type Result } from "./measure.ts";
 const IDS = [1, 2, 3];
 const ROUNDS = 7;
 const COMMANDS = 20_000;
-/** So many commands wait at a time. */
+/** The number of commands in flight. */
 const CLIENTS = 256;
 const COMMAND = new Uint8Array(64);
 
@@ -22,7 +22,7 @@ export async function benchReplicate(): Promise<Result[]> {
   };
   const replicas = await Promise.all(IDS.map(start));
   const [first] = replicas;
-  // The first answers only when there is a leader; it is not measured.
+  // The first command waits for a leader, so it is not measured.
   await first?.propose(COMMAND);
   await first?.transferLeadership(1);
   const client = async (): Promise<void> => {

@@ -1,4 +1,4 @@
-/** What an answer of the KV service costs, from what the machine found to its bytes. */
+/** The cost of a KV response, from the machine's result to its bytes. */
 
 import { type HeaderSource, KvEncoder } from "@quorate/api";
 import { type PutOutcome, type RangeOutcome, toPutResponse, toRangeResponse } from "@quorate/machine";

@@ -1,6 +1,6 @@
 /**
- * What an event costs the server that 1,000 watchers of one prefix get, 10 on each of 100 streams: from the store to the socket. The client
- * runs in a process of its own and counts events without decoding them.
+ * The server's cost of an event for 1,000 watchers of one prefix, 10 on each of 100 streams, from the store to the
+ * socket. The client runs in a separate process and counts events without decoding them.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -59,7 +59,7 @@ export async function benchWatch(): Promise<Result[]> {
   ];
 }
 
-/** What the service asks of a member. */
+/** The part of a member that the service uses. */
 function serverOf(watchable: WatchableStore): EtcdServer {
   const limits = { maxRequestBytes: 1_572_864, watchProgressNotifyMs: 600_000 };
   const machine = { parts: { cluster: { members: new Map() } } };
@@ -113,10 +113,10 @@ async function putAll(
   client.off("message", onMessage);
 }
 
-/** Puts whose events may be on their way. */
+/** Puts whose events may be in flight. */
 const MAX_AHEAD_PUTS = 64;
 
-/** The other process: opens all watches, then says how many events came. */
+/** The client process: opens all watches, then reports how many events arrived. */
 function runClient(port: number): void {
   const turn = new Turn();
   const request = encodeWatchRequest({

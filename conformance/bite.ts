@@ -1,15 +1,15 @@
 /**
- * Judges the judge: falsifies answers of the subject, one small thing at a time, drawn from the seed. A judge that takes a falsified answer
- * for a right one has a hole. Used by the option `--bite`, with the reference on both sides.
+ * Tests the comparison itself: makes small seeded changes to the subject's responses, each of which must be detected.
+ * Used by `--bite`, with the reference on both sides.
  */
 import { Prng } from "@quorate/base";
 
 export class Bite {
   readonly #prng: Prng;
   readonly #chance: number;
-  /** How many answers were falsified. */
+  /** How many responses were falsified. */
   count = 0;
-  /** Those that were taken for right. */
+  /** The changes that were not detected. */
   readonly missed: string[] = [];
 
   constructor(seed: number, chance: number) {
@@ -17,7 +17,7 @@ export class Bite {
     this.#chance = chance;
   }
 
-  /** The text with one letter or digit changed, now and then. */
+  /** Occasionally changes one letter or digit of the text. */
   text(text: string): string | undefined {
     if (!this.#prng.chance(this.#chance)) return undefined;
     const places = [...text.matchAll(/[a-z0-9]/gi)];
@@ -28,7 +28,7 @@ export class Bite {
     return text.slice(0, place.index) + other + text.slice(place.index + 1);
   }
 
-  /** Changes one leaf of a decoded message in place, now and then. True when it did. */
+  /** Occasionally changes one leaf of a decoded message in place. Returns true if it did. */
   message(message: object): boolean {
     if (!this.#prng.chance(this.#chance)) return false;
     const leaves = [...leavesOf(message)];
@@ -42,7 +42,7 @@ export class Bite {
 
 type Leaf = { readonly owner: Record<string, unknown>; readonly key: string; readonly value: unknown };
 
-/** What is compared exactly: identities and terms are not. */
+/** Only what is compared exactly, which excludes ids and terms. */
 const IDENTITIES: ReadonlySet<string> = new Set(["clusterId", "memberId", "raftTerm", "kind"]);
 
 function* leavesOf(value: unknown): Generator<Leaf> {

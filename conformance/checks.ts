@@ -1,6 +1,6 @@
 /**
- * Runs named checks with a client that is not ours, on the reference and then on the subject. A check asserts what it can know, and returns
- * what else it saw: that must be the same on both.
+ * Runs named checks with a third-party client on the reference and the subject. A check asserts what it can, and
+ * returns its other observations, which must be equal on both.
  */
 import assert from "node:assert/strict";
 import { messageOf } from "@quorate/base";
@@ -8,14 +8,14 @@ import { type Difference, differenceOf, type Judgement, type Part } from "./part
 import { type System, startPair } from "./system.ts";
 import { describe } from "./wire.ts";
 
-/** A check: with a client of a system, to what it saw. The key is its name as a sentence. */
+/** Checks by name. Each gets a client of one system and returns its observations. */
 export type Checks<Client> = Readonly<Record<string, (client: Client, system: System) => Promise<unknown>>>;
 
 export type Kit<Client> = {
   readonly checks: Checks<Client>;
   readonly open: (system: System) => Client;
   readonly close: (client: Client) => void;
-  /** When a check is given up. */
+  /** The timeout of a check. */
   readonly limitMs?: number;
 };
 
@@ -61,7 +61,7 @@ async function runCheck<Client>(system: System, name: string, kit: Kit<Client>):
   }
 }
 
-/** Class and text of the error that `promise` ends with. */
+/** The class and message of the error that `promise` rejects with. */
 export async function errorOf(promise: PromiseLike<unknown>): Promise<string> {
   try {
     await promise;

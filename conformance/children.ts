@@ -1,4 +1,4 @@
-/** Every process and folder that the judge makes: none of them outlives it, however it ends. Ends nothing that it did not start. */
+/** The processes and folders that the suites create. None outlives this process, however it exits. */
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -19,14 +19,14 @@ export function removeFolder(folder: string): void {
   folders.delete(folder);
 }
 
-/** Starts a process that is killed when this one ends. */
+/** Starts a process that is killed when this one exits. */
 export function start(binary: string, args: readonly string[], options: SpawnOptions): ChildProcess {
   const child = spawn(binary, args, options);
   endWithTest(child);
   return child;
 }
 
-/** Removes what is left when this process ends; to be called once, by the main file. */
+/** Removes the remaining folders at exit. The main file calls it once. */
 export function cleanUpAtExit(): void {
   process.once("exit", () => {
     for (const folder of folders) removeFolder(folder);
@@ -34,7 +34,7 @@ export function cleanUpAtExit(): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));
 }
 
-/** What a finished process left behind. */
+/** The output and exit code of a finished process. */
 export type Outcome = { readonly stdout: Uint8Array; readonly stderr: string; readonly exitCode: number };
 
 export type RunOptions = { readonly cwd: string; readonly stdin?: string; readonly timeoutMs?: number };
@@ -81,7 +81,10 @@ export class Running {
     return Buffer.concat(this.#stderr).toString("utf8");
   }
 
-  /** Resolves with true once stdout holds `text` `times` times; with false when the process ends or the deadline passes before. */
+  /**
+   * Resolves with true once stdout contains `text` `times` times; with false if the process exits or the deadline
+   * passes first.
+   */
   until(text: string, times: number, deadlineMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const done = (isThere: boolean): void => {
@@ -99,14 +102,14 @@ export class Running {
     });
   }
 
-  /** Ends it the way a user does. */
+  /** Interrupts it, as Ctrl-C does. */
   async interrupt(): Promise<Outcome> {
     this.child.kill("SIGINT");
     return this.ended;
   }
 }
 
-/** Runs a program to its end. */
+/** Runs a program until it exits. */
 export function run(binary: string, args: readonly string[], options: RunOptions): Promise<Outcome> {
   return new Running(binary, args, options).ended;
 }

@@ -1,6 +1,6 @@
 /**
- * Watchers that stand still for a while, as processes in a debugger or on a closed laptop do: stops them, goes on writing, and lets them
- * run again. clientv3 counts its events itself; `etcdctl watch` is started here beside it.
+ * Watchers that are frozen for a while, like processes in a debugger or on a closed laptop: stops them, keeps writing,
+ * and resumes them. clientv3 counts its own events; `etcdctl watch` is started here.
  */
 import { setTimeout as after } from "node:timers/promises";
 import { encodeUtf8, KVService, newPutRequest } from "@quorate/proto";
@@ -10,16 +10,16 @@ import { call, connect } from "./connection.ts";
 import type { Part } from "./part.ts";
 import type { System } from "./system.ts";
 
-/** Longer than servers and clients wait for an answer to a ping. */
+/** Longer than the ping timeouts of servers and clients. */
 const SECONDS = 40;
-/** More in all than the buffers of a connection hold. */
+/** In total more than a connection's buffers hold. */
 const PUTS_A_SECOND = 80;
 const PUT = newPutRequest({ key: encodeUtf8("frozen"), value: new Uint8Array(10_000).fill("v".charCodeAt(0)) });
-/** The only one in what etcdctl prints for an event. */
+/** Occurs once in what etcdctl prints for an event. */
 const CAPITAL_P = "P".charCodeAt(0);
 const ALL_WITHIN_MS = 60_000;
 
-/** @throws when `etcdctl watch` does not tell of every event. */
+/** @throws if `etcdctl watch` does not print every event. */
 export async function freeze({ reference }: Part, system: System, { child }: Asked): Promise<void> {
   const client = connect(system);
   try {
@@ -56,7 +56,7 @@ class EventCount {
     this.child.once("close", () => this.#wake());
   }
 
-  /** @throws when that many events do not come. */
+  /** @throws if fewer events arrive. */
   async reaches(count: number): Promise<void> {
     let isLate = false;
     const timer = setTimeout(() => {

@@ -1,20 +1,22 @@
-/** Runs the program of conformance/clientv3 on one server: reads its reports line by line, and has done what it asks for. */
+/**
+ * Runs the program in conformance/clientv3 on one server: reads its reports line by line, and performs its requests.
+ */
 import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { messageOf } from "@quorate/base";
 import { start } from "./children.ts";
 
-/** What the program says of one scenario. */
+/** The program's report on one scenario. */
 export type Report = {
   readonly name: string;
   readonly saw?: unknown;
   readonly failed?: string;
   readonly seconds: string;
-  /** The slowest small put beside the scenario's load. */
+  /** The slowest small put during the scenario's load. */
   readonly slowestMs?: number;
 };
 
-/** Something to be done for the program, which waits for it: "restart m1". */
+/** An action that the program requests and waits for, such as "restart m1". */
 export type Asked = { readonly what: string; readonly child: ChildProcess };
 
 export type RunProgram = {
@@ -25,7 +27,7 @@ export type RunProgram = {
   readonly onAsk: (asked: Asked) => Promise<void>;
 };
 
-/** @returns the reports in their order. @throws when the program does not end well. */
+/** @returns the reports in order. @throws if the program fails. */
 export async function runProgram({ program, endpoints, group, onAsk }: RunProgram): Promise<Report[]> {
   const child = start(program, [endpoints, group], { stdio: ["pipe", "pipe", "inherit"] });
   const ended = new Promise<number | string | null>((resolve, reject) => {

@@ -1,6 +1,6 @@
 /**
- * The part "clientv3": etcd's own client for Go does the work of ordinary and of busy days on both servers. What it does is written in
- * conformance/clientv3; this builds that program, starts the servers, and compares what it says.
+ * The part "clientv3": etcd's Go client runs ordinary and heavy workloads on both servers. The scenarios are in
+ * conformance/clientv3; this file builds that program, starts the servers, and compares the reports.
  */
 import { execFile } from "node:child_process";
 import { tmpdir } from "node:os";
@@ -15,7 +15,9 @@ import { type Recipe, type System, startPair } from "./system.ts";
 
 const SOURCE = join(import.meta.dirname, "../clientv3");
 const BUILD_MS = 600_000;
-/** Requests that wait their turn behind 200 MB end in time on a slow machine too: servers allow them 5 s and two election timeouts. */
+/**
+ * Lets requests that queue behind 200 MB finish on a slow machine too: their timeout is 5 s plus two election timeouts.
+ */
 const PATIENT = ["--heartbeat-interval=1000", "--election-timeout=10000"];
 
 /** Groups of scenarios that run one after the other on the same servers. */
@@ -23,14 +25,14 @@ type Stage = {
   readonly groups: readonly string[];
   readonly members: number;
   readonly args: readonly string[];
-  /** One server after the other, since both want the whole machine. */
+  /** One server at a time, since each needs the whole machine. */
   readonly isInTurns: boolean;
 };
 
-/** It takes a minute and hardly any work, since a watcher stands still most of the time. So it runs beside the others. */
+/** It takes a minute but little CPU, since its watcher is mostly frozen, so it runs in parallel with the others. */
 const QUIET: Stage = { groups: ["ordinary", "frozen"], members: 1, args: [], isInTurns: false };
 const LOADS: Stage = { groups: ["loads"], members: 1, args: PATIENT, isInTurns: true };
-/** Tokens of logins expire soon, in seconds. */
+/** A short lifetime of auth tokens, in seconds. */
 const CLUSTER: Stage = {
   groups: ["cluster"],
   members: 3,
@@ -58,7 +60,7 @@ function unwrap<T>(end: PromiseSettledResult<T>): T {
   return end.value;
 }
 
-/** @returns why the program cannot be had, where that is so. @throws when it does not compile. */
+/** @returns the reason if the program is unavailable. @throws if it does not compile. */
 async function build(program: string): Promise<string | undefined> {
   const go = (...args: string[]): Promise<unknown> =>
     promisify(execFile)("go", args, { cwd: SOURCE, timeout: BUILD_MS });

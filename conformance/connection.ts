@@ -1,9 +1,9 @@
-/** Our own gRPC client, as the judge uses it: promises instead of callbacks, errors with code and text. */
+/** Quorate's gRPC client for the suites: promises instead of callbacks, and errors with code and message. */
 import { CodedError } from "@quorate/base";
 import { GrpcClient, type MethodDescriptor, type Status, StatusCode } from "@quorate/grpc";
 import type { System } from "./system.ts";
 
-/** A call that ended with another code than OK. */
+/** A call whose status is not OK. */
 export class CallError extends CodedError<{ readonly code: "CallFailed"; readonly status: Status }> {
   override readonly name = "CallError";
 

@@ -1,7 +1,7 @@
 /**
- * The part "differential": random gRPC requests to both systems, answers compared field by field. Writes go one after the other, because two
- * at once may be ordered differently; reads between two writes go together. Rounds end with moments of rest, at which the watchers are
- * compared and history is compacted.
+ * The part "differential": sends random gRPC requests to both systems and compares the responses field by field. Writes
+ * are sequential, because concurrent ones could be ordered differently; reads between two writes are concurrent. After
+ * each round the watchers are compared and the history is compacted.
  */
 import { messageOf } from "@quorate/base";
 import { newCompactionRequest, newHashKVRequest, newPutRequest } from "@quorate/proto";
@@ -15,12 +15,12 @@ import { type Operation, operation } from "./wire.ts";
 
 const OPERATIONS = 24_000;
 const ROUND = 400;
-/** Reads that are under way at once. */
+/** Concurrent reads. */
 const MAX_READS = 24;
 const CREATE_CHANCE = 0.02;
 const KEEP_ALIVE_CHANCE = 0.015;
 
-/** Runs the random requests, then the scenes that chance would not play. */
+/** Runs the random requests, then the scenarios that they would not produce. */
 export async function judgeDifferential({ recipes, seed, bite }: Part): Promise<Judgement> {
   const systems = await startPair(recipes, 1);
   const pair = new Pair(systems, bite);
@@ -80,7 +80,7 @@ async function playRound(pair: Pair, draw: Draw, watches: WatchPairs): Promise<v
   if (prng.chance(0.5)) await compact(pair, draw);
 }
 
-/** Compacts at a revision that there is. Nobody is behind now, so it cancels no watcher. */
+/** Compacts at an existing revision. No watcher is behind now, so none is cancelled. */
 async function compact(pair: Pair, draw: Draw): Promise<void> {
   const { prng } = draw;
   const revision = draw.revision - prng.below(Math.min(80, draw.revision - Math.max(draw.compacted, 0)));
@@ -88,7 +88,7 @@ async function compact(pair: Pair, draw: Draw): Promise<void> {
   await run(pair, draw, operation("hashKV", newHashKVRequest()));
 }
 
-/** Runs one operation and learns from its answer where the store is. */
+/** Runs one operation and takes the store's revision from its response. */
 async function run(pair: Pair, draw: Draw, next: Operation): Promise<void> {
   const response = await pair.run(next);
   if (response === undefined) return;

@@ -1,10 +1,10 @@
 /**
- * Draws requests for the differential test. Knows what the server should be near enough to hit edges: revisions around the current and the
- * compacted one, keys and leases that exist, bounds of ranges that fit.
- *
- * Never drawn, because etcd 3.5 dies of it or loses data (docs/divergence.md): an unknown sort_target; a transaction that deletes from a key
- * on to the end of all keys and puts one in there. Nor what has no one right answer: unknown sort_order (3.5 takes it, later ones refuse),
- * leases that expire on the way.
+ * Generates requests for the differential test. It tracks the server's state closely enough to hit edge cases:
+ * revisions around the current and the compacted one, existing keys and leases, matching range bounds. It never
+ * generates what crashes etcd 3.5 or loses data there (docs/divergence.md): an unknown sort_target, or a transaction
+ * that deletes from a key to the end of the keyspace and puts a key in that range. It also avoids requests without one
+ * right response: an unknown sort_order (3.5 accepts it, later versions do not), and leases that expire during the
+ * test.
  */
 import { Prng } from "@quorate/base";
 import {
@@ -44,12 +44,12 @@ export const LEASES: readonly bigint[] = [1n, 2n, 3n, 77n, 1n << 40n, (1n << 63n
 const TTLS = [5_000, 6_000, 100_000, 9_000_000_000];
 const TOO_LONG_TTL = 9_000_000_001;
 const TOO_MANY_OPS = 129;
-/** Beyond --max-request-bytes, within and beyond what the transport takes. */
+/** Above --max-request-bytes, both below and above the transport's limit. */
 const TOO_LARGE = [1_600_000, 2_100_000];
 
 export class Draw {
   readonly prng: Prng;
-  /** Of the store, as of the last answer. */
+  /** The store's revisions, as of the last response. */
   revision = 1;
   compacted = -1;
 
@@ -57,7 +57,7 @@ export class Draw {
     this.prng = new Prng(seed).fork("operations");
   }
 
-  /** The next request but for watches. */
+  /** The next request, other than a watch. */
   next(): Operation {
     const { prng } = this;
     const choice = prng.below(1_000);
@@ -74,12 +74,12 @@ export class Draw {
     return operation("put", newPutRequest({ key: this.key(), value: new Uint8Array(prng.pick(TOO_LARGE)) }));
   }
 
-  /** A key, now and then none. */
+  /** A key; occasionally empty. */
   key(): Uint8Array {
     return this.prng.chance(0.02) ? EMPTY : this.prng.pick(KEYS);
   }
 
-  /** An end of a range that starts at `key`: sensible or not. */
+  /** The end of a range that starts at `key`, valid or not. */
   rangeEnd(key: Uint8Array): Uint8Array | undefined {
     const choice = this.prng.below(10);
     if (choice < 3) return undefined;
@@ -88,7 +88,7 @@ export class Draw {
     return choice < 9 ? key : this.prng.pick(KEYS);
   }
 
-  /** A revision that makes a difference. */
+  /** A revision near an edge case. */
   someRevision(): number {
     const { prng } = this;
     const choice = prng.below(12);
@@ -98,7 +98,7 @@ export class Draw {
     return choice < 11 ? this.revision + prng.below(3) : prng.pick([-1, -2, 2 ** 40, Number.MAX_SAFE_INTEGER]);
   }
 
-  /** An id of a lease that there may be. */
+  /** The id of a lease that may exist. */
   #lease(): bigint {
     return this.prng.chance(0.05) ? this.prng.pick([0n, 12_345n]) : this.prng.pick(LEASES);
   }
@@ -154,7 +154,7 @@ export class Draw {
 
   #deleteRange(): ReturnType<typeof newDeleteRangeRequest> {
     const key = this.key();
-    // Deleting everything every other time would leave little to look at.
+    // Deleting everything too often would leave little to compare.
     const rangeEnd = this.prng.chance(0.6) ? undefined : this.prng.chance(0.9) ? prefixEnd(key) : this.rangeEnd(key);
     return newDeleteRangeRequest({ key, rangeEnd, prevKv: this.prng.chance(0.5) });
   }
@@ -164,7 +164,7 @@ export class Draw {
     return newLeaseGrantRequest({ ID: prng.pick(LEASES), TTL: prng.chance(0.05) ? TOO_LONG_TTL : prng.pick(TTLS) });
   }
 
-  /** One that is refused; those that do something come at moments when no watcher is behind. */
+  /** A compaction that is refused; effective ones are sent only when no watcher is behind. */
   #uselessCompaction(): ReturnType<typeof newCompactionRequest> {
     const revision = this.prng.pick([0, -1, 1, this.compacted, this.revision + 1, Number.MAX_SAFE_INTEGER]);
     const isUseless = revision <= this.compacted || revision > this.revision;
@@ -218,7 +218,7 @@ export class Draw {
   }
 }
 
-/** Takes from-key deletions out of a transaction that also puts: see the head of this file. */
+/** Removes from-key deletions from a transaction that also puts; see the top of this file. */
 function tame(txn: TxnRequest): void {
   const ops = [...opsOf(txn)];
   if (!ops.some(({ request }) => request?.kind === "requestPut")) return;

@@ -1,4 +1,4 @@
-/** Checks of npm's etcd3 beyond keys: users and roles, maintenance, elections that are observed, and what it does when a member restarts. */
+/** Checks with npm's etcd3 besides keys: users and roles, maintenance, observed elections, and a member's restart. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { Etcd3, type Isolation } from "etcd3";

@@ -1,4 +1,4 @@
-/** The part "etcd3": npm's etcd3, a client for Node with recipes of its own, as a judge. */
+/** The part "etcd3": checks with npm's etcd3, a Node client with its own recipes. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { Etcd3, EtcdLeaseInvalidError, EtcdLockFailedError, type IKeyValue } from "etcd3";

@@ -1,4 +1,4 @@
-/** The part "etcdctl": the scripts, step by step on both systems at once; what they print and how they end must be equal. */
+/** The part "etcdctl": runs the scripts step by step on both systems; output and exit codes must be equal. */
 import { messageOf } from "@quorate/base";
 import { type Difference, differenceOf, type Judgement, type Part } from "./part.ts";
 import { isCommand, parseScript, type Step } from "./script.ts";

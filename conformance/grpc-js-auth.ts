@@ -1,11 +1,11 @@
-/** What grpc-js asks of the service Auth while nothing is configured. Nothing here adds a user or a role: what the reference keeps would differ. */
+/** Auth requests of grpc-js while auth is not configured. None adds a user or a role, which would change the state. */
 import type { Checks } from "./checks.ts";
 import { bytes, withoutIdentities } from "./grpc-js-calls.ts";
 import type { GrpcJs, Message } from "./grpc-js-client.ts";
 
 const LONG = "x".repeat(73);
 
-/** Requests that end with an error, each with the reason in its name. */
+/** Requests that fail, each named after the reason. */
 const REFUSED: Readonly<Record<string, readonly [method: string, request: Message]>> = {
   "no users to enable it with": ["AuthEnable", {}],
   "a user's password, while it is off": ["Authenticate", { name: "root", password: "secret" }],

@@ -1,4 +1,4 @@
-/** Checks of unary calls: answers, errors by code and text, metadata, deadlines. */
+/** Checks of unary calls: responses, error codes and messages, metadata, deadlines. */
 import assert from "node:assert/strict";
 import { Metadata, status } from "@grpc/grpc-js";
 import type { Checks } from "./checks.ts";
@@ -8,7 +8,7 @@ const CONCURRENT = 500;
 const TOO_LARGE_BYTES = 1_600_000;
 const BEYOND_TRANSPORT_BYTES = 2_200_000;
 
-/** Requests that fail, and nothing else. */
+/** Requests that fail without side effects. */
 const REFUSED: readonly (readonly [name: string, request: Message])[] = [
   ["KV/Range", {}],
   ["KV/Range", { key: bytes("a"), revision: "100000000" }],
@@ -120,7 +120,7 @@ export function bytes(text: string): Buffer {
   return Buffer.from(text);
 }
 
-/** The message without who answered, in which term. */
+/** The message without the header's ids and term. */
 export function withoutIdentities(message: Message): Message {
   const header = message["header"] as Message | null | undefined;
   return header === undefined || header === null ? message : { ...message, header: { revision: header["revision"] } };

@@ -11,7 +11,7 @@ import type {
 import * as newest from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
 
-/** A message as plain fields: numbers of 64 bits as text, octets as Buffers. */
+/** A message as plain fields: 64-bit numbers as strings, bytes as Buffers. */
 export type Message = Readonly<Record<string, unknown>>;
 export type Options = { readonly metadata?: Metadata; readonly deadlineMs?: number };
 /** How a call ended. */
@@ -21,13 +21,13 @@ const PROTOS = join(import.meta.dirname, "../../packages/proto/proto");
 const MAX_BYTES = 2 ** 31 - 1;
 
 type Method = MethodDefinition<object, object>;
-/** What is used of a version of the library. */
+/** The parts of the library that are used, in either version. */
 export type Library = Pick<typeof newest, "Client" | "Metadata" | "credentials">;
 export type Channels = { readonly library?: Library; readonly connections?: number };
 
 export class GrpcJs {
   readonly #library: Library;
-  /** Each on a connection of its own; they take turns. */
+  /** Each has its own connection; they are used round-robin. */
   readonly #clients: readonly Client[];
   readonly #methods: ReadonlyMap<string, Method>;
   #turn = 0;
@@ -59,7 +59,7 @@ export class GrpcJs {
     });
   }
 
-  /** How a unary call ends that should fail. */
+  /** The status of a unary call that should fail. */
   async fails(name: string, request: Message, options: Options = {}): Promise<Ending> {
     try {
       await this.call(name, request, options);
@@ -89,7 +89,7 @@ export class GrpcJs {
     return this.#next().makeServerStreamRequest(path, requestSerialize, decode, request, metadata, callOptions);
   }
 
-  /** A call of a path that no file knows. */
+  /** Calls a path that no .proto file defines. */
   unknown(path: string): Promise<Ending> {
     const same = (bytes: Buffer): Buffer => bytes;
     return new Promise((resolve) => {

@@ -1,6 +1,6 @@
 /**
- * Thousands of ordinary calls of grpc-js: none may fail. Its versions up to 1.9 end every call with RST_STREAM, also those that went well,
- * which a server must not take for abuse.
+ * Thousands of ordinary calls of grpc-js, none of which may fail. Versions up to 1.9 end even successful calls with
+ * RST_STREAM, which a server must not treat as abuse.
  */
 import assert from "node:assert/strict";
 import { status } from "@grpc/grpc-js";
@@ -9,7 +9,7 @@ import { bytes } from "./grpc-js-calls.ts";
 import type { GrpcJs, Message } from "./grpc-js-client.ts";
 import { Reader } from "./grpc-js-streams.ts";
 
-/** Calls of one kind, `atOnce` of them under way at any time. */
+/** Calls of one kind, `atOnce` of them in flight. */
 type Load = {
   readonly what: string;
   readonly calls: number;
@@ -33,7 +33,7 @@ const LOADS: readonly Load[] = [
   { what: "watches, cancelled at once", calls: 1_250, atOnce: 20, call: watchBriefly },
 ];
 
-/** Makes them, beside a watch that must outlive them. @throws when one fails. @returns what was seen. */
+/** Makes the calls while a watch must stay open. @throws if one fails. @returns the observations. */
 export async function makeManyCalls(client: GrpcJs): Promise<unknown> {
   const { ID: lease } = await client.call("Lease/LeaseGrant", { TTL: LEASE_SECONDS });
   const watch = new Reader(client.bidi("Watch/Watch"));

@@ -33,7 +33,7 @@ export const STREAMS: Checks<GrpcJs> = {
     watch.write({ create_request: { key: bytes("past"), start_revision: start } });
     const [created, history] = [await watch.next(), await watch.next()];
     let progress: Message | undefined;
-    // A request for progress may come too early for an answer.
+    // A progress request that comes too early gets no response.
     while (progress === undefined) {
       watch.write({ progress_request: {} });
       progress = await watch.nextWithin(SHORT_MS);
@@ -76,7 +76,7 @@ export const STREAMS: Checks<GrpcJs> = {
     const { created } = await watch.next();
     const { code } = await watch.ended();
     assert.equal(created, true);
-    // Whichever comes first: the client's own clock, or the server, which calls that a cancellation.
+    // Either the client's own timer fires first, or the server's, which reports a cancellation.
     assert(code === status.DEADLINE_EXCEEDED || code === status.CANCELLED);
   },
   "keep-alives are answered one by one, and end with the client": async (client) => {
@@ -112,10 +112,10 @@ export const STREAMS: Checks<GrpcJs> = {
   },
 };
 
-/** Reads a stream message by message, and knows how it ended. */
+/** Reads a stream message by message, and records its status. */
 export class Reader {
   readonly #stream: ClientDuplexStream<object, Message> | ClientReadableStream<Message>;
-  /** Everything that came. */
+  /** All received messages. */
   readonly all: Message[] = [];
   #read = 0;
   #ending: Ending | undefined;
@@ -127,7 +127,7 @@ export class Reader {
       this.all.push(message);
       this.#wake();
     });
-    // The status says the same.
+    // The status reports the same error.
     stream.on("error", (_: ServiceError) => {});
     stream.on("status", ({ code, details }: Ending) => {
       this.#ending = { code, details };

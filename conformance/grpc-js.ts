@@ -1,4 +1,4 @@
-/** Google's gRPC client for Node as a judge: of calls, streams and errors; and two versions of it that make many calls. */
+/** Checks with Google's gRPC client for Node: calls, streams and errors, and many calls by two versions of it. */
 import * as newest from "@grpc/grpc-js";
 import * as older from "grpc-js-1.9";
 import { judgeChecks } from "./checks.ts";
@@ -10,7 +10,7 @@ import { STREAMS } from "./grpc-js-streams.ts";
 import type { Judgement, Part } from "./part.ts";
 import type { System } from "./system.ts";
 
-/** Far beyond what thousands of calls take: it ends what hangs. */
+/** Far more than thousands of calls need; only a hang reaches it. */
 const MANY_MS = 120_000;
 const FEW = 3;
 

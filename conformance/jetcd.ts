@@ -1,6 +1,6 @@
 /**
- * The part "jetcd": etcd's client for Java uses every feature that it has. What it does is written in conformance/jetcd; this compiles it, runs it on
- * both servers, and compares what it says.
+ * The part "jetcd": etcd's Java client uses all its features. The checks are in conformance/jetcd; this file compiles
+ * them, runs them on both servers, and compares the reports.
  */
 import { cpSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,7 +11,7 @@ import type { Judgement, Part } from "./part.ts";
 import { judgePrograms, reportsOf } from "./program-reports.ts";
 
 const SOURCE = join(import.meta.dirname, "../jetcd");
-/** It ends what hangs. */
+/** Only a hang reaches it. */
 const MAVEN_MS = 600_000;
 
 export async function judgeJetcd(part: Part): Promise<Judgement> {

@@ -1,6 +1,7 @@
 /**
- * `npm run test:clients [-- PART] [--seed N] [--reference ETCD] [--subject BIN] [--bite] [--slow]`: judges a server against etcd with clients
- * that are not ours. Prints a line a part and a summary; the exit code is 1 when anything differs that may not.
+ * `npm run test:clients [-- PART] [--seed N] [--reference ETCD] [--subject BIN] [--bite] [--slow]`: compares a server
+ * with etcd through third-party clients. Prints a line per part and a summary; exits with 1 on any difference that is
+ * not permitted.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -97,7 +98,7 @@ function say(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-// What the tools would read from the environment is no part of the comparison.
+// The tools' environment variables must not affect the comparison.
 for (const name of Object.keys(process.env)) if (/^ETCD(CTL|UTL)?_/.test(name)) delete process.env[name];
 cleanUpAtExit();
 try {

@@ -1,7 +1,7 @@
 /**
- * The pages that tell people what to type, typed: the blocks of a page go one after the other through one shell in an empty folder, as a reader
- * would take them. "```sh" is run; "```sh TOOL,TOOL" too, where those are wanted and there; "```js FILE", in any language, is written to that file.
- * Only the ports are others, free ones.
+ * Runs the commands of the manual: a page's blocks go in order through one shell in an empty folder. "```sh" is run;
+ * "```sh TOOL,TOOL" is run if those tools are selected and installed; "```js FILE", in any language, is written to that
+ * file. Only the ports are replaced, by free ones.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
@@ -17,12 +17,12 @@ export type PageRun = {
   readonly blocks: number;
   /** "docs/clients.md:100 (go)" */
   readonly leftOut: readonly string[];
-  /** Where it stopped, with everything that was printed; undefined where every command did as told. */
+  /** Where it failed, with all output; undefined if every command succeeded. */
   readonly failure: string | undefined;
   readonly output: string;
 };
 
-/** Commands around those of a page, whose ports are moved with the page's. */
+/** Commands before and after those of a page; their ports are replaced in the same way. */
 export type Frame = { readonly before: string; readonly after: string };
 
 export const ROOT: string = join(import.meta.dirname, "../..");
@@ -32,7 +32,7 @@ export const PAGES: readonly string[] = ["operate.md", "embed.md", "clients.md"]
 /** Ports as the pages name them. */
 const PORTS = /\b(?:[123]?2379|[123]?2380)\b/g;
 const FENCE = /^```(\w+)(?: (\S+))?\n([\s\S]*?)^```$/gm;
-/** For a page that starts a member without saying where: the usual places, by name, so that they are moved too. */
+/** For a page that starts a member with default URLs: sets them explicitly, so that their ports are replaced too. */
 const PLACES = `
 export ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:2379 ETCD_ADVERTISE_CLIENT_URLS=http://127.0.0.1:2379
 export ETCD_LISTEN_PEER_URLS=http://127.0.0.1:2380 ETCD_INITIAL_ADVERTISE_PEER_URLS=http://127.0.0.1:2380
@@ -44,7 +44,7 @@ const MARK = "--- line ";
 /** Packages that a page's programs import, as if they were installed. */
 const PACKAGES = { quorate: ROOT, etcd3: join(ROOT, "node_modules/etcd3") };
 
-/** Where tools keep what they downloaded and built before, which an empty home would have them do again. */
+/** The tools' caches; with an empty home they would download and build everything again. */
 const CACHES = {
   CARGO_HOME: join(homedir(), ".cargo"),
   GOPATH: join(homedir(), "go"),
@@ -54,10 +54,7 @@ const CACHES = {
 
 const NO_FRAME: Frame = { before: "", after: "" };
 
-/**
- * @param etcdctl its path.
- * @param tools those whose blocks run; of others, and of those that are missing, the blocks are left out.
- */
+/** @param etcdctl its path. @param tools those whose blocks run; blocks of other or missing tools are skipped. */
 export async function runPage(
   path: string,
   etcdctl: string,
@@ -83,7 +80,7 @@ function scriptOf(blocks: readonly Block[]): string {
   return script.includes("--listen-client-urls") ? script : PLACES + script;
 }
 
-/** In a new folder `work`, beside the packages and a home that is empty too. All of it is gone afterwards. */
+/** Runs in a new folder `work`, next to the packages and an empty home. All are removed afterwards. */
 async function runInFolder(script: string, etcdctlFolder: string): Promise<Ended> {
   const folder = mkdtempSync(join(tmpdir(), "quorate-manual-"));
   for (const name of ["work", "home", "node_modules"]) mkdirSync(join(folder, name));
@@ -112,7 +109,7 @@ async function onFreePorts(script: string): Promise<string> {
   return script.replace(PORTS, (port) => String(ports.get(port)));
 }
 
-/** Its own process group, so that what it started in the background ends with it. */
+/** The shell gets its own process group, so that its background jobs are killed with it. */
 function runShell(script: string, folder: string, programs: readonly string[]): Promise<Ended> {
   const { PATH = "", ...rest } = process.env;
   const env = Object.fromEntries(Object.entries(rest).filter(([name]) => !name.startsWith("ETCD")));
@@ -126,7 +123,7 @@ function runShell(script: string, folder: string, programs: readonly string[]): 
     try {
       process.kill(-shell.pid, "SIGKILL");
     } catch {
-      // All of it has ended.
+      // The whole group has exited.
     }
   };
   process.once("exit", endGroup);

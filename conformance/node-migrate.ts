@@ -1,7 +1,4 @@
-/**
- * docs/migrate.md as an operator follows it, on three members of the reference, while clients write to them. None of what they wrote may be lost, and
- * none of them may have to wait for long.
- */
+/** Follows docs/migrate.md on three members of the reference while clients write. No write may be lost or wait long. */
 import { join } from "node:path";
 import { type Frame, ROOT, runPage } from "./manual.ts";
 import type { Judgement, Part } from "./part.ts";
@@ -9,7 +6,7 @@ import type { Judgement, Part } from "./part.ts";
 const PAGE = join(ROOT, "docs/migrate.md");
 const LOAD = join(ROOT, "packages/harness/dist/migration-load-main.js");
 
-/** The load ends well or fails the page. Its ports are those of the page's members. The answers of a busy machine take a while. */
+/** If the load fails, so does the page. It uses the ports of the page's members, and allows for a busy machine. */
 const UNDER_LOAD: Frame = {
   before: `export ETCDCTL_COMMAND_TIMEOUT=30s ETCDCTL_DIAL_TIMEOUT=30s
 '${process.execPath}' '${LOAD}' 2379 12379 22379 32379 > load.log 2>&1 &

@@ -1,9 +1,9 @@
 /**
- * What may differ between two correct servers, by name. Everything else in an output has to be equal, octet for octet. A rule replaces as
- * little as it can: ids, ports and folders by their exact values, numbers only behind the word that says what they are.
+ * What may differ between two correct servers. Everything else in an output must be equal, byte for byte. A rule
+ * replaces as little as possible: ids, ports and folders by their exact values, numbers only after their label.
  */
 
-/** An exact text of one system, and the name that stands for it in both. */
+/** An exact text of one system, and its placeholder in both. */
 export type Known = readonly [text: string, name: string];
 
 type Rule = { readonly why: string; readonly apply: (text: string) => string };
@@ -91,7 +91,7 @@ export const RULES: Readonly<Record<RuleName, Rule>> = {
   },
 };
 
-/** Rules that always apply, beside the known texts. */
+/** Rules that always apply, in addition to the known texts. */
 const ALWAYS: readonly Rule[] = [
   {
     why: "a term says how many elections there were",
@@ -123,7 +123,10 @@ export function normalise(text: string, known: readonly Known[], rules: readonly
   return result;
 }
 
-/** The forms in which tools print an id: hexadecimal, padded with zeros or (in sentences) with spaces, decimal with and without sign. */
+/**
+ * The forms in which tools print an id: hexadecimal, padded with zeros or (in sentences) spaces, and signed or unsigned
+ * decimal.
+ */
 export function formsOfId(id: bigint, name: string): Known[] {
   const plain = id.toString(16);
   const forms = new Set([plain.padStart(16, "0"), plain, id.toString(), BigInt.asIntN(64, id).toString()]);

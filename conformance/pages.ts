@@ -7,7 +7,7 @@ import { PAGES, ROOT, runPage } from "./manual.ts";
 import { judgeMigration } from "./node-migrate.ts";
 import type { Judgement, Part } from "./part.ts";
 
-/** What each fetches for its program, tried first: without its registry a tool is of no use. */
+/** The download that each tool needs, tried first: a tool cannot be tested without its registry. */
 const TOOLS: Readonly<Record<string, readonly string[]>> = {
   go: ["mod", "download", "go.etcd.io/etcd/client/v3@v3.5.30"],
   python3: ["-m", "pip", "download", "--quiet", "--no-deps", "etcd-sdk-python==0.0.7"],

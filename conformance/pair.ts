@@ -1,4 +1,4 @@
-/** Both systems of the differential test behind one face: each request goes to both at once, and both answers must be the same. */
+/** Both systems of the differential test as one: each request goes to both, and the responses must be equal. */
 import { CodedError } from "@quorate/base";
 import { type GrpcClient, type Status, StatusCode } from "@quorate/grpc";
 import { type LeaseKeepAliveRequest, type LeaseKeepAliveResponse, LeaseService } from "@quorate/proto";
@@ -9,7 +9,7 @@ import { permit } from "./permitted.ts";
 import type { System } from "./system.ts";
 import { describe, type Operation } from "./wire.ts";
 
-/** The systems part: nothing that comes after it means anything. */
+/** The systems have diverged, so later comparisons are meaningless. */
 export class Parted extends CodedError<{ readonly code: "Parted"; readonly difference: Difference }> {
   override readonly name = "Parted";
 
@@ -20,7 +20,7 @@ export class Parted extends CodedError<{ readonly code: "Parted"; readonly diffe
 
 type Answer = { readonly status: Status; readonly response: object | undefined };
 
-/** Operations that a difference is told with. */
+/** How many recent operations are reported with a difference. */
 const HISTORY = 12;
 
 export class Pair {
@@ -39,7 +39,7 @@ export class Pair {
     this.#keepAlives = [new KeepAlive(this.clients[0]), new KeepAlive(this.clients[1])];
   }
 
-  /** Runs the operation on both sides. @returns the reference's answer; undefined when it was an error. @throws Parted */
+  /** Runs the operation on both sides. @returns the reference's response; undefined for an error. @throws Parted */
   async run(operation: Operation): Promise<object | undefined> {
     const { name, request, oddity } = operation;
     const number = this.#remember(`${name} ${describe(request)}${oddity === "none" ? "" : ` with ${oddity}`}`);
@@ -92,7 +92,7 @@ export class Pair {
     const history = this.#history.map((line) => `    ${line.slice(0, 2_000)}`).join("\n");
     const told = { ...difference, whole: `${difference.whole}\n  the last operations:\n${history}` };
     this.differences.push(told);
-    // A falsified answer changes nothing in the subject: the test can go on.
+    // A falsified response does not change the subject's state, so the test can continue.
     if (this.#bite === undefined) throw new Parted(told);
   }
 }
@@ -110,7 +110,7 @@ function unary(client: GrpcClient, { descriptor, bytes }: Operation): Promise<An
   });
 }
 
-/** A stream of keep-alives: an answer to each, in order. */
+/** A stream of keep-alives: one response to each, in order. */
 class KeepAlive {
   readonly #call;
   #waiting: ((answer: Answer) => void)[] = [];

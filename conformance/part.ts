@@ -1,4 +1,4 @@
-/** What every part of the judge gets and gives. */
+/** The input and result of every part of `npm run test:clients`. */
 import type { Bite } from "./bite.ts";
 import type { Reference } from "./reference.ts";
 import type { Recipe } from "./system.ts";
@@ -8,9 +8,9 @@ export type Part = {
   readonly recipes: readonly [Recipe, Recipe];
   readonly reference: Reference;
   readonly seed: number;
-  /** Whether what takes minutes is wanted too. */
+  /** Whether to also run what takes minutes. */
   readonly isPatient: boolean;
-  /** Falsifies answers of the subject; there only when the judge is judged. */
+  /** Falsifies the subject's responses; only with `--bite`. */
   readonly bite: Bite | undefined;
 };
 
@@ -18,15 +18,15 @@ export type Judgement = {
   readonly count: number;
   /** What was counted: "commands". */
   readonly unit: string;
-  /** None when the subject is right. */
+  /** Empty if the subject conforms. */
   readonly failures: readonly Difference[];
-  /** Figures worth a place on the part's line. */
+  /** Figures to print on the part's line. */
   readonly note?: string;
-  /** Why nothing was judged, where that is so. */
+  /** The reason, if the part was skipped. */
   readonly skipped?: string;
 };
 
-/** A difference: in short, and with both answers whole. */
+/** A difference: summarized, and with both responses in full. */
 export type Difference = { readonly short: string; readonly whole: string };
 
 export function differenceOf(what: string, expected: string | undefined, actual: string | undefined): Difference {

@@ -1,4 +1,4 @@
-/** One PostgreSQL under Patroni: a process of each, which start, die and are asked how they are. Everything that they write is in one folder. */
+/** One PostgreSQL under Patroni: starts, kills and queries both processes. They write only to one folder. */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import {
@@ -15,27 +15,27 @@ import { join } from "node:path";
 import { freePort, request } from "@quorate/testkit";
 import { run, start } from "./children.ts";
 
-/** What Patroni tells of itself; the fields that matter here. */
+/** The fields of Patroni's status that are used here. */
 export type NodeState = {
   readonly state: string;
   readonly role: string;
   readonly timeline?: number;
   readonly replication_state?: string;
-  /** When it last heard of the store, in seconds since 1970. */
+  /** Its last contact with the store, in Unix seconds. */
   readonly dcs_last_seen?: number;
 };
 
 export type StoreAccess = { readonly hosts: string; readonly username: string; readonly password: string };
 
-/** Seconds. The time to live has to hold two attempts and a round; a machine that is busy must not end an attempt. */
+/** Seconds. The TTL must cover two attempts and one loop, and an attempt must not time out on a busy machine. */
 export const TIMES = { ttl: 24, loop_wait: 2, retry_timeout: 10 } as const;
 const SUPERUSER = { username: "postgres", password: "postgres" };
 const REPLICATION = { username: "replicator", password: "replicator" };
 const LOG_CHARACTERS = 20_000;
 
 /**
- * PostgreSQL does not run as root. Whoever runs it instead may have no way into the folders of root, where Python and the cache can be, so
- * that one right stays.
+ * PostgreSQL does not run as root. The other user may lack access to root's folders, where Python and the cache can be,
+ * so it keeps that one capability.
  */
 const AS_NOBODY = [
   "setpriv",
@@ -80,7 +80,7 @@ export class DatabaseNode {
     process.once("exit", this.#killPostgres);
   }
 
-  /** Ends both at once, as when their machine loses its power. */
+  /** Kills both at once, as a power failure does. */
   async kill(): Promise<void> {
     const patroni = this.#patroni;
     if (patroni === undefined) return;
@@ -92,7 +92,7 @@ export class DatabaseNode {
     await ended;
   }
 
-  /** Undefined while Patroni does not answer. @throws when it has ended by itself. */
+  /** Undefined while Patroni does not respond. @throws if it has exited. */
   async state(): Promise<NodeState | undefined> {
     if (this.#patroni !== undefined && this.#patroni.exitCode !== null) throw new Error(`${this.name} ended`);
     try {
@@ -130,7 +130,7 @@ export class DatabaseNode {
     return join(this.#folder, "patroni.yml");
   }
 
-  /** Patroni leaves PostgreSQL running when it dies. The server's own processes follow it by themselves. */
+  /** Patroni leaves PostgreSQL running when it dies. PostgreSQL's child processes exit with it. */
   readonly #killPostgres = (): void => {
     try {
       const [pid] = readFileSync(join(this.#folder, "data/postmaster.pid"), "utf8").split("\n", 1);

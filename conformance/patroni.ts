@@ -1,6 +1,6 @@
 /**
- * The part "patroni": Patroni keeps two PostgreSQL servers available, with a cluster of three members that holds its lease and its state. It speaks
- * the JSON gateway, and logs in. Machines are lost on both levels, and the database must go on.
+ * The part "patroni": Patroni keeps two PostgreSQL servers available, with its lease and state in a cluster of three.
+ * It uses the JSON gateway and auth. Machines fail on both levels, and the database must stay available.
  */
 import { messageOf } from "@quorate/base";
 import { waitUntil } from "@quorate/testkit";
@@ -14,9 +14,9 @@ const PACKAGES = ["patroni[etcd3]==4.1.5", "psycopg[binary]==3.3.10", "pixeltabl
 const MEMBERS = 3;
 /** The column of `etcdctl endpoint status`. */
 const IS_LEADER = 4;
-/** It ends what hangs. */
+/** Only a hang reaches it. */
 const WITHIN_MS = 240_000;
-/** Patroni logs in anew whenever a member is lost, and has little time for it. */
+/** Patroni logs in again whenever a member fails, with a short timeout. */
 const ARGS: readonly string[] = ["--bcrypt-cost=4"];
 const ACCESS = { username: "patroni", password: "secret" };
 const USERS = [
@@ -29,7 +29,7 @@ const USERS = [
   ["auth", "enable"],
 ];
 
-/** What happened, a line each, which is the same on both systems; and what was logged, where it did not go well. */
+/** One line per event, which must be equal on both systems; and the logs, after a failure. */
 type Story = { readonly events: string[]; readonly logs: string };
 
 export async function judgePatroni(part: Part): Promise<Judgement> {
@@ -134,7 +134,7 @@ async function until(node: DatabaseNode, isRight: (state: NodeState) => boolean)
   return `${role}, timeline ${timeline}`;
 }
 
-/** Watches a leader until it has renewed a lease that would have run out by now. @throws when it leads no longer. */
+/** Watches a leader until its lease would have expired without renewal. @throws if it loses the leadership. */
 async function keepsItsPlace(node: DatabaseNode): Promise<void> {
   const renewedBy = Date.now() / 1_000 + TIMES.ttl;
   await waitUntil(`${node.name} renews its lease`, WITHIN_MS, async () => {

@@ -1,11 +1,11 @@
 /**
- * What may differ between two right answers to one gRPC request, by name. Both answers are brought to the same form; whatever is unequal
- * after that is a difference.
+ * What may differ between two correct responses to one gRPC request. Both are normalized; whatever is still unequal is
+ * a difference.
  *
  * - identities: cluster_id, member_id and raft_term of a header.
- * - ties of a sort: keys that a sort_target does not tell apart come in any order, and a limit may cut any of them. Their values of the
- *   target still have to be those, in that order; a group of ties that is whole has to have the same keys.
- * - time left: the TTL of a lease may be two seconds apart.
+ * - ties of a sort: keys with the same sort_target come in any order, and a limit may cut any of them. Their target
+ *   values must still be equal and in order; a complete group of ties must have the same keys.
+ * - time left: the TTLs of a lease may be two seconds apart.
  * - orders that etcd leaves open: the keys of a lease, and the leases.
  */
 
@@ -23,7 +23,7 @@ import {
 
 const MAX_SECONDS_APART = 2;
 
-/** Brings both answers to the same form where they may differ. @param name the method's name in wire.ts */
+/** Normalizes both responses where they may differ. @param name the method's name in wire.ts */
 export function permit(name: string, request: object, expected: object, actual: object): void {
   for (const answer of [expected, actual]) {
     forgetIdentities(answer);
@@ -37,7 +37,7 @@ export function permit(name: string, request: object, expected: object, actual: 
   if (a.TTL >= 0 && b.TTL >= 0 && Math.abs(a.TTL - b.TTL) <= MAX_SECONDS_APART) b.TTL = a.TTL;
 }
 
-/** Of every header, wherever it stands. */
+/** In every header, at any depth. */
 export function forgetIdentities(answer: object): void {
   const { header } = answer as { header?: { clusterId: bigint; memberId: bigint; raftTerm: number } | undefined };
   if (header === undefined) return;
@@ -58,12 +58,12 @@ function settleTxn(request: TxnRequest, answer: TxnResponse): void {
   });
 }
 
-/** Sorts each group of ties by key; of the last one, which a limit may have cut, only the values of the target stay. */
+/** Sorts each group of ties by key. A limit may have cut the last group, so only its target values are kept. */
 function settleTies(request: RangeRequest, answer: RangeResponse): void {
   const { sortTarget, keysOnly } = request;
   if (sortTarget === SortTarget.KEY) return;
   const { kvs } = answer;
-  // Sorted by what is not shown: only which keys there are can be compared, and of a cut answer not even that.
+  // The sort target is not in the response: only the set of keys can be compared, and not even that after a limit.
   const sortValue = sortTarget === SortTarget.VALUE && keysOnly ? () => "" : (kv: KeyValue) => targetOf(kv, sortTarget);
   for (let start = 0; start < kvs.length; ) {
     let end = start + 1;

@@ -1,23 +1,23 @@
-/** Programs in other languages use both servers, and say a JSON line for each of their checks: those are read and compared here. */
+/** Programs in other languages use both servers and print a JSON line per check. This file reads and compares them. */
 import type { Outcome } from "./children.ts";
 import { type Difference, differenceOf, type Judgement, type Part } from "./part.ts";
 import { type System, startPair } from "./system.ts";
 
 const MEMBERS = 3;
 
-/** What is said of one check. */
+/** The report of one check. */
 export type ProgramReport = { readonly name: string; readonly saw?: unknown; readonly failed?: string };
 
-/** The reports of a program. The last one tells of one that did not end well, and where it hung. */
+/** The reports of a program. If it failed, the last one says so, and where it hung. */
 export function reportsOf(program: string, { stdout, stderr, exitCode }: Outcome): ProgramReport[] {
-  // Maven ends a colour right before the first line.
+  // Maven prints a colour reset before the first line.
   const lines = Buffer.from(stdout).toString("utf8").match(/\{.*/g) ?? [];
   const reports = lines.map((line) => JSON.parse(line) as ProgramReport);
   if (exitCode !== 0) reports.push({ name: "ends well", failed: `exit code ${exitCode}: ${stderr}` });
   return reports.map((report) => ({ ...report, name: `${program}: ${report.name}` }));
 }
 
-/** Starts three members of each server, since members are changed too, has both used, and compares what was said. */
+/** Starts three members of each server, since membership changes too, runs the programs, and compares the reports. */
 export async function judgePrograms(
   part: Part,
   use: (system: System) => Promise<readonly ProgramReport[]>,

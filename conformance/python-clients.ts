@@ -1,6 +1,6 @@
 /**
- * The part "python": three clients of etcd for Python use every feature that they have. What they do is written in conformance/python; this makes
- * an environment for each, runs them on both servers, and compares what they say.
+ * The part "python": three Python clients of etcd use all their features. The checks are in conformance/python; this
+ * file creates an environment for each, runs them on both servers, and compares the reports.
  */
 import { join } from "node:path";
 import { run } from "./children.ts";
@@ -16,7 +16,7 @@ type Client = {
 };
 
 const CLIENTS: Readonly<Record<string, Client>> = {
-  // Its generated messages and its lock want older companions.
+  // Its generated messages and its lock need older dependencies.
   etcd3: {
     packages: ["etcd3==0.12.0", "protobuf==3.20.3", "tenacity==6.3.1"],
     program: "by_grpc.py",
@@ -31,7 +31,7 @@ const CLIENTS: Readonly<Record<string, Client>> = {
 };
 
 const PROGRAMS = join(import.meta.dirname, "../python");
-/** It ends what hangs. */
+/** Only a hang reaches it. */
 const PROGRAM_MS = 600_000;
 
 /** A client with its environment. */

@@ -1,6 +1,6 @@
 /**
- * Programs and libraries of Python for the judge, in an environment of their own below node_modules/.cache. Installs nothing on the system;
- * pip takes packages from where this machine is set up to.
+ * Python packages for the suites, in virtual environments below node_modules/.cache. Installs nothing on the system;
+ * pip uses this machine's configured index.
  */
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
@@ -10,7 +10,7 @@ import { run } from "./children.ts";
 const CACHE = join(import.meta.dirname, "../../node_modules/.cache/clients-python");
 const INSTALL_MS = 600_000;
 
-/** The folder of an environment with these packages, which is made on first use; or a sentence that says why there is none. */
+/** The folder of an environment with these packages, created on first use; or the reason why there is none. */
 export async function pythonWith(...packages: readonly string[]): Promise<{ readonly folder: string } | string> {
   const name = createHash("sha256").update(packages.join("\n")).digest("hex").slice(0, 16);
   const folder = join(CACHE, name);

@@ -1,6 +1,6 @@
 /**
- * Where the reference comes from: a folder with etcd, etcdctl and etcdutl. A named one, one on the PATH, or Debian's packages, unpacked into
- * a cache of this repository. Installs nothing on the system.
+ * Finds the reference, a folder with etcd, etcdctl and etcdutl: a named one, one on the PATH, or Debian's packages
+ * unpacked into this repository's cache. Installs nothing on the system.
  */
 import { execFileSync } from "node:child_process";
 import { accessSync, constants, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -22,14 +22,14 @@ const KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg";
 const LINE = "3.5.";
 const APT_TIMEOUT_MS = 120_000;
 
-/** The reference, or a sentence that says why there is none: it has to be of the right line, too. */
+/** The reference, which must be of the right release line, or the reason why there is none. */
 export function findReference(named: string | undefined): Reference | string {
   const found = findAny(named);
   if (typeof found === "string" || found.version.startsWith(LINE)) return found;
   return `${found.etcd} is etcd ${found.version}, which is not ${LINE}x`;
 }
 
-/** Any etcd, or a sentence that says what is missing. @param named a path of etcd whose folder has the other two. */
+/** Any etcd, or what is missing. @param named a path of etcd whose folder has the other two. */
 function findAny(named: string | undefined): Reference | string {
   const folder = process.env["QUORATE_ETCD_DIR"];
   if (named !== undefined) return inFolder(dirname(named)) ?? `${dirname(named)} lacks one of ${PROGRAMS.join(", ")}`;
@@ -53,14 +53,13 @@ function inFolder(folder: string): Reference | undefined {
     const text = execFileSync(etcd, ["--version"], { encoding: "utf8" });
     return { etcd, etcdctl, etcdutl, version: /etcd Version: (\S+)/.exec(text)?.[1] ?? "unknown" };
   } catch {
-    // Not there, or nothing that runs here.
+    // Missing, or not executable here.
     return undefined;
   }
 }
 
 /**
- * Downloads and unpacks the two packages of Debian's unstable suite, the one that follows the 3.5 line, with package lists of its own.
- * @throws
+ * Downloads and unpacks the two packages from Debian unstable, which follows the 3.5 line, with private package lists.
  */
 function unpackDebian(): void {
   for (const name of ["lists/partial", "cache/archives/partial"])

@@ -1,4 +1,4 @@
-/** What chance would not play: a lease that expires, a large transaction in fragments. Both systems, the same comparison. */
+/** Scenarios that random requests would not produce: a lease that expires, and a large transaction in fragments. */
 import { newDeleteRangeRequest, newLeaseGrantRequest, newPutRequest, newWatchCreateRequest } from "@quorate/proto";
 import type { Pair } from "./pair.ts";
 import { WatchLane } from "./watch-lane.ts";
@@ -8,13 +8,15 @@ const EXPIRING = 4_242n;
 const LARGE_KEYS = 12;
 const LARGE_BYTES = 500_000;
 
-/** Plays every scene. @throws Parted */
+/** Runs every scenario. @throws Parted */
 export async function judgeScenes(pair: Pair): Promise<void> {
   await expire(pair);
   await fragment(pair);
 }
 
-/** A lease of the least TTL runs out: its keys go in one revision, in order, and every watcher hears of it. */
+/**
+ * A lease with the minimum TTL expires: its keys are deleted in one revision, in order, and every watcher is notified.
+ */
 async function expire(pair: Pair): Promise<void> {
   const put = (key: string, lease: bigint): Promise<unknown> =>
     pair.run(operation("put", newPutRequest({ key: bytes(key), value: bytes("x"), lease })));

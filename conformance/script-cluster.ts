@@ -1,4 +1,4 @@
-/** etcdctl on a cluster: members, learners, who leads. Three members, the first of which is made the leader. */
+/** etcdctl on a cluster: members, learners, leadership. Three members; the first is made the leader. */
 
 export const CLUSTER_SCRIPT: string = `
 system lead m1

@@ -1,4 +1,4 @@
-/** etcdctl with users and roles: making them, what each may do, and the way back. One member. */
+/** etcdctl with users and roles: creating them, their permissions, and disabling auth again. One member. */
 
 export const USERS_SCRIPT: string = String.raw`
 auth status

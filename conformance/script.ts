@@ -26,11 +26,11 @@ export type Step = {
   readonly line: number;
   readonly text: string;
   readonly action: Action;
-  /** Of a tool: its name, then its arguments. */
+  /** For a tool: its name, then its arguments. */
   readonly words: readonly string[];
   readonly rules: readonly RuleName[];
   readonly stdin: string | undefined;
-  /** Name that the id in the output gets. */
+  /** The variable that receives the id in the output. */
   readonly capture: string | undefined;
   readonly retryWhile: string | undefined;
 };
@@ -39,12 +39,12 @@ const ACTIONS: ReadonlySet<string> = new Set(["http", "revision", "bg", "until",
 const TOOLS: ReadonlySet<string> = new Set(["etcdctl", "etcdutl"]);
 const WORD = /'([^']*)'|"((?:[^"\\]|\\.)*)"|[^\s'"]+/g;
 
-/** Steps that run a program or ask for something whose answer is compared. */
+/** Steps whose output is compared. */
 export function isCommand({ action }: Step): boolean {
   return action === "tool" || action === "http" || action === "stop";
 }
 
-/** @throws for a line that makes no sense. */
+/** @throws for an invalid line. */
 export function parseScript(script: string): Step[] {
   return script
     .split("\n")

@@ -1,4 +1,4 @@
-/** Runs the steps of a script on one system: fills in its values, starts the programs, and turns what they leave behind into a text. */
+/** Runs the steps of a script on one system: substitutes its values, starts the programs, and formats their results. */
 import {
   ClusterService,
   KVService,
@@ -20,9 +20,9 @@ const UNTIL_MS = 10_000;
 const RETRY_MS = 30_000;
 const RETRY_AGAIN_MS = 100;
 const LEASE_OR_MEMBER = /lease ([0-9a-f]{16})|Member +([0-9a-f]+) |"ID"(?: :|:) ?(\d+)/;
-/** Metrics of the Go runtime and of its HTTP library, which say nothing about a server, and ours. */
+/** Metrics of the Go runtime and its HTTP library, which say nothing about a server, and Quorate's own. */
 const FOREIGN_METRIC = /^(go|promhttp|process|quorate)_/;
-/** What versions after 3.5 have besides, what stood for etcd's old store, and what appears with the first observation. */
+/** Metrics added after 3.5, those of etcd's v2 store, and those that appear with their first observation. */
 const OTHER_METRICS: ReadonlySet<string> = new Set([
   "etcd_debugging_server_watch_send_loop_control_stream_duration_seconds",
   "etcd_debugging_server_watch_send_loop_progress_duration_seconds",
@@ -69,8 +69,8 @@ export class Session {
   }
 
   /**
-   * Does what the step says. The text has all of the answer in it; undefined where there is none to compare.
-   * @throws when what the step waits for does not come.
+   * Runs a step, and returns its whole result as text; undefined if there is nothing to compare.
+   * @throws on a timeout.
    */
   async perform(step: Step): Promise<string | undefined> {
     const words = step.words.map((word) => this.#fill(word));
@@ -142,7 +142,7 @@ export class Session {
     return show(falsified);
   }
 
-  /** Gives the id in an output a name. */
+  /** Stores the id in an output in a variable. */
   #capture(name: string, printed: string, stderr: string): void {
     const [, lease, member, decimal] = LEASE_OR_MEMBER.exec(printed) ?? [];
     const text = decimal ?? (lease ?? member)?.replace(/^/, "0x");
@@ -186,7 +186,7 @@ export class Session {
     return said;
   }
 
-  /** Makes a member the leader, whoever it is now. */
+  /** Moves the leadership to a member. */
   async #lead(name: string): Promise<void> {
     const target = this.#values.get(name.toUpperCase()) ?? "";
     const args = [`--endpoints=${this.system.endpoints}`, "move-leader", target];
@@ -194,7 +194,7 @@ export class Session {
     if (exitCode !== 0) throw new Error(`${this.system.label}: move-leader: ${stderr}`);
   }
 
-  /** Learns what the system's own texts are: ids, ports, folder. */
+  /** Collects the texts that are specific to this system: ids, ports, folder. */
   async #learn(): Promise<void> {
     const client = connect(this.system);
     const { header, members } = await call(client, ClusterService.memberList, newMemberListRequest()).finally(() =>

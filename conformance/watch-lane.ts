@@ -1,6 +1,6 @@
 /**
- * One watch stream of one system, with a log per watcher that can be compared: what was created, every event in order, what was cancelled.
- * How events are spread over responses is the server's to choose, within rules that are checked here.
+ * One watch stream of one system, with a comparable log per watcher: creation, every event in order, cancellation. The
+ * server may spread events over responses as it likes, within rules that are checked here.
  */
 import type { ClientCall, GrpcClient } from "@quorate/grpc";
 import {
@@ -14,16 +14,16 @@ import type { Bite } from "./bite.ts";
 import { forgetIdentities } from "./permitted.ts";
 import { describe } from "./wire.ts";
 
-/** The watcher that answers about no watcher go to. */
+/** The watch id of responses that belong to no watcher. */
 export const NONE = -1;
 const ANSWER_MS = 15_000;
-/** A request for progress is dropped while a watcher is behind: it is made again. */
+/** A progress request is dropped while a watcher is behind, so it is repeated. */
 const ASK_AGAIN_MS = 25;
 
 type Waiter = { readonly isMet: () => boolean; readonly resolve: () => void };
 
 export class WatchLane {
-  /** Of each watcher, what it said since the last comparison. */
+  /** What each watcher received since the last comparison. */
   readonly logs: Map<number, string[]> = new Map();
   /** Watchers that were created and not cancelled. */
   readonly active: Set<number> = new Set();
@@ -34,7 +34,7 @@ export class WatchLane {
   #created = 0;
   #progress = 0;
   #ended: string | undefined;
-  /** Events that came, and responses that were a part of one. */
+  /** The numbers of events and of fragments received. */
   events = 0;
   fragments = 0;
 
@@ -61,13 +61,13 @@ export class WatchLane {
     await this.until(() => this.#created > before, "an answer to a create request");
   }
 
-  /** Cancels a watcher; resolves when the server has said so. One that there is not: at once, there is no answer. */
+  /** Cancels a watcher and waits for the confirmation. Resolves at once for an unknown id, which gets no response. */
   async cancel(watchId: number): Promise<void> {
     this.#call.write({ requestUnion: { kind: "cancelRequest", value: { watchId } } });
     await this.until(() => !this.active.has(watchId), `the cancellation of watcher ${watchId}`);
   }
 
-  /** Resolves when every watcher has told all there is up to `revision`; needs watchers that begin there or before. */
+  /** Resolves when every watcher has received all events up to `revision`. None may start after it. */
   async synced(revision: number): Promise<void> {
     if (this.active.size === 0) return;
     const ask = (): void => void this.#call.write({ requestUnion: { kind: "progressRequest", value: {} } });
@@ -128,7 +128,7 @@ export class WatchLane {
     else log.push(line);
   }
 
-  /** Resolves once the condition holds, which only answers of the server can change. */
+  /** Resolves once the condition holds, which only the server's responses can change. */
   until(isMet: () => boolean, what: string): Promise<void> {
     return new Promise((resolve, reject) => {
       if (isMet()) {

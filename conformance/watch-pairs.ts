@@ -1,6 +1,6 @@
 /**
- * Watchers of the differential test: the same ones on both systems, on a few streams. What they tell is compared at moments when all of them
- * have told everything: a stream answers a request for progress only then.
+ * The watchers of the differential test: the same on both systems, on a few streams. Their events are compared when all
+ * are synced; only then does a stream respond to a progress request.
  */
 import { newWatchCreateRequest, type WatchCreateRequest } from "@quorate/proto";
 import type { Bite } from "./bite.ts";
@@ -9,7 +9,7 @@ import type { Pair } from "./pair.ts";
 import { NONE, WatchLane } from "./watch-lane.ts";
 import { describe } from "./wire.ts";
 
-/** Streams; the last is for watchers that begin in the future, which keep a stream from answering. */
+/** The number of streams. The last is for watchers that start in the future, which block progress responses. */
 const STREAMS = 3;
 const MAX_WATCHERS = 10;
 const FUTURE = 15;
@@ -50,8 +50,8 @@ export class WatchPairs {
   }
 
   /**
-   * One that begins before what was compacted: the server cancels it by itself. On a stream of its own, because etcd 3.5 makes no progress
-   * known any more on a stream that had one.
+   * A watcher that starts before the compacted revision, which the server cancels. It gets its own stream, because etcd
+   * 3.5 never reports progress again on a stream that had one.
    */
   async #createDoomed(request: WatchCreateRequest): Promise<void> {
     const lanes = this.#open();
@@ -65,7 +65,7 @@ export class WatchPairs {
     for (const lane of lanes) lane.close();
   }
 
-  /** Waits until every watcher has told everything, and compares. The revision is beyond every start. */
+  /** Waits until every watcher is synced, and compares. The revision must be after every start revision. */
   async compare(): Promise<void> {
     const { revision } = this.#draw;
     for (const [i, lanes] of this.#streams.entries()) {
@@ -74,7 +74,7 @@ export class WatchPairs {
     }
   }
 
-  /** Cancels some watchers, and now and then closes a stream with all of its own. Right after `compare`. */
+  /** Cancels some watchers, and occasionally closes a whole stream. Call it right after `compare`. */
   async prune(): Promise<void> {
     const { prng } = this.#draw;
     for (const [i, lanes] of this.#streams.entries()) {

@@ -1,4 +1,4 @@
-/** Requests as octets: what proto's encoders write, and what they never would but a client may. */
+/** Requests as bytes: what proto's encoders write, and what only other clients may send. */
 import { bytesMethod, type MethodDescriptor } from "@quorate/grpc";
 import {
   type CompactionRequest,
@@ -19,19 +19,19 @@ import {
 
 /** One request of the differential test. */
 export type Operation = {
-  /** Name for people: "KV/Range". */
+  /** A readable name, such as "KV/Range". */
   readonly name: string;
   readonly descriptor: MethodDescriptor<Uint8Array, unknown>;
-  /** The message; to read an answer takes knowing the question. */
+  /** The decoded request, which is needed to interpret the response. */
   readonly request: object;
   readonly bytes: Uint8Array;
-  /** Changes nothing, so that it may run beside others of its kind. */
+  /** It changes nothing, so it may run concurrently with other reads. */
   readonly isRead: boolean;
-  /** What was added to the octets of the message. */
+  /** What was appended to the encoded message. */
   readonly oddity: string;
 };
 
-/** Octets that a message may end with without a change of its meaning, or with one that no encoder of ours can express. */
+/** Suffixes that leave a message's meaning unchanged, or give it one that our encoders cannot express. */
 export const ODDITIES: Readonly<Record<string, Uint8Array>> = {
   none: new Uint8Array(),
   "range_end of length 0": Uint8Array.of(0x12, 0),
@@ -89,7 +89,7 @@ export function operation<N extends MethodName>(name: N, request: Requests[N], o
 
 const descriptors = new Map<string, MethodDescriptor<Uint8Array, unknown>>();
 
-/** The method with requests that are octets already. */
+/** The same method for requests that are already encoded. */
 function rawRequests(method: Half<never>): MethodDescriptor<Uint8Array, unknown> {
   const known = descriptors.get(method.path);
   if (known !== undefined) return known;

@@ -1,4 +1,4 @@
-/** A client for the questions in between: one connection, one promise a call. Loads have their own loops; nothing here is timed. */
+/** A client for the requests between loads: one connection, a promise per call. Nothing here is timed. */
 import { bytesMethod, GrpcClient, Metadata, type MethodDescriptor, NO_METADATA, StatusCode } from "@quorate/grpc";
 import {
   type CompactionRequest,
@@ -24,7 +24,7 @@ export function unaryMethod(path: string): MethodDescriptor<Uint8Array, Uint8Arr
 }
 
 export class Caller {
-  /** Of the user who calls. */
+  /** The token of the calling user. */
   token: string | undefined = undefined;
   readonly #client: GrpcClient;
 

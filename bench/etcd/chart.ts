@@ -1,8 +1,10 @@
-/** A run as one page without scripts: a bar for each row, to the right of etcd's line where ours is better and to the left where it is worse. */
+/**
+ * Draws a run as a page without scripts: a bar per row, right of etcd's line if Quorate is better, left if it is worse.
+ */
 import { type Figures, median } from "./figures.ts";
 import { formatFigure, machineText, type Run, type RunRow } from "./report.ts";
 
-/** The scale is logarithmic, so that twice as good and twice as bad are equally long. Bars end at its ends. */
+/** The scale is logarithmic, so that twice as good and twice as bad are equally long. Longer bars are clipped. */
 const WORST = 1 / 4;
 const BEST = 16;
 
@@ -61,7 +63,7 @@ function lineOf(row: RunRow, figures: Figures): string[] {
   return [`<tr>${cells.join("")}`];
 }
 
-/** Where on the scale a gain lies. */
+/** The position of a gain on the scale. */
 function percentOf(gain: number): number {
   const within = Math.min(BEST, Math.max(WORST, gain));
   return Math.round((100 * Math.log(within / WORST)) / Math.log(BEST / WORST));

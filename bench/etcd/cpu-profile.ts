@@ -1,6 +1,6 @@
-/** Reads Node's .cpuprofile files and says where the time went: functions by their own time. */
+/** Reads Node's .cpuprofile files and ranks functions by self time. */
 
-/** What of the format is used: a tree of call frames, and which node was on top at each sample. */
+/** The used part of the format: a tree of call frames, and the top node of each sample. */
 type CpuProfile = {
   readonly nodes: readonly {
     readonly id: number;
@@ -13,12 +13,12 @@ type CpuProfile = {
 
 export type SelfTime = { readonly place: string; readonly ms: number; readonly share: number };
 
-/** V8's names for what is no function of the program's. */
+/** V8's names for time outside the program's functions. */
 const IDLE = "(idle)";
 
 /**
- * Functions by self time, most first. Idle time is left out, and of the whole: shares are of the time in which the thread did something.
- * @throws SyntaxError for what is no profile.
+ * Functions by self time, highest first. Idle time is excluded, also from the total that shares refer to.
+ * @throws SyntaxError if the text is not a profile.
  */
 export function selfTimes(text: string): SelfTime[] {
   const profile = JSON.parse(text) as CpuProfile;
@@ -28,7 +28,7 @@ export function selfTimes(text: string): SelfTime[] {
   for (let i = 0; i < profile.samples.length; i++) {
     const place = places.get(profile.samples[i] as number) ?? "(unknown)";
     if (place === IDLE) continue;
-    // The delta before a sample is the time since the last one; what was on top then is not known any better.
+    // A sample is charged the time since the previous one; nothing more precise is known.
     const delta = profile.timeDeltas[i] ?? 0;
     busy += delta;
     micros.set(place, (micros.get(place) ?? 0) + delta);

@@ -35,7 +35,7 @@ export function median(sample: readonly number[]): number | undefined {
   return lower === undefined || upper === undefined ? undefined : (lower + upper) / 2;
 }
 
-/** "aim", "met" or "missed"; undefined where nothing is asked, or nothing was found. */
+/** "aim", "met" or "missed"; undefined without a goal or a figure. */
 export function verdict(row: Row, ratio: number | undefined, ours: number | undefined): string | undefined {
   if (row.mustBe !== undefined) return ours === undefined ? undefined : ours <= row.mustBe ? "met" : "missed";
   if (ratio === undefined || row.must === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** Three members that have done nothing yet: their memory, their first second, and what the death of their leader costs. */
+/** Three new members: their memory, their first second, and the failover time when their leader is killed. */
 import { setTimeout as delay } from "node:timers/promises";
 import { Caller } from "./caller.ts";
 import { Cluster } from "./cluster.ts";
@@ -6,7 +6,9 @@ import { singlePut } from "./messages.ts";
 import { lonePuts, PUT_PATH } from "./scenarios.ts";
 import type { Turn } from "./turn.ts";
 
-/** Writes do not wait for each other: one that went down with the leader says nothing of when the next is taken. */
+/**
+ * Writes do not wait for each other: one that was lost with the leader says nothing about when the next is accepted.
+ */
 const WRITE_EVERY_MS = 10;
 const GIVE_UP_MS = 30_000;
 

@@ -1,6 +1,6 @@
 /**
- * Unary load by h2load. It sends one body over and over, and counts answers by their HTTP status, which is 200 for a gRPC error too: the
- * caller checks by revision, or by octets, that the answers were the right ones.
+ * Unary load by h2load. It repeats one body and counts responses by HTTP status, which is 200 for gRPC errors too, so
+ * the caller checks them by revision or by size.
  */
 import { execFile } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -19,19 +19,19 @@ export type H2loadJob = {
   readonly streams: number;
   readonly warmUpSeconds: number;
   readonly seconds: number;
-  /** For the files that pass between us. */
+  /** For h2load's input and output files. */
   readonly folder: string;
   /** The port speaks TLS. */
   readonly isSecured?: boolean;
-  /** Calls are made in the name of the user who has this token. */
+  /** The auth token that calls carry. */
   readonly token?: string;
 };
 
 export type H2loadResult = {
   readonly perSecond: number;
-  /** Answers in the measured time. */
+  /** Responses in the measured time. */
   readonly answers: number;
-  /** Octets of DATA an answer. */
+  /** Bytes of DATA per response. */
   readonly answerBytes: number;
 };
 
@@ -39,7 +39,7 @@ const PREFIX_BYTES = 5;
 const HEADERS = ["-H", "content-type: application/grpc", "-H", "te: trailers"];
 const run = promisify(execFile);
 
-/** @throws Error when a request failed, or h2load says nothing that can be read. */
+/** @throws Error if a request failed, or h2load's output cannot be parsed. */
 export async function h2loadThroughput(job: H2loadJob): Promise<H2loadResult> {
   const { stdout } = await invoke(job, [
     `-D${Math.round(job.seconds * 1_000)}ms`,
@@ -54,7 +54,7 @@ export async function h2loadThroughput(job: H2loadJob): Promise<H2loadResult> {
 
 export type Latency = { readonly p50Micros: number; readonly perSecond: number };
 
-/** How long calls take, the first part of the calls left out. */
+/** The latency of calls after the warm-up. */
 export async function h2loadLatency(job: H2loadJob): Promise<Latency> {
   const logPath = join(job.folder, "h2load.tsv");
   rmSync(logPath, { force: true });

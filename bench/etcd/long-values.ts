@@ -1,4 +1,4 @@
-/** Puts of long values, where copies, checksums and the disk count and the work for each call does not. */
+/** Puts of long values, where copies, checksums and the disk dominate the cost per call. */
 import { LARGE_QUOTA } from "./cluster.ts";
 import { singlePut } from "./messages.ts";
 import { type PutShape, putLoad, warmUp } from "./scenarios.ts";

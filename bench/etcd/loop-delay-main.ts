@@ -1,7 +1,8 @@
 /**
- * Loaded into a member before its own code (`node --import`): samples how late the main thread's timers are. The first SIGUSR2 begins, the
- * second writes the p99.9 and the maximum to a file named by the process id, in the folder that the import's query names. A member's own metric covers minutes,
- * its start among them, and 99.9 % of a short load is not in it.
+ * Preloaded into a member (`node --import`) to sample how late the main thread's timers are. The first SIGUSR2 starts
+ * sampling; the second writes the p99.9 and the maximum to a file named after the process id, in the folder that the
+ * import's query names. The member's own metric covers minutes, including its start, so it says nothing about a short
+ * load.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -74,7 +74,7 @@ async function main(args: string[]): Promise<void> {
   if (bench.failures.length > 0) throw new PlainError(`not everything was measured:\n${bench.failures.join("\n")}`);
 }
 
-// So that what is done at exit is done.
+// Exit explicitly, so that the exit handlers run.
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => process.exit(1));
 try {
   await main(process.argv.slice(2));

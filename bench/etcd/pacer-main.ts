@@ -1,9 +1,14 @@
-/** A beat every millisecond. The event loop's own timers are up to a millisecond late, which is as much as the latencies that it paces. */
+/**
+ * A beat every millisecond. The event loop's timers are up to a millisecond late, as much as the measured latencies.
+ */
 import { isMainThread, parentPort, Worker } from "node:worker_threads";
 
 const BEAT_MS = 1;
 
-/** @param onBeat gets when the beat was due, and how long after the start that is. Never called again after the returned function was. */
+/**
+ * Returns a function that stops the beats.
+ * @param onBeat gets the time when the beat was due, and that time relative to the start.
+ */
 export function startPacer(onBeat: (dueAt: number, elapsedMs: number) => void): () => void {
   const worker = new Worker(new URL(import.meta.url));
   let startedAt = 0;

@@ -1,4 +1,4 @@
-/** What the kernel knows of a process: CPU time used, all its threads together, and memory resident. Linux only. */
+/** A process's CPU time, for all threads together, and its resident memory. Linux only. */
 import { readFileSync } from "node:fs";
 
 /** USER_HZ: ticks a second in /proc/PID/stat; 100 on every architecture that Node runs on. */
@@ -7,7 +7,7 @@ const TICKS_PER_SECOND = 100;
 /** Seconds of CPU, user and system, since the process started. In steps of 10 ms. */
 export function cpuSeconds(pid: number): number {
   const text = readFileSync(`/proc/${pid}/stat`, "latin1");
-  // The name in parentheses may hold anything: count from behind it. utime is the 14th field, stime the 15th.
+  // The name in parentheses may contain anything, so count from its end. utime is field 14, stime field 15.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
@@ -18,9 +18,9 @@ export const MIB: number = 2 ** 20;
 export type Memory = {
   /** Resident now, with the pages of mapped files (both systems map their backend). */
   readonly residentMb: number;
-  /** Of these, what is no page of a file. */
+  /** The resident memory that is not backed by a file. */
   readonly anonymousMb: number;
-  /** The most that was resident. */
+  /** The peak of resident memory. */
   readonly peakMb: number;
 };
 

@@ -1,6 +1,7 @@
 /**
- * `npm run profile -- NAME [--seconds N] [--keys N] [--top N]`: ours under the load of one row, each member with Node's profiler, a follower like the
- * leader. Leaves .cpuprofile files (Chrome's DevTools and speedscope open them) and prints where each thread's time went.
+ * `npm run profile -- NAME [--seconds N] [--keys N] [--top N]`: runs Quorate under the load of one row, with Node's
+ * profiler in every member. Writes .cpuprofile files (for Chrome's DevTools or speedscope) and prints each thread's top
+ * functions.
  */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -27,7 +28,7 @@ const RESULTS = resolve(import.meta.dirname, "../../results");
 
 type Load = { readonly members: 1 | 3; readonly run: (turn: LoadTurn, cluster: Cluster) => Promise<unknown> };
 
-/** The loads by the names of the rows. "start" is not among them: it has none. */
+/** The loads by row name. "start" has no load. */
 const LOADS: Readonly<Record<string, Load>> = {
   put3: { members: 3, run: putLoad },
   kube: { members: 3, run: kubernetesLoad },
@@ -54,7 +55,7 @@ function watchers(turn: LoadTurn, cluster: Cluster): Promise<void> {
   return again(turn, () => watchLoad(turn, cluster.leaderPort, WATCHED_EVENTS));
 }
 
-/** A load of a fixed size, over and over until the time is over. */
+/** Repeats a load of a fixed size until the time is up. */
 async function again({ scale }: LoadTurn, load: () => Promise<unknown>): Promise<void> {
   for (const endsAt = performance.now() + scale.seconds * 1_000; performance.now() < endsAt; ) await load();
 }
@@ -63,7 +64,7 @@ function memberFolder(folder: string, member: number): string {
   return join(folder, `member-${member + 1}`);
 }
 
-/** Starts ours with the profiler, one folder a member, does `work`, and ends it: the profiles are written at exit. */
+/** Starts Quorate with the profiler, runs `work`, and stops it. Each member writes its profiles at exit. */
 async function profiled(
   options: { readonly members: number; readonly data: string; readonly folder: string },
   work: (cluster: Cluster) => Promise<void>,
@@ -79,7 +80,7 @@ async function profiled(
   }
   for (let member = 0; member < members; member++) {
     const role = members === 1 ? "member" : member === cluster.leader ? "leader" : "follower";
-    // One follower is like the other.
+    // The profile of one follower is enough.
     if (role === "follower" && member !== (cluster.leader === 0 ? 1 : 0)) continue;
     printMember(role, memberFolder(folder, member));
   }
@@ -120,7 +121,7 @@ async function main(name: string | undefined): Promise<void> {
   const load = LOADS[name ?? ""];
   if (load === undefined && name !== "start") throw new PlainError(`which load? one of ${NAMES}`);
   const data = mkdtempSync(join(tmpdir(), "quorate-profile-data-"));
-  // Second by second: what was before a change is still there behind it.
+  // Named by the second, so that earlier profiles are kept for comparison.
   const folder = join(RESULTS, `${name}-${new Date().toISOString().slice(0, 19).replaceAll(/[-:]/g, "")}`);
   process.on("exit", () => removeFolder(data));
   if (load === undefined) {
@@ -148,7 +149,7 @@ const { values, positionals } = parseArgs({
 const seconds = Number(values.seconds);
 const keys = Number(values.keys);
 const top = Number(values.top);
-// So that what is done at exit is done.
+// Exit explicitly, so that the exit handlers run.
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => process.exit(1));
 try {
   await main(positionals[0]);

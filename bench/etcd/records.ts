@@ -1,15 +1,15 @@
-/** Splits a stream into records whose head says how long they are. Only a record that lies in several chunks is copied, and no chunk is kept. */
+/** Splits a stream into length-prefixed records. Only a record that spans chunks is copied, and no chunk is kept. */
 
 /** The length of what follows the head at `at`. */
 type LengthAt = (bytes: Buffer, at: number) => number;
-/** Takes a record with its head; the bytes are written over afterwards. */
+/** Receives a record with its header; the bytes are overwritten afterwards. */
 type Visit = (bytes: Buffer, start: number, end: number) => void;
 
 export class Records {
   readonly #headBytes: number;
   readonly #lengthAt: LengthAt;
   readonly #visit: Visit;
-  /** The beginning of a record whose rest is still to come. */
+  /** The start of an incomplete record. */
   #begun: Buffer = Buffer.alloc(0);
   #begunBytes = 0;
 
@@ -35,7 +35,7 @@ export class Records {
     return this.#headBytes + (end - at < this.#headBytes ? 0 : this.#lengthAt(bytes, at));
   }
 
-  /** @returns how many bytes it took. */
+  /** @returns how many bytes it consumed. */
   #gather(bytes: Buffer, at: number, end: number): number {
     const needed = this.#needed(this.#begun, 0, this.#begunBytes);
     if (needed > this.#begun.length) this.#begun = Buffer.concat([this.#begun], 2 * needed);

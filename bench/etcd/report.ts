@@ -19,9 +19,9 @@ export type Machine = {
   readonly memoryGb: number;
   readonly kernel: string;
   readonly node: string;
-  /** Median of an append of 512 octets with its fdatasync, in the folder of the data. */
+  /** The median time of a 512-byte append with fdatasync, in the data folder. */
   readonly syncMicros: number;
-  /** Of the minute before the run: above a few tenths, somebody else is at work here. */
+  /** Of the minute before the run: above a few tenths, the machine is not idle. */
   readonly load: number;
 };
 

@@ -24,7 +24,7 @@ const FILL_CONNECTIONS = 8;
 const TAIL_EXTRA_SECONDS = 2;
 /** A thousandth needs some thousands of samples. */
 const LOOP_LOADS = 2;
-/** h2load counts octets and answers at moments that are a little apart. */
+/** h2load counts bytes and responses at slightly different times. */
 const LEAST_ANSWERED = 0.99;
 export const PUT_PATH = "/etcdserverpb.KV/Put";
 export const RANGE_PATH = "/etcdserverpb.KV/Range";
@@ -164,7 +164,7 @@ export async function putLoad(
   return { perSecond, cpuMicros: (cpu * 1e6) / puts };
 }
 
-/** Throughput of gets of one key of 256 octets. */
+/** Throughput of gets of one key of 256 bytes. */
 export async function getLoad(turn: LoadTurn, cluster: Cluster, isSerializable: boolean): Promise<number> {
   const caller = new Caller("127.0.0.1", cluster.leaderPort);
   await caller.call(PUT_PATH, singlePut());
@@ -172,7 +172,7 @@ export async function getLoad(turn: LoadTurn, cluster: Cluster, isSerializable: 
   const right = (await caller.call(RANGE_PATH, request)).length;
   caller.close();
   const { perSecond, answerBytes } = await h2loadThroughput({ ...h2loadJob(turn, cluster), path: RANGE_PATH, request });
-  // An error has no message: a few would show.
+  // An error response has no body, so even a few would lower the average size.
   if (answerBytes < right * LEAST_ANSWERED) throw new Error(`an answer has ${answerBytes} octets instead of ${right}`);
   return perSecond;
 }

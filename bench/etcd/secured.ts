@@ -1,4 +1,4 @@
-/** What users and TLS cost: the same load with TLS, without both and with both, on one cluster. */
+/** The cost of auth and TLS: the same load with TLS, with neither and with both, on one cluster. */
 import {
   AuthService,
   decodeAuthenticateResponse,
@@ -53,13 +53,13 @@ async function rateOf(job: Omit<H2loadJob, "path" | "request">, caller: Caller, 
   const work =
     what === "put" ? { path: PUT_PATH, request: singlePut() } : { path: RANGE_PATH, request: singleGet(false) };
   const { perSecond, answers, answerBytes } = await h2loadThroughput({ ...job, ...work });
-  // An error has no message.
+  // An error response has no body.
   if (answerBytes < 1) throw new Error("the answers are empty");
   if (what === "put" && (await caller.revision()) - before < answers) throw new Error("not every put was made");
   return perSecond;
 }
 
-/** Makes a user who may do what the load does, switches users on, and returns a token. */
+/** Creates a user with the load's permissions, enables auth, and returns a token. */
 async function logIn(caller: Caller): Promise<string> {
   const perm = newPermission({ permType: PermissionType.READWRITE, key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
   const add = (name: string): Promise<unknown> =>

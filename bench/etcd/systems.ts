@@ -1,4 +1,4 @@
-/** Finds what is compared and what it takes: etcd, ours, h2load. Says in one sentence what is missing. */
+/** Finds the programs of a run: etcd, Quorate and h2load. Reports a missing one in one sentence. */
 import { execFileSync } from "node:child_process";
 import { accessSync, constants, readFileSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
@@ -12,7 +12,7 @@ export type System = {
   readonly args: readonly string[];
 };
 
-/** An error whose message is all that there is to say, such as what is missing on this machine and how it comes there. */
+/** An error that is shown without a stack, such as a missing program and how to install it. */
 export class PlainError extends Error {}
 
 const ROOT = resolve(import.meta.dirname, "../../..");
@@ -49,9 +49,9 @@ function etcdAt(command: string, expectedVersion: string): System {
 }
 
 /**
- * Ours: bin/quorate, or what QUORATE_SUBJECT names. What starts with a Node shebang is run by this Node, with the
+ * Quorate: bin/quorate, or what QUORATE_SUBJECT names. A file with a Node shebang is run by this Node, with the
  * shebang's flags and `nodeFlags`.
- * @throws PlainError when it is not there, or when Node's flags are asked of what is not Node's.
+ * @throws PlainError if it is missing, or if `nodeFlags` are given for another kind of program.
  */
 export function findSubject(nodeFlags: readonly string[] = []): System {
   const named = process.env["QUORATE_SUBJECT"];
@@ -81,7 +81,7 @@ export function findH2load(): string {
     try {
       execFileSync("apt-get", ["install", "-y", "-q", "nghttp2-client"], { stdio: "ignore", timeout: 120_000 });
     } catch {
-      // Said below: whatever went wrong, it is not there.
+      // Reported below as missing, whatever the cause.
     }
     const installed = onPath("h2load").find(isExecutable);
     if (installed !== undefined) return installed;

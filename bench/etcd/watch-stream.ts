@@ -1,7 +1,7 @@
 /**
- * A watch stream that counts: HTTP/2 with just enough in it for one call on one connection. packages/grpc takes about a microsecond a message,
- * which is more than a server should; a client that costs as much would be what is measured. Windows are as wide as they can be, so that
- * updates are rare. Reads no header: a stream that ends, for whatever reason, fails the run.
+ * A watch stream that only counts: minimal HTTP/2 for one call on one connection. packages/grpc takes about a
+ * microsecond per message, more than a server should, so the benchmark would measure the client. Windows are as large
+ * as possible, so that updates are rare. It reads no headers: a stream that ends for any reason fails the run.
  */
 import { connect, type Socket } from "node:net";
 import { WatchService } from "@quorate/proto";
@@ -21,7 +21,7 @@ const WAIT_LIMIT_MS = 120_000;
 const FrameType = { Data: 0, Headers: 1, RstStream: 3, Settings: 4, Ping: 6, GoAway: 7, WindowUpdate: 8 } as const;
 const Flag = { EndStream: 1, Ack: 1, EndHeaders: 4, Padded: 8 } as const;
 const NOTHING: Buffer = Buffer.alloc(0);
-/** All streams read into this: new memory for each chunk costs more than the server takes to fill it. */
+/** All streams read into this buffer: allocating one per chunk costs more than the server needs to fill it. */
 const INPUT: Buffer = Buffer.alloc(256 * 1024);
 
 export class WatchStream {
@@ -138,7 +138,7 @@ function setting(id: number, value: number): Buffer {
   return Buffer.concat([Buffer.from([0, id]), uint32(value)]);
 }
 
-/** The request's header block in HPACK: static table and plain literals, nothing indexed. Names and values below 127 octets. */
+/** The request's HPACK block: static table and plain literals, nothing indexed. Names and values below 127 bytes. */
 function headerBlock(path: string, authority: string): Buffer {
   const text = (value: string): Buffer => Buffer.concat([Buffer.from([value.length]), Buffer.from(value, "latin1")]);
   return Buffer.concat([

@@ -1,4 +1,4 @@
-/** Counts what watch responses say, without decoding them: a client of a thousand watchers must not be what is measured. */
+/** Counts the events of watch responses without decoding them, so that the client is not what is measured. */
 import { assert } from "@quorate/base";
 import { Reader } from "@quorate/proto";
 import { nestedNumber } from "./messages.ts";
@@ -36,11 +36,11 @@ export class WatchTally {
     this.#check = check;
   }
 
-  /** Takes the message that lies in `bytes` from `start` to `end`. @throws Error when a watcher was cancelled. */
+  /** Counts the message in `bytes` from `start` to `end`. @throws Error if a watcher was cancelled. */
   add(bytes: Uint8Array, start: number, end: number): void {
     let at = start;
     while (at < end) {
-      // Every tag of WatchResponse is one octet.
+      // Every tag of WatchResponse is one byte.
       const tag = bytes[at++] as number;
       let value = 0;
       let shift = 1;

@@ -1,22 +1,22 @@
 /**
- * etcd forgets what a watch asked for as soon as it is cancelled, so events that were on their way come without their previous values. Its own
- * client drops what comes for a watch that it has cancelled; so do ours on a stream to etcd.
+ * etcd forgets a watch's options as soon as it is cancelled, so events in flight arrive without their previous values.
+ * etcd's own client drops responses for a watch that it has cancelled; so do ours on a stream to etcd.
  */
 import type { WatchRequest, WatchResponse } from "@quorate/proto";
 
-/** The id of a progress response that speaks of all watches of its stream. */
+/** The id of a progress response for all watches of its stream. */
 const ALL = -1;
 
 export class CancelledWatches {
   readonly #asked = new Set<number>();
-  /** Those of them that have missed something: until they have ended, no progress holds for all. */
+  /** Those that have missed events: until they end, no progress response is valid for the whole stream. */
   readonly #cut = new Set<number>();
 
   sent({ requestUnion }: WatchRequest): void {
     if (requestUnion?.kind === "cancelRequest") this.#asked.add(requestUnion.value.watchId);
   }
 
-  /** Whether the client is to hear of a response. */
+  /** Whether a response is passed to the client. */
   passes({ watchId, created, canceled }: WatchResponse): boolean {
     if (created || canceled) {
       this.#asked.delete(watchId);

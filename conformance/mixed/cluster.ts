@@ -1,6 +1,6 @@
 /**
- * Three members under load, each etcd's or ours: changes them into each other, and asks them what an operator asks. Everything that is waited
- * for is a condition.
+ * Three members under load, each etcd or Quorate: replaces one kind with the other, and sends an operator's requests.
+ * Every wait is for a condition.
  */
 import { messageOf } from "@quorate/base";
 import { GrpcClient, type Metadata, type MethodDescriptor, NO_METADATA, StatusCode } from "@quorate/grpc";
@@ -23,16 +23,16 @@ import { type Place, System } from "../system.ts";
 import type { Side, Sides } from "./lines.ts";
 import { MEMBERS } from "./plan.ts";
 
-/** A member that runs, or is about to again. */
+/** A member that is running or about to restart. */
 export type Seat = { readonly place: Place; readonly id: bigint; side: Side; isUp: boolean };
 
-/** Only what never comes is waited for so long. */
+/** Generous, for busy machines; only a failing round waits this long. */
 const PATIENCE_MS = 300_000;
 const CALL_MS = 30_000;
 
 export type ClusterOptions = {
   readonly sides: Sides;
-  /** A member has ended: its log is as it left it. */
+  /** Called when a member has exited, so that its WAL can be read. */
   readonly onEnded: (dataDir: string) => void;
 };
 
@@ -42,7 +42,7 @@ export class MixedCluster {
   readonly #options: ClusterOptions;
   /** By port. */
   readonly #clients = new Map<number, GrpcClient>();
-  /** HashKV of all members was the same so often. */
+  /** How often HashKV was equal on all members. */
   hashes = 0;
   changes = 0;
 
@@ -96,13 +96,13 @@ export class MixedCluster {
     });
   }
 
-  /** Ends all members, and removes what they wrote. */
+  /** Kills all members, and removes what they wrote. */
   async stop(): Promise<void> {
     for (const client of this.#clients.values()) client.close();
     await this.system.stop();
   }
 
-  /** Polls until `probe` has a value. An error of a call is no value yet; a member that died is the end. */
+  /** Polls until `probe` returns a value. A failed call is retried; a crashed member fails the wait. */
   wait<T>(what: string, probe: () => Promise<T | undefined>): Promise<T> {
     let last = "";
     const look = async (): Promise<T | undefined> => {
@@ -121,14 +121,14 @@ export class MixedCluster {
     });
   }
 
-  /** What all who run say of themselves, in their order. */
+  /** The status of each running member, in order. */
   statuses(): Promise<StatusResponse[]> {
     return this.wait("all members answer", () =>
       Promise.all(this.running.map(({ place }) => this.ask(place, MaintenanceService.status, newStatusRequest()))),
     );
   }
 
-  /** The leader that all who run agree on. */
+  /** The leader that all running members agree on. */
   leader(): Promise<Seat> {
     return this.wait("the members agree on a leader", async () => {
       const found = await this.statuses();
@@ -147,7 +147,7 @@ export class MixedCluster {
     });
   }
 
-  /** Waits until all who run have applied what any of them has applied now. */
+  /** Waits until all running members have applied what any of them has applied now. */
   async caughtUp(): Promise<number> {
     const wanted = Math.max(...(await this.statuses()).map(({ raftAppliedIndex }) => raftAppliedIndex));
     await this.wait(`all members have applied entry ${wanted}`, async () => {
@@ -157,7 +157,7 @@ export class MixedCluster {
     return wanted;
   }
 
-  /** Compares the hash of the keyspace at one revision. @throws where members have parted. */
+  /** Compares the hash of the keyspace at one revision. @throws if members have diverged. */
   async compareHashes(): Promise<void> {
     await this.caughtUp();
     await this.wait("all members hash one revision", async () => {
@@ -169,7 +169,8 @@ export class MixedCluster {
       // A compaction came in between.
       if (found.some(({ compactRevision }) => compactRevision !== first?.compactRevision)) return undefined;
       if (found.some(({ hash }) => hash !== first?.hash)) {
-        // Without any key etcd's hash counts the rows that a compaction has yet to remove. A difference that stays ends the wait.
+        // In an empty keyspace etcd's hash includes rows that a compaction has yet to remove. A lasting difference
+        // times out.
         if (await this.#isEmptyAt(seats[0]!.place, revision)) return undefined;
         const each = found.map(({ hash }, i) => `${hash} on ${seats[i]!.place.name} (${seats[i]!.side})`);
         throw new Error(`PARTED: at revision ${revision} the keyspace hashes to ${each.join(", ")}`);
@@ -181,26 +182,26 @@ export class MixedCluster {
 
   async #isEmptyAt(place: Place, revision: number): Promise<boolean> {
     const all = newRangeRequest({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0), revision, countOnly: true });
-    // One that cannot say excuses nothing.
+    // A failed request does not count as empty.
     const answer = await this.ask(place, KVService.range, all).catch(() => undefined);
     return answer?.count === 0;
   }
 
-  /** Ends a member; its seat stays. */
+  /** Terminates a member; its seat stays. */
   async end(seat: Seat, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
     seat.isUp = false;
     await this.system.terminate(seat.place.name, signal);
     this.#options.onEnded(seat.place.dataDir);
   }
 
-  /** Starts a member that has ended, as one of this side. */
+  /** Restarts a member that has exited, with the binary of `side`. */
   async restart(seat: Seat, side: Side = seat.side): Promise<void> {
     await this.system.restart(seat.place.name, this.#options.sides[side]);
     seat.side = side;
     seat.isUp = true;
   }
 
-  /** Another program goes on with the directory of a member. */
+  /** Starts the other binary on a member's data directory. */
   async changeInPlace(seat: Seat, to: Side): Promise<void> {
     await this.end(seat, "SIGTERM");
     await this.restart(seat, to);
@@ -221,7 +222,7 @@ export class MixedCluster {
     const request = newMemberAddRequest({ peerURLs: [place.peerUrl], isLearner });
     const id = await this.wait(`${place.name} is added`, async () => {
       const [helper] = this.running;
-      // An answer may have got lost.
+      // A response may have been lost.
       const { members } = await this.ask(helper!.place, ClusterService.memberList, { linearizable: true });
       const known = members.find(({ peerURLs }) => peerURLs.includes(place.peerUrl));
       return known?.ID ?? (await this.ask(helper!.place, ClusterService.memberAdd, request)).member?.ID;
@@ -243,7 +244,7 @@ export class MixedCluster {
     });
   }
 
-  /** Removes a member, which then ends by itself. */
+  /** Removes a member, which then exits by itself. */
   async remove(seat: Seat): Promise<void> {
     const { place, id } = seat;
     this.system.mayEnd(place.name);

@@ -1,6 +1,6 @@
 /**
- * The committed log of a cluster, from the write-ahead logs of all members that it ever had, of either side. Logs that part are found here:
- * one index and term must be one entry everywhere.
+ * A cluster's committed log, merged from the WALs of all its past and present members. It detects diverged logs: one
+ * index and term must be the same entry everywhere.
  */
 import { join } from "node:path";
 import { LogBook, type LogEntry, type Recorder } from "@quorate/sim";
@@ -17,8 +17,8 @@ export class CommittedLog {
   }
 
   /**
-   * Takes what the log of a member holds that does not run now: it may lose what a snapshot replaces.
-   * @param applied what it is known to have applied; its log may say less.
+   * Reads the WAL of a stopped member, before a snapshot can replace it.
+   * @param applied what it is known to have applied; its WAL may record less.
    */
   read(dataDir: string, applied = 0): void {
     const { entries, hardState, snapshots } = readWal(createNodeDisk(), join(dataDir, "member/wal"), undefined);

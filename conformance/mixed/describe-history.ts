@@ -1,4 +1,4 @@
-/** What clients saw, a line an answer and a line a delivery of a watch, in the order in which it came. */
+/** Formats what clients saw: one line per response or watch delivery, in order of arrival. */
 import { describeAnswer, describeCall, type History } from "@quorate/sim";
 
 export function describeHistory({ operations, watches }: History): string {

@@ -1,10 +1,10 @@
 /**
- * Requests that clients of a real cluster must not send: etcd dies of them, its members part on their own, without any of ours among them, or
- * there is no one right answer.
+ * Requests that clients of a real cluster must not send: they crash etcd, make even a cluster of only etcd diverge, or
+ * have no single right response.
  */
 import { KVService, type RangeRequest, type RequestOp, SortOrder, SortTarget, type TxnRequest } from "@quorate/proto";
 
-/** What is harmful in a request; undefined for nothing. */
+/** Why a request is harmful; undefined if it is not. */
 export function harmIn(path: string, request: unknown): string | undefined {
   if (path === KVService.range.path) return harmInRange(request as RangeRequest);
   return path === KVService.txn.path ? harmInTxn(request as TxnRequest) : undefined;
@@ -14,7 +14,7 @@ function harmInRange({ sortOrder, sortTarget, keysOnly }: RangeRequest): string 
   // From 3.7 on they come without their leases.
   if (keysOnly) return "a read of keys alone";
   if (!Object.values(SortOrder).includes(sortOrder)) return "an unknown sort order";
-  // In etcd, keys that are equal in it come in any order.
+  // etcd returns keys with equal sort values in any order.
   return sortTarget === SortTarget.KEY ? undefined : "a sort by something else than the key";
 }
 
@@ -25,10 +25,10 @@ function harmInTxn(txn: TxnRequest): string | undefined {
     if (harm !== undefined) return harm;
   }
   if (requests.every(({ kind }) => kind === "requestRange" || kind === "requestTxn")) return undefined;
-  // Members that have not proposed it leave out its reads, and so do not refuse it.
+  // Members that did not propose it skip its reads, and so do not refuse it.
   if (requests.some(({ kind, value }) => kind === "requestRange" && value.revision !== 0))
     return "a write together with a read of the past";
-  // Where both are missing, etcd 3.7 names the lease and older ones name the key.
+  // If both are missing, etcd 3.7 reports the lease and older versions the key.
   if (requests.some(({ kind, value }) => kind === "requestPut" && value.ignoreValue && value.lease !== 0n))
     return "a put that needs both its key and a lease";
   const isOpen = (end: Uint8Array | undefined): boolean => end?.length === 1 && end[0] === 0;

@@ -1,4 +1,4 @@
-/** What happens to a mixed cluster between two changes of its members. Each incident ends when the cluster is whole again. */
+/** Incidents between two membership changes of a mixed cluster. Each ends when the cluster has recovered. */
 import {
   AlarmAction,
   AlarmType,
@@ -17,9 +17,9 @@ import type { IncidentKind } from "./plan.ts";
 import { pickSeat, type Scene } from "./scene.ts";
 import { switchUsers } from "./users.ts";
 
-/** So many entries behind, a member needs a snapshot: more than --snapshot-count and what that leaves. */
+/** A member this far behind needs a snapshot: more than --snapshot-count plus the catch-up entries. */
 const FAR_BEHIND = 150;
-/** What a compaction leaves. */
+/** The revisions that a compaction keeps. */
 const KEPT_REVISIONS = 10;
 
 type Play = (scene: Scene, side: Side) => Promise<void>;
@@ -45,7 +45,7 @@ async function kill(scene: Scene, side: Side): Promise<void> {
   await cluster.restart(seat);
 }
 
-/** The leader stands still until the others have another one. */
+/** Freezes the leader until the others elect a new one. */
 async function pause(scene: Scene, side: Side): Promise<void> {
   const { cluster } = scene;
   const seat = pickSeat(scene, side);
@@ -61,7 +61,7 @@ async function pause(scene: Scene, side: Side): Promise<void> {
   await cluster.caughtUp();
 }
 
-/** A member is away for so long that the other side's leader has no entries left for it. */
+/** A member is down until the other side's leader has discarded the entries that it needs. */
 async function lag(scene: Scene, side: Side): Promise<void> {
   const { cluster } = scene;
   const seat = pickSeat(scene, side);
@@ -93,7 +93,7 @@ async function defragment({ cluster }: Scene): Promise<void> {
     );
 }
 
-/** A fourth member learns, votes, and goes. */
+/** A fourth member joins as a learner, is promoted, and is removed. */
 async function learner({ cluster }: Scene, side: Side): Promise<void> {
   const seat = await cluster.add(side, true);
   await cluster.promote(seat);
@@ -117,7 +117,7 @@ async function alarm(scene: Scene, side: Side): Promise<void> {
     return answer.kind === "put";
   };
   await cluster.wait("writes are refused", async () => ((await put()) ? undefined : true));
-  // etcd 3.5 applies this all the same, and later versions do not.
+  // etcd 3.5 applies this anyway; later versions do not.
   const value = newPutRequest({ key: encodeUtf8("alarm"), value: operator.values.next() });
   const inner = newTxnRequest({ success: [{ request: { kind: "requestPut", value } }] });
   const request = newTxnRequest({ success: [{ request: { kind: "requestTxn", value: inner } }] });
@@ -126,7 +126,7 @@ async function alarm(scene: Scene, side: Side): Promise<void> {
   await cluster.wait("writes are taken again", async () => ((await put()) ? true : undefined));
 }
 
-/** For some seconds after its start, and after a downgrade was cancelled, a cluster speaks an older version than its members. */
+/** For some seconds after its start or a cancelled downgrade, the cluster version is older than that of its members. */
 async function agreeOnVersion({ cluster, line }: Scene): Promise<void> {
   const { place } = await cluster.leader();
   await cluster.wait(`the cluster speaks ${line}`, async () => {
@@ -136,7 +136,7 @@ async function agreeOnVersion({ cluster, line }: Scene): Promise<void> {
   });
 }
 
-/** Begun and taken back: every member has heard of both. */
+/** Enables and cancels a downgrade; every member applies both. */
 async function downgrade(scene: Scene, side: Side): Promise<void> {
   const { cluster, line } = scene;
   const { place } = pickSeat(scene, side);
@@ -147,7 +147,7 @@ async function downgrade(scene: Scene, side: Side): Promise<void> {
   const set = (action: DowngradeAction, isEnabled: boolean): Promise<true> =>
     cluster.wait(`all members know that the downgrade is ${isEnabled ? "on" : "off"}`, async () => {
       if (await isHeard(isEnabled)) return true;
-      // etcd does not say so where this fails.
+      // etcd does not report a failure of this.
       await cluster.ask(place, MaintenanceService.downgrade, newDowngradeRequest({ action, version }));
       return undefined;
     });

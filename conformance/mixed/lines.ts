@@ -22,7 +22,7 @@ export type Side = keyof Sides;
 const SNAPSHOT_COUNT = 100;
 const CATCH_UP_ENTRIES = 20;
 
-/** Both sides of a line, or a sentence that says what is missing. */
+/** Both sides of a release line, or the reason why they are unavailable. */
 export function findSides(line: string): Sides | string {
   const etcd = findOrBuildEtcd(line);
   if (etcd.kind === "missing") return etcd.reason;

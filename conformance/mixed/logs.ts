@@ -1,4 +1,4 @@
-/** What members wrote to their logs: whether one of them panicked, and which snapshots went from one side to the other. */
+/** Reads members' logs: whether one panicked, and which snapshots went from one side to the other. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Side } from "./lines.ts";
@@ -21,7 +21,7 @@ export function readLogs(folder: string): MemberLog[] {
   });
 }
 
-/** The first line of each log with which a member gave up. */
+/** The first panic or fatal line of each log. */
 export function findPanics(logs: readonly MemberLog[]): string[] {
   return logs.flatMap(({ name, side, text }) => {
     const found = FATAL.exec(text)?.[0];

@@ -1,7 +1,7 @@
 /**
- * `npm run test:mixed [-- --rounds N] [--versions 3.5,3.6] [--seed N] [--lanes N] [--keep]`: members of etcd and of Quorate are one
- * cluster, and a cluster goes from one to the other and back. Prints a line a round, and in the end a table; the exit code is 1 where a round
- * failed. `--keep` leaves logs and history of rounds that passed, too.
+ * `npm run test:mixed [-- --rounds N] [--versions 3.5,3.6] [--seed N] [--lanes N] [--keep]`: runs etcd and Quorate in
+ * one cluster, and migrates it from one to the other and back. Prints a line per round and a table; exits with 1 if a
+ * round failed. `--keep` also keeps the logs and history of rounds that passed.
  */
 import { parseArgs } from "node:util";
 import { messageOf } from "@quorate/base";
@@ -13,11 +13,11 @@ import { runRound } from "./round.ts";
 import { add, NOTHING, type Tally, toTable } from "./tally.ts";
 
 const ROUNDS = "20";
-/** Rounds at a time: they wait half of their time, for elections mostly. */
+/** Concurrent rounds: each waits half of the time, mostly for elections. */
 const LANES = "2";
 const MAX_SEED = 1_000_000;
 const MAX_PROBLEMS = 5;
-/** The only one that cannot take a downgrade back. */
+/** The only line that cannot cancel a downgrade. */
 const WITHOUT_DOWNGRADE = "3.5";
 
 const { values } = parseArgs({

@@ -1,9 +1,9 @@
-/** One client beside the load whose requests are part of the history too: what it writes and reads is judged with all the rest. */
+/** A client besides the load. Its requests are part of the history, and are checked with all the others. */
 import type { Prng } from "@quorate/base";
 import { type Call, EtcdClient, Values } from "@quorate/sim";
 import type { RealWorld } from "./real-world.ts";
 
-/** Behind the numbers of all clients of a load. */
+/** Above the numbers of the load's clients. */
 const HOME = 990;
 const TIMEOUT_MS = 5_000;
 

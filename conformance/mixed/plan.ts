@@ -1,6 +1,6 @@
 /**
- * What happens in one round, drawn from its seed alone. A round is seven stages with a change of one member between two of them: three members
- * of etcd become three of ours, and three of etcd again.
+ * The plan of one round, derived from its seed alone. A round has seven stages, and one member changes between two
+ * stages: three members of etcd become three of Quorate, then three of etcd again.
  */
 import { Prng } from "@quorate/base";
 import { PROFILES, type Profile } from "@quorate/sim";
@@ -26,7 +26,10 @@ export const INCIDENTS = [
 export type IncidentKind = (typeof INCIDENTS)[number];
 export type Incident = { readonly kind: IncidentKind; readonly side: Side };
 
-/** `in place`: another program on the same directory. The others take the place of a member with a new one, which may learn first. */
+/**
+ * `in place` starts the other binary on the same directory. The others replace a member with a new one, which may join
+ * as a learner.
+ */
 export type Way = "in place" | "new voter" | "new learner";
 export type Change = {
   /** Which of those that are still on the other side, counted from 0. */
@@ -39,10 +42,10 @@ export type Stage = { readonly incidents: readonly Incident[]; readonly change: 
 
 export type RoundPlan = { readonly seed: number; readonly profile: Profile; readonly stages: readonly Stage[] };
 
-/** Incidents of one round. They follow each other from seed to seed, so that a few rounds have seen all. */
+/** Incidents per round. They rotate from seed to seed, so that a few rounds cover all. */
 const INCIDENTS_A_ROUND = 5;
 
-/** @param canDowngrade 3.5 has no downgrade that could be taken back. */
+/** @param canDowngrade 3.5 cannot cancel a downgrade. */
 export function drawPlan(seed: number, canDowngrade: boolean): RoundPlan {
   const random = new Prng(seed).fork("mixed round");
   const known = INCIDENTS.filter((kind) => canDowngrade || kind !== "downgrade");

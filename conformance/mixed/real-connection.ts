@@ -1,6 +1,6 @@
 /**
- * A connection of a simulated client to a real member: dialled when it is first used, and again after it was lost. It says of a request that
- * it never left only where it never did. What real members of etcd cannot take is refused here.
+ * A simulated client's connection to a real member: dialled on first use, and again after it is lost. It reports a
+ * request as unsent only if that is certain. It refuses requests that would harm etcd.
  */
 import { type ClientCall, GrpcClient, type MethodDescriptor, type Status, StatusCode } from "@quorate/grpc";
 import { type WatchRequest, type WatchResponse, WatchService } from "@quorate/proto";
@@ -9,7 +9,7 @@ import { CancelledWatches } from "./cancelled-watches.ts";
 import { harmIn } from "./harmful.ts";
 import type { Side } from "./lines.ts";
 
-/** A member that clients may be told of. */
+/** A member that clients may connect to. */
 export type Endpoint = { readonly id: bigint; readonly clientPort: number; readonly side: Side };
 
 export class RealConnection implements Connection {
@@ -29,7 +29,7 @@ export class RealConnection implements Connection {
     timeoutMs: number,
     done: (end: CallEnd<Res>) => void,
   ): { readonly proposals: readonly bigint[] } {
-    /** In a turn of its own: nobody is called back from within a call. */
+    /** In a later turn, so that no callback runs inside the call. */
     const later = (end: CallEnd<Res>): void => void setImmediate(() => done(end));
     const fail = (code: StatusCode, message: string): void => later({ kind: "failed", code, message });
     const harm = harmIn(method.path, request);

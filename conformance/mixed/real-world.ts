@@ -1,9 +1,9 @@
-/** The world of the simulator's clients, with real time and real sockets: the same clients work on clusters of real members. */
+/** The world of the simulator's clients with real time and real sockets, so that they can run against real members. */
 import type { Cancel, Prng } from "@quorate/base";
 import { type ClientWorld, type Connection, type Recorder, silentTraceSink, type Timeline } from "@quorate/sim";
 import { type Endpoint, RealConnection } from "./real-connection.ts";
 
-/** The clock of this process. What is planned when it stops never happens. */
+/** The clock of this process. Timers that are pending when it stops never fire. */
 export class RealTime implements Timeline {
   readonly #timers = new Set<NodeJS.Timeout>();
   #isStopped = false;
@@ -36,7 +36,7 @@ export type RealWorldDeps = {
   readonly time: RealTime;
   readonly history: Recorder;
   readonly random: Prng;
-  /** Asked again for every choice. */
+  /** Called again for every choice. */
   readonly endpoints: () => readonly Endpoint[];
 };
 
@@ -74,7 +74,7 @@ export class RealWorld implements ClientWorld {
     return connection;
   }
 
-  /** Clients are told of no member, and begin nothing new. */
+  /** Clients get no endpoints, and start no new requests. */
   hold(): void {
     this.#isHeld = true;
   }

@@ -1,6 +1,6 @@
 /**
- * One round: three members of etcd become three of ours and three of etcd again, while clients work and things happen. Then the simulator's
- * checkers judge what all clients saw, against the log that the members have left.
+ * One round: three members of etcd become three of Quorate and three of etcd again, under load and incidents. Then the
+ * simulator's checkers validate what the clients saw against the members' WALs.
  */
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -22,9 +22,9 @@ import { countWrites, NOTHING, type Tally } from "./tally.ts";
 
 export type Outcome = {
   readonly tally: Tally;
-  /** What went wrong, the first thing first; empty where all is well. */
+  /** What went wrong, in order; empty if the round passed. */
   readonly problems: readonly string[];
-  /** Where logs and history are kept, if something did, or if that was asked for. */
+  /** Where logs and history are kept, after a failure or with `--keep`. */
   readonly folder: string | undefined;
 };
 
@@ -36,7 +36,7 @@ const LOAD = {
   timeoutMs: 3_000,
   maxOperations: Number.POSITIVE_INFINITY,
 };
-/** Leases by the clock of this machine, which all members share: only answers that are late count. */
+/** Leases are timed by this machine's clock, which all members share; only late responses count. */
 const LEASES = { maxClockRate: 1, toleranceMs: 1_000, minTtlSeconds: 1, extendMs: 500 };
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
@@ -44,7 +44,7 @@ export type RoundOptions = {
   readonly plan: RoundPlan;
   readonly line: string;
   readonly sides: Sides;
-  /** Logs and history are wanted in any case. */
+  /** Keep logs and history even if the round passes. */
   readonly isKept: boolean;
 };
 
@@ -77,7 +77,7 @@ class Round {
   readonly #workload: SimOptions["workload"];
   readonly #scene: Scene;
   readonly #led = { etcd: 0, quorate: 0 };
-  /** What has happened, for people. */
+  /** A readable list of what happened. */
   readonly #story: string[] = [];
 
   constructor(parts: Parts) {
@@ -121,7 +121,7 @@ class Round {
     return { tally, problems, folder: isKept ? this.#keep(problems, logs) : undefined };
   }
 
-  /** The whole way there and back, under load; in the end all members stand still, with the same in them. */
+  /** The migration and its way back, under load. Afterwards all members are stopped, with equal data. */
   async #live(): Promise<void> {
     const { plan, cluster, time } = this.#parts;
     const { world } = this.#scene;
@@ -184,7 +184,7 @@ class Round {
     this.#story.push(`${this.#parts.time.nowMs.toFixed(0)} ${text}`);
   }
 
-  /** Leaves logs, history and story. */
+  /** Writes the logs, the history and the list of events. */
   #keep(problems: readonly string[], logs: readonly MemberLog[]): string {
     const { plan, line, history } = this.#parts;
     const folder = mkdtempSync(join(tmpdir(), `quorate-mixed-${line}-${plan.seed}-`));

@@ -1,4 +1,4 @@
-/** What incidents have to do with: the cluster, its clients, and chance. */
+/** What incidents act on: the cluster, its clients, and the random generator. */
 import type { Prng } from "@quorate/base";
 import type { Recorder } from "@quorate/sim";
 import type { MixedCluster, Seat } from "./cluster.ts";

@@ -1,4 +1,4 @@
-/** What a round came to in numbers, and the table of all rounds for people. */
+/** The figures of a round, and the table of all rounds. */
 import { type History, isWrite } from "@quorate/sim";
 import type { Side } from "./lines.ts";
 
@@ -6,7 +6,7 @@ export type Tally = {
   readonly rounds: number;
   readonly writes: number;
   readonly changes: number;
-  /** How often a member of a side led when the cluster was looked at. */
+  /** How often a member of each side was seen to lead. */
   readonly led: Readonly<Record<Side, number>>;
   /** Snapshots from etcd to ours, and from ours to etcd. */
   readonly snapshots: Readonly<Record<Side, number>>;
@@ -56,7 +56,7 @@ const COLUMNS = [
   "HashKV compared",
 ];
 
-/** A table in Markdown, a row a version. */
+/** A Markdown table with a row per version. */
 export function toTable(tallies: ReadonlyMap<string, Tally>): string {
   const row = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
   const rows = Array.from(tallies, ([version, { led, snapshots, ...tally }]) =>
@@ -75,7 +75,7 @@ export function toTable(tallies: ReadonlyMap<string, Tally>): string {
   return [row(COLUMNS), row(COLUMNS.map(() => "---")), ...rows].join("\n");
 }
 
-/** Writes with an answer that says that they were done, and the longest time between two of them. */
+/** The number of acknowledged writes, and the longest time between two of them. */
 export function countWrites({ operations }: History): Pick<Tally, "writes" | "gapMs"> {
   const times = operations.flatMap(({ call, answer, returned }) => {
     const isDone = answer !== undefined && answer.kind !== "unknown" && answer.kind !== "refused";

@@ -1,6 +1,6 @@
 /**
- * Switches authentication on and off. Clients of the load have no names, so they rest meanwhile. Every member must know the users, whichever
- * side they were made on.
+ * Enables and disables auth. The load's clients do not log in, so they pause meanwhile. Every member must know the
+ * users, whichever side created them.
  */
 import { Metadata, type MethodDescriptor } from "@quorate/grpc";
 import {
@@ -76,7 +76,7 @@ async function setUsers({ cluster }: Scene, { place }: Seat, isOn: boolean): Pro
   });
 }
 
-/** Whether a member refuses those who do not say who they are. */
+/** Whether a member refuses unauthenticated requests. */
 async function areOn(cluster: Cluster, place: Seat["place"]): Promise<boolean> {
   try {
     await cluster.ask(place, KVService.range, newRangeRequest({ key: encodeUtf8(GUEST) }));

@@ -1,6 +1,6 @@
 /**
- * `npm run test:e2e-upstream [-- PATTERN] [--subject BIN] [--lanes N]`: runs etcd's own end-to-end suite on this server, and compares with
- * the tests that etcd passes. Prints a line for each test that fails, with its log, and a summary.
+ * `npm run test:e2e-upstream [-- PATTERN] [--subject BIN] [--lanes N]`: runs etcd's own end-to-end suite on this
+ * server, and compares with the tests that etcd passes. Prints each failed test with its log, and a summary.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";

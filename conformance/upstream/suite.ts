@@ -1,6 +1,6 @@
 /**
- * etcd's own end-to-end suite, built from Debian's packages, with our server in the place of `etcd`. Each test runs in a process of its own,
- * since one that panics would take the others with it, and in a network of its own, since all use the same ports.
+ * etcd's own end-to-end suite, built from Debian's packages, with Quorate in place of `etcd`. Each test has its own
+ * process, since a panic would abort the others, and its own network namespace, since all use the same ports.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, symlinkSync } from "node:fs";
@@ -9,9 +9,9 @@ import { endWithTest } from "@quorate/testkit";
 
 /** Below the folder that the suite was built in. */
 const SOURCE = "go/usr/share/gocode/src/go.etcd.io/etcd/tests/e2e";
-/** For one that hangs: the longest takes some minutes. */
+/** Only a hang reaches it; the longest test takes some minutes. */
 const TEST_SECONDS = 900;
-/** Ends all that a test has started, too. */
+/** Also kills everything that a test has started. */
 const OWN_WORLD = ["unshare", "--map-root-user", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
 const OWN_NETWORK = [...OWN_WORLD, "sh", "-c", 'ip link set lo up && "$@"', "sh"];
 

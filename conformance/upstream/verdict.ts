@@ -1,10 +1,14 @@
-/** What a run of etcd's end-to-end suite is worth: the tests that the reference passes, in three groups, and what each group has to reach. */
+/**
+ * Evaluates a run of etcd's end-to-end suite: the tests that the reference passes, in three groups with a target each.
+ */
 
 /** Those that set keys in etcd's retired v2 store, which is not served. */
 const RETIRED = /^Test(?:(?:Utl)?CtlV2|V2Curl|V2Deprecation(?:Check|$)|ConnectionMultiplexing$)/;
-/** What etcdctl and curl do: every one has to pass. */
+/** Tests of etcdctl and curl, which must all pass. */
 const COMMANDS = /^Test(?:CtlV3|V3Curl)/;
-/** Debian's build, from which the baseline comes, fails these because it has another JSON gateway. etcd's own build passes them. */
+/**
+ * Debian's build, the source of the baseline, fails these because of its JSON gateway. etcd's own build passes them.
+ */
 export const PASSED_BY_UPSTREAM: readonly string[] = [
   "TestV3CurlAuth",
   "TestV3CurlAuthClientTLSCertAuth",
@@ -15,7 +19,7 @@ export const PASSED_BY_UPSTREAM: readonly string[] = [
 ];
 const WANTED_OF_THE_REST = 0.95;
 
-/** The tests to compare with, from a file with a line `PASS TestName` for each test that the reference passes on such a machine. */
+/** The tests to compare with, from a file with a line `PASS TestName` for each test that the reference passes. */
 export function readBaseline(text: string): readonly string[] {
   const passed = [...text.matchAll(/^PASS (\S+)$/gm)].map((match) => match[1]!);
   return passed.filter((name) => !RETIRED.test(name));

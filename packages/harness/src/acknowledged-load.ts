@@ -1,6 +1,6 @@
 /**
- * Clients that write while a cluster is being hurt, and remember what was acknowledged. A write without an answer may
- * take effect at any later time, or never; one with an answer must not be lost. Values are numbers that only grow.
+ * Clients that write during faults and record what was acknowledged. A write without a response may take effect at any
+ * later time, or never; an acknowledged one must not be lost. Values are increasing numbers.
  */
 
 import { decodeUtf8, KVService } from "@quorate/proto";
@@ -8,7 +8,7 @@ import type { LabClient } from "./lab-client.ts";
 import { get, getPrefix, put } from "./requests.ts";
 
 export type LoadOptions = {
-  /** Those that may be asked; asked again for every choice. */
+  /** The members that may get requests; called again for every choice. */
   readonly clients: () => readonly LabClient[];
   readonly writers: number;
   /** Monotonic milliseconds. */
@@ -16,15 +16,15 @@ export type LoadOptions = {
   readonly rest: (ms: number) => Promise<void>;
 };
 
-/** What is known of a key. */
+/** What is known about a key. */
 type KeyHistory = { acknowledged: number; unknown: number[] };
 
-/** A writer gives up on an answer after this long and asks another member. */
+/** After this time a writer abandons a request and tries another member. */
 const PATIENCE_MS = 1_000;
 const BACK_OFF_MS = 10;
-/** Between two writes of a writer: the machine belongs to the cluster. */
+/** The pause between writes, which leaves the CPU to the cluster. */
 const REST_MS = 2;
-/** Every so many writes a writer reads what it wrote, at another member. */
+/** After this many writes a writer reads its key from another member. */
 const READ_EVERY = 10;
 const PREFIX = "load/";
 
@@ -33,7 +33,7 @@ export class AcknowledgedLoad {
   unanswered = 0;
   /** The longest time without an acknowledgement for any writer, so far. */
   longestGapMs = 0;
-  /** Broken promises that were seen. */
+  /** The violations seen so far. */
   readonly problems: string[] = [];
   readonly #options: LoadOptions;
   readonly #keys = new Map<string, KeyHistory>();
@@ -47,19 +47,19 @@ export class AcknowledgedLoad {
     for (let writer = 0; writer < options.writers; writer++) this.#writers.push(this.#run(writer));
   }
 
-  /** Stops writing and waits for the last answers. */
+  /** Stops writing and waits for the last responses. */
   async stop(): Promise<void> {
     this.#isRunning = false;
     await Promise.all(this.#writers);
   }
 
-  /** Starts to measure the longest gap anew. */
+  /** Resets the longest gap. */
   resetGap(): void {
     this.longestGapMs = 0;
     this.#lastMs = this.#options.now();
   }
 
-  /** Acknowledged writes that are gone, as this member reads them. */
+  /** Acknowledged writes that this member does not have. */
   async lostWrites(client: LabClient): Promise<string[]> {
     const { kvs } = await client.ok(KVService.range, getPrefix(PREFIX));
     const found = new Map(kvs.map(({ key, value }) => [decodeUtf8(key), Number(decodeUtf8(value))]));
@@ -95,7 +95,7 @@ export class AcknowledgedLoad {
   ): Promise<boolean> {
     const client = this.#choose(choice);
     if (client === undefined) return false;
-    // Of unknown outcome until the answer is here.
+    // The outcome is unknown until the response arrives.
     history.unknown.push(value);
     const { response } = await client.call(KVService.put, put(key, `${value}`), { timeoutMs: PATIENCE_MS });
     if (response === undefined) {
@@ -125,7 +125,7 @@ export class AcknowledgedLoad {
   }
 }
 
-/** The last acknowledged value, or one of unknown outcome: a late one may also undo what came after it. */
+/** The last acknowledged value, or one with an unknown outcome: a late write may also overwrite later ones. */
 function problemOf({ acknowledged, unknown }: KeyHistory, value: number): string | undefined {
   if (value === acknowledged || unknown.includes(value)) return undefined;
   return `${value}, but ${acknowledged} was acknowledged; of unknown outcome: ${unknown.join(" ") || "none"}`;

@@ -1,7 +1,4 @@
-/**
- * A client of the services as tests hold it: promises, failures as text, streams that can be waited for. On one real
- * socket.
- */
+/** A gRPC client for tests, on one real socket: promises, failures as text, and streams that can be awaited. */
 
 import {
   type ClientCall,

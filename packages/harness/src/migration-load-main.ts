@@ -1,7 +1,6 @@
 /**
- * Clients that write to a cluster while its members are changed: `migration-load-main.js PORT...`, until SIGTERM. They
- * know all members, and a write that fails is made again at another one. Then every member must have all that was
- * acknowledged; the last line says how it went.
+ * `migration-load-main.js PORT...` writes to a cluster while its members are replaced, until SIGTERM. A failed write is
+ * retried on another member. Afterwards every member must have all acknowledged writes; the last line is the result.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { MaintenanceService, newStatusRequest } from "@quorate/proto";
@@ -9,18 +8,18 @@ import { AcknowledgedLoad } from "./acknowledged-load.ts";
 import { LabClient } from "./lab-client.ts";
 
 const WRITERS = 8;
-/** No write may have to be tried for longer than this, on a machine with much else to do. */
+/** No write may need retries for longer than this, even on a busy machine. */
 const MAX_PAUSE_MS = 60_000;
 
-/** How long a member may take to say how it is. */
+/** The timeout of a status request. */
 const STATUS_MS = 5_000;
-/** Of the cluster that is left. */
+/** The size of the final cluster. */
 const LEAST_MEMBERS = 3;
 
 const ports = process.argv.slice(2).map(Number);
 const clients = new Map<number, LabClient>();
 
-/** A connection that works, or is being made. */
+/** A client that is connected or connecting. */
 function clientAt(port: number): LabClient {
   const known = clients.get(port);
   if (known !== undefined && !known.isClosing) return known;
@@ -44,7 +43,7 @@ await load.stop();
 const problems = [...load.problems];
 let members = 0;
 for (const client of ports.map(clientAt)) {
-  // Of all that were ever there some have left.
+  // Some of the members have left by now.
   const { response } = await client.call(MaintenanceService.status, newStatusRequest(), { timeoutMs: STATUS_MS });
   if (response === undefined) continue;
   members++;

@@ -1,13 +1,10 @@
-/** What is in a directory, to compare it with what is there later. */
+/** Lists a directory, for comparison with its later contents. */
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { LOCK_NAME } from "@quorate/storage";
 
-/**
- * Every path below `dir` but the hold on it, files with a sum of their content. The room at the end of a log's file is
- * none.
- */
+/** Every path below `dir` except the lock, with a checksum for files. The preallocated end of a WAL file is ignored. */
 export function filesIn(dir: string): string[] {
   const paths = readdirSync(dir, { recursive: true, encoding: "utf8" }).filter((path) => path !== LOCK_NAME);
   return paths.sort().map((path) => {

@@ -1,4 +1,4 @@
-/** A little of everything that a backend holds, written to a member, and how its state is told from another. */
+/** Writes some of everything that a backend stores, and reads a member's state for comparison. */
 
 import {
   AuthService,
@@ -21,10 +21,7 @@ import { getPrefix, put } from "./requests.ts";
 
 const KEYS = 15;
 
-/**
- * @param round a number that was not used before: keys of the last one are overwritten or deleted, and history before
- * it is compacted.
- */
+/** @param round a new number: the previous round's keys are overwritten or deleted, and older history is compacted. */
 export async function writeSome(client: LabClient, round: number): Promise<void> {
   const { ID: lease } = await client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL: 6_000 }));
   let revision = 0;

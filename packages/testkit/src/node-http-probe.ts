@@ -7,14 +7,14 @@ export type RequestOptions = {
   readonly body?: string | Uint8Array;
   readonly agent?: Agent;
   readonly headers?: Readonly<Record<string, string>>;
-  /** No answer by then is a failure. */
+  /** The request fails if no response arrives in this time. */
   readonly timeoutMs?: number;
 };
 
 const DEFAULT_TIMEOUT_MS = 15_000;
 const POLL_MS = 15;
 
-/** One request to a port of loopback. Rejects if the connection fails or no answer comes in time. */
+/** One request to a loopback port. Rejects if the connection fails or times out. */
 export function request(port: number, method: string, path: string, options: RequestOptions = {}): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const { agent = false, headers = {}, body = "" } = options;
@@ -43,7 +43,7 @@ export function request(port: number, method: string, path: string, options: Req
   });
 }
 
-/** Polls until `probe` has a value. Rejects with the sentence `what` after `withinMs`. */
+/** Polls until `probe` returns a value. Rejects with the message `what` after `withinMs`. */
 export async function waitUntil<T>(
   what: string,
   withinMs: number,

@@ -30,9 +30,9 @@ export type MemberStatus = {
 };
 
 export type ClusterOptions = {
-  /** Peer URLs to make, of members that exist from the start and of those that join later. */
+  /** The number of initial members plus those that join later. */
   readonly places: number;
-  /** Members of the new cluster: the first ones of the places. */
+  /** The number of initial members, which take the first places. */
   readonly founders: number;
   readonly snapshotCount?: number;
   /** Prefix of the temporary directory's path. */
@@ -90,7 +90,7 @@ export class ProcessCluster {
     return running;
   }
 
-  /** Starts a member. `join` is how one starts that others were told of by POST. */
+  /** Starts a member. `join` is for one that was added by POST. */
   startMember(id: number, options: { readonly join?: boolean } = {}): Spawned {
     const place = this.#place(id);
     const known = this.#places.slice(0, Math.max(id, this.#options.founders));
@@ -103,7 +103,7 @@ export class ProcessCluster {
     return place.process;
   }
 
-  /** Sends a signal to a member and waits for its end. */
+  /** Sends a signal to a member and waits until it exits. */
   async end(id: number, signal: NodeJS.Signals): Promise<Exit> {
     const { child, exited } = this.process(id);
     child.kill(signal);
@@ -123,13 +123,13 @@ export class ProcessCluster {
     rmSync(this.#place(id).dataDir, { recursive: true, force: true });
   }
 
-  /** The status of a member; undefined while it does not answer. */
+  /** The status of a member; undefined while it does not respond. */
   async status(id: number): Promise<MemberStatus | undefined> {
     try {
       const { status, body } = await request(this.apiPort(id), "GET", "/status", { timeoutMs: 1_000 });
       return status === 200 ? (JSON.parse(body) as MemberStatus) : undefined;
     } catch {
-      // Down, paused or starting: that is an answer, too.
+      // It is down, paused or starting.
       return undefined;
     }
   }
@@ -144,7 +144,7 @@ export class ProcessCluster {
     });
   }
 
-  /** Waits until `ids` have applied the same index and nothing is on its way. */
+  /** Waits until `ids` have applied the same index and nothing else is committed. */
   settled(ids: readonly number[]): Promise<number> {
     return this.wait(`members ${ids.join(", ")} have applied the same`, async () => {
       const found = await Promise.all(ids.map((id) => this.status(id)));
@@ -153,7 +153,7 @@ export class ProcessCluster {
     });
   }
 
-  /** Polls until `probe` has a value. A failure tells what every member said last. */
+  /** Polls until `probe` returns a value. A failure shows every member's status and log. */
   async wait<T>(what: string, probe: () => T | undefined | Promise<T | undefined>): Promise<T> {
     try {
       return await waitUntil(what, WITHIN_MS, probe);
@@ -163,7 +163,7 @@ export class ProcessCluster {
     }
   }
 
-  /** Ends every process and removes the folder. */
+  /** Kills every process and removes the folder. */
   async stop(): Promise<void> {
     for (const { process: running } of this.#places) {
       running?.child.kill("SIGKILL");

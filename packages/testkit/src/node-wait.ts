@@ -1,13 +1,13 @@
 /**
- * Waiting for what real sockets and processes do: a condition with a deadline. Nothing here waits for a fixed time, so a test is as fast as
- * what it waits for, and one that waits in vain says for what.
+ * Waits for a condition with a deadline, never for a fixed time. A test is then as fast as what it waits for, and a
+ * timeout says what did not happen.
  */
 
 const LOOK_AGAIN_MS = 2;
-/** Only what never comes is waited for so long: a machine with much else to do takes its time. */
+/** Generous, for busy machines; only a failing test waits this long. */
 const DEADLINE_MS = 60_000;
 
-/** Resolves once `condition` holds. @param what is waited for; the message of the failure. */
+/** Resolves once `condition` holds. @param what describes it in the error message. */
 export async function until(
   condition: () => boolean,
   what: string | (() => string),

@@ -1,4 +1,4 @@
-/** What a failing disk does to a file, drawn at random. */
+/** Random damage to a file, as a failing disk causes it. */
 import type { Prng } from "@quorate/base";
 
 const PAGE_BYTES = 4096;

@@ -1,7 +1,4 @@
-/**
- * A process that runs a member on one damaged directory after another, and reports what became of each. Damage may
- * crash it.
- */
+/** Runs a member on one damaged directory after another, and reports each outcome. Damage may crash this process. */
 import { writeSync } from "node:fs";
 import { messageOf } from "@quorate/base";
 import { KVService } from "@quorate/proto";
@@ -20,7 +17,7 @@ async function run(trial: Trial): Promise<Outcome> {
     return { kind: "refused", message: messageOf(error) };
   }
   const ended = member.ended();
-  // A request that fails is no wrong answer. The member must then end by itself, and say why.
+  // A failed request is not a wrong response. The member must then exit by itself, with a reason.
   const outcome = await use(member, trial).catch(() => undefined);
   if (outcome !== undefined && member.isRunning) await member.stop();
   const end = await ended;
@@ -45,7 +42,7 @@ async function use(member: LabMember, { served }: Trial): Promise<Outcome | unde
 }
 
 process.on("message", (trial: Trial) => void run(trial).then((outcome) => process.send?.(outcome)));
-// As in the server, where a damaged row that a request reads ends the process with this message.
+// As in the server, which exits with this message when a request reads a damaged row.
 process.on("uncaughtException", (error) => {
   writeSync(process.stderr.fd, messageOf(error));
   process.exit(1);

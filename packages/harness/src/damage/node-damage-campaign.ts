@@ -11,7 +11,7 @@ import { drawDamage } from "./damage-kinds.ts";
 import { makeSamples, type Sample, type Served, writeFiles } from "./node-damage-samples.ts";
 
 const TRIAL_MS = 180_000;
-/** Members that have failed leave memory behind. */
+/** Failed members leak memory. */
 const TRIALS_PER_PROCESS = 100;
 const REMEDY = /replace this member|add it again|restore/;
 

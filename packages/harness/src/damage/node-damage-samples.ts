@@ -21,7 +21,7 @@ export type Sample = {
 };
 
 /**
- * A store that is verified when it opens, and one that is verified in the background: after a stop, and after kill -9.
+ * A store that is verified when it opens, and one that is verified in the background; each after SIGTERM and SIGKILL.
  */
 export async function makeSamples(): Promise<Sample[]> {
   const cluster = await LabCluster.start({

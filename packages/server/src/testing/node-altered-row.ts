@@ -1,11 +1,11 @@
-/** Damage that nothing but a comparison with other members finds. */
+/** Damage that only a comparison with other members detects. */
 import assert from "node:assert/strict";
 import type { LabMember } from "@quorate/harness";
 import { dataDir, findBackend, mapBytes, openLmdbBackend } from "@quorate/storage";
 
 const QUOTA_BYTES = 1024 * 1024 * 1024;
 
-/** Changes the last byte of the newest row of a member that is stopped, as a broken disk or a lost write would. */
+/** Changes the last byte of a stopped member's newest row, as a broken disk or a lost write would. */
 export async function alterNewestRow({ place }: LabMember): Promise<void> {
   const file = findBackend(dataDir(place.dataDir));
   assert.ok(file !== undefined);

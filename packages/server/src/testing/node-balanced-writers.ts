@@ -1,6 +1,6 @@
 /**
- * Google's client with the addresses of all members, as operators configure theirs: calls go to whoever takes them.
- * Every failure of a write is kept.
+ * Writers on grpc-js with the addresses of all members, as operators configure clients: calls go to any member that
+ * accepts them. Every failed write is recorded.
  */
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,10 +9,10 @@ import { type LabCluster, put } from "@quorate/harness";
 import { KVService, type PutRequest, type PutResponse } from "@quorate/proto";
 
 const WRITERS = 8;
-/** Between two writes of a writer: the machine belongs to the cluster. */
+/** The pause between writes, which leaves the CPU to the cluster. */
 const REST_MS = 2;
 
-/** Each writes to a key of its own, one value after the other. */
+/** Each writes to its own key, one value at a time. */
 export class BalancedWriters {
   static readonly prefix = "balanced/";
   acknowledged = 0;
