@@ -86,6 +86,8 @@ class Schedule {
   readonly #toRetry: Command[] = [];
   readonly #problems: string[] = [];
   readonly #snapshotEvery: number;
+  /** Two of the first members stay: a crash during the step from two voters to one can stop the cluster, as in etcd. */
+  readonly #removable: number;
   #last = 0;
   #loss = 0;
 
@@ -93,6 +95,7 @@ class Schedule {
     this.#prng = prng;
     this.#tally = tally;
     this.#world = new World(prng.fork("world"));
+    this.#removable = prng.pick(FIRST);
     this.#snapshotEvery = prng.pick([3, 10, 40]);
     // Raft relies on the transport's report for a snapshot, so those are not dropped here.
     this.#world.filter = (message) => (message.snapshot === undefined && prng.chance(this.#loss) ? undefined : message);
@@ -155,7 +158,7 @@ class Schedule {
     if (this.#prng.chance(0.7)) this.#world.reportDown(id);
   }
 
-  /** One disk at a time, of a first member that the others have on record: nothing can protect one that they never heard of. */
+  /** One disk at a time, of a replica that the others have on record: nothing can protect one that they never heard of. */
   async #wipe(id: number): Promise<void> {
     const disk = this.#world.disks.get(id);
     if (disk === undefined || this.#lostDisks.size > 0) return;
@@ -188,6 +191,7 @@ class Schedule {
       const [leaving = this.#prng.pick(this.#ids)] = [...this.#lostDisks.keys()].filter((lost) =>
         members.includes(lost),
       );
+      if (FIRST.includes(leaving) && leaving !== this.#removable) return;
       replica.removeMember(leaving).then(() => this.#tally.removals++, ignore);
     } else if (id <= MAX_ID) {
       this.#ids.push(id);
