@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { createConfigHost, readConfig } from "@quorate/server";
-import { fixturesFolder, skipWithoutFixtures } from "@quorate/testkit";
+import { fixturesFolder, skipWithoutFixtures, tempFolder } from "@quorate/testkit";
 
 const BIN = join(import.meta.dirname, "../../../bin/quorate");
 const PACKAGE = join(import.meta.dirname, "../package.json");
@@ -16,11 +15,7 @@ const NO_ETCD = ETCD.status === 0 ? false : "etcd is not on the PATH";
 type Outcome = { readonly code: number | null; readonly out: string; readonly err: string };
 
 describe("cli/server-main", { concurrency: 2 }, () => {
-  let dir: string;
-  before(() => {
-    dir = mkdtempSync(join(tmpdir(), "quorate-main-"));
-  });
-  after(() => rmSync(dir, { recursive: true, force: true }));
+  const dir = tempFolder();
 
   function run(program: string, argv: readonly string[], env: Record<string, string> = {}): Outcome {
     const path = { PATH: process.env["PATH"] ?? "" };

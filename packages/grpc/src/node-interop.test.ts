@@ -2,10 +2,9 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer as createHttp1, get } from "node:http";
 import * as http2 from "node:http2";
-import type { AddressInfo } from "node:net";
 import { describe, it, type TestContext } from "node:test";
 import { Client, credentials, Metadata as JsMetadata, Server as JsServer, ServerCredentials } from "@grpc/grpc-js";
-import { createCertificateAuthority, until } from "@quorate/testkit";
+import { createCertificateAuthority, listenOnLoopback, until } from "@quorate/testkit";
 import {
   bytesMethod,
   GrpcClient,
@@ -396,10 +395,9 @@ describe("grpc/node-interop", () => {
         stream.end(Buffer.concat(parts));
       });
     });
-    server.listen(0, HOST);
-    await once(server, "listening");
+    const port = await listenOnLoopback(server);
     t.after(() => server.close());
-    const client = connect(t, (server.address() as AddressInfo).port);
+    const client = connect(t, port);
     const large = new Uint8Array(500_000).fill(1);
     const answer = await unary(client, UNARY, large);
     assert.deepEqual(answer.status, { code: 0, message: "" });

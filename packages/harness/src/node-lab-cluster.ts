@@ -5,6 +5,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { TestContext } from "node:test";
 import { initialCluster, LabMember, type LabMode, newPlace, type Probe, waitWithLogs } from "./node-lab-member.ts";
 
 export type LabClusterOptions = {
@@ -44,6 +45,13 @@ export class LabCluster {
       await cluster.stop();
       throw error;
     }
+  }
+
+  /** Like `start`, and stops the cluster after the test `t`. */
+  static async startFor(t: TestContext, options: LabClusterOptions): Promise<LabCluster> {
+    const cluster = await LabCluster.start(options);
+    t.after(() => cluster.stop());
+    return cluster;
   }
 
   /** Creates one more member, without starting it. */

@@ -3,11 +3,11 @@ import { once } from "node:events";
 import type { Server } from "node:http";
 import * as http2 from "node:http2";
 import * as https from "node:https";
-import { type AddressInfo, connect, type Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 import { describe, it, type TestContext } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { GrpcServer, Router } from "@quorate/grpc";
-import { createCertificateAuthority, request, until } from "@quorate/testkit";
+import { createCertificateAuthority, listenOnLoopback, request, until } from "@quorate/testkit";
 import { type Handler, MAX_BODY_BYTES, textLine } from "./handler.ts";
 import {
   createHandlerPort,
@@ -37,9 +37,7 @@ async function listen(t: TestContext, server: Server): Promise<number> {
     server.close();
     server.closeAllConnections();
   });
-  server.listen(0, HOST);
-  await once(server, "listening");
-  return (server.address() as AddressInfo).port;
+  return listenOnLoopback(server);
 }
 
 /** Sends raw bytes, and returns everything received until the connection closes. */

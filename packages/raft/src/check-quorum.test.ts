@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { ConfChangeType, MessageType, newConfChangeSingle, newConfChangeV2 } from "@quorate/proto";
-import { RaftNetwork, RaftPeer } from "@quorate/testkit";
+import { electedLeader, RaftNetwork, RaftPeer } from "@quorate/testkit";
 import { setRandomizedElectionTimeout } from "./raw-node.ts";
 
 const { MsgHeartbeatResp, MsgApp, MsgHeartbeat, MsgVote } = MessageType;
@@ -11,13 +11,7 @@ const terms = (net: RaftNetwork): number[] => net.peers.map(({ term }) => term);
 
 /** A leader of (1 2 3) with check-quorum that nobody has answered since. */
 function leader(): RaftPeer {
-  const peer = new RaftPeer({ checkQuorum: true });
-  peer.node.campaign();
-  peer.work();
-  peer.receive(MessageType.MsgVoteResp, 2n);
-  peer.work();
-  assert.equal(peer.role, "StateLeader");
-  return peer;
+  return electedLeader({ checkQuorum: true });
 }
 
 describe("raft/check-quorum", () => {

@@ -1,18 +1,14 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type Message, MessageType } from "@quorate/proto";
-import { type PeerOptions, RaftPeer } from "@quorate/testkit";
+import { electedLeader, type PeerOptions, type RaftPeer } from "@quorate/testkit";
 import { ProgressState } from "./tracker/progress.ts";
 
 const { MsgApp, MsgAppResp, MsgHeartbeatResp, MsgVoteResp } = MessageType;
 
 /** A leader of (1 2) that replicates to 2. */
 function leader(options: PeerOptions = {}): RaftPeer {
-  const peer = new RaftPeer({ voters: [1n, 2n], maxInflightMsgs: 4, ...options });
-  peer.node.campaign();
-  peer.work();
-  peer.receive(MsgVoteResp, 2n);
-  peer.work();
+  const peer = electedLeader({ voters: [1n, 2n], maxInflightMsgs: 4, ...options });
   peer.receive(MsgAppResp, 2n, { index: 1 });
   peer.work();
   assert.equal(peer.progress(2n).state, ProgressState.Replicate);

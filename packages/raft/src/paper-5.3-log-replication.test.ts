@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type Entry, MessageType, newEntry } from "@quorate/proto";
-import { describeMessages, type PeerOptions, RaftNetwork, RaftPeer } from "@quorate/testkit";
+import { describeMessages, electedLeader, type PeerOptions, RaftNetwork, RaftPeer } from "@quorate/testkit";
 import type { Term } from "./types.ts";
 
 const { MsgApp, MsgAppResp, MsgVoteResp } = MessageType;
@@ -78,11 +78,7 @@ describe("raft/paper 5.3 log replication", () => {
 
   it("commits the entries of earlier leaders before its own", () => {
     for (const log of [[], [2], [1, 2], [1]]) {
-      const peer = new RaftPeer({ log, hardState: { term: 2 } });
-      peer.node.campaign();
-      peer.work();
-      peer.receive(MsgVoteResp, 2n);
-      peer.work();
+      const peer = electedLeader({ log, hardState: { term: 2 } });
       peer.propose("some data");
       peer.work();
       const last = log.length + 2;

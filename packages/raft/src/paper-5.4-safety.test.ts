@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType, newEntry } from "@quorate/proto";
-import { describeMessages, RaftPeer } from "@quorate/testkit";
+import { describeMessages, electedLeader, RaftPeer } from "@quorate/testkit";
 
 const { MsgApp, MsgAppResp, MsgVote, MsgVoteResp } = MessageType;
 
@@ -47,11 +47,7 @@ describe("raft/paper 5.4.2 entries of earlier terms", () => {
     [3, 3],
   ] as const) {
     it(`has committed up to ${commit} when a quorum holds entry ${index}`, () => {
-      const peer = new RaftPeer({ voters: [1n, 2n], log: [1, 2], hardState: { term: 2 } });
-      peer.node.campaign();
-      peer.work();
-      peer.receive(MsgVoteResp, 2n);
-      peer.work();
+      const peer = electedLeader({ voters: [1n, 2n], log: [1, 2], hardState: { term: 2 } });
       peer.propose("");
       peer.work();
       peer.receive(MsgAppResp, 2n, { index });

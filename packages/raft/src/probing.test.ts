@@ -1,20 +1,14 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type Message, MessageType } from "@quorate/proto";
-import { describeMessages, type PeerOptions, RaftPeer } from "@quorate/testkit";
+import { describeMessages, electedLeader, type PeerOptions, RaftPeer } from "@quorate/testkit";
 import { ProgressState } from "./tracker/progress.ts";
 
-const { MsgApp, MsgAppResp, MsgHeartbeatResp, MsgVoteResp } = MessageType;
+const { MsgApp, MsgAppResp, MsgHeartbeatResp } = MessageType;
 
 /** A leader of (1 2 3), elected by 3, whose first append (one empty entry) is on its way to the probed peers. */
 function leader(options: PeerOptions = {}): RaftPeer {
-  const peer = new RaftPeer(options);
-  peer.node.campaign();
-  peer.work();
-  peer.receive(MsgVoteResp, options.voters?.[1] ?? 3n);
-  peer.work();
-  assert.equal(peer.role, "StateLeader");
-  return peer;
+  return electedLeader(options, options.voters?.[1] ?? 3n);
 }
 
 /** A leader whose peer 2 acknowledged everything. */

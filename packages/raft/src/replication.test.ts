@@ -1,22 +1,11 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType } from "@quorate/proto";
-import { describeMessages, type PeerOptions, RaftNetwork, RaftPeer, raftConfig } from "@quorate/testkit";
+import { describeMessages, electedLeader, RaftNetwork, RaftPeer, raftConfig } from "@quorate/testkit";
 import { newRaft } from "./new-raft.ts";
 import { maybeCommit } from "./replication.ts";
 
 const { MsgApp, MsgAppResp, MsgHeartbeat, MsgHeartbeatResp, MsgVoteResp } = MessageType;
-
-/** A leader of (1 2 3), elected by 2, with nothing left to do. Its first own entry follows `options.log`. */
-function leader(options: PeerOptions = {}): RaftPeer {
-  const peer = new RaftPeer(options);
-  peer.node.campaign();
-  peer.work();
-  peer.receive(MsgVoteResp, 2n);
-  peer.work();
-  assert.equal(peer.role, "StateLeader");
-  return peer;
-}
 
 const applied = (net: RaftNetwork): string[] =>
   net.peers.map((peer) => peer.applied.filter((e) => !e.endsWith(":")).join(" "));
@@ -45,7 +34,7 @@ describe("raft/replication", () => {
   });
 
   it("moves the leader's own match only when its own acknowledgement arrives", () => {
-    const peer = leader({ voters: [1n, 2n] });
+    const peer = electedLeader({ voters: [1n, 2n] });
     peer.receive(MsgAppResp, 2n, { index: 1 });
     peer.work();
     for (let i = 0; i < 5; i++) {
@@ -184,7 +173,7 @@ describe("raft/replication", () => {
   }
 
   it("sends heartbeats without index, term or entries, with the commit index capped at the peer's match", () => {
-    const peer = leader({ snapshot: { index: 1000, term: 1 }, log: Array(10).fill(1), hardState: { term: 1 } });
+    const peer = electedLeader({ snapshot: { index: 1000, term: 1 }, log: Array(10).fill(1), hardState: { term: 1 } });
     peer.receive(MsgAppResp, 2n, { index: 1011 });
     peer.receive(MsgAppResp, 3n, { index: 1006 });
     peer.work();
@@ -205,7 +194,7 @@ describe("raft/replication", () => {
     candidate.work();
     candidate.tick(5);
     assert.deepEqual(candidate.work(), []);
-    const peer = leader({ heartbeatTick: 2 });
+    const peer = electedLeader({ heartbeatTick: 2 });
     peer.tick();
     assert.deepEqual(peer.work(), []);
     peer.tick();
@@ -253,7 +242,7 @@ describe("raft/replication", () => {
   });
 
   it("sends a lagging peer an append at every heartbeat response until it has caught up", () => {
-    const peer = leader({ voters: [1n, 2n], log: [1, 2, 3], hardState: { term: 3, commit: 3 } });
+    const peer = electedLeader({ voters: [1n, 2n], log: [1, 2, 3], hardState: { term: 3, commit: 3 } });
     for (let i = 0; i < 2; i++) {
       peer.receive(MsgHeartbeatResp, 2n);
       assert.deepEqual(describeMessages(peer.work()), [
@@ -267,7 +256,7 @@ describe("raft/replication", () => {
   });
 
   it("broadcasts a new commit index to all, and tells it to the one who acknowledges later unless he knows it", () => {
-    const peer = leader();
+    const peer = electedLeader();
     peer.receive(MsgAppResp, 2n, { index: 1 });
     assert.deepEqual(describeMessages(peer.work()), ["1->2 MsgApp Term:1 Log:1/1 Commit:1"], "3 is being probed");
     peer.receive(MsgAppResp, 3n, { index: 1 });

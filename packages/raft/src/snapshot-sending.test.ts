@@ -1,21 +1,15 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType, type Snapshot } from "@quorate/proto";
-import { describeMessages, type PeerOptions, RaftNetwork, RaftPeer } from "@quorate/testkit";
+import { describeMessages, electedLeader, type PeerOptions, RaftNetwork, RaftPeer } from "@quorate/testkit";
 import { RaftError } from "./errors.ts";
 import { ProgressState } from "./tracker/progress.ts";
 
-const { MsgAppResp, MsgHeartbeatResp, MsgVoteResp } = MessageType;
+const { MsgAppResp, MsgHeartbeatResp } = MessageType;
 
 /** A leader of (1 2) whose log starts behind a snapshot at 11/11 and then holds its own empty entry 12. */
 function leader(options: PeerOptions = {}): RaftPeer {
-  const peer = new RaftPeer({ voters: [1n, 2n], snapshot: { index: 11, term: 11 }, ...options });
-  peer.node.campaign();
-  peer.work();
-  peer.receive(MsgVoteResp, 2n);
-  peer.work();
-  assert.equal(peer.role, "StateLeader");
-  return peer;
+  return electedLeader({ voters: [1n, 2n], snapshot: { index: 11, term: 11 }, ...options });
 }
 
 /** The same, after 2 has said that it holds nothing, and the snapshot was sent. */

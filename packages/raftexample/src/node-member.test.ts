@@ -1,23 +1,16 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { createServer, type Server } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { silentLogger, silentTrace } from "@quorate/base";
-import { freePort, request, waitUntil } from "@quorate/testkit";
+import { freePort, request, tempFolder, waitUntil } from "@quorate/testkit";
 import { type Member, startMember } from "./node-member.ts";
 import type { Options } from "./options.ts";
 
 describe("raftexample/node-member", () => {
   const deps = { logger: silentLogger, trace: silentTrace };
-  let root: string;
-
-  before(() => {
-    root = mkdtempSync(join(tmpdir(), "quorate-member-"));
-  });
-
-  after(() => rmSync(root, { recursive: true, force: true }));
+  const root = tempFolder();
 
   async function options(name: string): Promise<Options> {
     const cluster = [`http://127.0.0.1:${await freePort()}`];

@@ -1,7 +1,5 @@
 /** What released versions of the example stored opens in this one. */
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import {
@@ -11,6 +9,7 @@ import {
   request,
   skipWithoutReleased,
   spawnNode,
+  tempFolder,
   unpackReleased,
   waitUntil,
 } from "@quorate/testkit";
@@ -22,8 +21,7 @@ const KEYS = 25;
 describe("raftexample/released data", { skip: skipWithoutReleased() }, () => {
   for (const version of releasedVersions("example")) {
     it(`opens a member of ${version}, which goes on writing`, async (t) => {
-      const root = mkdtempSync(join(tmpdir(), "quorate-released-"));
-      t.after(() => rmSync(root, { recursive: true, force: true }));
+      const root = tempFolder();
       const dataDir = join(unpackReleased("example", version, root), "example");
       const api = await freePort();
       const cluster = `http://127.0.0.1:${await freePort()}`;

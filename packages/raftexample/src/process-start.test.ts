@@ -1,28 +1,22 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
-import { freePort, MEMBER_MAIN, request, type Spawned, spawnNode, waitUntil } from "@quorate/testkit";
+import { after, describe, it } from "node:test";
+import { freePort, MEMBER_MAIN, request, type Spawned, spawnNode, tempFolder, waitUntil } from "@quorate/testkit";
 
 let count = 0;
 
 describe("raftexample/processes, started", { concurrency: 4 }, () => {
-  let root: string;
+  const root = tempFolder();
   const running: Spawned[] = [];
-
-  before(() => {
-    root = mkdtempSync(join(tmpdir(), "quorate-start-"));
-  });
 
   after(async () => {
     for (const { child, exited } of running) {
       child.kill("SIGKILL");
       await exited;
     }
-    rmSync(root, { recursive: true, force: true });
   });
 
   for (const [args, problem] of [

@@ -1,11 +1,19 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import * as http from "node:http";
 import * as net from "node:net";
 import { after, before, describe, it } from "node:test";
 import { Prng } from "@quorate/base";
 import { encodeMessage, MessageType, newMessage } from "@quorate/proto";
-import { collectWarnings, drawSeed, type PeerMember, peerHeaders, rerun, startMembers, until } from "@quorate/testkit";
+import {
+  collectWarnings,
+  drawSeed,
+  listenOnLoopback,
+  type PeerMember,
+  peerHeaders,
+  rerun,
+  startMembers,
+  until,
+} from "@quorate/testkit";
 
 const FILE = "node-fuzz";
 const ROUNDS = 150;
@@ -173,9 +181,8 @@ describe("rafthttp/fuzz", () => {
           );
         response.end();
       });
-      server.listen(0, "127.0.0.1");
-      await once(server, "listening");
-      a.transport.addPeer(7n, [`http://127.0.0.1:${(server.address() as net.AddressInfo).port}`]);
+      const port = await listenOnLoopback(server);
+      a.transport.addPeer(7n, [`http://127.0.0.1:${port}`]);
       await until(() => dials >= ROUNDS, "dials");
       a.transport.removePeer(7n);
       server.close();

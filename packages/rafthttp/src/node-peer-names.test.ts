@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import * as https from "node:https";
-import type { AddressInfo } from "node:net";
 import { afterEach, describe, it } from "node:test";
 import * as tls from "node:tls";
-import { type Certificate, createCertificateAuthority } from "@quorate/testkit";
+import { type Certificate, createCertificateAuthority, listenOnLoopback } from "@quorate/testkit";
 import { createPeerServer } from "./node-peer-server.ts";
 import type { TlsOptions } from "./tls-options.ts";
 
@@ -29,14 +28,13 @@ describe("rafthttp/node-peer-names", () => {
       },
       (remote, why) => refused.push(`${remote}: ${why}`),
     );
-    server.listen(0, "127.0.0.1");
-    await once(server, "listening");
+    const port = await listenOnLoopback(server);
     cleanups.push(async () => {
       server.closeAllConnections();
       server.close();
       await once(server, "close");
     });
-    return { port: (server.address() as AddressInfo).port, seen, refused };
+    return { port, seen, refused };
   };
 
   /** The status of an answer, or "closed". */

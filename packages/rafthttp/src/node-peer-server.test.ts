@@ -9,6 +9,7 @@ import { MessageType, newMessage } from "@quorate/proto";
 import {
   type Certificate,
   createCertificateAuthority,
+  listenOnLoopback,
   type MemberOptions,
   PeerMember,
   peerHeaders,
@@ -148,9 +149,7 @@ describe("rafthttp/node-peer-server", () => {
       const server = createPeerServer(tls, (_request, response) => response.end("fine"), undefined, {
         maxConnections: 3,
       });
-      server.listen(0, "127.0.0.1");
-      await once(server, "listening");
-      const { port } = server.address() as AddressInfo;
+      const port = await listenOnLoopback(server);
       const agent = new https.Agent({ keepAlive: true });
       const idle: Socket[] = [];
       t.after(() => {

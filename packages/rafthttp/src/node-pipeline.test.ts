@@ -1,10 +1,8 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import * as http from "node:http";
-import type { AddressInfo } from "node:net";
 import { afterEach, describe, it } from "node:test";
 import { decodeMessage, encodeMessage, type Message, MessageType, newMessage, newSnapshot } from "@quorate/proto";
-import { type MemberOptions, PeerMember, until } from "@quorate/testkit";
+import { listenOnLoopback, type MemberOptions, PeerMember, until } from "@quorate/testkit";
 
 /** Reached as a remote: no streams, so that everything takes the pipeline. */
 const PEER = 2n;
@@ -37,13 +35,12 @@ describe("rafthttp/node-pipeline", () => {
         if (status !== undefined) answer(status);
       });
     });
-    server.listen(0, "127.0.0.1");
-    await once(server, "listening");
+    const port = await listenOnLoopback(server);
     cleanups.push(async () => {
       server.close();
       server.closeAllConnections();
     });
-    return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, posts };
+    return { url: `http://127.0.0.1:${port}`, posts };
   };
 
   const start = async (urls: readonly string[], options: Partial<MemberOptions> = {}): Promise<PeerMember> => {

@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import * as http from "node:http";
-import type { AddressInfo } from "node:net";
 import { afterEach, describe, it } from "node:test";
-import { PeerMember, until } from "@quorate/testkit";
+import { listenOnLoopback, PeerMember, until } from "@quorate/testkit";
 import { probingBody } from "./node-prober.ts";
 
 const PEER = 2n;
@@ -25,8 +23,7 @@ describe("rafthttp/node-prober", () => {
       if (request.url === "/raft/probing") probes.push(request);
       response.writeHead(request.url === "/raft/probing" ? status : 404).end(body());
     });
-    server.listen(0, "127.0.0.1");
-    await once(server, "listening");
+    const port = await listenOnLoopback(server);
     const member = await PeerMember.start({ id: 1n, limits: LIMITS });
     cleanups.push(
       async () => {
@@ -35,7 +32,7 @@ describe("rafthttp/node-prober", () => {
       },
       () => member.stop(),
     );
-    member.transport.addPeer(PEER, [`http://127.0.0.1:${(server.address() as AddressInfo).port}`]);
+    member.transport.addPeer(PEER, [`http://127.0.0.1:${port}`]);
     const isMeasured = (): boolean => (member.transport.stats(PEER)?.roundTripMs ?? 0) > 0;
     await until(() => (status === 200 ? isMeasured() : probes.length >= 3), "probes");
     for (const { method, url, headers } of probes) {

@@ -2,10 +2,9 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
-import type { AddressInfo } from "node:net";
 import { describe, it } from "node:test";
 import type { TLSSocket } from "node:tls";
-import { createCertificateAuthority } from "@quorate/testkit";
+import { createCertificateAuthority, listenOnLoopback } from "@quorate/testkit";
 import { createDialer, createPeerServer } from "./index.ts";
 
 const [ours, next] = [createCertificateAuthority("ours"), createCertificateAuthority("next")];
@@ -20,15 +19,14 @@ describe("rafthttp/node-renewal", () => {
       if (request.url === "/short") response.end();
       else request.on("data", (chunk) => response.write(chunk));
     });
-    server.listen(0, "127.0.0.1");
-    await once(server, "listening");
+    const port = await listenOnLoopback(server);
     const dialer = createDialer(tls, 60_000);
     t.after(() => {
       dialer.close();
       server.close();
       server.closeAllConnections();
     });
-    const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const url = `https://127.0.0.1:${port}`;
     const open = async (path: string, own: boolean) => {
       const request = dialer.open(url + path, { method: "POST" }, own);
       request.write("x");

@@ -1,17 +1,15 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo, ListenOptions } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
+import { tempFolder } from "@quorate/testkit";
 import { createDialer, exchange } from "./node-request.ts";
 
 describe("rafthttp/node-request", () => {
   it("dials the URLs that Go parses and WHATWG does not", async (t) => {
-    const dir = mkdtempSync(join(tmpdir(), "peer-"));
-    t.after(() => rmSync(dir, { recursive: true, force: true }));
+    const dir = tempFolder();
     const listen = async (place: ListenOptions): Promise<number> => {
       const server = createServer((_request, response) => response.writeHead(204).end()).listen(place);
       t.after(() => server.close());

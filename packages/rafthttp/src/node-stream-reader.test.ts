@@ -5,7 +5,7 @@ import * as net from "node:net";
 import { afterEach, describe, it } from "node:test";
 import { Worker } from "node:worker_threads";
 import { encodeMessage, type Message, MessageType, newMessage } from "@quorate/proto";
-import { type MemberOptions, PeerMember, requestOnce, until } from "@quorate/testkit";
+import { listenOnLoopback, type MemberOptions, PeerMember, requestOnce, until } from "@quorate/testkit";
 import { createMessageEncoder } from "./message-codec.ts";
 import { OutputBuffer } from "./output-buffer.ts";
 
@@ -39,9 +39,8 @@ describe("rafthttp/node-stream-reader", () => {
   };
 
   const listen = async (server: net.Server): Promise<string> => {
-    server.listen(0, "127.0.0.1");
-    await once(server, "listening");
-    return `http://127.0.0.1:${(server.address() as net.AddressInfo).port}`;
+    const port = await listenOnLoopback(server);
+    return `http://127.0.0.1:${port}`;
   };
 
   const serve = async (answer: http.RequestListener): Promise<FakePeer> => {

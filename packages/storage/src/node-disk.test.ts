@@ -1,18 +1,16 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { hasCode, silentLogger } from "@quorate/base";
-import { sampleEntries, sampleSnapshot, sampleState, skipWithoutLinux } from "@quorate/testkit";
+import { sampleEntries, sampleSnapshot, sampleState, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { dataDir } from "./data-dir.ts";
 import { MemberStorage } from "./member-storage.ts";
 import { createNodeDisk } from "./node-disk.ts";
 import { encodeBatch } from "./wal/batch.ts";
 
 describe("storage/node-disk", () => {
-  const root = mkdtempSync(join(tmpdir(), "quorate-disk-"));
-  after(() => rmSync(root, { recursive: true }));
+  const root = tempFolder();
   const disk = createNodeDisk();
   const modeOf = (path: string): number => statSync(path).mode & 0o777;
 

@@ -1,15 +1,14 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { hasCode } from "@quorate/base";
+import { tempFolder } from "@quorate/testkit";
 import { renameDurably, syncPath, syncPathNow } from "./node-files.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "quorate-files-"));
+const dir = tempFolder();
 const file = join(dir, "file");
 writeFileSync(file, "x");
-after(() => rmSync(dir, { recursive: true }));
 
 describe("storage/node-files", () => {
   for (const system of ["linux", "win32"] as const) {

@@ -1,28 +1,17 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, type ChildProcessByStdio, spawn } from "node:child_process";
 import { once } from "node:events";
-import {
-  closeSync,
-  mkdirSync,
-  mkdtempSync,
-  openSync,
-  readdirSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { closeSync, mkdirSync, openSync, readdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { hasCode } from "@quorate/base";
-import { skipWithoutLinux } from "@quorate/testkit";
+import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { lockByAddon, lockByCommand } from "./node-file-lock.ts";
 import { lockDataDir } from "./node-lock.ts";
 
-const base = mkdtempSync(join(tmpdir(), "quorate-lock-"));
+const base = tempFolder();
 let scripts = 0;
 
 /** Runs a script as a process of its own; `inside` is a command that starts it somewhere else. */
@@ -64,8 +53,6 @@ function moduleOf(name: string): string {
 const ELSEWHERE = ["unshare", "--net"];
 
 describe("storage/node-lock", () => {
-  after(() => rmSync(base, { recursive: true }));
-
   it("makes the directory, for its owner only", async () => {
     const root = join(base, "made/by/lock");
     const lock = await lockDataDir(root);

@@ -3,7 +3,6 @@ import {
   closeSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   openSync,
   readdirSync,
   readlinkSync,
@@ -11,13 +10,12 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { hasCode, type Logger, silentLogger } from "@quorate/base";
 import { newEntry } from "@quorate/proto";
-import { entryIds, sampleEntries, sampleSnapshot, sampleState, skipWithoutLinux } from "@quorate/testkit";
+import { entryIds, sampleEntries, sampleSnapshot, sampleState, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { dataDir } from "./data-dir.ts";
 import type { DurableStorage } from "./durable-storage.ts";
 import { startStorageThread } from "./node-storage-thread.ts";
@@ -51,8 +49,7 @@ function linkOf(fd: number): string | undefined {
 const LINUX_ONLY = { skip: skipWithoutLinux("/proc") };
 
 describe("storage/node-storage-thread", () => {
-  const base = mkdtempSync(join(tmpdir(), "quorate-thread-"));
-  after(() => rmSync(base, { recursive: true }));
+  const base = tempFolder();
   const start = (name: string, logger: Logger = silentLogger): Promise<DurableStorage> =>
     startStorageThread({
       dir: dataDir(join(base, name)),

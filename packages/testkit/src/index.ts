@@ -33,6 +33,7 @@ export { fuzz } from "./node-fuzz.ts";
 export { GivenTime } from "./node-given-time.ts";
 export { type Reply, request, waitUntil } from "./node-http-probe.ts";
 export { skipWithoutLinux } from "./node-linux.ts";
+export { listenOnLoopback } from "./node-listen.ts";
 export {
   LAB_CLUSTER_ID,
   LAB_LIMITS,
@@ -54,6 +55,7 @@ export {
 } from "./node-process-cluster.ts";
 export { releasedProgram, releasedVersions, skipWithoutReleased, unpackReleased } from "./node-released.ts";
 export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";
+export { tempFolder } from "./node-temp-folder.ts";
 export { collectWarnings, until } from "./node-wait.ts";
 export { WriteLoad } from "./node-write-load.ts";
 export { RaftCluster, runSchedule, type ScheduleReport } from "./raft-cluster.ts";
@@ -62,7 +64,7 @@ export { Member as RaftMember } from "./raft-cluster-member.ts";
 export { drawOptions, type ScheduleOptions } from "./raft-cluster-options.ts";
 export { Oracle as RaftOracle } from "./raft-cluster-oracle.ts";
 export { RaftNetwork } from "./raft-network.ts";
-export { describeMessages, type PeerOptions, RaftPeer, raftConfig } from "./raft-peer.ts";
+export { describeMessages, electedLeader, type PeerOptions, RaftPeer, raftConfig } from "./raft-peer.ts";
 export { RawMember, type RawMemberInit, storageWith } from "./raw-member.ts";
 export { drawSeed, rerun, type Seed, withSeed } from "./seed.ts";
 export { entryIds, sampleEntries, sampleEntry, sampleSnapshot, sampleState } from "./storage-samples.ts";

@@ -8,7 +8,7 @@ import {
   type Entry,
   type HardState,
   type Message,
-  type MessageType,
+  MessageType,
   newConfState,
   newEntry,
   newHardState,
@@ -200,4 +200,15 @@ export function raftConfig(options: PeerOptions = {}): {
 /** Messages as one line of text each (more where one carries several entries or a snapshot). */
 export function describeMessages(messages: readonly Message[]): string[] {
   return messages.map((m) => describeMessage(m));
+}
+
+/** A peer that has campaigned and won with the vote of `voter`, with all its work done. */
+export function electedLeader(options: PeerOptions = {}, voter = 2n): RaftPeer {
+  const peer = new RaftPeer(options);
+  peer.node.campaign();
+  peer.work();
+  peer.receive(MessageType.MsgVoteResp, voter);
+  peer.work();
+  assert(peer.role === "StateLeader", "the peer did not win the election");
+  return peer;
 }

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { type AddressInfo, connect, createServer as createNetServer, type Socket } from "node:net";
+import { connect, createServer as createNetServer, type Socket } from "node:net";
 import { describe, it, type TestContext } from "node:test";
 import * as tls from "node:tls";
-import { type Certificate, createCertificateAuthority, until } from "@quorate/testkit";
+import { type Certificate, createCertificateAuthority, listenOnLoopback, until } from "@quorate/testkit";
 import { Acceptor, type AcceptorOptions, guardHttp, handshakeOf } from "./index.ts";
 
 const HOST = "127.0.0.1";
@@ -22,15 +22,14 @@ async function start(t: TestContext, options: Partial<AcceptorOptions> = {}, set
   const onRefused = (_remote: string, why: string): void => void refused.push(why);
   const acceptor = new Acceptor({ ...BOUNDS, secure, onRefused, ...options });
   const server = createNetServer((raw) => acceptor.receive(raw, (socket) => void socket.write("hello")));
-  server.listen(0, HOST);
-  await once(server, "listening");
+  const port = await listenOnLoopback(server);
   const sockets: Socket[] = [];
   server.on("connection", (raw) => sockets.push(raw));
   t.after(() => {
     for (const socket of sockets) socket.destroy();
     server.close();
   });
-  return { port: (server.address() as AddressInfo).port, refused, acceptor };
+  return { port, refused, acceptor };
 }
 
 /** What a client receives: the first bytes, the alert, or "end". */
@@ -176,9 +175,8 @@ describe("tls/node-acceptor, limits", () => {
   it("closes a server of node:http whose handshakes are under way", async (t) => {
     const server = createServer();
     guardHttp(server, { ...BOUNDS, secure: handshakeOf(SERVER, ["http/1.1"]) });
-    server.listen(0, HOST);
-    await once(server, "listening");
-    const socket = connect((server.address() as AddressInfo).port, HOST).on("error", () => {});
+    const port = await listenOnLoopback(server);
+    const socket = connect(port, HOST).on("error", () => {});
     t.after(() => socket.destroy());
     await once(server, "connection");
     server.close();

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { type AddressInfo, createServer, type Socket } from "node:net";
+import { createServer, type Socket } from "node:net";
 import { describe, it, type TestContext } from "node:test";
 import * as tls from "node:tls";
-import { type Certificate, createCertificateAuthority } from "@quorate/testkit";
+import { type Certificate, createCertificateAuthority, listenOnLoopback } from "@quorate/testkit";
 import {
   Acceptor,
   CertificateRules,
@@ -35,13 +35,12 @@ async function start(t: TestContext, rules: CertificateRules | undefined, pair =
     sockets.push(raw);
     acceptor.receive(raw, (socket) => void socket.write("hello"));
   });
-  server.listen(0, HOST);
-  await once(server, "listening");
+  const port = await listenOnLoopback(server);
   t.after(() => {
     for (const socket of sockets) socket.destroy();
     server.close();
   });
-  return { port: (server.address() as AddressInfo).port, refused };
+  return { port, refused };
 }
 
 /** What a client receives: "hello", or the alert. */

@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { symlinkSync, writeFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import * as tls from "node:tls";
-import { createCertificateAuthority } from "@quorate/testkit";
+import { createCertificateAuthority, tempFolder } from "@quorate/testkit";
 import { certificatesIn, clientOptions } from "./index.ts";
 import { systemCas } from "./node-system-cas.ts";
 
@@ -56,9 +55,8 @@ describe("tls/node-context, whom a client trusts", () => {
 });
 
 describe("tls/node-system-cas", () => {
-  it("finds the system's CAs through SSL_CERT_FILE and SSL_CERT_DIR, without duplicates", (t) => {
-    const dir = mkdtempSync(join(tmpdir(), "authorities-"));
-    t.after(() => rmSync(dir, { recursive: true }));
+  it("finds the system's CAs through SSL_CERT_FILE and SSL_CERT_DIR, without duplicates", () => {
+    const dir = tempFolder();
     const [one, two] = certificatesIn(authority.ca + other.ca);
     writeFileSync(join(dir, "one.pem"), authority.ca);
     writeFileSync(join(dir, "both.pem"), `words\n${authority.ca}${other.ca}`);

@@ -1,17 +1,13 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, renameSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, beforeEach, describe, it } from "node:test";
+import { beforeEach, describe, it } from "node:test";
+import { tempFolder } from "@quorate/testkit";
 import { RenewedFiles } from "./index.ts";
 
 describe("tls/node-renewed-files", () => {
-  let root: string;
+  const root = tempFolder();
   let made = 0;
-  before(() => {
-    root = mkdtempSync(join(tmpdir(), "renewed-"));
-  });
-  after(() => rmSync(root, { recursive: true }));
 
   /** Two files that are consistent if their contents are equal. */
   let folder: string;

@@ -3,14 +3,13 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { createServer as createHttp } from "node:http";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { LabCluster, LabMember, SERVER_MAIN, startEtcd } from "@quorate/harness";
-import { createCertificateAuthority, freePort, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
+import { createCertificateAuthority, freePort, skipWithoutEtcd, tempFolder, waitUntil } from "@quorate/testkit";
 
 const WITHIN_MS = 60_000;
 
@@ -62,8 +61,7 @@ describe("cli/migrate", () => {
   });
 
   it("finds the other members, and prints the steps back to etcd", async (t) => {
-    const cluster = await LabCluster.start({ mode: "spawned", size: 3 });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3 });
     const report = await passingReport(`127.0.0.1:${cluster.members[0].place.clientPort}`);
     assert.equal(report.members, "3 members. Quorate: m1, m2 and m3");
     assert.equal(report.direction, "to-etcd");
@@ -93,8 +91,7 @@ describe("cli/migrate", () => {
   });
 
   it("presents a client certificate, and reports untrusted certificates", async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), "quorate-migrate-"));
-    t.after(() => rmSync(folder, { recursive: true, force: true }));
+    const folder = tempFolder();
     const [ours, theirs] = [createCertificateAuthority("ours"), createCertificateAuthority("theirs")];
     const { cert, key } = ours.issue("client");
     for (const [name, text] of Object.entries({ ours: ours.ca, theirs: theirs.ca, cert, key })) {

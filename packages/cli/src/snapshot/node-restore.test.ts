@@ -1,23 +1,22 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
 import { concatBytes, MemoryBackend } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
 import { UNFINISHED_RESTORE } from "@quorate/server";
 import { exportImage, newSha256, withDigest } from "@quorate/storage";
 import { Progress } from "@quorate/telemetry";
+import { tempFolder } from "@quorate/testkit";
 import { readSnapshotCommand } from "./command.ts";
 import { restoreSnapshot } from "./node-restore.ts";
 
 const DIGEST_BYTES = 32;
 
 describe("cli/snapshot/node-restore", () => {
-  let root: string;
+  const root = tempFolder();
   let saved: Uint8Array;
   before(async () => {
-    root = mkdtempSync(join(tmpdir(), "quorate-restore-"));
     const backend = new MemoryBackend();
     for (let i = 0; i < 500; i++) backend.put("lease", Uint8Array.of(i >> 8, i), new Uint8Array(100).fill(i));
     backend.startCommit({ index: 5, term: 2 });
@@ -26,7 +25,6 @@ describe("cli/snapshot/node-restore", () => {
     for await (const chunk of (await exportImage(backend.snapshot())).chunks) chunks.push(chunk);
     saved = concatBytes([...withDigest(chunks, newSha256())]);
   });
-  after(() => rmSync(root, { recursive: true, force: true }));
 
   async function restore(bytes: Uint8Array, ...flags: string[]): Promise<void> {
     const file = join(root, "file.db");

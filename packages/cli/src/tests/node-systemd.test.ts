@@ -1,13 +1,11 @@
 /** A member's notifications to systemd, through systemd's own command and a real notify socket. */
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, describe, it, type TestContext } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { LabMember } from "@quorate/harness";
 import { createLogger, notifySystemd } from "@quorate/telemetry";
-import { freePort, skipWithoutLinux, until } from "@quorate/testkit";
+import { freePort, skipWithoutLinux, tempFolder, until } from "@quorate/testkit";
 
 /** Node has no such sockets. Prints each message as a line, and closes passed descriptors, as senders expect. */
 const LISTENER = `
@@ -21,11 +19,7 @@ while True: print(s.recv(4096).decode(), flush=True)
 const skip = skipWithoutLinux("systemd-notify and python3", ["sh", "-c", "systemd-notify --version && python3 -V"]);
 
 describe("cli/node-systemd", () => {
-  let root: string;
-  before(() => {
-    root = mkdtempSync(join(tmpdir(), "quorate-systemd-"));
-  });
-  after(() => rmSync(root, { recursive: true, force: true }));
+  const root = tempFolder();
 
   const listen = async (t: TestContext, address: string): Promise<() => string[]> => {
     const listener: ChildProcess = spawn("python3", ["-c", LISTENER, address], {

@@ -2,24 +2,19 @@
 /** `quorate export` as an operator types it: etcd starts from the result, and the source is unchanged. */
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { ETCD_RELEASES, filesIn, LabMember, put, SERVER_MAIN, stateOf, writeSome } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { freePort, request } from "@quorate/testkit";
+import { freePort, request, tempFolder } from "@quorate/testkit";
 
 const FAILED = 1;
 const BAD_ARGUMENTS = 128;
 
 describe("cli/process-export", () => {
-  // Removed after the tests' own hooks have ended the members, which write into it.
-  const folder = mkdtempSync(join(tmpdir(), "quorate-export-"));
-  after(() => rmSync(folder, { recursive: true, force: true }));
-
   async function lone(t, claim = "3.5.30") {
-    const root = mkdtempSync(join(folder, "test-"));
+    const root = tempFolder();
     const place = { name: "one", clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, "one") };
     const member = new LabMember(place, "spawned");
     t.after(() => (member.isRunning ? member.kill() : undefined));

@@ -237,8 +237,7 @@ describe("cli/process-proxy", () => {
 
 describe("cli/process-proxy with failures", () => {
   it("continues with the remaining members, and uses new ones", async (t) => {
-    const cluster = await LabCluster.start({ mode: "spawned", size: 3 });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3 });
     const [first, ...others] = cluster.members;
     const flags = [`--endpoints=127.0.0.1:${first?.place.clientPort}`, "--endpoints-auto-sync-interval=100ms"];
     const proxy = await LabProxy.start(flags, join(cluster.root, "proxy.log"));
@@ -272,8 +271,7 @@ describe("cli/process-proxy with failures", () => {
   });
 
   it("returns a retryable error while no member is available", async (t) => {
-    const cluster = await LabCluster.start({ mode: "inside", size: 1 });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1 });
     const [member] = cluster.members;
     const proxy = await LabProxy.start([endpointsOf(cluster)], join(cluster.root, "proxy.log"));
     const client = proxy.client();
@@ -292,8 +290,7 @@ describe("cli/process-proxy with failures", () => {
   });
 
   it("forwards the caller's credentials", async (t) => {
-    const cluster = await LabCluster.start({ mode: "inside", size: 1, flags: ["--bcrypt-cost=4"] });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1, flags: ["--bcrypt-cost=4"] });
     const proxy = await LabProxy.start([endpointsOf(cluster)], join(cluster.root, "proxy.log"));
     const client = proxy.client();
     t.after(async () => {

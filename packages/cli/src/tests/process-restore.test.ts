@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSyn
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { type BucketName, concatBytes, messageOf } from "@quorate/base";
-import { get, getPrefix, LabCluster, LabMember, put } from "@quorate/harness";
+import { get, getPrefix, LabCluster, LabMember, newPlace, put } from "@quorate/harness";
 import {
   AlarmAction,
   AlarmType,
@@ -19,7 +19,7 @@ import {
 } from "@quorate/proto";
 import { dataDir, findBackend, mapBytes, openLmdbBackend } from "@quorate/storage";
 import { Progress } from "@quorate/telemetry";
-import { fixturesFolder, freePort, skipWithoutFixtures } from "@quorate/testkit";
+import { fixturesFolder, skipWithoutFixtures } from "@quorate/testkit";
 import { readSnapshotCommand } from "../snapshot/command.ts";
 import { type Restored, restoreSnapshot } from "../snapshot/node-restore.ts";
 
@@ -64,12 +64,7 @@ describe("cli/process-restore", () => {
 
   /** A member that is a cluster of its own, not started, and the flags that restore it. */
   async function loneMember(name: string): Promise<{ readonly member: LabMember; readonly flags: string[] }> {
-    const place = {
-      name,
-      clientPort: await freePort(),
-      peerPort: await freePort(),
-      dataDir: join(cluster.root, name),
-    };
+    const place = await newPlace(cluster.root, name);
     const member = new LabMember(place, "inside");
     const flags = [`--initial-cluster=${name}=${member.peerUrl}`, `--initial-advertise-peer-urls=${member.peerUrl}`];
     return { member, flags: [`--name=${name}`, `--data-dir=${place.dataDir}`, ...flags] };
@@ -110,8 +105,7 @@ describe("cli/process-restore", () => {
 
   for (const isAlone of [true, false]) {
     it(`refuses a member that was not restored and starts ${isAlone ? "after" : "with"} the others`, async (t) => {
-      const others = await LabCluster.start({ mode: "inside", size: 3 });
-      t.after(() => others.stop());
+      const others = await LabCluster.startFor(t, { mode: "inside", size: 3 });
       await loseAll(others);
       const all = others.members.map(({ place, peerUrl }) => `${place.name}=${peerUrl}`).join(",");
       const [forgotten, ...restored] = others.members;

@@ -2,18 +2,17 @@
 /** No password of a flag, a variable, a file or a URL appears in what the programs log, serve or print. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { LabCluster, SERVER_MAIN, urlOf } from "@quorate/harness";
+import { tempFolder } from "@quorate/testkit";
 import { flagsIn } from "../migrate/http-info.ts";
 
 const SECRET = "31415926";
 
 describe("cli/process-secrets", () => {
-  const root = mkdtempSync(join(tmpdir(), "quorate-secrets-"));
-  after(() => rmSync(root, { recursive: true }));
+  const root = tempFolder();
   const run = (...words) => {
     const { stdout, stderr } = spawnSync(process.execPath, [SERVER_MAIN, ...words], { cwd: root, encoding: "utf8" });
     return stdout + stderr;
@@ -37,8 +36,7 @@ describe("cli/process-secrets", () => {
   ]) {
     it(`shows no password of ${where} in the log, on the debug endpoints or in migrate check`, async (t) => {
       const flags = ["--enable-pprof", "--log-level=debug", ...(options.flags ?? [])];
-      const cluster = await LabCluster.start({ mode: "spawned", size: 1, ...options, flags });
-      t.after(() => cluster.stop());
+      const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, ...options, flags });
       const [member] = cluster.members;
       const url = urlOf(member.place.clientPort);
       await member.logged("starting an etcd server");

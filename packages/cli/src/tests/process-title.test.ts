@@ -1,17 +1,16 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { LabMember } from "@quorate/harness";
-import { freePort, skipWithoutLinux } from "@quorate/testkit";
+import { freePort, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 
 const BIN = join(import.meta.dirname, "../../../../bin");
 
 describe("cli/process-title", { skip: skipWithoutLinux("/proc") }, () => {
   for (const program of ["quorate", "installed.js"]) {
     it(`shows as etcd, with its arguments, if bin/${program} is linked so`, async (t) => {
-      const root = mkdtempSync(join(tmpdir(), "quorate-name-"));
+      const root = tempFolder();
       const link = join(root, "etcd");
       symlinkSync(join(BIN, program), link);
       const ports = { clientPort: await freePort(), peerPort: await freePort() };
@@ -20,7 +19,6 @@ describe("cli/process-title", { skip: skipWithoutLinux("/proc") }, () => {
       await member.start([`--initial-cluster=m1=${member.peerUrl}`]);
       t.after(async () => {
         await member.kill();
-        rmSync(root, { recursive: true });
       });
       await member.ready();
       assert.ok(member.running.kind === "spawned");

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
-import { networkInterfaces, tmpdir } from "node:os";
+import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { parseUrls } from "@quorate/flags";
+import { tempFolder } from "@quorate/testkit";
 import { bindAddress, checkPortsFree, listenOn, uniqueUrls } from "./node-listen.ts";
 
 const hasIpv6 = Object.values(networkInterfaces()).some((found) => found?.some(({ address }) => address === "::1"));
@@ -42,9 +43,8 @@ describe("http/listen/node-listen", () => {
     assert.equal(await answers(t, "127.0.0.1", "::1"), false);
   });
 
-  it("replaces the stale socket of an exited process, and no other file", async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), "quorate-listen-"));
-    t.after(() => rmSync(folder, { recursive: true }));
+  it("replaces the stale socket of an exited process, and no other file", async () => {
+    const folder = tempFolder();
     const path = join(folder, "a.sock");
     const parsed = parseUrls(`unix://${path}`);
     assert.ok("value" in parsed);

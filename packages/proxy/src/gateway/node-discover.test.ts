@@ -1,13 +1,10 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { createServer, type Server } from "node:tls";
 import { createLogger } from "@quorate/telemetry";
-import { createCertificateAuthority, DnsServer, freePort } from "@quorate/testkit";
+import { createCertificateAuthority, DnsServer, freePort, listenOnLoopback, tempFolder } from "@quorate/testkit";
 import { newSrvLookup } from "@quorate/tls";
 import type { Discovery } from "../start-command.ts";
 import { formatEndpoint } from "./endpoint-list.ts";
@@ -15,7 +12,7 @@ import { discoverEndpoints } from "./node-discover.ts";
 
 const DOMAIN = "example.com";
 const [ours, others] = [createCertificateAuthority("ours"), createCertificateAuthority("others")];
-const folder = mkdtempSync(join(tmpdir(), "quorate-discover-"));
+const folder = tempFolder();
 const trustedCaFile = join(folder, "ca.crt");
 const servers: Server[] = [];
 let dns: DnsServer;
@@ -24,10 +21,9 @@ let ports: { readonly ours: number; readonly domain: number; readonly others: nu
 async function serveTls(certificate: { readonly cert: string; readonly key: string }): Promise<number> {
   const server = createServer(certificate);
   server.on("tlsClientError", () => {});
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
+  const port = await listenOnLoopback(server);
   servers.push(server);
-  return (server.address() as AddressInfo).port;
+  return port;
 }
 
 function record(port: number, priority = 0): { name: string; port: number; priority: number; weight: number } {
@@ -64,7 +60,6 @@ describe("proxy/gateway/node-discover", () => {
   after(() => {
     dns.close();
     for (const server of servers) server.close();
-    rmSync(folder, { recursive: true });
   });
 
   it("accepts all members with insecure discovery", async () => {

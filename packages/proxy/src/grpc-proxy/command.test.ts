@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { nodeTlsHost, textsOf } from "@quorate/flags";
-import { createCertificateAuthority } from "@quorate/testkit";
+import { createCertificateAuthority, tempFolder } from "@quorate/testkit";
 import { readProxyCommand } from "./command.ts";
 import type { ProxyRequest } from "./request.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "quorate-proxy-flags-"));
+const folder = tempFolder();
 const authority = createCertificateAuthority("authority");
 
 function fileOf(name: string, text: string): string {
@@ -28,8 +27,6 @@ function problemOf(...flags: readonly string[]): string {
 }
 
 describe("proxy/grpc-proxy/command", () => {
-  after(() => rmSync(folder, { recursive: true }));
-
   it("has etcd's defaults", () => {
     const { endpoints, discovery, syncIntervalMs, members, clients, ...rest } = requestOf();
     assert.deepEqual(textsOf(endpoints), ["http://127.0.0.1:2379"]);

@@ -10,8 +10,7 @@ import { freePort } from "@quorate/testkit";
 const { AuthService, ClusterService, KVService, MaintenanceService } = proto;
 
 async function start(t, options) {
-  const cluster = await LabCluster.start({ ...options, flags: ["--bcrypt-cost=4", ...(options.flags ?? [])] });
-  t.after(() => cluster.stop());
+  const cluster = await LabCluster.startFor(t, { ...options, flags: ["--bcrypt-cost=4", ...(options.flags ?? [])] });
   return { cluster, leader: await cluster.leader(), followers: await cluster.followers() };
 }
 

@@ -5,15 +5,14 @@
  */
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii, EMPTY_BYTES } from "@quorate/base";
 import { Metadata } from "@quorate/grpc";
 import { get, LabClient, LabCluster, put, startEtcd, swap, watchPrefix } from "@quorate/harness";
 import * as proto from "@quorate/proto";
-import { skipWithoutEtcd } from "@quorate/testkit";
+import { skipWithoutEtcd, tempFolder } from "@quorate/testkit";
 import { NodeSignedTokens } from "./node-signed-tokens.ts";
 
 const { AuthService, ClusterService, ElectionService, KVService, LeaseService, LockService } = proto;
@@ -104,8 +103,7 @@ async function refusalOf(client, [method, request], token) {
 }
 
 describe("server/auth/jwt, beside an etcd", { skip: skipWithoutEtcd() }, () => {
-  const root = mkdtempSync(join(tmpdir(), "quorate-jwt-"));
-  after(() => rmSync(root, { recursive: true }));
+  const root = tempFolder();
   const flagsFor = (method, key) => {
     writeFileSync(join(root, method), key);
     return ["--bcrypt-cost=4", `--auth-token=jwt,sign-method=${method},priv-key=${join(root, method)}`];
@@ -120,8 +118,7 @@ describe("server/auth/jwt, beside an etcd", { skip: skipWithoutEtcd() }, () => {
 
   it("answers every method as etcd does after a role was added, with a key of 1024 bits", async (t) => {
     const flags = flagsFor("RS256", RSA_1024);
-    const cluster = await LabCluster.start({ mode: "spawned", size: 1, flags });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags });
     const clients = [cluster.members[0].client, await etcdClient(t, flags)];
     const tokens = await Promise.all(clients.map(setUp));
     const [ours, theirs] = await Promise.all(

@@ -1,22 +1,20 @@
 // @ts-nocheck: a test needs no annotations.
 /** Auth in a mixed cluster: a token from one member works at the other, and both end with the same data. */
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii } from "@quorate/base";
 import { Metadata } from "@quorate/grpc";
 import { LabClient, LabMember, put, startEtcd } from "@quorate/harness";
 import * as proto from "@quorate/proto";
-import { freePort, skipWithoutEtcd } from "@quorate/testkit";
+import { freePort, skipWithoutEtcd, tempFolder } from "@quorate/testkit";
 
 const { AuthService, KVService, MaintenanceService } = proto;
 const DENIED = "etcdserver: permission denied";
 
 describe("server/auth, in one cluster with an etcd", { skip: skipWithoutEtcd() }, () => {
   it("accepts the other's tokens, and keeps the same data", async (t) => {
-    const root = mkdtempSync(join(tmpdir(), "quorate-mixed-users-"));
+    const root = tempFolder();
     const ports = { clientPort: await freePort(), peerPort: await freePort() };
     const ours = new LabMember({ name: "ours", ...ports, dataDir: join(root, "ours") }, "inside");
     const theirs = `http://127.0.0.1:${await freePort()}`;
@@ -36,7 +34,6 @@ describe("server/auth, in one cluster with an etcd", { skip: skipWithoutEtcd() }
     const other = new LabClient(etcd.clientPort);
     t.after(() => other.close());
     // Hooks run in order: the directory is removed after the members have stopped.
-    t.after(() => rmSync(root, { recursive: true, force: true }));
     const clients = [ours.client, other];
 
     const perm = proto.newPermission({

@@ -65,8 +65,7 @@ describe("server/config, what starts etcd 3.7", () => {
     ["etcd", { mode: "spawned", program }, skip],
   ] as const) {
     it(`${who} serves with all of these flags`, { skip: skipped }, async (t) => {
-      const cluster = await LabCluster.start({ ...options, size: 1, flags });
-      t.after(() => cluster.stop());
+      const cluster = await LabCluster.startFor(t, { ...options, size: 1, flags });
       const { header } = await cluster.members[0]!.client.ok(KVService.put, put("a", "1"));
       assert.equal(header?.revision, 2);
     });

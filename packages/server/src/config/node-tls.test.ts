@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { createPrivateKey } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
-import { createCertificateAuthority } from "@quorate/testkit";
+import { before, describe, it } from "node:test";
+import { createCertificateAuthority, tempFolder } from "@quorate/testkit";
 import { createConfigHost } from "./node-config-host.ts";
 import { readConfig } from "./read-config.ts";
 
@@ -34,12 +33,10 @@ const FILES: Readonly<Record<string, string>> = {
 };
 
 describe("server/config/node-tls", () => {
-  let root: string;
+  const root = tempFolder();
   before(() => {
-    root = mkdtempSync(join(tmpdir(), "certificates-"));
     for (const [name, text] of Object.entries(FILES)) writeFileSync(join(root, name), text);
   });
-  after(() => rmSync(root, { recursive: true }));
 
   const SIDES = [
     ["", "--listen-client-urls=https://127.0.0.1:1", "--advertise-client-urls=https://127.0.0.1:1"],

@@ -2,11 +2,10 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { generateKeyPairSync, type KeyObject } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
-import { createCertificateAuthority, etcdBinary, freePort, skipWithoutEtcd } from "@quorate/testkit";
+import { before, describe, it } from "node:test";
+import { createCertificateAuthority, etcdBinary, freePort, skipWithoutEtcd, tempFolder } from "@quorate/testkit";
 import type { AuthConfig } from "./auth.ts";
 import { createConfigHost } from "./node-config-host.ts";
 import { type Reading, readConfig } from "./read-config.ts";
@@ -59,12 +58,10 @@ const REFUSED = [
 ] as const;
 
 describe("server/config/node-token-keys", () => {
-  let root: string;
+  const root = tempFolder();
   before(() => {
-    root = mkdtempSync(join(tmpdir(), "token-keys-"));
     for (const [name, content] of FILES) writeFileSync(join(root, name), content);
   });
-  after(() => rmSync(root, { recursive: true }));
 
   const placed = (options: string): string => options.replace(/(-key=)/g, `$1${root}/`);
   const read = (options: string): Reading => readConfig([`--auth-token=${placed(options)}`], {}, createConfigHost("0"));

@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import * as https from "node:https";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import type { TLSSocket } from "node:tls";
 import { createLogger } from "@quorate/telemetry";
-import { createCertificateAuthority } from "@quorate/testkit";
+import { createCertificateAuthority, tempFolder } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
 import { peerTlsOf } from "../node-server-options.ts";
@@ -23,11 +22,10 @@ describe("server/peers/node-peer-client", () => {
     const server = https.createServer(pair, (_request, response) => response.end("fine"));
     server.listen(0, "127.0.0.1");
     await once(server, "listening");
-    const dir = mkdtempSync(join(tmpdir(), "peer-client-"));
+    const dir = tempFolder();
     const { SSL_CERT_FILE: before } = process.env;
     t.after(() => {
       server.close();
-      rmSync(dir, { recursive: true });
       if (before === undefined) delete process.env["SSL_CERT_FILE"];
       else process.env["SSL_CERT_FILE"] = before;
     });
@@ -65,11 +63,8 @@ describe("server/peers/node-peer-client", () => {
     });
     server.listen(0, "127.0.0.1");
     await once(server, "listening");
-    const dir = mkdtempSync(join(tmpdir(), "peer-client-"));
-    t.after(() => {
-      server.close();
-      rmSync(dir, { recursive: true });
-    });
+    const dir = tempFolder();
+    t.after(() => server.close());
     writeFileSync(join(dir, "ca"), authority.ca);
     const pair = (name: string, prefix: string): string[] => {
       for (const [kind, text] of Object.entries(authority.issue(name)))

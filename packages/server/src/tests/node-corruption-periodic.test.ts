@@ -24,8 +24,7 @@ const CHECKED = "successfully checked hash on whole cluster";
 
 /** Three members that hold ten keys, one of them a follower whose newest row differs. */
 async function clusterWithDamage(t, flags) {
-  const cluster = await LabCluster.start({ mode: "inside", size: 3, flags: [NO_START_CHECK, ...flags] });
-  t.after(() => cluster.stop());
+  const cluster = await LabCluster.startFor(t, { mode: "inside", size: 3, flags: [NO_START_CHECK, ...flags] });
   const leader = await cluster.leader();
   for (let i = 0; i < 10; i++) await leader.client.ok(KVService.put, put(`k${i}`, `${i}`));
   const applied = await cluster.settled();
@@ -91,8 +90,11 @@ describe("server/corruption-periodic", () => {
   });
 
   it("raises no alarm in a healthy cluster", async (t) => {
-    const cluster = await LabCluster.start({ mode: "inside", size: 3, flags: ["--compact-hash-check-time=50ms"] });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, {
+      mode: "inside",
+      size: 3,
+      flags: ["--compact-hash-check-time=50ms"],
+    });
     const leader = await cluster.leader();
     for (let i = 0; i < 40; i++) await leader.client.ok(KVService.put, put(`k${i % 7}`, `${i}`));
     for (const revision of [5, 20, 41]) {

@@ -10,8 +10,7 @@ const NEWER = "--advertise-version=3.6.4";
 const OLDER = "--advertise-version=3.5.30";
 
 it("server: a downgrade lowers the cluster's version, admits members of the target version, and completes by itself", async (t) => {
-  const cluster = await LabCluster.start({ mode: "inside", size: 3, flags: [] });
-  t.after(() => cluster.stop());
+  const cluster = await LabCluster.startFor(t, { mode: "inside", size: 3, flags: [] });
   for (const member of cluster.members) {
     await member.stop();
     await cluster.boot(member, [NEWER]);

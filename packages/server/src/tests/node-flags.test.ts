@@ -6,8 +6,7 @@ import { KVService } from "@quorate/proto";
 import { freePort, type Reply, request } from "@quorate/testkit";
 
 async function startOne(t: TestContext, flags: readonly string[]): Promise<{ cluster: LabCluster; member: LabMember }> {
-  const cluster = await LabCluster.start({ mode: "inside", size: 1, flags });
-  t.after(() => cluster.stop());
+  const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1, flags });
   return { cluster, member: cluster.members[0]! };
 }
 

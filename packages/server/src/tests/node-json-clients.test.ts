@@ -11,8 +11,7 @@ import { request, until } from "@quorate/testkit";
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
 async function start(t: TestContext, version = "3.5.30") {
-  const cluster = await LabCluster.start({ mode: "inside", size: 1, flags: [`--advertise-version=${version}`] });
-  t.after(() => cluster.stop());
+  const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1, flags: [`--advertise-version=${version}`] });
   const port = cluster.members[0]!.place.clientPort;
   const post = async (path: string, message: unknown, method = "POST") => {
     const { status, body } = await request(port, method, path, { body: JSON.stringify(message) });

@@ -5,10 +5,9 @@
  * 1.33 and another one since; the probes changed too.
  */
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
 import { GrpcClient } from "@quorate/grpc";
 import { get, put } from "@quorate/harness";
 import {
@@ -19,7 +18,7 @@ import {
   newMemberPromoteRequest,
 } from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
-import { createCertificateAuthority, freePort, request, waitUntil } from "@quorate/testkit";
+import { createCertificateAuthority, freePort, request, tempFolder, waitUntil } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
 import { startServer } from "../node-server.ts";
@@ -40,9 +39,8 @@ const GENERATIONS = {
 
 describe("server/node-kubeadm", () => {
   const authority = createCertificateAuthority("etcd-ca");
-  let root: string;
+  const root = tempFolder();
   before(() => {
-    root = mkdtempSync(join(tmpdir(), "quorate-kubeadm-"));
     writeFileSync(join(root, "ca.crt"), authority.ca);
     for (const name of ["server", "peer"]) {
       const { cert, key } = authority.issue("node", { hosts: ["localhost", "node"], ipv4: [HOST] });
@@ -50,7 +48,6 @@ describe("server/node-kubeadm", () => {
       writeFileSync(join(root, `${name}.key`), key);
     }
   });
-  after(() => rmSync(root, { recursive: true, force: true }));
 
   /** The ports of kubeadm's node are fixed; here each has its own. */
   const place = async (name) => {
@@ -66,7 +63,7 @@ describe("server/node-kubeadm", () => {
       `--advertise-client-urls=https://${HOST}:${client}`,
       `--listen-peer-urls=${peerUrl}`,
       `--initial-advertise-peer-urls=${peerUrl}`,
-      `--data-dir=${mkdtempSync(join(root, "data-"))}`,
+      `--data-dir=${tempFolder()}`,
       `--cert-file=${root}/server.crt`,
       `--key-file=${root}/server.key`,
       `--trusted-ca-file=${root}/ca.crt`,

@@ -3,12 +3,11 @@
  * node-kubeadm.test.ts.
  */
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
 import { createLogger } from "@quorate/telemetry";
-import { createCertificateAuthority, freePort, request, waitUntil } from "@quorate/testkit";
+import { createCertificateAuthority, freePort, request, tempFolder, waitUntil } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { type Reading, readConfig } from "../config/read-config.ts";
 import { startServer } from "../node-server.ts";
@@ -237,16 +236,14 @@ tls-max-version: 'TLS1.3'
 };
 
 describe("server/node-manifests", () => {
-  let root: string;
+  const root = tempFolder();
   before(() => {
-    root = mkdtempSync(join(tmpdir(), "quorate-manifests-"));
     const authority = createCertificateAuthority("cluster");
     const { cert, key } = authority.issue("server");
     writeFileSync(join(root, "ca.crt"), authority.ca);
     writeFileSync(join(root, "server.crt"), cert);
     writeFileSync(join(root, "server.key"), key);
   });
-  after(() => rmSync(root, { recursive: true, force: true }));
 
   const read = ({ flags = [], env = {}, file }: Manifest, dir: string): Reading => {
     const path = `${dir}.yml`;

@@ -1,29 +1,24 @@
 /** Self-signed certificates: the files, clients, peers, and etcd members that do the same. */
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { connect } from "node:tls";
 import type { OwnCertificate } from "@quorate/flags";
 import { GrpcClient } from "@quorate/grpc";
-import { get, LabClient, LabMember, put, startEtcd } from "@quorate/harness";
+import { get, LabClient, LabMember, newPlace, put, startEtcd } from "@quorate/harness";
 import { autoCertificate } from "@quorate/http";
 import { ClusterService, KVService, newMemberListRequest } from "@quorate/proto";
 import { createLogger } from "@quorate/telemetry";
-import { freePort, skipWithoutEtcd } from "@quorate/testkit";
+import { freePort, skipWithoutEtcd, tempFolder } from "@quorate/testkit";
 import { selfSignedPair } from "@quorate/tls";
 
 const HOST = "127.0.0.1";
 const YEAR_MS = 365 * 86_400_000;
 
 describe("server/node-own-certificate", () => {
-  let root: string;
-  before(() => {
-    root = mkdtempSync(join(tmpdir(), "quorate-own-certificate-"));
-  });
-  after(() => rmSync(root, { recursive: true, force: true }));
+  const root = tempFolder();
 
   const lines: string[] = [];
   const sink = { write: (line: string): void => void lines.push(line) };
@@ -67,11 +62,7 @@ describe("server/node-own-certificate", () => {
     assert.equal(new X509Certificate(cert).validTo, "Dec 31 00:00:00 9999 GMT");
   });
 
-  const place = async (name: string): Promise<LabMember> =>
-    new LabMember(
-      { name, clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, name) },
-      "inside",
-    );
+  const place = async (name: string): Promise<LabMember> => new LabMember(await newPlace(root, name), "inside");
   const peerFlags = ({ place: { peerPort } }: LabMember): string[] => [
     "--peer-auto-tls",
     `--listen-peer-urls=https://${HOST}:${peerPort}`,

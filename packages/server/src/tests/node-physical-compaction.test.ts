@@ -8,8 +8,11 @@ const VALUE_BYTES = 200_000;
 
 describe("server/physical compaction", () => {
   it("has freed the space when it responds, and kill -9 does not undo that", async (t) => {
-    const cluster = await LabCluster.start({ mode: "spawned", size: 1, flags: ["--backend-batch-interval=500ms"] });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, {
+      mode: "spawned",
+      size: 1,
+      flags: ["--backend-batch-interval=500ms"],
+    });
     const member = await cluster.leader();
     const versionsInUse = async (): Promise<number> => (await member.ready()).dbSizeInUse / VALUE_BYTES;
     for (let i = 0; i < VERSIONS; i++) await member.client.ok(KVService.put, put("a", "x".repeat(VALUE_BYTES)));

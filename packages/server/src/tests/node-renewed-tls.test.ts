@@ -1,25 +1,20 @@
 /** Certificates, keys and CAs are renewed in place while members run, in each of the usual ways. */
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { connect } from "node:tls";
 import { GrpcClient } from "@quorate/grpc";
 import { get, LabMember, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { type Certificate, createCertificateAuthority, freePort } from "@quorate/testkit";
+import { type Certificate, createCertificateAuthority, freePort, tempFolder } from "@quorate/testkit";
 
 const HOST = "127.0.0.1";
 const [ours, next] = [createCertificateAuthority("ours"), createCertificateAuthority("next")];
 type Files = Certificate & { readonly ca: string };
 
 describe("server/node-renewed-tls", () => {
-  let root: string;
-  before(() => {
-    root = mkdtempSync(join(tmpdir(), "quorate-renewed-"));
-  });
-  after(() => rmSync(root, { recursive: true, force: true }));
+  const root = tempFolder();
 
   /** Files behind a link to their folder, as Kubernetes mounts secrets; the flags that name them. */
   const mount = (name: string, files: Files, prefix = ""): string[] => {

@@ -2,25 +2,20 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it, type TestContext } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { connect, type TLSSocket } from "node:tls";
-import { get, LabMember, put } from "@quorate/harness";
+import { get, LabMember, newPlace, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { type Certificate, createCertificateAuthority, freePort } from "@quorate/testkit";
+import { type Certificate, createCertificateAuthority, freePort, tempFolder } from "@quorate/testkit";
 
 const HOST = "127.0.0.1";
 const authority = createCertificateAuthority("ours");
 const serialOf = ({ cert }: Certificate): string => new X509Certificate(cert).serialNumber;
 
 describe("server/node-revocation", () => {
-  let root: string;
-  before(() => {
-    root = mkdtempSync(join(tmpdir(), "quorate-revocation-"));
-  });
-  after(() => rmSync(root, { recursive: true, force: true }));
+  const root = tempFolder();
 
   const write = (name: string, text: string): string => {
     const path = join(root, name);
@@ -33,11 +28,7 @@ describe("server/node-revocation", () => {
     `--${prefix}key-file=${write(`${name}.key`, key)}`,
     `--${prefix}trusted-ca-file=${write("ca.crt", authority.ca)}`,
   ];
-  const place = async (name: string): Promise<LabMember> =>
-    new LabMember(
-      { name, clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, name) },
-      "inside",
-    );
+  const place = async (name: string): Promise<LabMember> => new LabMember(await newPlace(root, name), "inside");
   /** A connection that stays open after a request. */
   const dial = (t: TestContext, port: number, pair: Certificate): TLSSocket => {
     const socket = connect({ host: HOST, port, ca: authority.ca, ALPNProtocols: ["http/1.1"], ...pair });

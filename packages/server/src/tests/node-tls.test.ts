@@ -1,16 +1,15 @@
 /** Which connections a running member accepts, on each port and in both directions. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import * as http2 from "node:http2";
 import * as https from "node:https";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, describe, it, type TestContext } from "node:test";
+import { before, describe, it, type TestContext } from "node:test";
 import { connect } from "node:tls";
 import { GrpcClient, Metadata } from "@quorate/grpc";
-import { get, LabMember, put } from "@quorate/harness";
+import { get, LabMember, newPlace, put } from "@quorate/harness";
 import {
   AuthService,
   encodeUtf8,
@@ -24,7 +23,7 @@ import {
   newPermission,
   PermissionType,
 } from "@quorate/proto";
-import { type Certificate, createCertificateAuthority, freePort, request } from "@quorate/testkit";
+import { type Certificate, createCertificateAuthority, freePort, request, tempFolder } from "@quorate/testkit";
 
 const HOST = "127.0.0.1";
 const authority = createCertificateAuthority("ours");
@@ -49,12 +48,10 @@ async function askHttp2({ host, port, ...tls }: Owner, method: string, path: str
 }
 
 describe("server/node-tls", () => {
-  let root: string;
+  const root = tempFolder();
   before(() => {
-    root = mkdtempSync(join(tmpdir(), "quorate-tls-"));
     writeFileSync(join(root, "ca.pem"), authority.ca);
   });
-  after(() => rmSync(root, { recursive: true, force: true }));
 
   let made = 0;
   /** The flags for a key pair and a trusted CA. */
@@ -65,11 +62,7 @@ describe("server/node-tls", () => {
     const flags = [`cert-file=${name}.pem`, `key-file=${name}.key`, `trusted-ca-file=${join(root, "ca.pem")}`];
     return flags.map((flag) => `--${prefix}${flag}`);
   };
-  const place = async (name: string): Promise<LabMember> =>
-    new LabMember(
-      { name, clientPort: await freePort(), peerPort: await freePort(), dataDir: join(root, name) },
-      "inside",
-    );
+  const place = async (name: string): Promise<LabMember> => new LabMember(await newPlace(root, name), "inside");
 
   const start = async (t: TestContext, name: string, flags: readonly string[]): Promise<LabMember> => {
     const member = await place(name);

@@ -1,26 +1,23 @@
 /** Unix sockets for clients and peers, plain and with TLS. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import * as http from "node:http";
 import * as https from "node:https";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
 import { get, LabMember, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { createCertificateAuthority, freePort } from "@quorate/testkit";
+import { createCertificateAuthority, freePort, tempFolder } from "@quorate/testkit";
 
 const authority = createCertificateAuthority("ca");
 
 describe("server, unix sockets", () => {
-  let root: string;
+  const root = tempFolder();
   before(() => {
-    root = mkdtempSync(join(tmpdir(), "quorate-unix-"));
     const { cert, key } = authority.issue("member");
     for (const [name, text] of Object.entries({ cert, key, ca: authority.ca })) writeFileSync(join(root, name), text);
   });
-  after(() => rmSync(root, { recursive: true, force: true }));
 
   const status = async (request: http.ClientRequest): Promise<number | undefined> => {
     const [response] = (await once(request.end(), "response")) as [http.IncomingMessage];

@@ -117,8 +117,7 @@ describe("server/node-websocket", () => {
 
   it("works in the bundled program, with its --cors and --max-request-bytes", async (t) => {
     const flags = ["--cors=https://app.example/,chrome-extension://abc", "--max-request-bytes=6000000"];
-    const cluster = await LabCluster.start({ mode: "spawned", size: 1, flags });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags });
     const member = { port: cluster.members[0]!.place.clientPort };
     const { ws, messages, closed } = await open(t, member, "/v3/kv/put", {
       headers: { origin: "https://app.example" },

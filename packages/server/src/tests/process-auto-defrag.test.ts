@@ -23,12 +23,10 @@ function timeOf({ log }: LabMember, message: string): number {
 
 describe("server/process: automatic defragmentation", () => {
   it("shrinks three members one at a time while they serve, and none that has it turned off", async (t) => {
-    const off = await LabCluster.start({ mode: "spawned", size: 1, flags: ["--auto-defrag=false"] });
-    t.after(() => off.stop());
+    const off = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: ["--auto-defrag=false"] });
     await fragment(off);
     const flags = ["--feature-gates=StopGRPCServiceOnDefrag=true"];
-    const cluster = await LabCluster.start({ mode: "spawned", size: 3, flags });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, flags });
     const health = cluster.members.map(({ client }) => client.stream(HealthService.watch));
     for (const { call } of health) {
       call.write(newHealthCheckRequest());

@@ -52,8 +52,7 @@ type Pair = { readonly voter: LabMember; readonly learner: LabMember };
 async function startWithLearner(t: TestContext, { minor, flags, program }: Subject): Promise<Pair> {
   const mode = program === undefined ? "inside" : "spawned";
   const all = ["--bcrypt-cost=4", ...flags];
-  const cluster = await LabCluster.start({ mode, size: 1, flags: all, ...(program && { program }) });
-  t.after(() => cluster.stop());
+  const cluster = await LabCluster.startFor(t, { mode, size: 1, flags: all, ...(program && { program }) });
   const voter = cluster.members[0]!;
   await cluster.wait("the cluster has its version", async () => {
     const { etcdcluster, storage = `${minor}.0` } = await versionPage(voter);
@@ -125,8 +124,7 @@ describe("server, the claimed version", () => {
 
     it(`Status of ${claim} needs only a login, and shows quota and storage version`, async (t) => {
       const flags = ["--bcrypt-cost=4", `--advertise-version=${claim}`, "--quota-backend-bytes=50000000"];
-      const cluster = await LabCluster.start({ mode: "inside", size: 1, flags });
-      t.after(() => cluster.stop());
+      const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1, flags });
       const member = cluster.members[0]!;
       await member.logged("published local member");
       const user = await enableAuth(member);

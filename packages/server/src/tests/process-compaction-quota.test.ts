@@ -8,8 +8,7 @@ const BATCHES = 20_000 / KEYS_PER_BATCH;
 describe("server/process: compaction and the quota", () => {
   it("compacts scattered keys without filling the quota", async (t) => {
     const flags = [`--quota-backend-bytes=${48 * 1024 * 1024}`, "--auto-defrag=false"];
-    const cluster = await LabCluster.start({ mode: "spawned", size: 1, flags });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags });
     const member = await cluster.leader();
     const committedSize = async (): Promise<number> => {
       // A hash waits for the backend's commit.

@@ -5,19 +5,15 @@
  */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { before, describe, it } from "node:test";
 import { silentLogger } from "@quorate/base";
 import { getPrefix, LabMember, type LabPlace, pairs, put, SERVER_MAIN } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { dataDir, findBackend, readStoredLog } from "@quorate/storage";
-import { etcdBinary, freePort, skipWithoutEtcd, waitUntil } from "@quorate/testkit";
+import { etcdBinary, freePort, skipWithoutEtcd, tempFolder, waitUntil } from "@quorate/testkit";
 import { findEtcdBackend, importEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
-
-const ROOT = mkdtempSync(join(tmpdir(), "quorate-etcd-copy-"));
-after(() => rmSync(ROOT, { recursive: true, force: true }));
 
 const LAST = "the last value";
 /** A busy member makes its first copy after a minute. */
@@ -26,7 +22,7 @@ const IMPORTED = /imported the backend of an etcd/;
 
 async function newPlace() {
   const ports = { clientPort: await freePort(), peerPort: await freePort() };
-  return { name: "one", ...ports, dataDir: join(mkdtempSync(join(ROOT, "test-")), "one") };
+  return { name: "one", ...ports, dataDir: join(tempFolder(), "one") };
 }
 
 async function serve(t, place, { mode = "inside", program, flags = [] } = {}) {

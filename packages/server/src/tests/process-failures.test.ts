@@ -135,9 +135,7 @@ describe("server/process-failures", () => {
 });
 
 async function startCluster(t: TestContext, size: number, flags: readonly string[] = []): Promise<LabCluster> {
-  const cluster = await LabCluster.start({ mode: "spawned", size, flags });
-  t.after(() => cluster.stop());
-  return cluster;
+  return LabCluster.startFor(t, { mode: "spawned", size, flags });
 }
 
 function startLoad(t: TestContext, cluster: LabCluster): AcknowledgedLoad {

@@ -100,8 +100,7 @@ describe("server, histograms", () => {
 
   const { program, skip } = ETCD_RELEASES.at(-1)!;
   it("expects the counts that etcd 3.7 has", { skip }, async (t) => {
-    const theirs = await LabCluster.start({ mode: "spawned", size: 1, flags: FLAGS, program });
-    t.after(() => theirs.stop());
+    const theirs = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: FLAGS, program });
     await load(theirs.members[0]!);
     assert.deepEqual(requestSeries(await scrape(theirs.members[0]!)), EXPECTED);
   });

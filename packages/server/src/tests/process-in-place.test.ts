@@ -1,23 +1,18 @@
 // @ts-nocheck: a test needs no annotations.
 /** Quorate and etcd can each continue in the other's data directory. */
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { ETCD_RELEASES, filesIn, LabMember, put, stateOf, writeSome } from "@quorate/harness";
 import { decodeKeyValue, decodeUtf8, encodeUtf8, KVService } from "@quorate/proto";
 import { BboltImage, openFileSource } from "@quorate/storage";
-import { freePort } from "@quorate/testkit";
+import { freePort, tempFolder } from "@quorate/testkit";
 import { STAMP_BYTES } from "../etcd-backend/copy-stamp.ts";
-
-// Removed after the tests' own hooks have ended the members, which write into it.
-const ROOT = mkdtempSync(join(tmpdir(), "quorate-in-place-"));
-after(() => rmSync(ROOT, { recursive: true, force: true }));
 
 describe("server, in place of etcd", () => {
   async function lone() {
-    const root = mkdtempSync(join(ROOT, "test-"));
+    const root = tempFolder();
     const ports = { clientPort: await freePort(), peerPort: await freePort() };
     const place = { name: "one", ...ports, dataDir: join(root, "one") };
     const member = new LabMember(place, "spawned");

@@ -18,8 +18,7 @@ async function fill(member, prefix) {
 }
 
 async function filledMember(t, prefix = "/a/") {
-  const cluster = await LabCluster.start({ mode: "spawned", size: 1 });
-  t.after(() => cluster.stop());
+  const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
   const [member] = cluster.members;
   await member.ready();
   await member.client.ok(LeaseService.leaseGrant, { ID: 7n, TTL: 600 });

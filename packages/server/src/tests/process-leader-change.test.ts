@@ -44,8 +44,7 @@ const PROBES: Readonly<Record<string, (member: LabMember) => Promise<string>>> =
 };
 
 async function start(t: TestContext): Promise<LabCluster> {
-  const cluster = await LabCluster.start({ mode: "spawned", size: 3, flags: FLAGS });
-  t.after(() => cluster.stop());
+  const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, flags: FLAGS });
   await (await cluster.leader()).client.ok(LeaseService.leaseGrant, { ID: LEASE, TTL: 600 });
   return cluster;
 }

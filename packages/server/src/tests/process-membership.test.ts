@@ -165,9 +165,7 @@ describe("server/process-membership", () => {
 });
 
 async function startCluster(t: TestContext, size: number, flags: readonly string[]): Promise<LabCluster> {
-  const cluster = await LabCluster.start({ mode: "spawned", size, flags });
-  t.after(() => cluster.stop());
-  return cluster;
+  return LabCluster.startFor(t, { mode: "spawned", size, flags });
 }
 
 async function add(at: LabMember, member: LabMember, isLearner: boolean): Promise<Member> {

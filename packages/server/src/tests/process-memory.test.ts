@@ -77,8 +77,7 @@ async function acceptsWritesAgain(member: LabMember): Promise<void> {
 
 describe("server/process: the memory limit", () => {
   it("refuses growth when leases fill the heap, restarts, and recovers after revocations", async (t) => {
-    const cluster = await LabCluster.start({ mode: "spawned", size: 1, program: SMALL_HEAP });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, program: SMALL_HEAP });
     const member = await cluster.leader();
     const grantFrom = (first: number): Promise<number> =>
       fill(500, 1e6, (n) => member.client.call(LeaseService.leaseGrant, { ID: BigInt(first + n), TTL: 3_600 }));
@@ -104,14 +103,13 @@ describe("server/process: the memory limit", () => {
   });
 
   it("refuses keys on the leader for a follower with less memory, which restarts and recovers after a compaction", async (t) => {
-    const cluster = await LabCluster.start({
+    const cluster = await LabCluster.startFor(t, {
       mode: "spawned",
       size: 3,
       later: 1,
       flags: [LONG_REQUESTS],
       program: SMALL_HEAP,
     });
-    t.after(() => cluster.stop());
     const leader = await cluster.leader();
     const small = cluster.members[2] ?? assert.fail();
     const flags = [`--memory-limit-bytes=${160 * 1024 * 1024}`];

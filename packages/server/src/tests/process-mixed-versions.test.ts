@@ -17,8 +17,7 @@ describe("server/process-mixed-versions", () => {
     it(`is a full member beside those of etcd ${minor}`, { skip }, async (t) => {
       // By default etcd adds no member until its peers have been connected for five seconds.
       const flags = ["--strict-reconfig-check=false"];
-      const cluster = await LabCluster.start({ mode: "spawned", size: 3, flags, program });
-      t.after(() => cluster.stop());
+      const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, flags, program });
       const theirs = cluster.members.slice();
       const [first, second] = theirs;
       const ours = await cluster.place();

@@ -14,8 +14,7 @@ type Pair = { readonly cluster: LabCluster; readonly leader: LabMember; readonly
 
 /** A leader with a compacted log, and a learner that was added but not started. */
 async function startPair(t: TestContext, program?: readonly string[]): Promise<Pair> {
-  const cluster = await LabCluster.start({ mode: "spawned", size: 1, flags: FLAGS });
-  t.after(() => cluster.stop());
+  const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: FLAGS });
   const leader = await cluster.leader();
   const learner = new LabMember((await cluster.place()).place, "spawned", program);
   cluster.members.push(learner);

@@ -50,8 +50,7 @@ describe("server/odd-requests", () => {
   it("crashes no member", async (t) => {
     const seed = drawSeed();
     const prng = new Prng(seed);
-    const cluster = await LabCluster.start({ mode: "spawned", size: 1, flags: ["--bcrypt-cost=4"] });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: ["--bcrypt-cost=4"] });
     const [member] = cluster.members;
     for (let round = 0; round < ROUNDS; round++) {
       const { client } = member;

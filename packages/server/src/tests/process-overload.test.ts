@@ -7,8 +7,7 @@ import { KVService } from "@quorate/proto";
 
 describe("server/process-overload", () => {
   async function lone(t) {
-    const cluster = await LabCluster.start({ mode: "spawned", size: 1 });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
     const [member] = cluster.members;
     await member.ready();
     return () => {

@@ -53,8 +53,7 @@ async function peerUrlsIn({ client }) {
 
 describe("server/recovery", () => {
   it("forces a new cluster at the address of a lost member, without its alarm, and lets another join", async (t) => {
-    const cluster = await LabCluster.start({ mode: "inside", size: 2 });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "inside", size: 2 });
     const [survivor, lost] = cluster.members;
     const lostId = await idOf(lost);
     await raise(survivor, lostId, AlarmType.NOSPACE);
@@ -86,8 +85,7 @@ describe("server/recovery", () => {
   });
 
   it("disarms the alarms of a removed member, and no others", async (t) => {
-    const cluster = await LabCluster.start({ mode: "inside", size: 1 });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1 });
     const [member] = cluster.members;
     const learner = newMemberAddRequest({ peerURLs: [`http://127.0.0.1:${await freePort()}`], isLearner: true });
     const { ID } = (await member.client.ok(ClusterService.memberAdd, learner)).member;
@@ -101,8 +99,7 @@ describe("server/recovery", () => {
   it("runs on group-writable files of another owner", {
     skip: skipWithoutLinux("root and setpriv", [...AS_OTHER_USER, "--version"]),
   }, async (t) => {
-    const cluster = await LabCluster.start({ mode: "spawned", size: 1 });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
     const [first] = cluster.members;
     await first.client.ok(KVService.put, put("/a", "1"));
     await first.kill();

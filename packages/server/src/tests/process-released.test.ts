@@ -3,10 +3,9 @@
  * they belong to.
  */
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { get, getPrefix, LabMember, put } from "@quorate/harness";
 import {
   type KeyValue,
@@ -16,11 +15,14 @@ import {
   newHashKVRequest,
   newLeaseTimeToLiveRequest,
 } from "@quorate/proto";
-import { canListen, freePort, releasedVersions, skipWithoutReleased, unpackReleased } from "@quorate/testkit";
-
-// Removed after the tests' own hooks have ended the members, which write into it.
-const ROOT = mkdtempSync(join(tmpdir(), "quorate-released-"));
-after(() => rmSync(ROOT, { recursive: true, force: true }));
+import {
+  canListen,
+  freePort,
+  releasedVersions,
+  skipWithoutReleased,
+  tempFolder,
+  unpackReleased,
+} from "@quorate/testkit";
 
 describe("server/released data", { skip: skipWithoutReleased() }, () => {
   for (const version of releasedVersions("data")) {
@@ -69,7 +71,7 @@ describe("server/released data", { skip: skipWithoutReleased() }, () => {
 });
 
 function unpack(version: string): string {
-  const root = mkdtempSync(join(ROOT, "test-"));
+  const root = tempFolder();
   return unpackReleased("data", version, root);
 }
 

@@ -18,8 +18,7 @@ const WRITES = 20;
 
 describe("server/process-rolling", () => {
   it("fails no write in ten restarts, most of them the leader's", async (t) => {
-    const cluster = await LabCluster.start({ mode: "spawned", size: 3 });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3 });
     const writers = new BalancedWriters(t, cluster);
     for (let restart = 0; restart < RESTARTS; restart++) {
       const wanted = writers.acknowledged + WRITES;
@@ -47,8 +46,7 @@ describe("server/process-rolling", () => {
   });
 
   it("notifies streams that it stops, and does not wait for them to end", async (t) => {
-    const cluster = await LabCluster.start({ mode: "spawned", size: 1 });
-    t.after(() => cluster.stop());
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
     const [member] = cluster.members;
     assert.ok(member !== undefined);
     await member.ready();

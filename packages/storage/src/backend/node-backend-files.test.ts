@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, it } from "node:test";
+import { beforeEach, describe, it } from "node:test";
+import { tempFolder } from "@quorate/testkit";
 import { type DataDir, dataDir } from "../data-dir.ts";
 import { snapDbName } from "../snap/snap-file.ts";
 import {
@@ -19,11 +19,10 @@ describe("storage/backend/node-backend-files", () => {
   let root: string;
   let dir: DataDir;
   beforeEach(() => {
-    root = mkdtempSync(join(tmpdir(), "quorate-backends-"));
+    root = tempFolder();
     dir = dataDir(root);
     mkdirSync(dir.snap, { recursive: true });
   });
-  afterEach(() => rmSync(root, { recursive: true, force: true }));
 
   const backends = (): string[] => readdirSync(join(root, "member/backend")).sort();
 

@@ -1,10 +1,8 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { type BackendReader, BUCKETS, MemoryBackend, Prng } from "@quorate/base";
-import { drawSeed, rerun, rowsOf, samplePairs } from "@quorate/testkit";
+import { drawSeed, rerun, rowsOf, samplePairs, tempFolder } from "@quorate/testkit";
 import { ChangeLog } from "./change-log.ts";
 import { BackendFiller } from "./node-backend-filler.ts";
 import { LmdbReader } from "./node-lmdb-reader.ts";
@@ -61,8 +59,7 @@ async function rowsOfLibrary(file: string): Promise<string[]> {
 }
 
 describe("storage/node-backend-filler", () => {
-  const dir = mkdtempSync(join(tmpdir(), "quorate-filler-"));
-  after(() => rmSync(dir, { recursive: true }));
+  const dir = tempFolder();
 
   it("makes trees that the library reads, changes and empties like its own", async () => {
     const seed = drawSeed();

@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { bytesFromLatin1, MemoryBackend, Prng } from "@quorate/base";
-import { drawSeed, rerun, rowsOf } from "@quorate/testkit";
+import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
 import { hashBackend } from "./node-image-export.ts";
 import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 
@@ -71,12 +70,8 @@ else describeDefragment();
 
 function describeDefragment(): void {
   describe("storage/node-defragment", () => {
-    const base = mkdtempSync(join(tmpdir(), "quorate-defragment-"));
-    after(() => rmSync(base, { recursive: true }));
-    const newDir = (): string => mkdtempSync(join(base, "d-"));
-
     it("gives space back, keeps every row, and the file goes on as before", async () => {
-      const dir = newDir();
+      const dir = tempFolder();
       const file = join(dir, "db");
       const opened = await openAt(file);
       await fillAndEmpty(opened);
@@ -104,7 +99,7 @@ function describeDefragment(): void {
     });
 
     it("can wait for the commits that hold what is buffered, and ends with the backend", async () => {
-      const { backend, commit } = await openAt(join(newDir(), "db"));
+      const { backend, commit } = await openAt(join(tempFolder(), "db"));
       await backend.flushed();
       backend.put("key", rowKey(1), NOTHING);
       const first = commit(1);
@@ -127,7 +122,7 @@ function describeDefragment(): void {
       const seed = drawSeed();
       const prng = new Prng(seed);
       try {
-        const file = join(newDir(), "db");
+        const file = join(tempFolder(), "db");
         const opened = await openAt(file);
         await fillAndEmpty(opened);
         const { backend, commit } = opened;
@@ -172,7 +167,7 @@ function describeDefragment(): void {
     });
 
     it("keeps changes behind and ahead of a scan of many steps", async () => {
-      const { backend, commit } = await openAt(join(newDir(), "db"));
+      const { backend, commit } = await openAt(join(tempFolder(), "db"));
       const model = new MemoryBackend();
       const put = (n: number, value: Uint8Array): void => {
         for (const target of [backend, model]) target.put("key", rowKey(n), value);
@@ -196,7 +191,7 @@ function describeDefragment(): void {
     });
 
     it("leaves snapshots and images as they are, and the old file goes with the last of them", async () => {
-      const file = join(newDir(), "db");
+      const file = join(tempFolder(), "db");
       const opened = await openAt(file);
       await fillAndEmpty(opened);
       const { backend, commit } = opened;
@@ -218,7 +213,7 @@ function describeDefragment(): void {
     });
 
     it("refuses a second one, and is given up when the backend is closed", async () => {
-      const dir = newDir();
+      const dir = tempFolder();
       const opened = await openAt(join(dir, "db"));
       await fillAndEmpty(opened);
       const { backend } = opened;
@@ -232,7 +227,7 @@ function describeDefragment(): void {
     });
 
     it("fails on a damaged row, and the old file goes on", async () => {
-      const dir = newDir();
+      const dir = tempFolder();
       const file = join(dir, "db");
       const opened = await openAt(file);
       await fillAndEmpty(opened);
@@ -254,7 +249,7 @@ function describeDefragment(): void {
     });
 
     it("is refused on a disk without room for a copy, and the old file goes on", async (t) => {
-      const disk = newDir();
+      const disk = tempFolder();
       try {
         execFileSync("mount", ["-t", "tmpfs", "-o", "size=66m", "tmpfs", disk], { stdio: "ignore" });
       } catch {
@@ -278,7 +273,7 @@ function describeDefragment(): void {
     it("holds every commit that was reported when it is killed at any moment", async () => {
       const seed = drawSeed();
       const prng = new Prng(seed);
-      const dir = newDir();
+      const dir = tempFolder();
       const file = join(dir, "db");
       for (let round = 0; round < 3; round++) {
         const child = spawn(process.execPath, [fileURLToPath(import.meta.url), "defragment", file], {

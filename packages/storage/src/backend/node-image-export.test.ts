@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import {
   type Backend,
   type BackendReader,
@@ -15,6 +14,7 @@ import {
   latin1FromBytes,
   MemoryBackend,
 } from "@quorate/base";
+import { tempFolder } from "@quorate/testkit";
 import { BboltImage } from "../bbolt/reader.ts";
 import { bytesSource } from "../bbolt/source.ts";
 import type { ImageExport } from "./image-protocol.ts";
@@ -106,10 +106,8 @@ const ETCDUTL = "etcdutl";
 const hasEtcdutl = spawnSync(ETCDUTL, ["version"]).status === 0;
 
 describe("storage/node-image-export", () => {
-  const base = mkdtempSync(join(tmpdir(), "quorate-image-"));
-  after(() => rmSync(base, { recursive: true }));
-  let files = 0;
-  const newFile = (): string => join(mkdtempSync(join(base, `${files++}-`)), "db");
+  const base = tempFolder();
+  const newFile = (): string => join(tempFolder(), "db");
 
   it("gives the same image, in all ten buckets, of LMDB on either thread and of the backend in memory", async () => {
     const { backend, commit } = await openAt(newFile());

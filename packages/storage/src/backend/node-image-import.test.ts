@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import {
   type Backend,
@@ -16,7 +15,7 @@ import {
   MemoryBackend,
   Prng,
 } from "@quorate/base";
-import { drawSeed, readFixture, rerun, rowsOf, samplePairs, skipWithoutFixtures } from "@quorate/testkit";
+import { drawSeed, readFixture, rerun, rowsOf, samplePairs, skipWithoutFixtures, tempFolder } from "@quorate/testkit";
 import { planImage } from "../bbolt/plan.ts";
 import { type BucketPairs, encodeImage } from "../bbolt/writer.ts";
 import { exportImage } from "./node-image-export.ts";
@@ -80,9 +79,6 @@ else describeImport();
 
 function describeImport(): void {
   describe("storage/node-image-import", () => {
-    const base = mkdtempSync(join(tmpdir(), "quorate-import-"));
-    after(() => rmSync(base, { recursive: true }));
-    const newDir = (): string => mkdtempSync(join(base, "d-"));
     const write = (dir: string, bytes: Uint8Array): string => {
       const image = join(dir, "image");
       writeFileSync(image, bytes);
@@ -112,7 +108,7 @@ function describeImport(): void {
           memory.finishCommit();
           const chunks: Uint8Array[] = [];
           for await (const chunk of (await exportImage(memory.snapshot())).chunks) chunks.push(chunk);
-          const dir = newDir();
+          const dir = tempFolder();
           const image = write(dir, concatBytes(chunks));
           const file = join(dir, "db");
           const imported = await importImage({ image, file, mapSizeBytes: MAP_BYTES });
@@ -130,7 +126,7 @@ function describeImport(): void {
     });
 
     it("sets and removes rows that the snapshot's metadata knows better", async () => {
-      const dir = newDir();
+      const dir = tempFolder();
       const fillWith = (memory: Backend): void => {
         memory.put("meta", bytesFromLatin1("confState"), bytesFromLatin1("old"));
         memory.put("cluster", bytesFromLatin1("downgrade"), bytesFromLatin1("{}"));
@@ -157,7 +153,7 @@ function describeImport(): void {
     });
 
     it("leaves buckets out, and tells where the history ends", async () => {
-      const dir = newDir();
+      const dir = tempFolder();
       const fillWith = (memory: Backend): void => {
         for (const bucket of ["key", "lease", "members"] as const)
           for (const key of [1, 2, 3]) memory.put(bucket, Uint8Array.of(key), Uint8Array.of(key));
@@ -173,7 +169,7 @@ function describeImport(): void {
     });
 
     it("takes images with buckets missing, with etcd's test bucket, and without any position", async () => {
-      const dir = newDir();
+      const dir = tempFolder();
       const image = write(dir, rawImage({ key: [["a", "1"]], test: [["b", "2"]] }));
       const file = join(dir, "db");
       const imported = await importImage({ image, file, mapSizeBytes: MAP_BYTES });
@@ -183,7 +179,7 @@ function describeImport(): void {
 
     for (const version of ["3.6.14", "3.7.1"])
       it(`takes the backend of etcd ${version}`, { skip: skipWithoutFixtures() }, async () => {
-        const dir = newDir();
+        const dir = tempFolder();
         const image = write(dir, readFixture(`db-${version}-first64k.db`));
         const imported = await importImage({ image, file: join(dir, "db"), mapSizeBytes: MAP_BYTES });
         assert.ok(imported.applied.index > 0 && imported.rows > 5);
@@ -207,7 +203,7 @@ function describeImport(): void {
         [rawImage({ meta: [["consistent_index", "short"]] }), /applied position is no number/],
       ];
       for (const [bytes, message] of cases) {
-        const dir = newDir();
+        const dir = tempFolder();
         const image = write(dir, bytes);
         writeFileSync(join(dir, "db"), "what was there");
         const attempt = importImage({ image, file: join(dir, "db"), mapSizeBytes: MAP_BYTES });
@@ -218,7 +214,7 @@ function describeImport(): void {
     });
 
     it("says when there is no image, or no room for it", async () => {
-      const dir = newDir();
+      const dir = tempFolder();
       const none = importImage({ image: join(dir, "none"), file: join(dir, "db"), mapSizeBytes: MAP_BYTES });
       await assert.rejects(none, { code: "IoFailed", message: /ENOENT/ });
       const image = write(dir, await imageBytes((memory) => fill(memory, 1), 1));
@@ -228,7 +224,7 @@ function describeImport(): void {
     });
 
     it("takes the place of an open backend, whatever that was doing", async () => {
-      const dir = newDir();
+      const dir = tempFolder();
       const file = join(dir, "db");
       const backend = await openLmdbBackend(optionsFor(file));
       fill(backend, 1);
@@ -260,7 +256,7 @@ function describeImport(): void {
     it("leaves the old or the new backend whole when it is killed, and the image until it is in place", async () => {
       const seed = drawSeed();
       const prng = new Prng(seed);
-      const dir = newDir();
+      const dir = tempFolder();
       const file = join(dir, "db");
       let last = 0;
       for (let round = 0; round < 4; round++) {

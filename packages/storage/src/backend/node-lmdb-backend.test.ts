@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { statSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { type AppliedPosition, type BackendReader, type BucketName, MemoryBackend, Prng, toHex } from "@quorate/base";
-import { drawSeed, rerun, rowsOf } from "@quorate/testkit";
+import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
 import { mapSizeForQuota } from "./map-size.ts";
 import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 
@@ -42,10 +41,7 @@ class Lab {
 }
 
 describe("storage/node-lmdb-backend", () => {
-  const base = mkdtempSync(join(tmpdir(), "quorate-backend-"));
-  after(() => rmSync(base, { recursive: true }));
-  let files = 0;
-  const newFile = (): string => join(mkdtempSync(join(base, `${files++}-`)), "backend.mdb");
+  const newFile = (): string => join(tempFolder(), "backend.mdb");
 
   it("keeps rows and the applied position over a restart, in a file for its owner alone", async () => {
     const file = newFile();

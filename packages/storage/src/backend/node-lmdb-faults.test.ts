@@ -5,20 +5,18 @@ import {
   copyFileSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readFileSync,
   rmSync,
   statSync,
   truncateSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Prng } from "@quorate/base";
-import { drawSeed, rerun } from "@quorate/testkit";
+import { drawSeed, rerun, tempFolder } from "@quorate/testkit";
 import type { StorageError } from "../errors.ts";
 import { openLmdb } from "./node-lmdb.ts";
 import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
@@ -118,10 +116,8 @@ else describeFaults();
 
 function describeFaults(): void {
   describe("storage/node-lmdb-faults", () => {
-    const base = mkdtempSync(join(tmpdir(), "quorate-faults-"));
-    after(() => rmSync(base, { recursive: true }));
-    let folders = 0;
-    const newFile = (): string => join(mkdtempSync(join(base, `${folders++}-`)), "backend.mdb");
+    const base = tempFolder();
+    const newFile = (): string => join(tempFolder(), "backend.mdb");
     const written = async (rows: number): Promise<string> => {
       const file = newFile();
       const { backend, commit } = await openAt(file);

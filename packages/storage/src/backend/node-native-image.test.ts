@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { BUCKETS, MemoryBackend, Prng } from "@quorate/base";
-import { drawSeed, rerun, rowsOf } from "@quorate/testkit";
+import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
 import { bytesSource } from "../bbolt/source.ts";
 import { type DataDir, dataDir } from "../data-dir.ts";
 import { openNativeSink } from "../snap/node-snap-db.ts";
@@ -66,10 +65,8 @@ function flipped(bytes: Uint8Array, at: number, mask = 1): Uint8Array {
 }
 
 describe("storage/node-native-image", () => {
-  const base = mkdtempSync(join(tmpdir(), "quorate-native-"));
-  after(() => rmSync(base, { recursive: true }));
   const newDir = (): DataDir => {
-    const dir = dataDir(mkdtempSync(join(base, "d-")));
+    const dir = dataDir(tempFolder());
     mkdirSync(dir.snap, { recursive: true });
     return dir;
   };

@@ -1,11 +1,10 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { closeSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { BUCKETS, MemoryBackend, Prng } from "@quorate/base";
-import { drawSeed, rerun, rowsOf } from "@quorate/testkit";
+import { drawSeed, rerun, rowsOf, tempFolder } from "@quorate/testkit";
 import { bytesSource } from "../bbolt/source.ts";
 import { LOCK_NAME } from "../data-dir.ts";
 import { digestKey, encodeDigest } from "./bucket-digest.ts";
@@ -27,9 +26,7 @@ const SMALL = 1_500;
 const LARGE = 15_000;
 const DAMAGED = { code: "Corrupt", message: /db is damaged: .*; replace this member/ };
 
-const base = mkdtempSync(join(tmpdir(), "quorate-verification-"));
-after(() => rmSync(base, { recursive: true }));
-const newFile = () => join(mkdtempSync(join(base, "d-")), "db");
+const newFile = () => join(tempFolder(), "db");
 
 function keyOf(n) {
   const key = new Uint8Array(17);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { bytesFromLatin1, concatBytes } from "@quorate/base";
+import { tempFolder } from "@quorate/testkit";
 import { planImage } from "../bbolt/plan.ts";
 import { encodeImage } from "../bbolt/writer.ts";
 import { cleanSnapDir, snapDbSink } from "./node-snap-db.ts";
@@ -18,12 +18,10 @@ function imageOf(size: number): Uint8Array {
 }
 
 describe("storage/node-snap-db", () => {
-  const base = mkdtempSync(join(tmpdir(), "quorate-snap-db-"));
-  after(() => rmSync(base, { recursive: true }));
-  const newDir = (): string => mkdtempSync(join(base, "snap-"));
+  const base = tempFolder();
 
   it("keeps what comes in pieces, under the index's name, for its owner alone", async () => {
-    const dir = newDir();
+    const dir = tempFolder();
     const image = imageOf(20 * 1024 * 1024);
     const sink = await snapDbSink(dir).openSink(0xab_cdef);
     for (let at = 0; at < image.length; at += 1_000_000) {
@@ -44,7 +42,7 @@ describe("storage/node-snap-db", () => {
   });
 
   it("leaves nothing of an image that is given up, cut short, or none", async () => {
-    const dir = newDir();
+    const dir = tempFolder();
     const image = imageOf(100_000);
     const store = snapDbSink(dir);
     const given = await store.openSink(1);
@@ -60,7 +58,7 @@ describe("storage/node-snap-db", () => {
   });
 
   it("takes two for one index at a time; the later one stays", async () => {
-    const dir = newDir();
+    const dir = tempFolder();
     const store = snapDbSink(dir);
     const [first, second] = [await store.openSink(5), await store.openSink(5)];
     await first.write(imageOf(10));
@@ -76,7 +74,7 @@ describe("storage/node-snap-db", () => {
   });
 
   it("cleans old images at any time, and temporary files at a start", async () => {
-    const dir = newDir();
+    const dir = tempFolder();
     const old = ["0000000000000001.snap.db", "000000000000000f.snap.db"];
     const temporary = ["db.tmp", "db.tmp-lock", "db.tmp-received", "db.tmp.tmp", "tmp123-0000000000000010.snap.db"];
     const kept = ["0000000000000001-0000000000000001.snap", "0000000000000010.snap.db", "db", "db-lock", "x.snap.db"];

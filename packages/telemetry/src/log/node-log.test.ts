@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { closeSync, constants, mkdtempSync, openSync, readFileSync, rmSync, statSync } from "node:fs";
+import { closeSync, constants, openSync, readFileSync, statSync } from "node:fs";
 import { Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { hasCode } from "@quorate/base";
-import { skipWithoutLinux } from "@quorate/testkit";
+import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { openLog, reopenPipe } from "./node-log.ts";
 
 const MODULE = JSON.stringify(join(import.meta.dirname, "node-log.js"));
@@ -23,11 +22,7 @@ function start(body: string, stderr: "pipe" | number = "pipe"): ChildProcess {
 }
 
 describe("telemetry/log/node-log", () => {
-  let dir: string;
-  before(() => {
-    dir = mkdtempSync(join(tmpdir(), "quorate-log-"));
-  });
-  after(() => rmSync(dir, { recursive: true, force: true }));
+  const dir = tempFolder();
 
   it("appends to every file, batches a turn's lines, and writes urgent ones at once", async () => {
     const paths = [join(dir, "a.log"), join(dir, "b.log")];

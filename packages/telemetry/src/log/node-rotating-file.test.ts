@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, describe, it } from "node:test";
+import { describe, it } from "node:test";
 import { gunzipSync } from "node:zlib";
+import { tempFolder } from "@quorate/testkit";
 import { openLog } from "./node-log.ts";
 import { RotatingFile } from "./node-rotating-file.ts";
 import type { LogRotation } from "./rotation.ts";
@@ -18,12 +18,8 @@ const ROTATION: LogRotation = {
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 describe("telemetry/log/node-rotating-file", () => {
-  let root: string;
+  const root = tempFolder();
   let made = 0;
-  before(() => {
-    root = mkdtempSync(join(tmpdir(), "quorate-rotation-"));
-  });
-  after(() => rmSync(root, { recursive: true, force: true }));
 
   const open = (rotation: Partial<LogRotation> = {}, folder = join(root, `${++made}`, "logs")) => {
     const failures: string[] = [];

@@ -1,21 +1,17 @@
 /** The resolver of the tls package, against a name server and configuration files of the test's own. */
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { DnsServer, skipWithoutLinux, until } from "@quorate/testkit";
+import { DnsServer, skipWithoutLinux, tempFolder, until } from "@quorate/testkit";
 import { NameResolver } from "./node-resolver.ts";
 
 const SRV = { name: "m1.example", port: 2380, priority: 0, weight: 1 };
 
 async function start(t: TestContext, files: Readonly<Record<string, string>>) {
-  const directory = mkdtempSync(join(tmpdir(), "quorate-resolver-"));
+  const directory = tempFolder();
   const dns = await DnsServer.start({ "_etcd-server._tcp.etcd.svc.test": [SRV] });
-  t.after(() => {
-    dns.close();
-    rmSync(directory, { recursive: true });
-  });
+  t.after(() => dns.close());
   const write = (name: string, text: string): void => writeFileSync(join(directory, name), text);
   for (const [name, text] of Object.entries({ "resolv.conf": "search .\n", ...files })) write(name, text);
   return { dns, write, resolver: new NameResolver({ directory, servers: [dns.address] }) };
