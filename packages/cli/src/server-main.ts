@@ -48,7 +48,11 @@ async function main(): Promise<void> {
     logNotice(startLine(version));
   };
   try {
-    const starting = startServer(config, { logger: log.logger, claimed });
+    const starting = startServer(config, { logger: log.logger, claimed }).then((started) => {
+      // The log says that the member is ready before systemd is notified.
+      void started.ready.then(log.flush);
+      return started;
+    });
     server = await notifySystemd(starting, { logger, env: process.env });
   } catch (error) {
     // The configuration helps to diagnose the failure.
