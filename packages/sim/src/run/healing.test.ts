@@ -4,34 +4,31 @@ import type { TraceEvent } from "../trace/trace-event.ts";
 import { drawPlan } from "./draw-plan.ts";
 import { runPlan } from "./simulation.ts";
 
-/** Its founders are replaced, in their slots; half of who is left heals. */
+/** In its plan founders are replaced by members in the same slots. */
 const SEED_WITH_REPLACED_MEMBERS = 28;
+/** In about half of the runs all members heal. */
+const MAX_RUNS = 20;
 
 describe("sim/run/healing", () => {
-  it("cuts off who stays broken, and not who holds the slot of a former member", () => {
+  it("cuts off the members that stay broken, but not one in the slot of a former member", () => {
     const plan = drawPlan(SEED_WITH_REPLACED_MEMBERS, {});
-    const workload = {
-      ...plan.options.workload,
-      clients: 1,
-      rate: 1,
-      watchers: 0,
-      users: 0,
-      lockers: 0,
-      candidates: 0,
-    };
-    const events: TraceEvent[] = [];
-    const trace = { active: true, emit: (event: TraceEvent) => void events.push(event) };
-    const { violations } = runPlan({ ...plan, options: { ...plan.options, workload } }, { trace });
-    assert.deepEqual(violations, []);
-    const healed =
-      events.find(({ kind, text }) => kind === "phase" && text.startsWith("heals "))?.text.split(" ") ?? [];
-    const cut = events.flatMap(({ kind, text }) =>
-      kind === "cut" && text.endsWith(" for good") ? text.slice(0, 2) : [],
-    );
-    assert.ok(cut.length > 0, "somebody stays broken");
-    assert.deepEqual(
-      cut.filter((lane) => healed.includes(lane)),
-      [],
-    );
+    const quiet = { clients: 1, rate: 1, watchers: 0, users: 0, lockers: 0, candidates: 0 };
+    const options = { ...plan.options, workload: { ...plan.options.workload, ...quiet } };
+    for (let seed = plan.seed; seed < plan.seed + MAX_RUNS; seed++) {
+      const events: TraceEvent[] = [];
+      const trace = { active: true, emit: (event: TraceEvent) => void events.push(event) };
+      assert.deepEqual(runPlan({ ...plan, seed, options }, { trace }).violations, []);
+      const healed = events.find(({ kind, text }) => kind === "phase" && text.startsWith("heals "))?.text.split(" ");
+      const cut = events.flatMap(({ kind, text }) =>
+        kind === "cut" && text.endsWith(" for good") ? text.slice(0, 2) : [],
+      );
+      assert.deepEqual(
+        cut.filter((lane) => healed?.includes(lane)),
+        [],
+      );
+      // The first member that the plan replaces.
+      if (cut.length > 0 && healed?.includes("m4")) return;
+    }
+    assert.fail("no run left a member broken while a replacement healed");
   });
 });
