@@ -1,4 +1,7 @@
-/** Warns a program that passes an option which a library does not have. It is usually a typo, and would be ignored silently. */
+/**
+ * Warns a program that passes an option which a library does not have. It is usually a typo, and would be ignored
+ * silently.
+ */
 
 type MaybeNode = { readonly process?: { readonly emitWarning?: (message: string, options: object) => void } };
 
@@ -18,7 +21,10 @@ export function warnOfUnknownOptions(call: string, options: object, known: reado
   }
 }
 
-/** The known name that takes the fewest edits, whatever the case. One that contains the name, or is part of it, comes first. */
+/**
+ * The known name that takes the fewest edits, whatever the case. One that contains the name, or is part of it, comes
+ * first.
+ */
 function nearestName(name: string, known: readonly string[]): string | undefined {
   const given = name.toLowerCase();
   const distances = known.map((candidate) => {

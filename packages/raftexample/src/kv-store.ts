@@ -1,6 +1,6 @@
 /**
- * The replicated key-value store: what proposals mean. It owns the pairs and the writes that wait for their commit; it never
- * talks to a peer or to a disk.
+ * The replicated key-value store: what proposals mean. It owns the pairs and the writes that wait for their commit; it
+ * never talks to a peer or to a disk.
  */
 import { CodedError, equalBytes, Slab, type TracePoints } from "@quorate/base";
 import type { CommittedEntry } from "@quorate/replicate";
@@ -118,8 +118,9 @@ export class KvStore {
   }
 
   /**
-   * Fails the writes that were lost with a leader, so that their clients can retry at once. It does not propose them again,
-   * because they might then be applied twice. @param caughtUp Resolves when all that is committed has been applied.
+   * Fails the writes that were lost with a leader, so that their clients can retry at once. It does not propose them
+   * again, because they might then be applied twice. @param caughtUp Resolves when all that is committed has been
+   * applied.
    */
   leaderChanged(leader: bigint, caughtUp: () => Promise<void>): void {
     if (this.#leader !== 0n && this.#leader !== leader)

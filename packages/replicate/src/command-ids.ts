@@ -1,6 +1,7 @@
 /**
- * The ids that callers gave to the most recent commands, with their results. Every replica keeps the same ids, and they are part
- * of each snapshot, so a retry is recognized anywhere. Results are kept as far as they can be serialized and fit a budget.
+ * The ids that callers gave to the most recent commands, with their results. Every replica keeps the same ids, and they
+ * are part of each snapshot, so a retry is recognized anywhere. Results are kept as far as they can be serialized and
+ * fit a budget.
  */
 import { base64Decode, base64Encode, messageOf } from "@quorate/base";
 import { type Codec, isJsonData } from "./codec.ts";

@@ -2,7 +2,10 @@
 import { CodedError } from "@quorate/base";
 
 export type ReplicaErrorCode =
-  /** The command, or the change of members, may still take effect, or has: look at the state before you repeat it. The only code that means so. */
+  /**
+   * The command, or the change of members, may still take effect, or has: look at the state before you repeat it. The
+   * only code that means so.
+   */
   | "OutcomeUnknown"
   /** Too many commands, reads or changes wait in this replica. */
   | "Busy"

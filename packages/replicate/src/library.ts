@@ -1,4 +1,7 @@
-/** What a program gets from `import ... from "quorate/replicate"`. Start at replica.ts; what can be replaced is in ports.ts. */
+/**
+ * What a program gets from `import ... from "quorate/replicate"`. Start at replica.ts; what can be replaced is in
+ * ports.ts.
+ */
 export { type Codec, jsonCodec } from "./codec.ts";
 export { Rejection, ReplicaError, type ReplicaErrorCode } from "./errors.ts";
 export { type MemoryNetwork, memoryNetwork, memoryStorage } from "./memory.ts";

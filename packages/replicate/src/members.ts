@@ -1,6 +1,6 @@
 /**
- * Who is in the cluster and at which URL, as replicated state: every member applies the same changes in the same order and
- * judges them alike. Raft itself knows ids only.
+ * Who is in the cluster and at which URL, as replicated state: every member applies the same changes in the same order
+ * and judges them alike. Raft itself knows ids only.
  */
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
 

@@ -1,6 +1,6 @@
 /**
- * Which membership changes are safe now, judged by who is alive, and when the leader promotes a learner. Whether a change is
- * legal is decided when it is applied, on every replica alike (members.ts).
+ * Which membership changes are safe now, judged by who is alive, and when the leader promotes a learner. Whether a
+ * change is legal is decided when it is applied, on every replica alike (members.ts).
  */
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
 import { NONE, type Status } from "@quorate/raft";

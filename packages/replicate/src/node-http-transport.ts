@@ -24,7 +24,10 @@ export type TransportTls = {
 export type HttpTransportOptions = {
   /** For members whose URLs begin with https. */
   readonly tls?: TransportTls | undefined;
-  /** Where to listen, such as `0.0.0.0:7000` behind NAT or in a container. Default: the host and port of the replica's own URL. */
+  /**
+   * Where to listen, such as `0.0.0.0:7000` behind NAT or in a container. Default: the host and port of the replica's
+   * own URL.
+   */
   readonly listen?: string | undefined;
 };
 

@@ -1,6 +1,6 @@
 /**
- * Large states in files: `<index>.state` beside the snapshots. Each block is checked before the machine gets it, and an empty
- * block ends the file.
+ * Large states in files: `<index>.state` beside the snapshots. Each block is checked before the machine gets it, and an
+ * empty block ends the file.
  *
  *   ( | length u32, big endian | CRC-32 u32 | bytes | )*
  */

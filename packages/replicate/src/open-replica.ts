@@ -1,4 +1,7 @@
-/** Assembles a replica from its state machine, its ports and a member of a raft group. replica.ts says what it guarantees. */
+/**
+ * Assembles a replica from its state machine, its ports and a member of a raft group. replica.ts says what it
+ * guarantees.
+ */
 import { crc32c, EMPTY_BYTES, messageOf, silentLogger, silentTrace } from "@quorate/base";
 import type { Message } from "@quorate/proto";
 import { NONE, StateType } from "@quorate/raft";

@@ -1,6 +1,6 @@
 /**
- * What a replica stands on, as small types that are easy to replace: storage, transport, and the process it runs in. Each has a version in files
- * and sockets, and one in memory.
+ * What a replica stands on, as small types that are easy to replace: storage, transport, and the process it runs in.
+ * Each has a version in files and sockets, and one in memory.
  */
 import type { Cancel, Logger } from "@quorate/base";
 import type { Entry, HardState, Message, Snapshot } from "@quorate/proto";
@@ -22,8 +22,8 @@ export type OpenStorage = (owner: Identity) => Promise<ReplicaStorage>;
 export type ReplicaStorage = {
   readonly restored: Restored;
   /**
-   * Resolves once saved, and on stable storage if `mustSync`. Entries replace those saved before from the index of the first on. A missing
-   * HardState leaves the one before.
+   * Resolves once saved, and on stable storage if `mustSync`. Entries replace those saved before from the index of the
+   * first on. A missing HardState leaves the one before.
    */
   readonly save: (hardState: HardState | undefined, entries: readonly Entry[], mustSync: boolean) => Promise<void>;
   /** Resolves once the snapshot is on stable storage. Its data may be taken over. */
@@ -31,7 +31,9 @@ export type ReplicaStorage = {
   /** Entries up to `index`, and older snapshots, are needed no more. */
   readonly release: (index: number) => Promise<void>;
   readonly close: () => Promise<void>;
-  /** Replaces a few bytes that come back as `restored.notes`. Without it, a replica forgets its peers when it restarts. */
+  /**
+   * Replaces a few bytes that come back as `restored.notes`. Without it, a replica forgets its peers when it restarts.
+   */
   readonly saveNotes?: (notes: Uint8Array) => Promise<void>;
   /** Without it, every snapshot is held in memory. */
   readonly states?: StateStore;
@@ -73,7 +75,10 @@ export type OpenTransport = (self: Identity, receiver: Receiver) => Promise<Repl
 export type ReplicaTransport = {
   /** Sends each message to its `to`, or drops it; never waits. `encodeMessage` of `quorate/raft` makes bytes of one. */
   readonly send: (messages: readonly Message[]) => void;
-  /** Delivers the state to the peer's `receiver.createState`, and then the MsgSnap. Without it, the state goes into the message. */
+  /**
+   * Delivers the state to the peer's `receiver.createState`, and then the MsgSnap. Without it, the state goes into the
+   * message.
+   */
   readonly sendSnapshot?: (message: Message, state: AsyncIterable<Uint8Array>) => void;
   readonly addPeer: (id: bigint, url: string) => void;
   readonly removePeer: (id: bigint) => void;
@@ -86,7 +91,10 @@ export type Receiver = {
   readonly process: (message: Message) => void;
   /** A message to this peer was dropped. */
   readonly reportUnreachable: (id: bigint) => void;
-  /** Nothing listens at this peer's address. If it was the leader, the others elect a new one without waiting for a timeout. */
+  /**
+   * Nothing listens at this peer's address. If it was the leader, the others elect a new one without waiting for a
+   * timeout.
+   */
   readonly reportDown?: (id: bigint) => void;
   /** Takes the state that belongs to the MsgSnap with this index. */
   readonly createState?: StateStore["create"];

@@ -1,6 +1,7 @@
 /**
- * Commands on their way, and who waits for the result of which. One that may be lost, because another member leads or nothing was heard of it, is
- * proposed again under the same id, so that it is applied once (sessions.ts). Who gives up on one is told what is known of it.
+ * Commands on their way, and who waits for the result of which. One that may be lost, because another member leads or
+ * nothing was heard of it, is proposed again under the same id, so that it is applied once (sessions.ts). Who gives up
+ * on one is told what is known of it.
  */
 import { Slab } from "@quorate/base";
 import type { Proposal, ProposalDone, RaftError } from "@quorate/raft";
@@ -57,7 +58,10 @@ export class Proposals<Result> {
     this.#options = options;
   }
 
-  /** Settles with the result once the command is applied here. `giveUp` ends the waiting, and the command if it has not left. */
+  /**
+   * Settles with the result once the command is applied here. `giveUp` ends the waiting, and the command if it has not
+   * left.
+   */
   propose(
     command: Uint8Array,
     conditions: Conditions | undefined,

@@ -1,6 +1,7 @@
 /**
- * Hands over what is committed, in log order: commands to the state machine, changes of membership to raft and the transport, and a snapshot from the
- * leader in the place of all before it. It owns how far this replica has come, and the configuration in force there.
+ * Hands over what is committed, in log order: commands to the state machine, changes of membership to raft and the
+ * transport, and a snapshot from the leader in the place of all before it. It owns how far this replica has come, and
+ * the configuration in force there.
  */
 import { assert, EMPTY_BYTES, type Logger, type TracePoints } from "@quorate/base";
 import { ConfChangeType, type ConfState, type Entry, type Snapshot } from "@quorate/proto";
@@ -20,7 +21,10 @@ export type PublisherDeps = {
   };
   /** Applies committed entries, in order; each comes once in a run. */
   readonly publish: (entries: readonly CommittedEntry[]) => void;
-  /** Replaces members and application state by a snapshot's data. If it returns a promise, nothing is applied before that resolves. */
+  /**
+   * Replaces members and application state by a snapshot's data. If it returns a promise, nothing is applied before
+   * that resolves.
+   */
   readonly recover: (data: Uint8Array, index: number) => unknown;
   readonly onApplied: (index: number) => void;
   /** A configuration change came through the log: applied, or refused for the reason given. */

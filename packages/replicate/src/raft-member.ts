@@ -1,6 +1,6 @@
 /**
- * One member of a raft group put together: log, raft, transport, members, reads and changes, and their end in good order. What the committed entries
- * mean is the application's business; every decision about consensus is raft's.
+ * One member of a raft group put together: log, raft, transport, members, reads and changes, and their end in good
+ * order. What the committed entries mean is the application's business; every decision about consensus is raft's.
  */
 import { type Cancel, EMPTY_BYTES, messageOf } from "@quorate/base";
 import { chooseSuccessor } from "@quorate/control";
@@ -140,7 +140,9 @@ export class RaftMember {
     host.nextTurn(() => this.#guard(() => this.peers.tick()));
   }
 
-  /** Resolves once the state of the saved snapshot is restored. If that fails, it rejects after this member has ended. */
+  /**
+   * Resolves once the state of the saved snapshot is restored. If that fails, it rejects after this member has ended.
+   */
   async restored(): Promise<void> {
     await this.#restoring?.catch(async (error: unknown) => {
       await this.ended;
@@ -294,7 +296,9 @@ export class RaftMember {
     return restoring;
   }
 
-  /** Of two voters, the remaining one needs this member's vote until it has applied the removal, and then falls silent. */
+  /**
+   * Of two voters, the remaining one needs this member's vote until it has applied the removal, and then falls silent.
+   */
   #linger(): void {
     const { host } = this.#parts;
     const sinceMs = host.now();

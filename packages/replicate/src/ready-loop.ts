@@ -1,6 +1,7 @@
 /**
- * Does what each Ready of raft asks for: appends go to the log, messages to the peers, committed entries to the state machine, each at once. What has to
- * wait for another comes back to it and goes on from here, so that nothing is promised before it is on disk. It never touches a socket or a file itself.
+ * Does what each Ready of raft asks for: appends go to the log, messages to the peers, committed entries to the state
+ * machine, each at once. What has to wait for another comes back to it and goes on from here, so that nothing is
+ * promised before it is on disk. It never touches a socket or a file itself.
  *
  * Its trace points are steps 17 to 21 of the path of a write, most under the names that etcd's example gives them.
  */
@@ -71,7 +72,10 @@ export type StartPoint = {
 
 type Apply = NonNullable<ReadyParts["apply"]>;
 
-/** What waits while the state machine restores a snapshot. Raft bounds the entries, since they are not reported as applied. */
+/**
+ * What waits while the state machine restores a snapshot. Raft bounds the entries, since they are not reported as
+ * applied.
+ */
 type Deferred = { snapshot: Snapshot | undefined; readonly applies: Apply[] };
 
 export class ReadyLoop {
@@ -114,8 +118,8 @@ export class ReadyLoop {
   }
 
   /**
-   * Whether the next Ready may come. While the disk is far behind this member says nothing more, not even as a leader that it is there: so another
-   * leads, whose disk works.
+   * Whether the next Ready may come. While the disk is far behind this member says nothing more, not even as a leader
+   * that it is there: so another leads, whose disk works.
    */
   get takesReady(): boolean {
     return !this.#backlog.isLong && !this.#backlog.isStuck;

@@ -3,8 +3,8 @@
  *
  *   | members, JSON | header, JSON | lists of command ids, JSON ... | the machine's state, unless it is stored apart |
  *
- * A snapshot that needs only the sessions has just their list as its header. That is format 2, which a legacy replica reads;
- * it fails on any other header, instead of misreading the rest.
+ * A snapshot that needs only the sessions has just their list as its header. That is format 2, which a legacy replica
+ * reads; it fails on any other header, instead of misreading the rest.
  */
 import { concatBytes } from "@quorate/base";
 import { splitLength, withLength } from "./snapshot-data.ts";

@@ -14,22 +14,28 @@ import type { OpenStorage, OpenTransport } from "./ports.ts";
 export type State = Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
 /**
- * What is replicated. The state follows from the commands alone: `apply` reads no clock, draws no random numbers and waits for
- * nothing. Put such values into the command.
+ * What is replicated. The state follows from the commands alone: `apply` reads no clock, draws no random numbers and
+ * waits for nothing. Put such values into the command.
  */
 export type StateMachine<Result, Command = Uint8Array> = {
   /**
-   * Applies a command synchronously. The caller of `propose` gets what it returns or throws. After a restart it gets the commands
-   * since the last snapshot again. `index` grows with every command.
+   * Applies a command synchronously. The caller of `propose` gets what it returns or throws. After a restart it gets
+   * the commands since the last snapshot again. `index` grows with every command.
    */
   readonly apply: (command: Command, index: number) => Result;
-  /** The state at the moment of the call. The bytes may come later, but commands that are applied meanwhile must not show in them. */
+  /**
+   * The state at the moment of the call. The bytes may come later, but commands that are applied meanwhile must not
+   * show in them.
+   */
   readonly snapshot: () => State | Promise<State>;
   /** Replaces the whole state by that of a snapshot. A promise is awaited. Required unless there is `restoreStream`. */
   readonly restore?: (bytes: Uint8Array) => unknown;
   /** Called instead of `restore`. The chunks are not cut where `snapshot` cut them. */
   readonly restoreStream?: (chunks: AsyncIterable<Uint8Array>) => Promise<unknown>;
-  /** A whole number from 1 that commands can require. With it, any exception of `apply` but a `Rejection` ends the replica. */
+  /**
+   * A whole number from 1 that commands can require. With it, any exception of `apply` but a `Rejection` ends the
+   * replica.
+   */
   readonly version?: number | undefined;
 };
 
@@ -37,7 +43,10 @@ export type StateMachine<Result, Command = Uint8Array> = {
 export type ReplicaOptions<Result, Command = Uint8Array> = {
   /** Which of the members this is. */
   readonly id: number;
-  /** The URL of each member, by id. An id is a whole number from 1 and is never reused. The first members have the same list. */
+  /**
+   * The URL of each member, by id. An id is a whole number from 1 and is never reused. The first members have the same
+   * list.
+   */
   readonly members: Readonly<Record<number, string>>;
   /** True for a replica that was added to a running cluster. */
   readonly join?: boolean | undefined;
@@ -116,7 +125,9 @@ export type Replica<Result, Command = Uint8Array> = {
   propose(command: Command, options?: ProposeOptions): Promise<Result>;
   /** Resolves once the state here holds everything that was acknowledged anywhere before the call. */
   read(options?: CallOptions): Promise<void>;
-  /** Resolves once the member is a learner. Start it afterwards, with `join`; it becomes a voter when it has caught up. */
+  /**
+   * Resolves once the member is a learner. Start it afterwards, with `join`; it becomes a voter when it has caught up.
+   */
   addMember(id: number, url: string, options?: CallOptions): Promise<void>;
   /** Refused if the remaining voters that respond would be no quorum. */
   removeMember(id: number, options?: CallOptions): Promise<void>;

@@ -1,6 +1,6 @@
 /**
- * Decides when this replica saves a snapshot and how much of the log it keeps. A follower that needs a snapshot gets the saved
- * one, so a join costs the state machine nothing.
+ * Decides when this replica saves a snapshot and how much of the log it keeps. A follower that needs a snapshot gets
+ * the saved one, so a join costs the state machine nothing.
  */
 import { EMPTY_BYTES, type Logger } from "@quorate/base";
 import type { ConfState, Message, Snapshot } from "@quorate/proto";
@@ -8,7 +8,9 @@ import type { MemoryStorage, Status } from "@quorate/raft";
 
 /** Entries before a snapshot that stay in memory, so that a follower that lags a little needs no snapshot. */
 export const SNAPSHOT_CATCH_UP_ENTRIES = 5_000;
-/** How much more is kept for a follower that is receiving a snapshot. With less, it needs another snapshot afterwards. */
+/**
+ * How much more is kept for a follower that is receiving a snapshot. With less, it needs another snapshot afterwards.
+ */
 const MAX_RETAINED_BYTES = 64 * 1024 * 1024;
 const MAX_RETAINED_ENTRIES = 500_000;
 
@@ -91,7 +93,8 @@ export class Snapshots {
     const { index, confState } = saved.metadata;
     this.#sent.set(m.to, index);
     if (confState.voters.includes(m.to) || confState.learners.includes(m.to)) return { ...m, snapshot: saved };
-    // Raft refuses a snapshot that lacks its recipient. A learner changes no quorum, and the entry that added it follows.
+    // Raft refuses a snapshot that lacks its recipient. A learner changes no quorum, and the entry that added it
+    // follows.
     const metadata = { ...saved.metadata, confState: { ...confState, learners: [...confState.learners, m.to] } };
     return { ...m, snapshot: { ...saved, metadata } };
   }

@@ -1,4 +1,7 @@
-/** How a member's raft starts from what its storage holds: the log in memory, the settings of raft, and whether its cluster is new. */
+/**
+ * How a member's raft starts from what its storage holds: the log in memory, the settings of raft, and whether its
+ * cluster is new.
+ */
 import { assert, type Logger, Prng, type TracePoints } from "@quorate/base";
 import { type HardState, newHardState, type Snapshot } from "@quorate/proto";
 import { type Config, MemoryStorage, type Node, type NodeDeps, restartNode, startNode } from "@quorate/raft";

@@ -4,7 +4,9 @@ import { nameOf } from "./check-options.ts";
 import { ReplicaError } from "./errors.ts";
 import type { StateStore } from "./ports.ts";
 
-/** Call it with the result of `snapshot()` at once: it takes the first step of a generator, which captures its state. */
+/**
+ * Call it with the result of `snapshot()` at once: it takes the first step of a generator, which captures its state.
+ */
 export function chunksOf(state: unknown): AsyncIterable<Uint8Array> {
   if (typeof (state as Partial<PromiseLike<unknown>> | undefined)?.then === "function")
     return awaited(Promise.resolve(state).then(chunksOf));

@@ -1,4 +1,6 @@
-/** Holds back a command with an id or a version until every member is known to understand it, and refuses it otherwise. */
+/**
+ * Holds back a command with an id or a version until every member is known to understand it, and refuses it otherwise.
+ */
 import type { Conditions } from "./command-codec.ts";
 import { ReplicaError } from "./errors.ts";
 import type { Members } from "./members.ts";

@@ -40,7 +40,9 @@ export class Outcomes {
     return { after: from, upTo: start + thrown.length < end ? (thrown.at(-1) ?? upTo) : upTo, thrown };
   }
 
-  /** A known difference remains until the peer, or this replica, has applied that command again with the other outcome. */
+  /**
+   * A known difference remains until the peer, or this replica, has applied that command again with the other outcome.
+   */
   compare({ after, upTo, thrown }: OutcomeReport, known: Difference | undefined): Difference | undefined {
     const from = Math.max(after, this.#after);
     const ours = this.#thrown.slice(this.#positionAfter(from), this.#positionAfter(upTo));

@@ -1,6 +1,6 @@
 /**
- * What a replica knows about its peers, from the statuses that they exchange: who is alive, who runs which version, whose
- * outcomes differ, and whether this replica may take part at all.
+ * What a replica knows about its peers, from the statuses that they exchange: who is alive, who runs which version,
+ * whose outcomes differ, and whether this replica may take part at all.
  *
  * A replica that has lost its data must not vote. So every storage has a random id, which peers save and pass on, and a
  * replica ignores a peer's raft messages until that peer has accepted its current run.
@@ -241,7 +241,10 @@ export class PeerView {
     this.#notes.save();
   }
 
-  /** The record stays while there is space: after a restart, that replica is a member until its removal is applied again. */
+  /**
+   * The record stays while there is space: after a restart, that replica is a member until its removal is applied
+   * again.
+   */
   #forget(id: bigint): void {
     this.#peers.delete(id);
     const { peers, differences } = this.#notes;

@@ -1,6 +1,7 @@
 /**
- * The status that replicas send each other at every tick, beside raft's messages. It travels as a message of a type that
- * raft ignores, so any transport can carry it, and a replica of the first release, a "legacy" one, is not disturbed.
+ * The status that replicas send each other at every tick, beside raft's messages. It travels as a message of a type
+ * that raft ignores, so any transport can carry it, and a replica of the first release, a "legacy" one, is not
+ * disturbed.
  */
 import { type Message, MessageType, newMessage } from "@quorate/proto";
 import type { OutcomeReport } from "./outcomes.ts";

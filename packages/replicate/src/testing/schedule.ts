@@ -1,6 +1,7 @@
 /**
- * One random schedule for whole replicas: clients write, retry and read while replicas crash, lose their disks, are replaced and
- * upgraded, and take their time over snapshots. Nothing acknowledged may be lost, and nothing may be applied twice.
+ * One random schedule for whole replicas: clients write, retry and read while replicas crash, lose their disks, are
+ * replaced and upgraded, and take their time over snapshots. Nothing acknowledged may be lost, and nothing may be
+ * applied twice.
  */
 import { assert, hasCode, messageOf, Prng } from "@quorate/base";
 import { jsonCodec } from "../codec.ts";
@@ -158,7 +159,9 @@ class Schedule {
     if (this.#prng.chance(0.7)) this.#world.reportDown(id);
   }
 
-  /** One disk at a time, of a replica that the others have on record: nothing can protect one that they never heard of. */
+  /**
+   * One disk at a time, of a replica that the others have on record: nothing can protect one that they never heard of.
+   */
   async #wipe(id: number): Promise<void> {
     const disk = this.#world.disks.get(id);
     if (disk === undefined || this.#lostDisks.size > 0) return;

@@ -1,6 +1,6 @@
 /**
- * A test's own time, disks and network for replicas: a replica can be killed between any two of its steps, and minutes take a
- * moment. A killed replica does nothing more, and what its disk had not acknowledged may be lost.
+ * A test's own time, disks and network for replicas: a replica can be killed between any two of its steps, and minutes
+ * take a moment. A killed replica does nothing more, and what its disk had not acknowledged may be lost.
  */
 import type { Cancel, Prng } from "@quorate/base";
 import type { Message } from "@quorate/proto";
