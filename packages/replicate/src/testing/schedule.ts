@@ -248,9 +248,11 @@ class Schedule {
     // Longer than any call waits.
     for (let n = 0; n < 17; n++) await this.#world.pass(100);
     for (let waitedMs = 0; this.#problems.length === 0; waitedMs += 100) {
-      const members = this.#settledMembers();
-      const reads = this.#world.until(Promise.all(members?.map(({ replica }) => replica.read()) ?? []));
-      if ((await reads.catch(ignore)) && members !== undefined) return members.map(({ journal }) => journal.commands);
+      const reads = this.#settledMembers()?.map(({ replica }) => replica.read());
+      const hasRead = reads !== undefined && (await this.#world.until(Promise.all(reads)).catch(ignore));
+      // A command whose caller gave up may have been committed during the reads.
+      const members = hasRead ? this.#settledMembers() : undefined;
+      if (members !== undefined) return members.map(({ journal }) => journal.commands);
       const statuses = [...this.#running].map(([id, running]) => JSON.stringify(running?.replica.status() ?? id));
       assert(waitedMs < 60_000, `the cluster does not recover:\n${statuses.join("\n")}`);
       await this.#world.pass(100);
