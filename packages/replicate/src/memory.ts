@@ -62,14 +62,17 @@ class KeptLog {
 export type MemoryNetwork = {
   /** For each replica's options. */
   readonly transport: OpenTransport;
-  /** Loses all that this replica sends and is sent, until `mend`. */
+  /** Drops all messages from and to this replica, until `heal`. */
   readonly cut: (id: number) => void;
+  readonly heal: (id: number) => void;
+  /** @deprecated Use `heal`. */
   readonly mend: (id: number) => void;
 };
 
 export function memoryNetwork(): MemoryNetwork {
   const receivers = new Map<bigint, Receiver>();
   const lost = new Set<bigint>();
+  const heal = (id: number): void => void lost.delete(BigInt(id));
   const deliver = (from: bigint, receiver: Receiver, m: Message): void => {
     const isDelivered = !lost.has(from) && !lost.has(m.to) && isTaken(receivers.get(m.to), m);
     if (!isDelivered) receiver.reportUnreachable(m.to);
@@ -90,7 +93,8 @@ export function memoryNetwork(): MemoryNetwork {
       };
     },
     cut: (id) => void lost.add(BigInt(id)),
-    mend: (id) => void lost.delete(BigInt(id)),
+    heal,
+    mend: heal,
   };
 }
 

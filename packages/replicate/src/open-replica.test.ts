@@ -28,7 +28,7 @@ describe("replicate/open-replica", () => {
     const [follower = 0] = [1, 2, 3].filter((id) => id !== leader);
     cluster.world.network.cut(leader);
     assert.equal(await cluster.say(follower, "second"), "first second");
-    cluster.world.network.mend(leader);
+    cluster.world.network.heal(leader);
     assert.equal(await cluster.say(leader, "third"), "first second third");
   });
 
@@ -86,7 +86,7 @@ describe("replicate/open-replica", () => {
         code: "OutcomeUnknown",
         message: "there was no result in time; the command may still take effect",
       });
-      for (const id of others) cluster.world.network.mend(id);
+      for (const id of others) cluster.world.network.heal(id);
       assert.match(await cluster.say(leader, "third"), /^first (second )?third$/);
     });
 

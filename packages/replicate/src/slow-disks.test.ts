@@ -73,7 +73,7 @@ describe("replicate/slow-disks", () => {
       all.world.network.cut(3);
       for (let n = 0; n < 20; n++) await all.add(1, 1);
       all.world.stall(3);
-      all.world.network.mend(3);
+      all.world.network.heal(3);
       let sum = 21;
       for (last = []; last.length < writes; ) {
         // The leader goes on meanwhile, so that entries wait behind the snapshot.

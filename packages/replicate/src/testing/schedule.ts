@@ -122,7 +122,7 @@ class Schedule {
     else if (prng.chance(0.04)) await this.#wipe(id);
     else if (prng.chance(0.1) && running.journal.version === 1) await this.#upgrade(id);
     else if (prng.chance(0.015)) this.#world.network.cut(id);
-    else if (prng.chance(0.08)) this.#mend(prng.pick([0, 0, 0.1]));
+    else if (prng.chance(0.08)) this.#reconnect(prng.pick([0, 0, 0.1]));
     else if (prng.chance(0.07)) this.#changeMembers(running);
     else if (prng.chance(0.2)) this.#read(running);
     else for (let n = prng.below(3); n >= 0; n--) this.#write(running);
@@ -182,9 +182,9 @@ class Schedule {
     this.#start(id);
   }
 
-  #mend(loss: number): void {
+  #reconnect(loss: number): void {
     this.#loss = loss;
-    for (const id of this.#ids) this.#world.network.mend(id);
+    for (const id of this.#ids) this.#world.network.heal(id);
   }
 
   #changeMembers({ replica }: Running): void {
@@ -238,7 +238,7 @@ class Schedule {
 
   /** Ends all faults, and returns the journals of the members once they have caught up. */
   async #heal(): Promise<(readonly number[])[]> {
-    this.#mend(0);
+    this.#reconnect(0);
     for (const [id, disk] of this.#lostDisks) {
       await this.#kill(id);
       this.#world.disks.set(id, disk);
