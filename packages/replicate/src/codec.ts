@@ -1,5 +1,6 @@
 /** How typed commands and results become bytes. */
 import { ReplicaError } from "./errors.ts";
+import { fromJson, toJson } from "./json.ts";
 
 export type Codec<Command, Result> = {
   readonly encode: (command: Command) => Uint8Array;
@@ -13,15 +14,13 @@ const MAX_JSON_DEPTH = 100;
 
 /** Commands as JSON. One that JSON would change, such as a Date, a Map or NaN, is refused with `BadOption`. */
 export function jsonCodec<Command>(): Pick<Codec<Command, unknown>, "encode" | "decode"> {
-  const encoder = new TextEncoder();
-  const decoder = new TextDecoder();
   return {
     encode: (command) => {
-      if (isJsonData(command)) return encoder.encode(JSON.stringify(command));
+      if (isJsonData(command)) return toJson(command);
       const kinds = "plain objects, arrays, strings, finite numbers, booleans and null";
       throw new ReplicaError("BadOption", `a JSON command consists of ${kinds}, without cycles`);
     },
-    decode: (bytes) => JSON.parse(decoder.decode(bytes)) as Command,
+    decode: (bytes) => fromJson(bytes) as Command,
   };
 }
 

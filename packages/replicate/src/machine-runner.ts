@@ -7,11 +7,12 @@ import type { Codec } from "./codec.ts";
 import type { LoggedCommand } from "./command-codec.ts";
 import { CommandIds, type StoredId } from "./command-ids.ts";
 import { Rejection, ReplicaError } from "./errors.ts";
+import { fromJson, toJson } from "./json.ts";
 import { decodeMembers, encodeMembers, type Members, replaceMembers } from "./members.ts";
 import type { Host, StateStore } from "./ports.ts";
 import type { Outcome } from "./proposals.ts";
 import type { StateMachine } from "./replica.ts";
-import { decodeReplicaSnapshot, encodeReplicaSnapshot, fromJson, toJson } from "./replica-snapshot.ts";
+import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "./replica-snapshot.ts";
 import { Sessions } from "./sessions.ts";
 import { chunksOf, collect, oneChunk, saveIfLarge } from "./state-stream.ts";
 

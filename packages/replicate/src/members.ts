@@ -3,6 +3,7 @@
  * and judges them alike. Raft itself knows ids only.
  */
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
+import { fromJson, toJson } from "./json.ts";
 
 /** The members, and the ids that must never come back. */
 export type Members = {
@@ -81,12 +82,12 @@ export function encodeMembers({ urls, learners, removed }: Members): Uint8Array 
   const listed = (areLearners: boolean): [string, string][] =>
     [...urls].filter(([id]) => learners.has(id) === areLearners).map(([id, url]) => [`${id}`, url]);
   const stored: StoredMembers = { urls: listed(false), removed: [...removed].map(String) };
-  return new TextEncoder().encode(JSON.stringify(learners.size > 0 ? { ...stored, learners: listed(true) } : stored));
+  return toJson(learners.size > 0 ? { ...stored, learners: listed(true) } : stored);
 }
 
 /** The members of a snapshot. Throws SyntaxError for anything else. */
 export function decodeMembers(bytes: Uint8Array): Members {
-  const { urls, removed, learners = [] } = JSON.parse(new TextDecoder().decode(bytes)) as StoredMembers;
+  const { urls, removed, learners = [] } = fromJson(bytes) as StoredMembers;
   return {
     urls: new Map([...urls, ...learners].map(([id, url]) => [BigInt(id), url])),
     learners: new Set(learners.map(([id]) => BigInt(id))),

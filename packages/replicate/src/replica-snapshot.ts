@@ -7,6 +7,7 @@
  * reads; it fails on any other header, instead of misreading the rest.
  */
 import { concatBytes } from "@quorate/base";
+import { fromJson, toJson } from "./json.ts";
 import { splitLength, withLength } from "./snapshot-data.ts";
 
 export type ReplicaSnapshot = {
@@ -57,12 +58,4 @@ export function decodeReplicaSnapshot(data: Uint8Array): ReplicaSnapshot {
     idLists,
     state: header.hasState ? rest : undefined,
   };
-}
-
-export function toJson(value: unknown): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(value));
-}
-
-export function fromJson(bytes: Uint8Array): unknown {
-  return JSON.parse(new TextDecoder().decode(bytes));
 }

@@ -1,4 +1,5 @@
 /** What a replica keeps beside its log: the id of its storage, and what it knows about its peers. */
+import { fromJson, toJson } from "../json.ts";
 import type { ReplicaStorage, Restored } from "../ports.ts";
 import type { Difference } from "./outcomes.ts";
 import type { PeerRecord } from "./status.ts";
@@ -32,7 +33,7 @@ export class Notes {
   constructor(storage: ReplicaStorage, run: string, onSaved: () => void, onFailed: (error: unknown) => void) {
     const { restored } = storage;
     const bytes = restored.isNew ? undefined : restored.notes;
-    const stored = bytes && (JSON.parse(new TextDecoder().decode(bytes)) as Stored);
+    const stored = bytes && (fromJson(bytes) as Stored);
     this.#storage = storage;
     this.#onSaved = onSaved;
     this.#onFailed = onFailed;
@@ -68,7 +69,7 @@ export class Notes {
       this.#hasChanged = false;
       const { disk, startedEmpty } = this;
       const stored: Stored = { disk, startedEmpty, peers: byText(this.peers), differences: byText(this.differences) };
-      await this.#storage.saveNotes?.(new TextEncoder().encode(JSON.stringify(stored)));
+      await this.#storage.saveNotes?.(toJson(stored));
     }
     this.#saving = undefined;
     this.#onSaved();

@@ -4,6 +4,7 @@
  * disturbed.
  */
 import { type Message, MessageType, newMessage } from "@quorate/proto";
+import { fromJson, toJson } from "../json.ts";
 import type { OutcomeReport } from "./outcomes.ts";
 
 const STATUS_TYPE = 100 as MessageType;
@@ -58,17 +59,14 @@ export type PeerStatus = {
   readonly outcomes?: OutcomeReport | undefined;
 };
 
-const encoder = new TextEncoder();
-const decoder = new TextDecoder();
-
 export function statusMessage(from: bigint, to: bigint, status: PeerStatus): Message {
-  return newMessage({ type: STATUS_TYPE, from, to, context: encoder.encode(JSON.stringify(status)) });
+  return newMessage({ type: STATUS_TYPE, from, to, context: toJson(status) });
 }
 
 /** Returns undefined for a message of raft. Throws for a status that cannot be read. */
 export function statusIn({ type, context }: Message): PeerStatus | undefined {
   if (type !== STATUS_TYPE) return undefined;
-  const status = JSON.parse(decoder.decode(context)) as PeerStatus;
+  const status = fromJson(context) as PeerStatus;
   if (typeof status.run === "string" && Array.isArray(status.records) && Array.isArray(status.silentMs)) return status;
   throw new TypeError("the status of a replica is malformed");
 }

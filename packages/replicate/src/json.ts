@@ -1,0 +1,13 @@
+/** JSON as UTF-8 bytes, the encoding of everything that replicas store and exchange beside commands and states. */
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
+export function toJson(value: unknown): Uint8Array {
+  return encoder.encode(JSON.stringify(value));
+}
+
+/** @throws SyntaxError */
+export function fromJson(bytes: Uint8Array | undefined): unknown {
+  return JSON.parse(decoder.decode(bytes));
+}
