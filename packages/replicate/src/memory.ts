@@ -11,7 +11,7 @@ export function memoryStorage(): OpenStorage {
 class KeptLog {
   #isNew = true;
   #snapshot: Snapshot | undefined;
-  #notes: Uint8Array | undefined;
+  #peerInfo: Uint8Array | undefined;
   #hardState: HardState = newHardState();
   /** Without gaps; they may begin before the snapshot's end. */
   #entries: Entry[] = [];
@@ -24,11 +24,11 @@ class KeptLog {
         snapshot: this.#snapshot,
         hardState: this.#hardState,
         entries: this.#entries.filter((entry) => entry.index > index),
-        notes: this.#notes,
+        peerInfo: this.#peerInfo,
       },
-      saveNotes: async (notes) => {
+      savePeerInfo: async (peerInfo) => {
         this.#isNew = false;
-        this.#notes = notes;
+        this.#peerInfo = peerInfo;
       },
       save: async (hardState, entries) => this.#save(hardState, entries),
       saveSnapshot: async (snapshot) => this.#saveSnapshot(snapshot),

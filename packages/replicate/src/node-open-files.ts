@@ -15,8 +15,8 @@ import { ReplicaError } from "./errors.ts";
 import { removeOldStates, stateFiles } from "./node-state-files.ts";
 import type { Identity, ReplicaStorage } from "./ports.ts";
 
-/** In the directory of the snapshots: a CRC-32 in hex, a space, and the notes. */
-const NOTES_NAME = "peers";
+/** In the directory of the snapshots: a CRC-32 in hex, a space, and the peer info. */
+const PEER_INFO_NAME = "peers";
 const CHECKSUM_LENGTH = 9;
 
 /** Closing the result releases the folder. @throws StorageError, and ReplicaError `Foreign`. */
@@ -32,11 +32,11 @@ export async function openFiles(folder: string, owner: Identity): Promise<Durabl
     checkOwner(folder, owner, storage.restored.metadata);
     const names = await readdir(dir.snap);
     for (const name of names) if (name.startsWith("tmp")) await rm(join(dir.snap, name));
-    const notes = names.includes(NOTES_NAME) ? await readNotes(join(dir.snap, NOTES_NAME)) : undefined;
+    const peerInfo = names.includes(PEER_INFO_NAME) ? await readPeerInfo(join(dir.snap, PEER_INFO_NAME)) : undefined;
     return {
       ...storage,
-      restored: { ...storage.restored, notes },
-      saveNotes: (bytes) => writeNotes(dir.snap, bytes),
+      restored: { ...storage.restored, peerInfo },
+      savePeerInfo: (bytes) => writePeerInfo(dir.snap, bytes),
       states: stateFiles(dir.snap),
       release: (index) => storage.release(index).then(() => removeOldStates(dir.snap, index)),
       close: async () => {
@@ -62,19 +62,19 @@ function checkOwner(folder: string, { id, clusterId }: Identity, metadata: Uint8
   throw new ReplicaError("Foreign", `${folder} is the data of ${whose}, not of member ${id}${wanted}`);
 }
 
-function checksumOf(notes: Uint8Array): Buffer {
-  return Buffer.from(`${crc32(notes, 0).toString(16)} `.padStart(CHECKSUM_LENGTH, "0"));
+function checksumOf(peerInfo: Uint8Array): Buffer {
+  return Buffer.from(`${crc32(peerInfo, 0).toString(16)} `.padStart(CHECKSUM_LENGTH, "0"));
 }
 
-async function readNotes(path: string): Promise<Uint8Array> {
+async function readPeerInfo(path: string): Promise<Uint8Array> {
   const bytes = await readFile(path);
-  const notes = bytes.subarray(CHECKSUM_LENGTH);
-  if (checksumOf(notes).equals(bytes.subarray(0, CHECKSUM_LENGTH))) return notes;
+  const peerInfo = bytes.subarray(CHECKSUM_LENGTH);
+  if (checksumOf(peerInfo).equals(bytes.subarray(0, CHECKSUM_LENGTH))) return peerInfo;
   throw new StorageError("Corrupt", `${path} is damaged; delete it, and the replica asks its peers again`, { path });
 }
 
-async function writeNotes(dir: string, notes: Uint8Array): Promise<void> {
-  const sink = await openFileSink(dir, NOTES_NAME);
-  await sink.write(Buffer.concat([checksumOf(notes), notes]));
+async function writePeerInfo(dir: string, peerInfo: Uint8Array): Promise<void> {
+  const sink = await openFileSink(dir, PEER_INFO_NAME);
+  await sink.write(Buffer.concat([checksumOf(peerInfo), peerInfo]));
   await sink.commit();
 }

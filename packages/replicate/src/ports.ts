@@ -32,9 +32,9 @@ export type ReplicaStorage = {
   readonly release: (index: number) => Promise<void>;
   readonly close: () => Promise<void>;
   /**
-   * Replaces a few bytes that come back as `restored.notes`. Without it, a replica forgets its peers when it restarts.
+   * Replaces a few bytes that come back as `restored.peerInfo`. Without it, a replica forgets its peers when it restarts.
    */
-  readonly saveNotes?: (notes: Uint8Array) => Promise<void>;
+  readonly savePeerInfo?: (notes: Uint8Array) => Promise<void>;
   /** Without it, every snapshot is held in memory. */
   readonly states?: StateStore;
 };
@@ -65,7 +65,7 @@ export type Restored = {
   readonly hardState: HardState;
   /** Those behind the snapshot, without gaps. */
   readonly entries: readonly Entry[];
-  readonly notes?: Uint8Array | undefined;
+  readonly peerInfo?: Uint8Array | undefined;
 };
 
 /** Begins to take messages; resolves once others can reach this replica. */

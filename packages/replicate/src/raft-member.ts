@@ -12,14 +12,13 @@ import { LeaderTransfers } from "./leader-transfers.ts";
 import { LinearizableReads } from "./linearizable-reads.ts";
 import { type Members, newMembers, votersOf } from "./members.ts";
 import { MembershipPolicy } from "./membership-policy.ts";
-import { isEmpty } from "./peers/notes.ts";
 import { PeerView } from "./peers/peer-view.ts";
 import { mark } from "./peers/status.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "./ports.ts";
 import { encodeReadContext, readNumberOf } from "./read-context.ts";
 import type { ReadyLoop, ReadyLoopDeps, StartPoint } from "./ready-loop.ts";
 import type { ReplicaEnd } from "./replica.ts";
-import { ELECTION_TICKS, type RaftOptions, replayLog, startRaft } from "./start-raft.ts";
+import { ELECTION_TICKS, isEmpty, type RaftOptions, replayLog, startRaft } from "./start-raft.ts";
 
 /** A removed member goes on for so many ticks, so that the others learn from it that its removal is committed. */
 const LINGER_TICKS = 5;

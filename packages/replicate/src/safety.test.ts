@@ -306,7 +306,7 @@ describe("replicate/lost data", () => {
     const copy = new Disk();
     const storage = await copy.open(undefined as never);
     await storage.save(restored.hardState, restored.entries, true);
-    await storage.saveNotes?.(restored.notes as Uint8Array);
+    await storage.savePeerInfo?.(restored.peerInfo as Uint8Array);
     await cluster.say(1, "c");
     cluster.world.disks.set(2, copy);
     await cluster.restart(2);

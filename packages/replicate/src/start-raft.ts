@@ -5,7 +5,6 @@
 import { assert, type Logger, Prng, type TracePoints } from "@quorate/base";
 import { type HardState, newHardState, type Snapshot } from "@quorate/proto";
 import { type Config, MemoryStorage, type Node, type NodeDeps, restartNode, startNode } from "@quorate/raft";
-import { isEmpty } from "./peers/notes.ts";
 import type { Restored } from "./ports.ts";
 
 export const ELECTION_TICKS = 10;
@@ -27,6 +26,11 @@ export type RaftOptions = {
   readonly logger: Logger;
   readonly trace: TracePoints;
 };
+
+/** Unlike `isNew`, this also holds after a first start that failed before it saved anything. */
+export function isEmpty({ snapshot, hardState, entries }: Restored): boolean {
+  return snapshot === undefined && hardState.term === 0 && entries.length === 0;
+}
 
 /** The log back in memory: snapshot, HardState, entries. etcd's example calls it replayWAL. */
 export function replayLog({ snapshot, hardState, entries }: Restored): MemoryStorage {

@@ -2,7 +2,7 @@
 import { concatBytes } from "@quorate/base";
 import { nameOf } from "./check-options.ts";
 import { ReplicaError } from "./errors.ts";
-import type { StateStore } from "./ports.ts";
+import type { StateSink, StateStore } from "./ports.ts";
 
 /**
  * Call it with the result of `snapshot()` at once: it takes the first step of a generator, which captures its state.
@@ -50,7 +50,7 @@ export async function saveIfLarge(
 ): Promise<Uint8Array | undefined> {
   const held: Uint8Array[] = [];
   let heldBytes = 0;
-  let sink: Awaited<ReturnType<StateStore["create"]>> | undefined;
+  let sink: StateSink | undefined;
   try {
     for await (const chunk of chunks) {
       if (sink === undefined && store !== undefined && heldBytes + chunk.length >= store.minBytes) {

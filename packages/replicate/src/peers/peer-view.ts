@@ -12,9 +12,9 @@ import type { MemoryStorage } from "@quorate/raft";
 import { ReplicaError } from "../errors.ts";
 import { type Members, votersOf } from "../members.ts";
 import type { Host, ReplicaStorage } from "../ports.ts";
-import { byText, Notes } from "./notes.ts";
 import { type Difference, Outcomes } from "./outcomes.ts";
-import { isFromLegacy, type PeerRecord, type PeerStatus, statusIn, statusMessage, type Verdict } from "./status.ts";
+import { byText, PeerStore } from "./peer-store.ts";
+import { isFromLegacy, type PeerRecord, type PeerStatus, type StartCheck, statusIn, statusMessage } from "./status.ts";
 
 /** Senders that are tracked, members or not. */
 const MAX_PEERS = 256;
@@ -44,7 +44,7 @@ type Peer = {
   hasAccepted: boolean;
   heardAtMs: number;
   status: PeerStatus | undefined;
-  verdict: Verdict | undefined;
+  startCheck: StartCheck | undefined;
   compared: number;
   isStatusDue: boolean;
 };
@@ -53,7 +53,7 @@ export class PeerView {
   readonly outcomes: Outcomes = new Outcomes();
   readonly #deps: PeerViewDeps;
   readonly #run: string;
-  readonly #notes: Notes;
+  readonly #store: PeerStore;
   readonly #acks: PeerAckTracker;
   readonly #peers = new Map<bigint, Peer>();
   readonly #startCommit: number;
@@ -64,11 +64,11 @@ export class PeerView {
   constructor(deps: PeerViewDeps) {
     this.#deps = deps;
     this.#run = toHex(deps.origin);
-    this.#notes = new Notes(deps.storage, this.#run, () => this.#sendDue(), deps.onFailed);
+    this.#store = new PeerStore(deps.storage, this.#run, () => this.#sendDue(), deps.onFailed);
     this.#acks = new PeerAckTracker(deps.log);
     this.#startCommit = deps.storage.restored.hardState.commit;
     this.#isFounding = deps.isFounding;
-    this.#presumesLegacy = this.#notes.isUpgraded;
+    this.#presumesLegacy = this.#store.isUpgraded;
   }
 
   /** True until a peer has accepted this replica as one of the first members. Nothing may be saved before that. */
@@ -77,11 +77,11 @@ export class PeerView {
   }
 
   get differences(): ReadonlyMap<bigint, Difference> {
-    return this.#notes.differences;
+    return this.#store.differences;
   }
 
   recordOf(id: bigint): PeerRecord | undefined {
-    return id === this.#deps.id ? { version: this.#deps.version, isLegacy: false } : this.#notes.peers.get(id);
+    return id === this.#deps.id ? { version: this.#deps.version, isLegacy: false } : this.#store.peers.get(id);
   }
 
   statusOf(id: bigint): PeerStatus | undefined {
@@ -125,7 +125,7 @@ export class PeerView {
 
   stop(): Promise<void> {
     this.#isStopped = true;
-    return this.#notes.settled();
+    return this.#store.settled();
   }
 
   get #hasReplayed(): boolean {
@@ -139,7 +139,7 @@ export class PeerView {
       hasAccepted: false,
       heardAtMs: Number.NEGATIVE_INFINITY,
       status: undefined,
-      verdict: undefined,
+      startCheck: undefined,
       compared: 0,
       isStatusDue: false,
     };
@@ -151,19 +151,19 @@ export class PeerView {
     const isNewRun = status.run !== peer.status?.run;
     if (isNewRun) peer.compared = 0;
     peer.status = status;
-    if (isNewRun || peer.verdict === undefined) peer.verdict = this.#judge(id, status);
+    if (isNewRun || peer.startCheck === undefined) peer.startCheck = this.#checkStart(id, status);
     // A new run gets a reply at once. A sender that is no member gets one at the next tick, as members do.
     peer.isStatusDue = true;
     if (isNewRun) this.#deps.host.nextTurn(() => this.#sendDue(peer));
-    if (!peer.hasAccepted && status.verdict?.run === this.#run) this.#obey(id, peer, status.verdict);
-    if (peer.verdict === undefined || peer.verdict.problem !== undefined) return;
+    if (!peer.hasAccepted && status.startCheck?.run === this.#run) this.#applyStartCheck(id, peer, status.startCheck);
+    if (peer.startCheck === undefined || peer.startCheck.problem !== undefined) return;
     peer.heardAtMs = this.#deps.host.now();
     this.#learn(id, status);
     this.#compareOutcomes(id, peer, status);
   }
 
   /** Returns undefined while this replica does not know enough. */
-  #judge(id: bigint, { run, disk, startedEmpty, isFounding, applied }: PeerStatus): Verdict | undefined {
+  #checkStart(id: bigint, { run, disk, startedEmpty, isFounding, applied }: PeerStatus): StartCheck | undefined {
     const report = formatProgressReport(this.#acks.reportOn(id));
     const knownDisk = this.recordOf(id)?.disk ?? disk;
     if (startedEmpty && knownDisk !== disk) return { run, report, problem: "lostData" };
@@ -173,7 +173,7 @@ export class PeerView {
     return { run, report, problem: votersOf(this.#deps.members()).includes(id) ? undefined : "mustJoin" };
   }
 
-  #obey(id: bigint, peer: Peer, { problem, report }: Verdict): void {
+  #applyStartCheck(id: bigint, peer: Peer, { problem, report }: StartCheck): void {
     const self = `replica ${this.#deps.id}`;
     if (problem === "lostData") {
       const advice = `put its storage back, or ${REPLACE_IT}`;
@@ -231,14 +231,14 @@ export class PeerView {
   }
 
   #record(id: bigint, record: PeerRecord): void {
-    const { peers } = this.#notes;
+    const { peers } = this.#store;
     const known = peers.get(id);
     const { disk, version, isLegacy } = record;
     if (known !== undefined && known.disk === disk && known.version === version && known.isLegacy === isLegacy) return;
     if (id === this.#deps.id || this.#deps.members().removed.has(id)) return;
     if (known === undefined && peers.size >= MAX_PEERS) return;
     peers.set(id, record);
-    this.#notes.save();
+    this.#store.save();
   }
 
   /**
@@ -247,22 +247,22 @@ export class PeerView {
    */
   #forget(id: bigint): void {
     this.#peers.delete(id);
-    const { peers, differences } = this.#notes;
+    const { peers, differences } = this.#store;
     if (peers.size > MAX_PEERS / 2) peers.delete(id);
-    if (differences.delete(id)) this.#notes.save();
+    if (differences.delete(id)) this.#store.save();
   }
 
   #compareOutcomes(id: bigint, peer: Peer, { outcomes }: PeerStatus): void {
     // The report may be meant for an earlier run, which had applied more.
     if (outcomes === undefined || outcomes.upTo > this.#deps.appliedIndex()) return;
-    const { differences } = this.#notes;
+    const { differences } = this.#store;
     const known = differences.get(id);
     const found = this.outcomes.compare(outcomes, known);
     peer.compared = outcomes.upTo;
     if (found === known) return;
     if (found === undefined) differences.delete(id);
     else differences.set(id, found);
-    this.#notes.save();
+    this.#store.save();
     if (found === undefined) return;
     const [threw, applied] = found.here === "thrown" ? [this.#deps.id, id] : [id, this.#deps.id];
     this.#deps.logger.error(
@@ -270,9 +270,9 @@ export class PeerView {
     );
   }
 
-  /** Nothing is sent during a save: a verdict counts on the record of that peer being durable. */
+  /** Nothing is sent during a save: a start check counts on the record of that peer being durable. */
   #sendDue(only?: Peer): void {
-    if (this.#isStopped || this.#notes.isSaving) return;
+    if (this.#isStopped || this.#store.isSaving) return;
     for (const [id, peer] of this.#peers) {
       if (!peer.isStatusDue || peer !== (only ?? peer)) continue;
       peer.isStatusDue = false;
@@ -280,26 +280,26 @@ export class PeerView {
     }
   }
 
-  #statusFor({ status, verdict, compared }: Peer): PeerStatus {
+  #statusFor({ status, startCheck, compared }: Peer): PeerStatus {
     const { version, acceptsStreams, log, host } = this.#deps;
-    const { disk, startedEmpty, areKept, peers } = this.#notes;
+    const { disk, startedEmpty, isPersistent, peers } = this.#store;
     const applied = this.#deps.appliedIndex();
     const heard = [...this.#peers].filter(([, { heardAtMs }]) => Number.isFinite(heardAtMs));
     return {
       run: this.#run,
       disk,
       startedEmpty,
-      isDurable: areKept || log.lastIndex() > 0,
+      isDurable: isPersistent || log.lastIndex() > 0,
       isFounding: this.#isFounding,
       version,
       applied,
       acceptsStreams,
       records: byText([...peers].filter(([id]) => !this.#deps.members().removed.has(id))),
       silentMs: heard.map(([id, { heardAtMs }]) => [`${id}`, Math.ceil(host.now() - heardAtMs)]),
-      verdict,
+      startCheck,
       compared,
       outcomes:
-        status?.verdict?.run === this.#run
+        status?.startCheck?.run === this.#run
           ? this.outcomes.report(status.compared, Math.min(applied, status.applied))
           : undefined,
     };

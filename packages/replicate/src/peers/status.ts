@@ -29,7 +29,7 @@ export type PeerRecord = {
 };
 
 /** Whether one run of a replica may take part, in the sender's view. */
-export type Verdict = {
+export type StartCheck = {
   readonly run: string;
   readonly problem?: "lostData" | "mustJoin" | undefined;
   /** What the sender had received from that replica before this run, as a `PeerProgressReport`. */
@@ -53,7 +53,7 @@ export type PeerStatus = {
   readonly records: readonly (readonly [string, PeerRecord])[];
   /** How long ago the sender last heard from each peer. Legacy followers talk only to the leader. */
   readonly silentMs: readonly (readonly [string, number])[];
-  readonly verdict?: Verdict | undefined;
+  readonly startCheck?: StartCheck | undefined;
   /** The index up to which the sender has compared the recipient's outcomes. */
   readonly compared: number;
   readonly outcomes?: OutcomeReport | undefined;

@@ -173,7 +173,7 @@ class Schedule {
 
   async #hasOnRecord(holder: number, id: number): Promise<boolean> {
     const storage = await this.#world.disks.get(holder)?.open(undefined as never);
-    return new TextDecoder().decode(storage?.restored.notes).includes(`["${id}",{"disk"`);
+    return new TextDecoder().decode(storage?.restored.peerInfo).includes(`["${id}",{"disk"`);
   }
 
   async #upgrade(id: number): Promise<void> {

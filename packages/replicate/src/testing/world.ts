@@ -224,7 +224,7 @@ function slow({ open, states }: Disk, run: Run): OpenStorage {
     return {
       ...disk,
       states: store,
-      saveNotes: (notes) => queued("saveNotes", async () => disk.saveNotes?.(notes)),
+      savePeerInfo: (peerInfo) => queued("savePeerInfo", async () => disk.savePeerInfo?.(peerInfo)),
       save: (hardState, entries, mustSync) => queued("save", () => disk.save(hardState, entries, mustSync)),
       saveSnapshot: (snapshot) => queued("saveSnapshot", () => disk.saveSnapshot(snapshot)),
       release: (index) => queued("release", () => release(index)),

@@ -1,6 +1,7 @@
 /** What a replica keeps beside its log: the id of its storage, and what it knows about its peers. */
 import { fromJson, toJson } from "../json.ts";
-import type { ReplicaStorage, Restored } from "../ports.ts";
+import type { ReplicaStorage } from "../ports.ts";
+import { isEmpty } from "../start-raft.ts";
 import type { Difference } from "./outcomes.ts";
 import type { PeerRecord } from "./status.ts";
 
@@ -11,11 +12,7 @@ type Stored = {
   readonly differences: readonly (readonly [string, Difference])[];
 };
 
-export function isEmpty({ snapshot, hardState, entries }: Restored): boolean {
-  return snapshot === undefined && hardState.term === 0 && entries.length === 0;
-}
-
-export class Notes {
+export class PeerStore {
   readonly disk: string;
   readonly startedEmpty: boolean;
   /** The storage has data of a legacy replica, and is opened for the first time since. */
@@ -32,22 +29,22 @@ export class Notes {
   /** @param run A random text, which becomes the id of a storage that has none. */
   constructor(storage: ReplicaStorage, run: string, onSaved: () => void, onFailed: (error: unknown) => void) {
     const { restored } = storage;
-    const bytes = restored.isNew ? undefined : restored.notes;
+    const bytes = restored.isNew ? undefined : restored.peerInfo;
     const stored = bytes && (fromJson(bytes) as Stored);
     this.#storage = storage;
     this.#onSaved = onSaved;
     this.#onFailed = onFailed;
     this.disk = stored?.disk ?? run;
     this.startedEmpty = stored?.startedEmpty ?? isEmpty(restored);
-    this.isUpgraded = this.areKept && stored === undefined && !this.startedEmpty;
+    this.isUpgraded = this.isPersistent && stored === undefined && !this.startedEmpty;
     this.peers = new Map(stored?.peers.map(([id, record]) => [BigInt(id), record]));
     this.differences = new Map(stored?.differences.map(([id, difference]) => [BigInt(id), difference]));
     if (stored === undefined) this.save();
   }
 
-  /** False for a storage without `saveNotes`: then they last only for this run. */
-  get areKept(): boolean {
-    return this.#storage.saveNotes !== undefined;
+  /** False for a storage without `savePeerInfo`: then all this lasts only for this run. */
+  get isPersistent(): boolean {
+    return this.#storage.savePeerInfo !== undefined;
   }
 
   get isSaving(): boolean {
@@ -55,7 +52,7 @@ export class Notes {
   }
 
   save(): void {
-    if (!this.areKept) return;
+    if (!this.isPersistent) return;
     this.#hasChanged = true;
     this.#saving ??= this.#saveChanges().catch(this.#onFailed);
   }
@@ -69,7 +66,7 @@ export class Notes {
       this.#hasChanged = false;
       const { disk, startedEmpty } = this;
       const stored: Stored = { disk, startedEmpty, peers: byText(this.peers), differences: byText(this.differences) };
-      await this.#storage.saveNotes?.(toJson(stored));
+      await this.#storage.savePeerInfo?.(toJson(stored));
     }
     this.#saving = undefined;
     this.#onSaved();
