@@ -1,7 +1,6 @@
 /**
- * Changes of membership that wait to be applied. A change may be lost on its way, or refused while another is pending,
- * without a word from raft: it is proposed again until it comes out of the log, under the same id, so that it takes
- * effect once.
+ * The pending membership changes. Each waits until it is safe, and is then proposed until it is applied, because raft
+ * may drop it silently.
  */
 import { CodedError } from "@quorate/base";
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";

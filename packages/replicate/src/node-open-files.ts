@@ -1,4 +1,4 @@
-/** Opens a member's folder: takes its lock, starts the storage thread, and checks whose data it is. */
+/** Opens a member's folder: takes its lock, checks its owner, and gives access to its log, states and peer info. */
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";

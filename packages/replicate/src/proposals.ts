@@ -1,7 +1,6 @@
 /**
- * Commands on their way, and who waits for the result of which. One that may be lost, because another member leads or
- * nothing was heard of it, is proposed again under the same id, so that it is applied once (sessions.ts). Who gives up
- * on one is told what is known of it.
+ * The pending commands and their callers. A command waits here until the members meet its conditions. If it may have
+ * been lost, it is proposed again under the same sequence number, and applied once (sessions.ts).
  */
 import { Slab } from "@quorate/base";
 import type { Proposal, ProposalDone, RaftError } from "@quorate/raft";

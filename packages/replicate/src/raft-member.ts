@@ -1,6 +1,7 @@
 /**
- * One member of a raft group put together: log, raft, transport, members, reads and changes, and their end in good
- * order. What the committed entries mean is the application's business; every decision about consensus is raft's.
+ * One member of a raft group, shared by the library and the example. It connects log, raft, transport and peers, and
+ * owns the ticks, the early campaign after a leader has exited, and the order of a shutdown. The application decides
+ * what committed entries mean.
  */
 import { type Cancel, EMPTY_BYTES, messageOf } from "@quorate/base";
 import { chooseSuccessor } from "@quorate/control";

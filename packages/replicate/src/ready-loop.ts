@@ -1,7 +1,6 @@
 /**
- * Does what each Ready of raft asks for: appends go to the log, messages to the peers, committed entries to the state
- * machine, each at once. What has to wait for another comes back to it and goes on from here, so that nothing is
- * promised before it is on disk. It never touches a socket or a file itself.
+ * Handles each Ready of raft: appends go to the log, messages to the peers, and committed entries to the state machine.
+ * Nothing is acknowledged before it is on disk, and nothing is applied while a snapshot is being restored.
  *
  * Its trace points are steps 17 to 21 of the path of a write, most under the names that etcd's example gives them.
  */

@@ -1,7 +1,6 @@
 /**
- * Which commands were applied: a command may stand in the log more than once, because it is proposed again when its
- * leader is lost, and takes effect the first time only (sessions of the raft thesis, section 6.3). Every replica
- * decides it alike, from the log alone; it is part of each snapshot.
+ * Deduplicates log entries. A command is proposed again when its leader is lost, so the log may hold it twice; only the
+ * first is applied (sessions, raft thesis 6.3). This state follows from the log alone, and is part of each snapshot.
  */
 
 /** Runs of replicas that are remembered. One is forgotten when so many others were heard of since. */
