@@ -34,7 +34,7 @@ export type ReplicaStorage = {
   /**
    * Replaces a few bytes that come back as `restored.peerInfo`. Without it, a replica forgets its peers when it restarts.
    */
-  readonly savePeerInfo?: (notes: Uint8Array) => Promise<void>;
+  readonly savePeerInfo?: (bytes: Uint8Array) => Promise<void>;
   /** Without it, every snapshot is held in memory. */
   readonly states?: StateStore;
 };
