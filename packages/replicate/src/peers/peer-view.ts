@@ -7,7 +7,7 @@
  */
 import { type Logger, toHex } from "@quorate/base";
 import { checkLogRegression, formatProgressReport, PeerAckTracker, parseProgressReport } from "@quorate/control";
-import type { Message } from "@quorate/proto";
+import { EntryType, type Message } from "@quorate/proto";
 import type { MemoryStorage } from "@quorate/raft";
 import { ReplicaError } from "../errors.ts";
 import { type Members, votersOf } from "../members.ts";
@@ -119,17 +119,13 @@ export class PeerView {
       peer.isStatusDue = true;
       if (this.#presumesLegacy && this.recordOf(id) === undefined) this.#record(id, { version: 0, isLegacy: true });
     }
-    if (this.#hasReplayed) this.#presumesLegacy = false;
+    if (this.#deps.appliedIndex() >= this.#startCommit) this.#presumesLegacy = false;
     this.#sendDue();
   }
 
   stop(): Promise<void> {
     this.#isStopped = true;
     return this.#store.settled();
-  }
-
-  get #hasReplayed(): boolean {
-    return this.#deps.appliedIndex() >= this.#startCommit;
   }
 
   #peerOf(id: bigint): Peer | undefined {
@@ -202,7 +198,18 @@ export class PeerView {
     const { term, vote } = log.initialState().hardState;
     const own = { id, term, vote, lastIndex: log.lastIndex(), voters: votersOf(members()) };
     // What it committed as the leader can be checked only against the voters of that time.
-    return checkLogRegression(own, new Map([[peer, this.#hasReplayed ? report : { ...report, ledCommit: 0 }]]));
+    const ledCommit = report.ledCommit > own.lastIndex && this.#mayHaveOtherVoters() ? 0 : report.ledCommit;
+    return checkLogRegression(own, new Map([[peer, { ...report, ledCommit }]]));
+  }
+
+  /** The commit index is not synced, so a change that was applied before a crash may be unapplied now. */
+  #mayHaveOtherVoters(): boolean {
+    const { log, appliedIndex } = this.#deps;
+    const [from, to] = [appliedIndex() + 1, log.lastIndex() + 1];
+    if (from < log.firstIndex()) return true;
+    return (
+      from < to && log.entries(from, to, Number.POSITIVE_INFINITY).some(({ type }) => type !== EntryType.EntryNormal)
+    );
   }
 
   #fail(code: "LostData" | "BadOption", message: string): void {
