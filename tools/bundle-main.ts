@@ -30,7 +30,12 @@ const programs = {
   raftexample: "raftexample/main",
 };
 /** What `exports` in package.json names. */
-const libraries = { index: "server/embed", raft: "raft/index", replicate: "replicate/library" };
+const libraries = {
+  index: "server/embed",
+  client: "client/library",
+  raft: "raft/index",
+  replicate: "replicate/library",
+};
 /** Threads are found beside the file that starts them, by the name of their module. */
 const threads = ["storage", "server"].flatMap((name) =>
   readdirSync(join(PACKAGES, name, "src"), { recursive: true, encoding: "utf8" })

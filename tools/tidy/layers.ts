@@ -13,6 +13,9 @@ export const PURE_PACKAGES: ReadonlySet<string> = new Set([
   "control",
 ]);
 
+/** The pure part of a package that also has a shell. */
+export const PURE_FOLDER = "packages/client/src/core/";
+
 /** Allowed imports of source files. */
 export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
@@ -31,6 +34,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   flags: ["base", "proto", "tls"],
   telemetry: ["base", "proto", "control", "grpc", "flags"],
   http: ["base", "proto", "tls", "grpc", "flags", "telemetry"],
+  client: ["base", "proto", "tls", "grpc"],
   fronts: [
     "base",
     "proto",
@@ -63,9 +67,10 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "flags",
     "telemetry",
     "http",
+    "client",
     "fronts",
   ],
-  proxy: ["base", "proto", "mvcc", "tls", "grpc", "flags", "telemetry", "http", "fronts"],
+  proxy: ["base", "proto", "client", "tls", "grpc", "flags", "telemetry", "http", "fronts"],
   cli: [
     "base",
     "proto",
@@ -77,10 +82,11 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "grpc",
     "flags",
     "telemetry",
+    "client",
     "server",
     "proxy",
   ],
-  harness: ["base", "proto", "storage", "grpc", "telemetry", "server", "testkit"],
+  harness: ["base", "proto", "storage", "grpc", "telemetry", "client", "server", "testkit"],
   sim: [
     "base",
     "proto",
@@ -94,6 +100,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "storage",
     "rafthttp",
     "grpc",
+    "client",
     "fronts",
     "testkit",
   ],

@@ -2,7 +2,7 @@
  * The rules that no general linter knows: layers, the `node-` prefix, file and comment length, banned words, file
  * headers, dead files. Each rule takes files and returns findings; nothing here reads the disk.
  */
-import { MAY_IMPORT, PURE_PACKAGES, TESTS_MAY_IMPORT } from "./layers.ts";
+import { MAY_IMPORT, PURE_FOLDER, PURE_PACKAGES, TESTS_MAY_IMPORT } from "./layers.ts";
 import { importsOf, lineAt, type SourceFile } from "./source-file.ts";
 
 /** One broken rule: `path:line: what to do`. */
@@ -13,6 +13,7 @@ const MAX_COMMENT_COLUMNS = 120;
 /** The packages whose comments are checked for width. Add a package once its comments fit. */
 const WIDTH_CHECKED: readonly string[] = [
   "api",
+  "client",
   "tls",
   "grpc",
   "control",
@@ -93,7 +94,8 @@ function checkNodePrefix(file: SourceFile): Finding[] {
 
 type Ban = { readonly pattern: RegExp; readonly message: string; readonly applies: (file: SourceFile) => boolean };
 
-const isPure = (file: SourceFile): boolean => !isForTests(file) && PURE_PACKAGES.has(file.packageName ?? "");
+const isPure = (file: SourceFile): boolean =>
+  !isForTests(file) && (PURE_PACKAGES.has(file.packageName ?? "") || file.path.startsWith(PURE_FOLDER));
 const isSource = ({ packageName, isTest }: SourceFile): boolean => !isTest && packageName !== undefined;
 const isMain = ({ path }: SourceFile): boolean => path.endsWith("main.ts") || !path.startsWith("packages/");
 

@@ -1,12 +1,20 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { compareBytes, concatBytes, EMPTY_BYTES, equalBytes, freeBytes, fromHex, toHex } from "./bytes.ts";
+import { compareBytes, concatBytes, EMPTY_BYTES, equalBytes, freeBytes, fromHex, prefixEnd, toHex } from "./bytes.ts";
 import { Prng } from "./prng.ts";
 
 const SEED = process.env["SEED"] ?? "bytes";
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
 
 describe("base/bytes", () => {
+  it("finds the end of a prefix of any bytes, without changing a Buffer", () => {
+    const prefix = Buffer.from([1, 0xff, 0xff]);
+    assert.deepEqual(prefixEnd(prefix), bytes(2));
+    assert.deepEqual([...prefix], [1, 0xff, 0xff]);
+    assert.deepEqual(prefixEnd(bytes(0xff)), bytes(0));
+    assert.deepEqual(prefixEnd(bytes()), bytes(0));
+  });
+
   const inOrder = [
     bytes(),
     bytes(0),

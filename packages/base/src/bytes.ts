@@ -35,6 +35,15 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   return out;
 }
 
+/** The first key after all that begin with `prefix`, as the end of a range; "\0" if there is none. */
+export function prefixEnd(prefix: Uint8Array): Uint8Array {
+  const last = prefix.findLastIndex((byte) => byte < 0xff);
+  if (last < 0) return new Uint8Array(1);
+  const end = Uint8Array.from(prefix.subarray(0, last + 1));
+  end[last]!++;
+  return end;
+}
+
 /**
  * Gives the memory of `bytes` back at once, where they are a whole buffer; nobody may look at it any more. The collector would let 64 MB of such buffers pile up, and then
  * search all memory for them. Node 20 has no means for it, and leaves them to the collector.

@@ -1,5 +1,5 @@
 /** A gRPC client on one socket. It reports a lost connection, and never reconnects: that is up to the caller. */
-import { connect as connectNet, type Socket } from "node:net";
+import { connect as connectNet, isIP, type Socket } from "node:net";
 import { connect as connectTls, type ConnectionOptions as TlsConnectionOptions } from "node:tls";
 import { clientOptions, lookup } from "@quorate/tls";
 import type { CallListener, ClientCall } from "./client-call.ts";
@@ -15,6 +15,8 @@ import type { ResponseHead } from "./response-head.ts";
 export type GrpcClientOptions = {
   readonly host: string;
   readonly port: number;
+  /** A unix socket to connect to instead. `host` is then only the name for TLS. */
+  readonly path?: string;
   /** ":authority"; host and port without it. */
   readonly authority?: string;
   /** TLS with these; plain without. */
@@ -58,7 +60,11 @@ export class GrpcClient {
     const limits: Limits = { ...DEFAULT_LIMITS, ...CLIENT_WINDOWS, ...options.limits };
     const turn = options.turn ?? new Turn();
     this.#turn = turn;
-    const socket = tls === undefined ? connectNet({ host, port, lookup, noDelay: true }) : secure(options, tls);
+    const address = options.path === undefined ? { host, port, lookup } : { host, path: options.path };
+    const socket =
+      tls === undefined
+        ? connectNet({ ...address, noDelay: true })
+        : connectTls({ ...address, ...serverNameOf(host), ALPNProtocols: ["h2"], ...clientOptions(tls), ...tls });
     if (options.connectMs !== undefined) limitConnecting(socket, options.connectMs, tls !== undefined);
     this.#link = new Link(socket, turn, {
       limits,
@@ -143,6 +149,7 @@ function limitConnecting(socket: Socket, ms: number, isTls: boolean): void {
   socket.once("close", () => clearTimeout(timer));
 }
 
-function secure({ host, port }: GrpcClientOptions, tls: TlsConnectionOptions): Socket {
-  return connectTls({ host, port, lookup, ALPNProtocols: ["h2"], ...clientOptions(tls), ...tls });
+/** Node sends no SNI by itself, which load balancers route by. It must not be an address. */
+function serverNameOf(host: string): { readonly servername?: string } {
+  return isIP(host) === 0 && host !== "" ? { servername: host } : {};
 }

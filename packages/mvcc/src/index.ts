@@ -1,4 +1,6 @@
 /** Public surface of mvcc: the revisioned keyspace and its watches, over the Backend port. */
+
+export { prefixEnd } from "@quorate/base";
 export { type Budget, endless, entryUnits, LOOK_UNITS, rowUnits, WRITE_UNITS } from "./budget.ts";
 export type { Change } from "./change.ts";
 export { type CheckpointSource, readCheckpoint, writeCheckpoint } from "./checkpoint.ts";
@@ -11,7 +13,7 @@ export { type HashResult, HashRun } from "./hash.ts";
 export { emptyIndexes, type Indexes } from "./indexes.ts";
 export { IntervalTree } from "./interval-tree.ts";
 export type { KeyIndex } from "./key-index.ts";
-export { contains, isEmptyRange, type KeyRange, keyRange, OPEN_END, prefixEnd } from "./key-range.ts";
+export { contains, isEmptyRange, type KeyRange, keyRange, OPEN_END } from "./key-range.ts";
 export { LeaseIndex } from "./lease-index.ts";
 export { evaluateRange } from "./range.ts";
 export type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";

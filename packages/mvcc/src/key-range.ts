@@ -40,12 +40,3 @@ export function isEmptyRange(range: KeyRange): boolean {
 export function contains(range: KeyRange, key: string): boolean {
   return key >= range.from && key < range.to;
 }
-
-/** The first key behind all that begin with `prefix`, as the end of an interval: "\0" where no key is. */
-export function prefixEnd(prefix: Uint8Array): Uint8Array {
-  const last = prefix.findLastIndex((byte) => byte < 0xff);
-  if (last < 0) return new Uint8Array(1);
-  const end = prefix.slice(0, last + 1);
-  end[last]!++;
-  return end;
-}

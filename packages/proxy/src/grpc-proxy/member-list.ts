@@ -3,8 +3,9 @@
  * that syncs its endpoints would bypass the proxy. Each proxy is registered under a key, in the format of etcd's
  * `naming` package.
  */
+
+import { prefixEnd } from "@quorate/base";
 import type { Metadata } from "@quorate/grpc";
-import { prefixEnd } from "@quorate/mvcc";
 import {
   ClusterService,
   decodeUtf8,

@@ -1,5 +1,6 @@
 /** Assembles and starts the gRPC proxy. */
 import { hostname } from "node:os";
+import { translationsInto } from "@quorate/client";
 import { type MemberUrl, parseEndpoints } from "@quorate/flags";
 import { route } from "@quorate/fronts";
 import { Turn } from "@quorate/grpc";
@@ -14,7 +15,6 @@ import { fullHealth, readHealth } from "./health.ts";
 import { MemberClient } from "./member-client.ts";
 import { ownMemberList, type RegisteredProxy } from "./member-list.ts";
 import { ownMetrics } from "./metrics.ts";
-import { translationsInto } from "./namespace.ts";
 import { syncEndpoints } from "./node-endpoint-sync.ts";
 import { type MemberCredentials, memberCredentials, memberDial } from "./node-member-link.ts";
 import { memberMetrics } from "./node-member-metrics.ts";

@@ -1,8 +1,9 @@
 /** Routes all of a member's methods: each is forwarded as bytes, unless the proxy handles it itself. */
+
+import type { Translation } from "@quorate/client";
 import { bytesMethod, type MethodObserver, Router, type ServerCall } from "@quorate/grpc";
 import type { Method } from "@quorate/proto";
 import { ALL_SERVICES, type GrpcMetrics } from "@quorate/telemetry";
-import type { Translation } from "./namespace.ts";
 import { ProxiedCall, type ProxiedCallDeps } from "./proxied-call.ts";
 
 /** Handles a call in the proxy itself. */
@@ -23,16 +24,15 @@ export function proxyRouter(deps: RouterDeps): Router {
   return router;
 }
 
+type Decoder = "decodeRequest" | "decodeResponse";
 type Shape = "path" | "isClientStreaming" | "isServerStreaming";
 
 function add(router: Router, method: Pick<Method<never, never>, Shape>, deps: RouterDeps): void {
   const { path, isClientStreaming } = method;
   const plain = bytesMethod(path, method);
-  const { request: decodeRequest, response: decodeResponse } = deps.translations.get(path) ?? {
-    request: plain.decodeRequest,
-    response: plain.decodeResponse,
-  };
+  const translation = deps.translations.get(path);
   // Translate in the decoders, where a malformed message fails only its own call.
+  const { decodeRequest, decodeResponse } = translation === undefined ? plain : decodersOf(translation);
   const served = { ...plain, decodeRequest };
   const upstream = { ...plain, decodeResponse };
   const observer = observerOf(path, deps.metrics);
@@ -40,6 +40,13 @@ function add(router: Router, method: Pick<Method<never, never>, Shape>, deps: Ro
     new ProxiedCall(upstream, call, request, deps).begin();
   if (isClientStreaming) router.handleStream(served, (call) => forward(undefined, call), observer);
   else router.handle(served, deps.own.get(path) ?? forward, observer);
+}
+
+function decodersOf({ method, request, response }: Translation): Record<Decoder, (bytes: Uint8Array) => Uint8Array> {
+  return {
+    decodeRequest: (bytes) => method.encodeRequest(request(method.decodeRequest(bytes))),
+    decodeResponse: (bytes) => method.encodeResponse(response(method.decodeResponse(bytes))),
+  };
 }
 
 function observerOf(path: string, metrics: GrpcMetrics): MethodObserver {

@@ -22,12 +22,12 @@ import { translationsInto } from "./namespace.ts";
 const translations = translationsInto(encodeUtf8("ns/"));
 const row = newKeyValue({ key: encodeUtf8("ns/a") });
 
-function inward<Req, Res>({ path, encodeRequest, decodeRequest }: Method<Req, Res>, request: Req): Req {
-  return decodeRequest(translations.get(path)!.request(encodeRequest(request)));
+function inward<Req, Res>({ path }: Method<Req, Res>, request: Req): Req {
+  return translations.get(path)!.request(request) as Req;
 }
 
-function outward<Req, Res>({ path, encodeResponse, decodeResponse }: Method<Req, Res>, response: Res): Res {
-  return decodeResponse(translations.get(path)!.response(encodeResponse(response)));
+function outward<Req, Res>({ path }: Method<Req, Res>, response: Res): Res {
+  return translations.get(path)!.response(response) as Res;
 }
 
 function intervalOf(key: string, rangeEnd: string): (string | undefined)[] {
@@ -36,7 +36,7 @@ function intervalOf(key: string, rangeEnd: string): (string | undefined)[] {
   return [decodeUtf8(found.key), found.rangeEnd && decodeUtf8(found.rangeEnd)];
 }
 
-describe("proxy/grpc-proxy/namespace", () => {
+describe("client/namespace", () => {
   it("keeps intervals within the namespace, those to the end of all keys too", () => {
     assert.deepEqual(intervalOf("a", ""), ["ns/a", undefined]);
     assert.deepEqual(intervalOf("a", "c"), ["ns/a", "ns/c"]);

@@ -1,17 +1,17 @@
 /**
- * `--namespace`: clients see only the keys under a prefix, with the prefix removed. Only messages that contain keys are
- * decoded; the prefix is added to requests and stripped from responses.
+ * A namespace shows only the keys under a prefix, with the prefix removed: it is added to requests and stripped from
+ * responses. The client's `namespace` and the gRPC proxy's `--namespace` both use it.
  */
-import { prefixEnd } from "@quorate/mvcc";
+import { prefixEnd } from "@quorate/base";
 import {
   type Compare,
   ElectionService,
+  type Event,
   type KeyValue,
   KVService,
   type LeaderKey,
   LeaseService,
   LockService,
-  type Method,
   type RangeRequest,
   type RangeResponse,
   type RequestOp,
@@ -21,14 +21,41 @@ import {
   type WatchCreateRequest,
   WatchService,
 } from "@quorate/proto";
+import type { RequestOptions } from "./call.ts";
+import type { RpcMethod } from "./ports.ts";
+import type { Rpc } from "./rpc.ts";
+import type { Operation } from "./task.ts";
 
-/** Rewrites the messages of one method. Throws if a message cannot be decoded. */
-export type Translation = {
-  readonly request: (bytes: Uint8Array) => Uint8Array;
-  readonly response: (bytes: Uint8Array) => Uint8Array;
+/** Rewrites the messages of one method. */
+export type Translation<Req = unknown, Res = unknown> = {
+  readonly method: RpcMethod<Req, Res>;
+  readonly request: (request: Req) => Req;
+  readonly response: (response: Res) => Res;
 };
 
 type Interval = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array | undefined };
+
+/** The calls and watches of `rpc` within a namespace. */
+export function inNamespace(rpc: Rpc, prefix: Uint8Array): Rpc {
+  if (prefix.length === 0) return rpc;
+  const space = new Namespace(prefix);
+  const translations = translationsInto(prefix);
+  return {
+    host: rpc.host,
+    call: <Req, Res>(method: RpcMethod<Req, Res>, request: Req, options?: RequestOptions): Operation<Res> => {
+      const translation = translations.get(method.path) as Translation<Req, Res> | undefined;
+      if (translation === undefined) return rpc.call(method, request, options);
+      const call = rpc.call(method, translation.request(request), options);
+      return (done) =>
+        call((result) => done(result.error === undefined ? { value: translation.response(result.value) } : result));
+    },
+    watch: (request, listener) =>
+      rpc.watch(space.watchIn(request), {
+        ...listener,
+        onEvents: (events, revision) => listener.onEvents(events.map(space.eventOut), revision),
+      }),
+  };
+}
 
 /** The translations by method path. Methods without keys have none. */
 export function translationsInto(prefix: Uint8Array): ReadonlyMap<string, Translation> {
@@ -48,10 +75,7 @@ export function translationsInto(prefix: Uint8Array): ReadonlyMap<string, Transl
       ({ requestUnion: request }) => ({
         requestUnion: request?.kind === "createRequest" ? { ...request, value: space.watchIn(request.value) } : request,
       }),
-      (response) => ({
-        ...response,
-        events: response.events.map((event) => ({ ...event, ...space.prevOut(event), kv: space.rowOut(event.kv) })),
-      }),
+      (response) => ({ ...response, events: response.events.map(space.eventOut) }),
     ),
     translation(LeaseService.leaseTimeToLive, same, (response) => ({
       ...response,
@@ -75,17 +99,11 @@ function same<T>(message: T): T {
 }
 
 function translation<Req, Res>(
-  method: Method<Req, Res>,
-  inward: (request: Req) => Req,
-  outward: (response: Res) => Res,
+  method: RpcMethod<Req, Res>,
+  request: (request: Req) => Req,
+  response: (response: Res) => Res,
 ): readonly [string, Translation] {
-  return [
-    method.path,
-    {
-      request: (bytes) => method.encodeRequest(inward(method.decodeRequest(bytes))),
-      response: (bytes) => method.encodeResponse(outward(method.decodeResponse(bytes))),
-    },
-  ];
+  return [method.path, { method, request, response } as Translation];
 }
 
 /** The lowest key. As a range end it means "all keys from here on". */
@@ -144,6 +162,8 @@ class Namespace {
   });
 
   readonly rowOut = (row: KeyValue | undefined): KeyValue | undefined => row && this.keyOut(row);
+
+  readonly eventOut = (event: Event): Event => ({ ...this.prevOut(event), kv: this.rowOut(event.kv) });
 
   readonly rangeOut = (response: RangeResponse): RangeResponse => ({
     ...response,

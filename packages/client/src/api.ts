@@ -1,0 +1,37 @@
+/** The part of `quorate/client` that is the same in every runtime. */
+export type { Access, Auth, Permission, Roles, Users } from "./auth.ts";
+export type { Bytes, KeyRange } from "./bytes.ts";
+export type { Client } from "./client.ts";
+export type { Cluster, Member } from "./cluster.ts";
+export type { Isolation } from "./core/access-set.ts";
+export type { EndpointState, EndpointStatus } from "./core/endpoint.ts";
+export { ClientError, type ClientErrorCode } from "./core/errors.ts";
+export type { Election } from "./election.ts";
+export type { Entry, WatchEvent } from "./entry.ts";
+export type { Keyspace, ListOptions, SessionOptions, TtlOption } from "./keyspace.ts";
+export type { Lease, LeaseInfo, Leases } from "./leases.ts";
+export type { LockOptions } from "./lock.ts";
+export type { Alarm, KeyspaceHash, Maintenance, MemberOptions, MemberStatus } from "./maintenance.ts";
+export {
+  type Comparison,
+  compare,
+  type DeleteOptions,
+  type DeleteResult,
+  type LeaseRef,
+  type Op,
+  type Operator,
+  op,
+  type PutOptions,
+  type PutResult,
+  type RangeOptions,
+  type RangeResult,
+  type ReadOptions,
+  type Txn,
+  type TxnResult,
+} from "./op.ts";
+export type { ClientOptions } from "./options.ts";
+export type { CallOptions } from "./scope.ts";
+export type { Leadership, Lock, Session } from "./session.ts";
+export type { Transaction, TransactOptions } from "./transaction.ts";
+export type { View } from "./view.ts";
+export type { Watch, WatchBatch, WatchOptions } from "./watch.ts";

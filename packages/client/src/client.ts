@@ -1,0 +1,117 @@
+/** The client: a keyspace, the calls for operators, and the connections that they share. */
+/// <reference lib="esnext.disposable" preserve="true" />
+import { KVService } from "@quorate/proto";
+import { Auth } from "./auth.ts";
+import { type Bytes, bytesOf, checkOptions, checkWhole } from "./bytes.ts";
+import { Cluster } from "./cluster.ts";
+import { ClientCore, type CoreOptions } from "./core/client-core.ts";
+import type { EndpointStatus } from "./core/endpoint.ts";
+import { clientClosed, invalidArgument } from "./core/errors.ts";
+import { inNamespace } from "./core/namespace.ts";
+import type { Dial, RpcMethod } from "./core/ports.ts";
+import { operationOf } from "./core/task.ts";
+import { endpointUrl, parseEndpoint } from "./core/urls.ts";
+import { realHost } from "./host.ts";
+import { Keyspace } from "./keyspace.ts";
+import { Maintenance } from "./maintenance.ts";
+import { type ClientOptions, DEFAULT_CONNECT_TIMEOUT_MS } from "./options.ts";
+import { CALL_OPTIONS, type CallOptions, promiseOf, Scope } from "./scope.ts";
+
+export type ClientSetup = { readonly core: CoreOptions; readonly dial: Dial; readonly namespace: Bytes | undefined };
+
+/** An open client keeps the process alive. */
+export class Client extends Keyspace {
+  readonly cluster: Cluster;
+  readonly maintenance: Maintenance;
+  readonly auth: Auth;
+  readonly #setup: ClientSetup;
+  readonly #core: ClientCore;
+  readonly #scope: Scope;
+  #closing: Promise<void> | undefined;
+
+  /** @internal Starts to connect, and does not wait. */
+  constructor(setup: ClientSetup) {
+    const prefix = bytesOf(setup.namespace ?? "", "namespace");
+    const core = new ClientCore(setup.core, realHost, setup.dial);
+    const scope = new Scope(inNamespace(core, prefix));
+    super(scope);
+    this.#setup = setup;
+    this.#core = core;
+    this.#scope = scope;
+    this.cluster = new Cluster(scope);
+    this.auth = new Auth(scope);
+    this.maintenance = new Maintenance({ scope, core, at: (endpoint, work) => this.#briefly(endpoint, work) });
+  }
+
+  /** @internal Waits until an endpoint is ready and the user is logged in. Closes the client if that fails. */
+  static async connected(client: Client, { connectTimeoutMs, signal }: ClientOptions): Promise<Client> {
+    try {
+      await client.#scope.run(client.#core.connected(connectTimeoutMs ?? DEFAULT_CONNECT_TIMEOUT_MS), signal);
+      return client;
+    } catch (error) {
+      await client.close({ force: true });
+      throw error;
+    }
+  }
+
+  /** The endpoints in use, including those from the member list. */
+  get endpoints(): EndpointStatus[] {
+    return this.#core.pool.statuses;
+  }
+
+  /** Discards the history before `revision`. With `physical`, it resolves only when the space is free for reuse. */
+  async compact(revision: number, options: CallOptions & { readonly physical?: boolean } = {}): Promise<void> {
+    checkOptions(options, ["physical"], CALL_OPTIONS);
+    const request = {
+      revision: checkWhole(revision ?? Number.NaN, "revision", 1),
+      physical: options.physical === true,
+    };
+    await this.#scope.call(KVService.compact, request, options);
+  }
+
+  /** A new client with the same login and TLS settings that talks to only one endpoint. Close it after use. */
+  at(endpoint: string): Client {
+    if (typeof endpoint !== "string") throw invalidArgument("the endpoint must be a string");
+    const { core } = this.#setup;
+    const isTls = core.endpoints.every((url) => parseEndpoint(url).secure);
+    const { credentials } = this.#core.login;
+    const endpoints = [endpointUrl(endpoint, isTls)];
+    return new Client({ ...this.#setup, core: { endpoints, credentials, timeoutMs: core.timeoutMs, sync: undefined } });
+  }
+
+  /** @internal Any unary method of `@quorate/proto`, with the usual failover and retries. */
+  async call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options?: CallOptions): Promise<Res> {
+    return this.#scope.call(method, request, options);
+  }
+
+  /**
+   * Ends watches and views, releases locks and sessions, waits for the calls that have been sent, and disconnects.
+   * With `force` it does not wait: leases are left to expire, and pending writes reject with `OutcomeUnknown`.
+   */
+  close(options: { readonly force?: boolean } = {}): Promise<void> {
+    this.#closing ??= this.#close();
+    if (options.force === true) this.#core.pool.close();
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #close(): Promise<void> {
+    await this.#scope.close();
+    await promiseOf(operationOf(this.#core.close()));
+  }
+
+  async #briefly<T>(endpoint: string, work: (scope: Scope) => Promise<T>): Promise<T> {
+    if (this.#closing !== undefined) throw clientClosed();
+    const client = this.at(endpoint);
+    const forget = this.#scope.add(() => client.close({ force: true }));
+    try {
+      return await work(client.#scope);
+    } finally {
+      forget();
+      await client.close({ force: true });
+    }
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * One request, sent until it succeeds, fails for good, or its time is up. A read is repeated after any transient
+ * failure. A write is repeated only if it certainly had no effect; otherwise it ends with OutcomeUnknown.
+ */
+import { ClientError, outcomeUnknown } from "./errors.ts";
+import { classify } from "./failures.ts";
+import { kindOf } from "./methods.ts";
+import type { RpcMethod, UnaryEnd } from "./ports.ts";
+import { Retries, type RetryDeps, type Route, timedOut } from "./retries.ts";
+import { ignore, type Operation, perform, type Task } from "./task.ts";
+import type { WatchBarrier } from "./watch-barrier.ts";
+
+export type RequestOptions = {
+  /** For all attempts together. Default: the client's. */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * Gives up on a member after this long, and after twice as long the next time. Only for requests that may be
+   * repeated.
+   */
+  readonly attemptMs?: number | undefined;
+  /** Applying this write twice is the same as applying it once, so it may be repeated like a read. */
+  readonly isIdempotent?: boolean | undefined;
+};
+
+export type CallDeps = RetryDeps & { readonly barrier: WatchBarrier; readonly timeoutMs: number };
+
+const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
+const UNAVAILABLE = 14;
+const DEADLINE_EXCEEDED = 4;
+
+export function* call<Req, Res>(
+  deps: CallDeps,
+  method: RpcMethod<Req, Res>,
+  request: Req,
+  { timeoutMs = deps.timeoutMs, attemptMs = Number.POSITIVE_INFINITY, isIdempotent = false }: RequestOptions,
+): Task<Res> {
+  const { path } = method;
+  const kind = kindOf(path, request);
+  const isRepeatable = kind !== "write" || isIdempotent;
+  const retries = new Retries(deps, { isLocal: kind === "local", isAnonymous: path === AUTHENTICATE, timeoutMs });
+  let mayHaveApplied = false;
+  let limitMs = attemptMs;
+  try {
+    if (kind === "write" && !deps.barrier.isClear) yield* retries.wait(deps.barrier.passed);
+    for (;;) {
+      const route = yield* retries.route();
+      const options = { timeoutMs: Math.min(limitMs, retries.remainingMs), isRepeatable };
+      const end = yield* perform(send(route, method, request, options));
+      if (end.kind === "ok") return end.response;
+      const failure = classify(path, end.status);
+      const isTimeout = end.status.code === DEADLINE_EXCEEDED;
+      const error = isTimeout ? timedOut(timeoutMs) : new ClientError(failure.code, end.status.message);
+      mayHaveApplied ||= kind === "write" && failure.mayHaveApplied && !end.isUnsent;
+      if (!retries.learn(route, failure) || (mayHaveApplied && !isRepeatable)) throw error;
+      if (isTimeout) limitMs *= 2;
+      yield* retries.backOff(error);
+    }
+  } catch (error) {
+    throw mayHaveApplied && error instanceof ClientError ? outcomeUnknown(error) : error;
+  }
+}
+
+/** One attempt. If it may be repeated, it does not wait for a member that has stopped responding. */
+function send<Req, Res>(
+  { endpoint, channel, headers }: Route,
+  method: RpcMethod<Req, Res>,
+  request: Req,
+  { timeoutMs, isRepeatable }: { readonly timeoutMs: number; readonly isRepeatable: boolean },
+): Operation<UnaryEnd<Res>> {
+  return (done) => {
+    let isOver = false;
+    let cancelCall = ignore;
+    let untrack = ignore;
+    let stay = ignore;
+    const finish = (): boolean => {
+      if (isOver) return false;
+      isOver = true;
+      untrack();
+      stay();
+      return true;
+    };
+    cancelCall = channel.unary(method, request, { headers, timeoutMs }, (end) => {
+      if (!finish()) return;
+      if (end.kind === "ok") endpoint.responded();
+      done({ value: end });
+    });
+    if (isOver) return ignore;
+    const cancel = (): void => void (finish() && cancelCall());
+    untrack = endpoint.trackCall();
+    if (!isRepeatable) return cancel;
+    stay = endpoint.onLeave(() => {
+      cancel();
+      const status = { code: UNAVAILABLE, message: `${endpoint.url} does not respond` };
+      done({ value: { kind: "failed", status, isUnsent: false } });
+    });
+    return cancel;
+  };
+}

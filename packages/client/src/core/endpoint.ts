@@ -1,0 +1,212 @@
+/**
+ * One endpoint: its connection, redialed with backoff, and whether it should get requests.
+ *
+ *     connecting --probe answered--> ready <--any response-- / --probe overdue--> unresponsive
+ *         ^  `--failed--> down <--connection lost, or probe timed out--'
+ *         `----backoff----'
+ *
+ * The probe is a MemberList without a token. A learner refuses it before auth is checked, and any other answer, even an
+ * auth error, shows that the member is alive. HTTP/2 pings cannot do this: etcd drops clients that ping every second.
+ */
+import { type Cancel, messageOf } from "@quorate/base";
+import { ClusterService } from "@quorate/proto";
+import { classify } from "./failures.ts";
+import type { CallHeaders, Channel, Dial, Host, UnaryEnd } from "./ports.ts";
+import { backoffMs, ignore } from "./task.ts";
+
+export type EndpointState = "connecting" | "ready" | "unresponsive" | "down";
+
+export type EndpointStatus = {
+  readonly url: string;
+  readonly state: EndpointState;
+  readonly isLearner: boolean;
+  /** Why it is not ready; empty if it is. */
+  readonly problem: string;
+};
+
+export type EndpointDeps<C extends Channel> = {
+  readonly host: Host;
+  readonly dial: Dial<C>;
+  readonly onChange: (status: EndpointStatus) => void;
+};
+
+/** The interval of `tick`. */
+export const TICK_MS = 500;
+/** Silent ticks before a probe: with pending calls or at a learner, and otherwise. */
+const BUSY_PROBE_TICKS = 1;
+const IDLE_PROBE_TICKS = 10;
+/** Silent ticks after a probe until the endpoint is unresponsive. */
+const OVERDUE_TICKS = 2;
+const DIAL_TIMEOUT_MS = 5_000;
+const PROBE_TIMEOUT_MS = 10_000;
+const MAX_REDIAL_MS = 2_000;
+/** How long other endpoints are preferred after this one has failed a request. */
+const AVOID_MS = 2_000;
+const ANONYMOUS: CallHeaders = { token: undefined, requiresLeader: false };
+/** Answers to a probe that do not come from a working member. */
+const NOT_A_MEMBER: readonly string[] = ["Unavailable", "Timeout", "Internal", "Unimplemented"];
+
+export class Endpoint<C extends Channel = Channel> {
+  readonly url: string;
+  readonly #deps: EndpointDeps<C>;
+  #state: EndpointState = "connecting";
+  #problem = "connecting";
+  #isLearner = false;
+  #channel: C | undefined;
+  /** All open connections, including those that only finish their calls. */
+  readonly #channels = new Set<C>();
+  /** Calls and streams that can move to another endpoint. */
+  readonly #movable = new Set<() => void>();
+  #calls = 0;
+  #silentTicks = 0;
+  #isProbing = false;
+  #avoidUntilMs = Number.NEGATIVE_INFINITY;
+  #failures = 0;
+  #cancelRedial: Cancel = ignore;
+
+  constructor(url: string, deps: EndpointDeps<C>) {
+    this.url = url;
+    this.#deps = deps;
+  }
+
+  get status(): EndpointStatus {
+    return { url: this.url, state: this.#state, isLearner: this.#isLearner, problem: this.#problem };
+  }
+
+  get isLearner(): boolean {
+    return this.#isLearner;
+  }
+
+  get hasConnections(): boolean {
+    return this.#channels.size > 0;
+  }
+
+  /** The connection for a new call, if the endpoint is ready. */
+  channel(): C | undefined {
+    if (this.#state !== "ready") return undefined;
+    if (this.#channel?.isClosing === true) this.#lose("it accepts no more calls");
+    return this.#channel;
+  }
+
+  connect(): void {
+    try {
+      const channel = this.#deps.dial(this.url, (why) => {
+        this.#channels.delete(channel);
+        if (channel === this.#channel) this.#lose(why);
+      });
+      this.#channel = channel;
+      this.#channels.add(channel);
+      this.#probe(channel, DIAL_TIMEOUT_MS);
+    } catch (error) {
+      this.#lose(messageOf(error));
+    }
+  }
+
+  /** Counts a pending call, so that silence is noticed sooner. Call the result when the call ends. */
+  trackCall(): Cancel {
+    this.#calls++;
+    return () => void this.#calls--;
+  }
+
+  /** Calls `move` if the endpoint leaves the rotation while its connection is open, and another one is ready. */
+  onLeave(move: () => void): Cancel {
+    this.#movable.add(move);
+    return () => void this.#movable.delete(move);
+  }
+
+  /** The member has sent something. */
+  responded(): void {
+    this.#silentTicks = -1;
+    if (this.#state === "unresponsive") this.#change("ready", "");
+  }
+
+  avoid(): void {
+    this.#avoidUntilMs = this.#deps.host.now() + AVOID_MS;
+  }
+
+  isAvoided(nowMs: number): boolean {
+    return nowMs < this.#avoidUntilMs;
+  }
+
+  markLearner(): void {
+    this.#isLearner = true;
+    this.#deps.onChange(this.status);
+  }
+
+  /** `canMove`: another endpoint is ready. */
+  tick(canMove: boolean): void {
+    const channel = this.#channel;
+    if (channel === undefined || this.#state === "connecting" || this.#state === "down") return;
+    this.#silentTicks++;
+    if (!this.#isProbing) {
+      if (this.#isLearner || this.#silentTicks >= (this.#calls > 0 ? BUSY_PROBE_TICKS : IDLE_PROBE_TICKS))
+        this.#probe(channel, PROBE_TIMEOUT_MS);
+    } else if (this.#silentTicks >= OVERDUE_TICKS) {
+      if (this.#state === "ready") this.#change("unresponsive", "it does not respond");
+      if (canMove) this.#moveAll();
+    }
+  }
+
+  /** Takes no more calls. Those that cannot move may finish. */
+  retire(): void {
+    this.#stop()?.drain();
+    this.#moveAll();
+  }
+
+  close(): void {
+    this.#stop();
+    for (const channel of [...this.#channels]) channel.close();
+  }
+
+  #probe(channel: C, timeoutMs: number): void {
+    this.#isProbing = true;
+    this.#silentTicks = 0;
+    channel.unary(ClusterService.memberList, { linearizable: false }, { headers: ANONYMOUS, timeoutMs }, (end) => {
+      if (channel !== this.#channel) return;
+      this.#isProbing = false;
+      this.#probed(channel, end, timeoutMs);
+    });
+  }
+
+  #probed(channel: C, end: UnaryEnd<unknown>, timeoutMs: number): void {
+    const failure = end.kind === "ok" ? undefined : classify(ClusterService.memberList.path, end.status);
+    const isLearner = failure?.remedy === "voter";
+    if (end.kind === "ok" || isLearner || !NOT_A_MEMBER.includes(failure?.code ?? "")) {
+      const isNews = this.#state !== "ready" || isLearner !== this.#isLearner;
+      this.#isLearner = isLearner;
+      this.#failures = 0;
+      this.#silentTicks = -1;
+      if (isNews) this.#change("ready", "");
+    } else if (failure?.code !== "Timeout") this.#lose(end.status.message);
+    // A member that is still answering other calls is only slow.
+    else if (this.#state !== "ready") {
+      this.#lose(`no response within ${timeoutMs / 1000} s`);
+      channel.close();
+    }
+  }
+
+  #lose(problem: string): void {
+    this.#stop()?.drain();
+    const { host } = this.#deps;
+    this.#cancelRedial = host.after(backoffMs(host, this.#failures++, MAX_REDIAL_MS), () => this.connect());
+    this.#change("down", problem);
+  }
+
+  #stop(): C | undefined {
+    const channel = this.#channel;
+    this.#channel = undefined;
+    this.#state = "down";
+    this.#cancelRedial();
+    return channel;
+  }
+
+  #moveAll(): void {
+    for (const move of [...this.#movable]) if (this.#movable.delete(move)) move();
+  }
+
+  #change(state: EndpointState, problem: string): void {
+    this.#state = state;
+    this.#problem = problem;
+    this.#deps.onChange(this.status);
+  }
+}

@@ -1,0 +1,87 @@
+/** The client's one error class, and its codes. */
+
+export type ClientErrorCode =
+  /** A write may or may not have been applied, and may still be. Every other code means that nothing was changed. */
+  | "OutcomeUnknown"
+  /** No member could serve the request: none is reachable, or there is no leader. */
+  | "Unavailable"
+  | "Timeout"
+  /** The member, or this client, has too many pending requests. */
+  | "Overloaded"
+  /** The caller's `AbortSignal` fired. */
+  | "Aborted"
+  /** The client, lock or session was closed. */
+  | "Closed"
+  | "InvalidArgument"
+  | "RequestTooLarge"
+  /** The revision has been compacted. */
+  | "Compacted"
+  | "FutureRevision"
+  /** The quota or the memory limit is reached. */
+  | "NoSpace"
+  | "Corrupt"
+  /** No such user, role or member, or no key for a put that keeps the value or lease. */
+  | "NotFound"
+  | "AlreadyExists"
+  | "LeaseNotFound"
+  /** A session's lease has expired, was revoked, or could not be renewed in time. */
+  | "LeaseLost"
+  /** The key of a lock or an election was deleted. */
+  | "LockLost"
+  /** A comparison given as `guard` does not hold. */
+  | "GuardFailed"
+  /** The user name or the password is wrong. */
+  | "AuthFailed"
+  /** Auth is enabled, and the request has no valid token. */
+  | "Unauthenticated"
+  | "PermissionDenied"
+  | "AuthNotEnabled"
+  | "NotLeader"
+  | "LearnerNotReady"
+  | "FailedPrecondition"
+  /** A watch was resumed at a cluster with another id, whose revisions are unrelated. */
+  | "ClusterChanged"
+  | "Unimplemented"
+  | "Internal";
+
+export type ClientErrorDetails = {
+  readonly cause?: unknown;
+  readonly reason?: ClientErrorCode;
+  readonly compactRevision?: number;
+};
+
+/** Compare `code`, never the message. */
+export class ClientError extends Error {
+  override readonly name = "ClientError";
+  readonly code: ClientErrorCode;
+  /** For `OutcomeUnknown`, the code of what went wrong, such as `Timeout` or `NoSpace`. Otherwise equal to `code`. */
+  readonly reason: ClientErrorCode;
+  /** Set if a watch ends with `Compacted`: the oldest revision that can be watched. */
+  declare readonly compactRevision?: number;
+
+  constructor(code: ClientErrorCode, message: string, details: ClientErrorDetails = {}) {
+    super(message, details.cause === undefined ? undefined : { cause: details.cause });
+    this.code = code;
+    this.reason = details.reason ?? code;
+    if (details.compactRevision !== undefined) this.compactRevision = details.compactRevision;
+  }
+}
+
+/** The error of a write that `error` interrupted. */
+export function outcomeUnknown(error: ClientError): ClientError {
+  const message = `the write may or may not have been applied: ${error.message}`;
+  return new ClientError("OutcomeUnknown", message, { reason: error.reason, cause: error.cause });
+}
+
+export function invalidArgument(message: string): ClientError {
+  return new ClientError("InvalidArgument", message);
+}
+
+export function clientClosed(): ClientError {
+  return new ClientError("Closed", "the client is closed");
+}
+
+/** Whether the same request may succeed later. */
+export function isTransient({ reason }: ClientError): boolean {
+  return reason === "Unavailable" || reason === "Timeout" || reason === "Overloaded";
+}

@@ -1,0 +1,113 @@
+/**
+ * What a failed call means: its error code, whether a write may have been applied, and what a retry needs. etcd's
+ * status codes are too coarse and vary between versions, so known messages come first, as in etcd's own client.
+ */
+import type { ClientErrorCode } from "./errors.ts";
+import type { Status } from "./ports.ts";
+
+export type Remedy =
+  /** A retry would fail again. */
+  | "none"
+  | "otherMember"
+  /** The member is a learner. */
+  | "voter"
+  | "later"
+  | "newToken"
+  /** Auth may have been enabled since the client logged in. */
+  | "firstToken";
+
+export type Failure = {
+  readonly code: ClientErrorCode;
+  readonly remedy: Remedy;
+  /** False only if the member guarantees that the request had no effect. */
+  readonly mayHaveApplied: boolean;
+};
+
+function refused(code: ClientErrorCode, remedy: Remedy = "none"): Failure {
+  return { code, remedy, mayHaveApplied: false };
+}
+
+function uncertain(code: ClientErrorCode, remedy: Remedy = "none"): Failure {
+  return { code, remedy, mayHaveApplied: true };
+}
+
+const NO_LEADER = "etcdserver: no leader";
+const TIMEOUT = uncertain("Timeout", "otherMember");
+const LOST = uncertain("Unavailable", "otherMember");
+const NOT_SERVED = refused("Unavailable", "otherMember");
+
+/** By the start of the message. */
+const BY_MESSAGE: readonly (readonly [start: string, failure: Failure])[] = [
+  [NO_LEADER, NOT_SERVED],
+  ["etcdserver: rpc not supported for learner", refused("Unavailable", "voter")],
+  // A gRPC proxy without a member.
+  ["there is no connection available", NOT_SERVED],
+  ["there is no address available", NOT_SERVED],
+  ["raft proposal dropped", NOT_SERVED],
+  ["etcdserver: unhealthy cluster", refused("Unavailable", "later")],
+  ["etcdserver: too many requests", refused("Overloaded", "later")],
+  ["etcdserver: request timed out", TIMEOUT],
+  ["context deadline exceeded", TIMEOUT],
+  ["context canceled", LOST],
+  ["not a primary lessor", LOST],
+  ["etcdserver: invalid auth token", refused("Unauthenticated", "newToken")],
+  ["etcdserver: revision of auth store is old", refused("Unauthenticated", "newToken")],
+  ["etcdserver: user name is empty", refused("Unauthenticated", "firstToken")],
+  ["etcdserver: authentication failed", refused("AuthFailed")],
+  ["auth: authentication failed", refused("AuthFailed")],
+  ["etcdserver: authentication is not enabled", refused("AuthNotEnabled")],
+  ["etcdserver: permission denied", refused("PermissionDenied")],
+  ["bcrypt: password length", refused("InvalidArgument")],
+  ["etcdserver: mvcc: required revision has been compacted", refused("Compacted")],
+  ["etcdserver: mvcc: required revision is a future revision", refused("FutureRevision")],
+  // The write that crosses the quota is applied, and still gets this error.
+  ["etcdserver: mvcc: database space exceeded", uncertain("NoSpace")],
+  ["quorate: a member is near its memory limit", refused("NoSpace")],
+  ["quorate: too many leases", refused("NoSpace")],
+  ["etcdserver: request is too large", refused("RequestTooLarge")],
+  ["grpc: received message larger than max", refused("RequestTooLarge")],
+  ["etcdserver: requested lease not found", refused("LeaseNotFound")],
+  ["etcdserver: key not found", refused("NotFound")],
+  ["etcdserver: user name not found", refused("NotFound")],
+  ["etcdserver: role name not found", refused("NotFound")],
+  ["etcdserver: lease already exists", refused("AlreadyExists")],
+  ["etcdserver: user name already exists", refused("AlreadyExists")],
+  ["etcdserver: role name already exists", refused("AlreadyExists")],
+  ["etcdserver: member ID already exist", refused("AlreadyExists")],
+  ["etcdserver: Peer URLs already exists", refused("AlreadyExists")],
+  ["etcdserver: not leader", refused("NotLeader")],
+  ["etcdserver: can only promote a learner member which is in sync", refused("LearnerNotReady")],
+  ["etcdserver: re-configuration failed", refused("FailedPrecondition")],
+];
+
+/** By the number of the gRPC status. */
+const BY_CODE: Readonly<Record<number, Failure>> = {
+  1: LOST, // Canceled
+  3: refused("InvalidArgument"),
+  4: TIMEOUT, // DeadlineExceeded
+  5: refused("NotFound"),
+  6: refused("AlreadyExists"),
+  7: refused("PermissionDenied"),
+  8: uncertain("Overloaded", "later"), // ResourceExhausted
+  9: refused("FailedPrecondition"),
+  11: refused("InvalidArgument"), // OutOfRange
+  12: refused("Unimplemented"),
+  14: LOST, // Unavailable
+  15: refused("Corrupt"), // DataLoss
+  16: refused("Unauthenticated", "newToken"),
+};
+
+/**
+ * Methods that can lose the leader after they have started. For all others "no leader" is a refusal at the entrance.
+ */
+const FORWARDED = /\/MemberPromote$|^\/v3(lock|election)pb\./;
+
+export function classify(path: string, { code, message }: Status): Failure {
+  if (message === NO_LEADER && FORWARDED.test(path)) return LOST;
+  return BY_MESSAGE.find(([start]) => message.startsWith(start))?.[1] ?? BY_CODE[code] ?? uncertain("Internal");
+}
+
+/** The status in the reason of a cancelled watch, which is a bare message or a status as Go prints it. */
+export function statusOfReason(reason: string): Status {
+  return { code: 9, message: reason.replace(/^rpc error: code = \w+ desc = /, "") };
+}

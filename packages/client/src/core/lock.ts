@@ -1,0 +1,175 @@
+/**
+ * The queue behind locks and elections, compatible with etcd's `concurrency` package and its Lock and Election
+ * services. Each contender puts the key `NAME/LEASE` with a lease of its own. The oldest key holds the lock, and each
+ * other one waits for the deletion of its predecessor. The create revision of the key is the fencing token.
+ *
+ * Revoking the lease leaves the queue. That also stops a delayed duplicate of the put, which would otherwise join the
+ * queue again with nobody behind it: this is why contenders do not share a session.
+ */
+import { concatBytes, prefixEnd } from "@quorate/base";
+import {
+  type Compare,
+  CompareResult,
+  CompareTarget,
+  decodeUtf8,
+  encodeUtf8,
+  FilterType,
+  type KeyValue,
+  KVService,
+  newCompare,
+  newPutRequest,
+  newRangeRequest,
+  newWatchCreateRequest,
+  type RangeRequest,
+  type RequestOp,
+  SortOrder,
+  SortTarget,
+  type TxnResponse,
+} from "@quorate/proto";
+import { ClientError } from "./errors.ts";
+import { IDEMPOTENT, persist, persistentCall, type Rpc } from "./rpc.ts";
+import { grantLease, LeaseSession } from "./session.ts";
+import { attempt, DONE, ignore, type Operation, operationOf, perform, race, type Task } from "./task.ts";
+
+export type LockRequest = {
+  readonly name: Uint8Array;
+  /** The value of the contender's key: what an election proclaims. */
+  readonly value: Uint8Array;
+  /** Seconds. */
+  readonly ttl: number;
+};
+
+/** A held lock. It is lost when its session ends, and released by closing that. */
+export type Hold = { readonly key: Uint8Array; readonly token: number; readonly session: LeaseSession };
+
+type Interval = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
+
+const SLASH = Uint8Array.of(0x2f);
+
+/** The keys of all contenders. */
+export function queueOf(name: Uint8Array): Interval {
+  const key = concatBytes([name, SLASH]);
+  return { key, rangeEnd: prefixEnd(key) };
+}
+
+/** Reads the key of the holder. */
+export function holderRequest(name: Uint8Array): RangeRequest {
+  return newRangeRequest({ ...queueOf(name), sortTarget: SortTarget.CREATE, sortOrder: SortOrder.ASCEND, limit: 1 });
+}
+
+/** True in a transaction while `key` is the one that was created at `token`, or does not exist if that is 0. */
+export function createdAt(key: Uint8Array, token: number): Compare {
+  const targetUnion = { kind: "createRevision", value: token } as const;
+  return newCompare({ key, target: CompareTarget.CREATE, result: CompareResult.EQUAL, targetUnion });
+}
+
+/** Waits for the lock, through outages. A contender that loses its lease meanwhile joins the queue again. */
+export function* acquireLock(rpc: Rpc, request: LockRequest): Task<Hold> {
+  for (;;) {
+    try {
+      const hold = yield* persist(rpc.host, () => contend(rpc, request, true));
+      if (hold !== undefined) return hold;
+    } catch (error) {
+      const reason = error instanceof ClientError ? error.reason : undefined;
+      if (reason !== "LeaseLost" && reason !== "LeaseNotFound") throw error;
+    }
+  }
+}
+
+/** Takes the lock only if it is free. */
+export function tryLock(rpc: Rpc, request: LockRequest): Task<Hold | undefined> {
+  return contend(rpc, request, false);
+}
+
+function* contend(rpc: Rpc, request: LockRequest, waits: boolean): Task<Hold | undefined> {
+  const session = new LeaseSession(rpc, yield* grantLease(rpc, request.ttl));
+  let hold: Hold | undefined;
+  try {
+    const key = concatBytes([request.name, SLASH, encodeUtf8(session.id.toString(16))]);
+    const turn = operationOf(queueUp(rpc, request, { key, lease: session.id, waits }));
+    const token = yield* perform(race(turn, session.ended));
+    if (token === undefined) return undefined;
+    if (!session.isAlive) return yield* perform(session.ended);
+    hold = { key, token, session };
+    watchOwnKey(rpc, hold);
+    return hold;
+  } finally {
+    if (hold === undefined) operationOf(session.close(new ClientError("Closed", "the lock was not taken")))(ignore);
+  }
+}
+
+/** Returns the token once the key is the oldest. Undefined if the key was deleted, or the contender does not wait. */
+function* queueUp(
+  rpc: Rpc,
+  { name, value }: LockRequest,
+  { key, lease, waits }: { readonly key: Uint8Array; readonly lease: bigint; readonly waits: boolean },
+): Task<number | undefined> {
+  const own = rangeOp(newRangeRequest({ key, keysOnly: true }));
+  const holder = rangeOp(holderRequest(name));
+  const put: RequestOp = { request: { kind: "requestPut", value: newPutRequest({ key, value, lease }) } };
+  const join = { compare: [createdAt(key, 0)], success: [put, holder], failure: [own, holder] };
+  const joined = yield* perform(rpc.call(KVService.txn, join, IDEMPOTENT));
+  const token = (joined.succeeded ? joined.header?.revision : firstKey(joined, 0)?.createRevision) ?? 0;
+  if (leased(firstKey(joined, 1))?.createRevision === token) return token;
+  if (!waits) return undefined;
+  const predecessor = rangeOp({ ...holderRequest(name), sortOrder: SortOrder.DESCEND, maxCreateRevision: token - 1 });
+  for (;;) {
+    const read = yield* persistentCall(rpc, KVService.txn, { compare: [], success: [own, predecessor], failure: [] });
+    if (firstKey(read, 0)?.createRevision !== token) return undefined;
+    const ahead = leased(firstKey(read, 1));
+    if (ahead === undefined) return token;
+    yield* perform(nextDeletion(rpc, ahead.key, read.header?.revision ?? 0));
+  }
+}
+
+/** A key without a lease is not a contender's, and would block the queue forever. */
+function leased(row: KeyValue | undefined): KeyValue | undefined {
+  if (row === undefined || row.lease !== 0n) return row;
+  const key = JSON.stringify(decodeUtf8(row.key) ?? "(binary)");
+  throw new ClientError(
+    "FailedPrecondition",
+    `the key ${key} is under the lock's name and has no lease: use another name`,
+  );
+}
+
+/** Ends the session if somebody deletes the key or revokes the lease. */
+function watchOwnKey(rpc: Rpc, { key, token, session }: Hold): void {
+  function* untilDeleted(): Task<void> {
+    for (let revision = token; ; ) {
+      yield* perform(nextDeletion(rpc, key, revision));
+      const { kvs, header } = yield* persistentCall(rpc, KVService.range, newRangeRequest({ key, keysOnly: true }));
+      if (kvs[0]?.createRevision !== token) return;
+      revision = header?.revision ?? revision;
+    }
+  }
+  function* run(): Task<void> {
+    const { error } = yield* attempt(race(session.ended, operationOf(untilDeleted())));
+    if (error === undefined) yield* session.close(new ClientError("LockLost", "the key of the lock was deleted"));
+  }
+  operationOf(run())(ignore);
+}
+
+/** Ends when `key` is deleted after `revision`, or may have been: the caller reads it again. */
+function nextDeletion(rpc: Rpc, key: Uint8Array, revision: number): Operation<undefined> {
+  return (done) => {
+    const request = newWatchCreateRequest({ key, startRevision: revision + 1, filters: [FilterType.NOPUT] });
+    const watch = rpc.watch(request, {
+      onEvents: (events) => {
+        if (events.length === 0) return;
+        watch.close();
+        done(DONE);
+      },
+      onError: (error) => done(error.code === "Compacted" ? DONE : { error }),
+    });
+    return () => watch.close();
+  };
+}
+
+function rangeOp(value: RangeRequest): RequestOp {
+  return { request: { kind: "requestRange", value } };
+}
+
+function firstKey({ responses }: TxnResponse, index: number): KeyValue | undefined {
+  const response = responses[index]?.response;
+  return response?.kind === "responseRange" ? response.value.kvs[0] : undefined;
+}

@@ -1,0 +1,47 @@
+/** What the client must know of a request to route it and to retry it. A method that is not listed is a write. */
+import {
+  AlarmAction,
+  type AlarmRequest,
+  type MemberListRequest,
+  type RangeRequest,
+  type RequestOp,
+  type TxnRequest,
+} from "@quorate/proto";
+
+export type RequestKind =
+  /** Changes something, so it must not be sent twice. */
+  | "write"
+  /** Safe to repeat. It needs a member with a leader. */
+  | "read"
+  /** Safe to repeat, and answered by the member alone. */
+  | "local";
+
+const READS =
+  /\/(LeaseKeepAlive|LeaseTimeToLive|LeaseLeases|Authenticate|AuthStatus|UserGet|UserList|RoleGet|RoleList|Leader)$/;
+const LOCAL = /\/(Status|Hash|HashKV|Defragment|Snapshot)$/;
+
+export function kindOf(path: string, request: unknown): RequestKind {
+  switch (path) {
+    case "/etcdserverpb.KV/Put":
+      return "write";
+    case "/etcdserverpb.KV/Range":
+      return (request as RangeRequest).serializable ? "local" : "read";
+    case "/etcdserverpb.KV/Txn":
+      return isReadOnly(request as TxnRequest) ? "read" : "write";
+    case "/etcdserverpb.Cluster/MemberList":
+      return (request as MemberListRequest).linearizable ? "read" : "local";
+    case "/etcdserverpb.Maintenance/Alarm":
+      return (request as AlarmRequest).action === AlarmAction.GET ? "read" : "write";
+    default:
+      if (READS.test(path)) return "read";
+      return LOCAL.test(path) ? "local" : "write";
+  }
+}
+
+function isReadOnly({ success, failure }: TxnRequest): boolean {
+  return success.every(isRead) && failure.every(isRead);
+}
+
+function isRead({ request }: RequestOp): boolean {
+  return request?.kind === "requestRange" || (request?.kind === "requestTxn" && isReadOnly(request.value));
+}

@@ -1,0 +1,68 @@
+/** Reads a range of keys in pages, all at the revision of the first page. */
+import { concatBytes } from "@quorate/base";
+import { type KeyValue, KVService, type RangeRequest, SortOrder, SortTarget } from "@quorate/proto";
+import type { Rpc } from "./rpc.ts";
+import { perform, type Task } from "./task.ts";
+
+/** etcd counts the rest of the range for every page, so pages grow as far as the size of the values allows. */
+const FIRST_PAGE_KEYS = 100;
+const MAX_PAGE_KEYS = 20_000;
+const MAX_GROWTH = 8;
+const PAGE_BYTES = 4 * 1024 * 1024;
+const ZERO = new Uint8Array(1);
+
+export type PageOptions = { readonly pageSize?: number | undefined; readonly timeoutMs?: number | undefined };
+
+export class Pages {
+  readonly #rpc: Rpc;
+  readonly #options: PageOptions;
+  /** The part of the range that is left; undefined at the end. */
+  #rest: RangeRequest | undefined;
+  #pageKeys: number;
+  #revision: number;
+
+  constructor(rpc: Rpc, request: RangeRequest, options: PageOptions = {}) {
+    this.#rpc = rpc;
+    this.#options = options;
+    this.#rest = request;
+    this.#revision = request.revision;
+    // Only an ascending range can be continued cheaply: the member sorts all keys for any other order.
+    const isPaged = request.sortTarget === SortTarget.KEY && request.sortOrder !== SortOrder.DESCEND;
+    this.#pageKeys = isPaged ? (options.pageSize ?? FIRST_PAGE_KEYS) : Number.POSITIVE_INFINITY;
+  }
+
+  get isDone(): boolean {
+    return this.#rest === undefined;
+  }
+
+  /** The revision of all pages, once the first has been read. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  *next(): Task<readonly KeyValue[]> {
+    const rest = this.#rest;
+    if (rest === undefined) return [];
+    const isLast = this.#pageKeys >= (rest.limit || Number.POSITIVE_INFINITY);
+    const request = { ...rest, revision: this.#revision, limit: isLast ? rest.limit : this.#pageKeys };
+    const { timeoutMs, pageSize } = this.#options;
+    const { kvs, more, header } = yield* perform(this.#rpc.call(KVService.range, request, { timeoutMs }));
+    this.#revision ||= header?.revision ?? 0;
+    const last = kvs.at(-1);
+    if (isLast || !more || last === undefined) this.#rest = undefined;
+    // A later page needs a member that has reached the revision, which a serializable read does not ensure.
+    else
+      this.#rest = { ...rest, key: after(last.key), limit: rest.limit && rest.limit - kvs.length, serializable: false };
+    this.#pageKeys = pageSize ?? nextPageKeys(kvs);
+    return kvs;
+  }
+}
+
+function after(key: Uint8Array): Uint8Array {
+  return concatBytes([key, ZERO]);
+}
+
+function nextPageKeys(kvs: readonly KeyValue[]): number {
+  const bytes = kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 1);
+  return Math.max(1, Math.min(MAX_PAGE_KEYS, Math.floor(kvs.length * Math.min(MAX_GROWTH, PAGE_BYTES / bytes))));
+}

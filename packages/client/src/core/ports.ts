@@ -1,0 +1,85 @@
+/**
+ * What the client's core needs from its host: connections, time and randomness. Node, a browser and the simulator
+ * provide them.
+ */
+import type { Cancel, Random } from "@quorate/base";
+
+/** The gRPC status that ends a call. */
+export type Status = { readonly code: number; readonly message: string };
+
+export type RpcMethod<Req, Res> = {
+  /** "/package.Service/Method". */
+  readonly path: string;
+  readonly isClientStreaming: boolean;
+  readonly isServerStreaming: boolean;
+  readonly encodeRequest: (request: Req) => Uint8Array;
+  readonly decodeRequest: (bytes: Uint8Array) => Req;
+  readonly encodeResponse: (response: Res) => Uint8Array;
+  readonly decodeResponse: (bytes: Uint8Array) => Res;
+};
+
+/** The metadata of a call. Equal headers are the same object, so a transport may cache their encoding. */
+export type CallHeaders = {
+  readonly token: string | undefined;
+  /** etcd's `hasleader`: a member without a leader refuses the call, or ends the stream. */
+  readonly requiresLeader: boolean;
+};
+
+export type UnaryEnd<Res> =
+  | { readonly kind: "ok"; readonly response: Res }
+  /** `isUnsent`: the member has not seen the request and never will. */
+  | { readonly kind: "failed"; readonly status: Status; readonly isUnsent: boolean };
+
+export type StreamListener<Res> = {
+  readonly onMessage: (response: Res) => void;
+  readonly onEnd: (status: Status) => void;
+};
+
+export interface Stream<Req> {
+  /** Sends a further request. A transport that cannot, such as `fetch`, drops it. */
+  write(request: Req): void;
+  /** Delivers no messages until `resume`. The member stops sending when the buffers are full. */
+  pause(): void;
+  resume(): void;
+  cancel(): void;
+}
+
+/**
+ * A connection to one endpoint. Calls wait until it is established. Listeners may still be called after a cancellation.
+ */
+export interface Channel {
+  /** The member accepts no more calls on this connection. */
+  readonly isClosing: boolean;
+  /**
+   * Sends one request and expects one response, also for the streaming method LeaseKeepAlive. Ends with
+   * DeadlineExceeded after `timeoutMs`, which may be infinite.
+   */
+  unary<Req, Res>(
+    method: RpcMethod<Req, Res>,
+    request: Req,
+    options: { readonly headers: CallHeaders; readonly timeoutMs: number },
+    done: (end: UnaryEnd<Res>) => void,
+  ): Cancel;
+  stream<Req, Res>(
+    method: RpcMethod<Req, Res>,
+    request: Req,
+    headers: CallHeaders,
+    listener: StreamListener<Res>,
+  ): Stream<Req>;
+  /** Closes the connection after its last call has ended. */
+  drain(): void;
+  /** Closes the connection now. Open calls end with Unavailable. */
+  close(): void;
+}
+
+/** Opens a connection. `onClosed` is called once, and not synchronously, when it has failed or ended. */
+export type Dial<C extends Channel = Channel> = (url: string, onClosed: (why: string) => void) => C;
+
+export type Host = {
+  /** Monotonic milliseconds. */
+  readonly now: () => number;
+  /** Calls `wake` once, after `ms`. */
+  readonly after: (ms: number, wake: () => void) => Cancel;
+  /** Chooses lease ids, so two clients must not draw the same numbers. */
+  readonly random: Random;
+};

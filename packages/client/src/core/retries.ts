@@ -1,0 +1,120 @@
+/** The attempts of one request or stream: where each goes, and whether another follows a failure. */
+import { ClientError, clientClosed, isTransient } from "./errors.ts";
+import type { Failure } from "./failures.ts";
+import { type Login, NO_TOKEN } from "./login.ts";
+import type { EndpointPool, Picked } from "./pool.ts";
+import type { CallHeaders, Host } from "./ports.ts";
+import { attempt, backoffMs, delay, type Operation, type Result, race, type Task } from "./task.ts";
+
+export type RetryDeps = { readonly host: Host; readonly pool: EndpointPool; readonly login: Login };
+
+export type Needs = {
+  /** The member answers alone, so it may be a learner or lack a leader. */
+  readonly isLocal: boolean;
+  /** Sent without a token. */
+  readonly isAnonymous: boolean;
+  /** For all attempts together. May be infinite. */
+  readonly timeoutMs: number;
+};
+
+export type Route = Picked & { readonly headers: CallHeaders };
+
+export class Retries {
+  readonly #deps: RetryDeps;
+  readonly #needs: Needs;
+  readonly #deadlineMs: number;
+  #failures = 0;
+  #hasWaited = false;
+  #hasTriedFirstToken = false;
+  /** The latest reason for a retry: it explains a timeout better than the timeout itself. */
+  #lastError: ClientError | undefined;
+
+  constructor(deps: RetryDeps, needs: Needs) {
+    this.#deps = deps;
+    this.#needs = needs;
+    this.#deadlineMs = deps.host.now() + needs.timeoutMs;
+  }
+
+  /** Exactly the timeout for an immediate first attempt, so that equal requests have equal headers. */
+  get remainingMs(): number {
+    return this.#hasWaited ? Math.max(0, this.#deadlineMs - this.#deps.host.now()) : this.#needs.timeoutMs;
+  }
+
+  /** Waits for a token and a ready endpoint. */
+  *route(): Task<Route> {
+    const { pool, login } = this.#deps;
+    const { isLocal, isAnonymous } = this.#needs;
+    for (;;) {
+      if (pool.isClosed) throw clientClosed();
+      const headers = isAnonymous ? NO_TOKEN : login.headers;
+      const picked = headers === undefined ? undefined : pool.pick(isLocal);
+      if (headers !== undefined && picked !== undefined)
+        return { ...picked, headers: isLocal ? headers.local : headers.withLeader };
+      const { error } = yield* this.wait(headers === undefined ? login.renew : pool.changed);
+      if (error === undefined) continue;
+      if (!isTransient(error)) throw error;
+      yield* this.#pause(error);
+    }
+  }
+
+  /** Waits for an operation. Throws when the deadline comes first. */
+  *wait(operation: Operation<undefined>): Task<Result<undefined>> {
+    this.#hasWaited = true;
+    const deadline: Operation<undefined> = (done) =>
+      delay(this.#deps.host, this.remainingMs)(() => done({ error: OVERDUE }));
+    const result = yield* attempt(race(operation, deadline));
+    if (result.error === OVERDUE) throw this.#overdue();
+    return result;
+  }
+
+  /** Applies what a failure says about the endpoint or the token. Returns whether another attempt may succeed. */
+  learn({ endpoint, headers }: Route, { remedy }: Failure): boolean {
+    if (remedy === "otherMember") endpoint.avoid();
+    else if (remedy === "voter") {
+      endpoint.markLearner();
+      // Not all local methods are served by learners, and a retry may find the same one.
+      endpoint.avoid();
+    } else if (remedy === "newToken") return this.#deps.login.reject(headers);
+    else if (remedy === "firstToken") {
+      // Only once: the message also means that a request to add a user has no name.
+      const isFirst = !this.#hasTriedFirstToken;
+      this.#hasTriedFirstToken = true;
+      return isFirst && this.#deps.login.reject(headers);
+    }
+    return remedy !== "none";
+  }
+
+  /** Waits before the next attempt, except before the second. Throws `error` if the time is up. */
+  *backOff(error: ClientError): Task<void> {
+    this.#hasWaited = true;
+    if (this.remainingMs < 1) throw error;
+    if (this.#failures > 0) return yield* this.#pause(error);
+    this.#lastError = error;
+    this.#failures++;
+  }
+
+  /** A stream was established, so its next failure is a first one. */
+  reset(): void {
+    this.#failures = 0;
+    this.#hasTriedFirstToken = false;
+  }
+
+  *#pause(error: ClientError): Task<void> {
+    const { host, pool } = this.#deps;
+    this.#lastError = error;
+    yield* this.wait(race(delay(host, backoffMs(host, this.#failures++)), pool.changed));
+  }
+
+  #overdue(): ClientError {
+    const { pool } = this.#deps;
+    if (pool.pick(this.#needs.isLocal) === undefined) return new ClientError("Unavailable", pool.describe());
+    return this.#lastError ?? timedOut(this.#needs.timeoutMs);
+  }
+}
+
+/** Marks the end of a wait at its deadline. It is never thrown. */
+const OVERDUE = new ClientError("Timeout", "");
+
+export function timedOut(timeoutMs: number): ClientError {
+  return new ClientError("Timeout", `no response within ${Math.round(timeoutMs)} ms`);
+}

@@ -1,0 +1,33 @@
+/** What leases, locks, lists and views are built on: calls and watches, of a whole cluster or of a namespace. */
+import type { WatchCreateRequest } from "@quorate/proto";
+import type { RequestOptions } from "./call.ts";
+import { ClientError, isTransient } from "./errors.ts";
+import type { Host, RpcMethod } from "./ports.ts";
+import { attempt, backoffMs, delay, type Operation, perform, type Task } from "./task.ts";
+import type { StreamControl, WatchListener } from "./watch.ts";
+
+export interface Rpc {
+  readonly host: Host;
+  call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options?: RequestOptions): Operation<Res>;
+  watch(request: WatchCreateRequest, listener: WatchListener): StreamControl;
+}
+
+/** For small writes that may be repeated. etcd waits 7 s for a proposal that was lost with its leader. */
+export const IDEMPOTENT: RequestOptions = { isIdempotent: true, attemptMs: 2_000 };
+
+/** Repeats a task for as long as the cluster is unavailable. */
+export function* persist<T>(host: Host, task: () => Task<T>): Task<T> {
+  for (let failures = 0; ; failures++) {
+    try {
+      return yield* task();
+    } catch (error) {
+      if (!(error instanceof ClientError && isTransient(error))) throw error;
+    }
+    yield* attempt(delay(host, backoffMs(host, failures)));
+  }
+}
+
+/** A call that is repeated for as long as the cluster is unavailable. */
+export function persistentCall<Req, Res>(rpc: Rpc, method: RpcMethod<Req, Res>, request: Req): Task<Res> {
+  return persist(rpc.host, () => perform(rpc.call(method, request, IDEMPOTENT)));
+}

@@ -1,0 +1,129 @@
+/**
+ * Leases, and a session: a lease that is renewed until it is closed or lost. A session counts its TTL from when a
+ * confirmed request was sent, and gives up a little early. So it is over here before the cluster lets the lease expire.
+ */
+import type { Cancel } from "@quorate/base";
+import { LeaseService } from "@quorate/proto";
+import { ClientError, isTransient } from "./errors.ts";
+import { IDEMPOTENT, type Rpc } from "./rpc.ts";
+import { attempt, backoffMs, delay, ignore, type Operation, operationOf, perform, type Task, Waiters } from "./task.ts";
+
+/** A lease that was granted or renewed by a request sent at `sentMs`. */
+export type LeaseTerm = { readonly id: bigint; readonly ttl: number; readonly sentMs: number };
+
+const MS = 1_000;
+/** The part of the TTL that a session relies on. The rest allows for late timers and for clocks of different speed. */
+const TRUSTED_PART = 0.9;
+const RENEW_PART = 1 / 3;
+/** A renewal tries another member after this part of the TTL. */
+const ATTEMPT_PART = 1 / 8;
+
+/** The client chooses the id, so that a repeated request cannot create a second lease. */
+export function* grantLease(rpc: Rpc, ttl: number, timeoutMs?: number): Task<LeaseTerm> {
+  const { random, now } = rpc.host;
+  const id = (BigInt(1 + random.below(2 ** 31 - 1)) << 32n) | BigInt(random.below(2 ** 32));
+  const sentMs = now();
+  const result = yield* attempt(rpc.call(LeaseService.leaseGrant, { ID: id, TTL: ttl }, { ...IDEMPOTENT, timeoutMs }));
+  if (result.error === undefined) return { id, ttl: result.value.TTL, sentMs };
+  const { code, reason, cause, message } = result.error;
+  if (code !== "OutcomeUnknown") throw result.error;
+  if (reason === "AlreadyExists") return { id, ttl, sentMs };
+  // A lease whose id nobody knows has no effect, and expires.
+  throw new ClientError(reason, message.replace(/^.*?: /, ""), { cause });
+}
+
+/** Deletes a lease and its keys. Returns false if there was no such lease. */
+export function* revokeLease(rpc: Rpc, id: bigint, timeoutMs?: number): Task<boolean> {
+  const { error } = yield* attempt(rpc.call(LeaseService.leaseRevoke, { ID: id }, { ...IDEMPOTENT, timeoutMs }));
+  if (error !== undefined && error.reason !== "LeaseNotFound") throw error;
+  return error?.code !== "LeaseNotFound";
+}
+
+export function* renewLease(
+  rpc: Rpc,
+  id: bigint,
+  options: { readonly timeoutMs?: number | undefined; readonly attemptMs?: number },
+): Task<LeaseTerm> {
+  const sentMs = rpc.host.now();
+  const { TTL } = yield* perform(rpc.call(LeaseService.leaseKeepAlive, { ID: id }, options));
+  if (TTL <= 0) throw new ClientError("LeaseNotFound", `lease ${id.toString(16)} has expired or was revoked`);
+  return { id, ttl: TTL, sentMs };
+}
+
+export class LeaseSession {
+  readonly id: bigint;
+  readonly ttl: number;
+  readonly #rpc: Rpc;
+  readonly #waiters = new Waiters<never>();
+  #trustedUntilMs = 0;
+  #end: ClientError | undefined;
+  #cancelExpiry: Cancel = ignore;
+  #cancelRenewals: Cancel = ignore;
+
+  constructor(rpc: Rpc, term: LeaseTerm) {
+    this.id = term.id;
+    this.ttl = term.ttl;
+    this.#rpc = rpc;
+    this.#trust(term);
+    this.#cancelRenewals = operationOf(this.#renew(term.sentMs))(({ error }) => {
+      if (error !== undefined) this.stop(error);
+    });
+  }
+
+  /** Reads the clock, so it is right even after the event loop was blocked. */
+  get isAlive(): boolean {
+    if (this.#end === undefined && this.#rpc.host.now() >= this.#trustedUntilMs) this.#expire();
+    return this.#end === undefined;
+  }
+
+  /** Fails with the reason when the session ends. */
+  readonly ended: Operation<never> = (done) => {
+    if (this.#end === undefined) return this.#waiters.next(done);
+    done({ error: this.#end });
+    return ignore;
+  };
+
+  /** Ends the session without revoking the lease. */
+  stop(reason: ClientError): void {
+    if (this.#end !== undefined) return;
+    this.#end = reason;
+    this.#cancelExpiry();
+    this.#cancelRenewals();
+    this.#waiters.wake({ error: reason });
+  }
+
+  /** Ends the session and revokes the lease. It never fails: a lease that cannot be revoked expires. */
+  *close(reason: ClientError, timeoutMs?: number): Task<void> {
+    this.stop(reason);
+    yield* attempt(operationOf(revokeLease(this.#rpc, this.id, timeoutMs)));
+  }
+
+  *#renew(firstSentMs: number): Task<never> {
+    const { host } = this.#rpc;
+    const ttlMs = this.ttl * MS;
+    let dueMs = firstSentMs + ttlMs * RENEW_PART;
+    for (let failures = 0; ; ) {
+      yield* perform(delay(host, Math.max(0, dueMs - host.now())));
+      const options = { timeoutMs: ttlMs * RENEW_PART, attemptMs: ttlMs * ATTEMPT_PART };
+      const result = yield* attempt(operationOf(renewLease(this.#rpc, this.id, options)));
+      const { error } = result;
+      if (error === undefined) {
+        if (this.isAlive) this.#trust(result.value);
+        failures = 0;
+        dueMs = result.value.sentMs + ttlMs * RENEW_PART;
+      } else if (isTransient(error) || error.code === "Internal") dueMs = host.now() + backoffMs(host, failures++);
+      else throw error.code === "Closed" ? error : new ClientError("LeaseLost", error.message, { cause: error });
+    }
+  }
+
+  #trust({ sentMs, ttl }: LeaseTerm): void {
+    const { host } = this.#rpc;
+    this.#trustedUntilMs = sentMs + ttl * MS * TRUSTED_PART;
+    this.#cancelExpiry();
+    this.#cancelExpiry = host.after(Math.max(0, this.#trustedUntilMs - host.now()), () => this.#expire());
+  }
+
+  #expire(): void {
+    this.stop(new ClientError("LeaseLost", `lease ${this.id.toString(16)} could not be renewed in time`));
+  }
+}

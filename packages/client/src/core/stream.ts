@@ -1,0 +1,72 @@
+/** One attempt of a streaming call, as an operation that ends with the stream's status. */
+import type { RpcMethod, Status, Stream } from "./ports.ts";
+import type { Route } from "./retries.ts";
+import { ignore, type Operation } from "./task.ts";
+
+export type StreamAttempt<Req, Res> = {
+  readonly method: RpcMethod<Req, Res>;
+  readonly request: Req;
+  /** Returns a status to end the attempt with, or undefined to continue. */
+  readonly onMessage: (response: Res) => Status | undefined;
+  /** Whether the attempt ends when its member stops responding and another is ready. */
+  readonly isMovable: boolean;
+};
+
+const UNAVAILABLE = 14;
+
+/** The current stream of a series of attempts. It keeps the consumer's pause across them. */
+export class StreamSlot<Req> {
+  #stream: Stream<Req> | undefined;
+  #isPaused = false;
+
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+    this.#stream?.pause();
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.#stream?.resume();
+  }
+
+  write(request: Req): void {
+    this.#stream?.write(request);
+  }
+
+  open<Res>({ endpoint, channel, headers }: Route, attempt: StreamAttempt<Req, Res>): Operation<Status> {
+    return (done) => {
+      let isOver = false;
+      let stay = ignore;
+      const cancel = (): void => {
+        if (isOver) return;
+        isOver = true;
+        stay();
+        const stream = this.#stream;
+        this.#stream = undefined;
+        stream?.cancel();
+      };
+      const onEnd = (status: Status): void => {
+        if (isOver) return;
+        cancel();
+        done({ value: status });
+      };
+      const onMessage = (response: Res): void => {
+        if (isOver) return;
+        endpoint.responded();
+        const status = attempt.onMessage(response);
+        if (status !== undefined) onEnd(status);
+      };
+      const stream = channel.stream(attempt.method, attempt.request, headers, { onMessage, onEnd });
+      if (isOver) return ignore;
+      this.#stream = stream;
+      if (this.#isPaused) stream.pause();
+      if (attempt.isMovable)
+        stay = endpoint.onLeave(() => onEnd({ code: UNAVAILABLE, message: `${endpoint.url} does not respond` }));
+      return cancel;
+    };
+  }
+}

@@ -1,0 +1,40 @@
+/** Keeps the endpoints in line with the cluster's voting members. */
+import { ClusterService, type Member } from "@quorate/proto";
+import type { EndpointPool } from "./pool.ts";
+import type { Rpc } from "./rpc.ts";
+import { attempt, delay, perform, type Task } from "./task.ts";
+import { isSameAddress, parseEndpoint, voterUrls } from "./urls.ts";
+
+export type SyncOptions = {
+  readonly intervalMs: number;
+  /**
+   * `replace` uses the advertised URLs instead of the configured ones. `extend` adds them, and only if a configured one
+   * is among them: otherwise the client is behind a proxy or a port mapping, where they lead nowhere or elsewhere.
+   */
+  readonly mode: "replace" | "extend";
+};
+
+export function* syncEndpoints(
+  rpc: Rpc,
+  pool: EndpointPool,
+  configured: readonly string[],
+  { intervalMs, mode }: SyncOptions,
+): Task<never> {
+  const seeds = configured.map(parseEndpoint);
+  const isTls = seeds.every(({ secure }) => secure);
+  let isDirect = false;
+  const urlsOf = (members: readonly Member[]): string[] => {
+    // A client that was given only TLS endpoints never falls back to plain text.
+    const advertised = voterUrls(members).filter(({ secure }) => secure || !isTls);
+    if (mode === "replace") return advertised.map(({ text }) => text);
+    const others = advertised.filter((url) => !seeds.some((seed) => isSameAddress(seed, url)));
+    isDirect ||= others.length < advertised.length;
+    return isDirect ? [...configured, ...others.map(({ text }) => text)] : [];
+  };
+  for (;;) {
+    const result = yield* attempt(rpc.call(ClusterService.memberList, { linearizable: true }));
+    const urls = result.error === undefined ? urlsOf(result.value.members) : [];
+    if (urls.length > 0) pool.use(urls);
+    yield* perform(delay(rpc.host, intervalMs));
+  }
+}

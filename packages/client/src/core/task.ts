@@ -1,0 +1,155 @@
+/**
+ * Sequential logic without promises, so that it runs in the simulator. An operation ends with a callback. A task is a
+ * generator that yields operations, and reads like an async function:
+ *
+ *     const response = yield* perform(rpc.call(KVService.range, request));
+ *
+ * Cancelling a task runs its `finally` blocks, which must not yield.
+ */
+import { type Cancel, messageOf } from "@quorate/base";
+import { ClientError } from "./errors.ts";
+import type { Host } from "./ports.ts";
+
+export type Result<T> = { readonly value: T; readonly error?: undefined } | { readonly error: ClientError };
+
+/** Starts work. It calls `done` once, possibly synchronously, and not after it was cancelled. */
+export type Operation<T> = (done: (result: Result<T>) => void) => Cancel;
+
+export type Task<T> = Generator<Operation<unknown>, T, Result<unknown>>;
+
+export const DONE: Result<undefined> = { value: undefined };
+
+const FIRST_BACKOFF_MS = 20;
+const MAX_BACKOFF_MS = 500;
+
+export function ignore(): void {}
+
+/** Waits for an operation and returns its result. */
+export function* attempt<T>(operation: Operation<T>): Task<Result<T>> {
+  return (yield operation) as Result<T>;
+}
+
+/** Waits for an operation, and returns its value or throws its error. */
+export function* perform<T>(operation: Operation<T>): Task<T> {
+  const result = (yield operation) as Result<T>;
+  if (result.error !== undefined) throw result.error;
+  return result.value;
+}
+
+/** The operation that runs `task`. It can be started once. */
+export function operationOf<T>(task: Task<T>): Operation<T> {
+  return (done) => {
+    const run = new TaskRun(task, done);
+    run.resume(DONE);
+    return () => run.cancel();
+  };
+}
+
+class TaskRun<T> {
+  readonly #task: Task<T>;
+  readonly #done: (result: Result<T>) => void;
+  #cancelCurrent: Cancel = ignore;
+  /** The result that the task has yet to receive. A loop delivers it, so that synchronous results use no stack. */
+  #input: Result<unknown> | undefined;
+  #isRunning = false;
+  #isOver = false;
+
+  constructor(task: Task<T>, done: (result: Result<T>) => void) {
+    this.#task = task;
+    this.#done = done;
+  }
+
+  readonly resume = (input: Result<unknown>): void => {
+    this.#input = input;
+    if (this.#isRunning || this.#isOver) return;
+    this.#isRunning = true;
+    const result = this.#advance();
+    this.#isRunning = false;
+    if (this.#isOver) this.#unwind();
+    else if (result !== undefined) {
+      this.#isOver = true;
+      this.#done(result);
+    }
+  };
+
+  cancel(): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    if (!this.#isRunning) this.#unwind();
+  }
+
+  #advance(): Result<T> | undefined {
+    try {
+      for (let input = this.#input; input !== undefined && !this.#isOver; input = this.#input) {
+        this.#input = undefined;
+        this.#cancelCurrent = ignore;
+        const step = this.#task.next(input);
+        if (step.done === true) return { value: step.value };
+        if (!this.#isOver) this.#cancelCurrent = step.value(this.resume);
+      }
+      return undefined;
+    } catch (cause) {
+      this.#unwind();
+      return { error: cause instanceof ClientError ? cause : new ClientError("Internal", messageOf(cause), { cause }) };
+    }
+  }
+
+  #unwind(): void {
+    this.#cancelCurrent();
+    this.#cancelCurrent = ignore;
+    this.#task.return(undefined as T);
+  }
+}
+
+/** Ends with the first of the operations, and cancels the others. */
+export function race<T>(...operations: readonly Operation<T>[]): Operation<T> {
+  return (done) => {
+    const cancels: Cancel[] = [];
+    let isOver = false;
+    const cancel = (): void => {
+      isOver = true;
+      for (const one of cancels.splice(0)) one();
+    };
+    for (const operation of operations) {
+      if (isOver) break;
+      cancels.push(
+        operation((result) => {
+          if (isOver) return;
+          cancel();
+          done(result);
+        }),
+      );
+    }
+    return cancel;
+  };
+}
+
+/** Never ends if `ms` is infinite. */
+export function delay(host: Host, ms: number): Operation<undefined> {
+  return (done) => (Number.isFinite(ms) ? host.after(ms, () => done(DONE)) : ignore);
+}
+
+/** The pause after some failures in a row. It doubles, and is random so that clients do not retry together. */
+export function backoffMs(host: Host, failures: number, maxMs: number = MAX_BACKOFF_MS): number {
+  const ms = Math.min(maxMs, FIRST_BACKOFF_MS * 2 ** failures);
+  return ms / 2 + host.random.below(ms / 2);
+}
+
+/** Operations that wait for the same event. */
+export class Waiters<T = undefined> {
+  #waiting = new Set<(result: Result<T>) => void>();
+
+  readonly next: Operation<T> = (done) => {
+    const waiting = this.#waiting;
+    waiting.add(done);
+    return () => void waiting.delete(done);
+  };
+
+  /** Ends those that wait now. One that waits again waits for the next event. */
+  wake(result: Result<T>): void {
+    const waiting = this.#waiting;
+    if (waiting.size === 0) return;
+    this.#waiting = new Set();
+    for (const done of waiting) done(result);
+  }
+}

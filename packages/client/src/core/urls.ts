@@ -1,0 +1,44 @@
+/** Endpoints as users write them, and as members advertise them. The pool knows an endpoint by its complete URL. */
+import { type MemberUrl, parseMemberUrl } from "@quorate/base";
+import type { Member } from "@quorate/proto";
+import { invalidArgument } from "./errors.ts";
+
+const DEFAULT_PORT = 2379;
+const SCHEME = /^(https?:\/\/|unixs?:|[a-z][a-z\d+.-]*:\/\/)/i;
+
+/**
+ * Completes `host`, `host:port` or a URL. Without a scheme the port defaults to etcd's, and with one to the scheme's.
+ */
+export function endpointUrl(text: string, isTls: boolean): string {
+  const given = text.trim();
+  if (/^unixs?:/i.test(given)) return parseEndpoint(given.replace(/^(unixs?:)(?!\/)/i, "$1//")).text;
+  const hasScheme = SCHEME.test(given);
+  const url = (hasScheme ? given : `${isTls ? "https" : "http"}://${given}`).replace(/\/$/, "");
+  const schemePort = /^https/i.test(url) ? 443 : 80;
+  const hasPortOrPath = /\/\/(.*:[^\]]*$|.*\/)/.test(url);
+  const parsed = parseEndpoint(hasPortOrPath ? url : `${url}:${hasScheme ? schemePort : DEFAULT_PORT}`);
+  if (parsed.host === "") throw invalidArgument(`the endpoint ${JSON.stringify(text)} has no host`);
+  return parsed.text;
+}
+
+export function parseEndpoint(url: string): MemberUrl {
+  // Checked first, so that no message repeats a password.
+  if (/^https?:\/\/[^/]*@/i.test(url)) throw invalidArgument("an endpoint must not contain a user name or password");
+  const parsed = parseMemberUrl(url);
+  if ("problem" in parsed) throw invalidArgument(`invalid endpoint: ${parsed.problem}`);
+  return parsed.value;
+}
+
+/** The client URLs of the voters that have started. */
+export function voterUrls(members: readonly Member[]): MemberUrl[] {
+  return members
+    .filter(({ name, isLearner }) => name !== "" && !isLearner)
+    .flatMap(({ clientURLs }) => clientURLs.map(parseMemberUrl))
+    .flatMap((parsed) => ("value" in parsed ? [parsed.value] : []));
+}
+
+/** Whether two URLs name the same listener. */
+export function isSameAddress(a: MemberUrl, b: MemberUrl): boolean {
+  const hostOf = ({ host }: MemberUrl): string => (host === "localhost" ? "127.0.0.1" : host);
+  return hostOf(a) === hostOf(b) && a.port === b.port && a.socket === b.socket;
+}

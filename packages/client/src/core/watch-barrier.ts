@@ -1,0 +1,44 @@
+/**
+ * Holds back a write until the watches that were started before it are established. A watch without a start revision
+ * begins when its member receives it, so a write through another member could otherwise overtake it and be missed.
+ */
+import type { Cancel } from "@quorate/base";
+import { DONE, ignore, type Operation, type Result } from "./task.ts";
+
+export class WatchBarrier {
+  /** Both in the order of their numbers. A write has the number of the last watch before it. */
+  readonly #watches = new Set<number>();
+  readonly #writes = new Map<(result: Result<undefined>) => void, number>();
+  #last = 0;
+
+  get isClear(): boolean {
+    return this.#watches.size === 0;
+  }
+
+  /** Registers a watch. Call the result when it is established or has ended. */
+  add(): Cancel {
+    const watch = ++this.#last;
+    this.#watches.add(watch);
+    return () => {
+      if (this.#watches.delete(watch)) this.#release();
+    };
+  }
+
+  readonly passed: Operation<undefined> = (done) => {
+    if (this.isClear) {
+      done(DONE);
+      return ignore;
+    }
+    this.#writes.set(done, this.#last);
+    return () => void this.#writes.delete(done);
+  };
+
+  #release(): void {
+    for (const [done, last] of this.#writes) {
+      const [oldest = Number.POSITIVE_INFINITY] = this.#watches;
+      if (oldest <= last) return;
+      this.#writes.delete(done);
+      done(DONE);
+    }
+  }
+}

@@ -1,0 +1,187 @@
+/**
+ * One watch, resumed on another member whenever its stream ends, without a gap or a duplicate. Each watch has its own
+ * stream: a slow consumer then stalls only itself, and a new token or member needs no bookkeeping of watch ids. The
+ * stream requires a leader, so a member that is cut off from the cluster ends it.
+ */
+import type { Cancel } from "@quorate/base";
+import {
+  type Event,
+  type WatchCreateRequest,
+  type WatchRequest,
+  type WatchResponse,
+  WatchService,
+} from "@quorate/proto";
+import type { CallDeps } from "./call.ts";
+import { ClientError } from "./errors.ts";
+import { classify, type Failure, statusOfReason } from "./failures.ts";
+import type { Status } from "./ports.ts";
+import { Retries } from "./retries.ts";
+import { StreamSlot } from "./stream.ts";
+import { ignore, operationOf, perform, type Task } from "./task.ts";
+
+export type WatchListener = {
+  /** The watch is established, for the first time or again. `revision` is the last one before its next event. */
+  readonly onConnected?: ((revision: number) => void) | undefined;
+  /** The stream was lost, and the watch will be resumed. */
+  readonly onInterrupted?: ((error: ClientError) => void) | undefined;
+  /** All further events up to `revision`. There may be none, if only other keys have changed. */
+  readonly onEvents: (events: readonly Event[], revision: number) => void;
+  /** The watch cannot continue. */
+  readonly onError: (error: ClientError) => void;
+  /** How often an idle watch asks how far the store has advanced. */
+  readonly progressIntervalMs?: number | undefined;
+};
+
+export type StreamControl = { pause(): void; resume(): void; close(): void };
+
+/** An idle watch keeps its revision recent, so that a compaction does not prevent its resumption. */
+const PROGRESS_INTERVAL_MS = 10_000;
+const PROGRESS_REQUEST: WatchRequest = { requestUnion: { kind: "progressRequest", value: {} } };
+const ENDED: Status = { code: 14, message: "the member ended the watch" };
+const NEEDS = { isLocal: false, isAnonymous: false, timeoutMs: Number.POSITIVE_INFINITY } as const;
+
+export class ResumingWatch implements StreamControl {
+  readonly #deps: CallDeps;
+  readonly #request: WatchCreateRequest;
+  readonly #listener: WatchListener;
+  readonly #retries: Retries;
+  readonly #slot = new StreamSlot<WatchRequest>();
+  /** Where the next stream starts; 0 for "now". */
+  #nextRevision: number;
+  /** The revision of the latest progress response, if no event has followed it. */
+  #progress = 0;
+  #fragments: (readonly Event[])[] = [];
+  #clusterId: bigint | undefined;
+  #isIdle = false;
+  #fatal: ClientError | undefined;
+  #releaseWrites: Cancel = ignore;
+  #cancelProgress: Cancel = ignore;
+  #cancel: Cancel = ignore;
+
+  constructor(deps: CallDeps, request: WatchCreateRequest, listener: WatchListener) {
+    this.#deps = deps;
+    this.#request = request;
+    this.#listener = listener;
+    this.#retries = new Retries(deps, NEEDS);
+    this.#nextRevision = request.startRevision;
+  }
+
+  start(): void {
+    if (this.#nextRevision === 0) this.#releaseWrites = this.#deps.barrier.add();
+    this.#askForProgress();
+    this.#cancel = operationOf(this.#run())(({ error }) => {
+      this.close();
+      if (error !== undefined) this.#listener.onError(error);
+    });
+  }
+
+  pause(): void {
+    this.#slot.pause();
+  }
+
+  resume(): void {
+    this.#slot.resume();
+  }
+
+  close(): void {
+    this.#cancel();
+    this.#cancelProgress();
+    this.#releaseWrites();
+  }
+
+  *#run(): Task<never> {
+    for (;;) {
+      const route = yield* this.#retries.route();
+      this.#fragments = [];
+      this.#progress = 0;
+      const value = { ...this.#request, startRevision: this.#nextRevision, progressNotify: true, fragment: true };
+      const status = yield* perform(
+        this.#slot.open(route, {
+          method: WatchService.watch,
+          request: { requestUnion: { kind: "createRequest", value } },
+          onMessage: (response) => this.#receive(response),
+          isMovable: true,
+        }),
+      );
+      if (this.#fatal !== undefined) throw this.#fatal;
+      const failure = failureOf(status);
+      const error = new ClientError(failure.code, status.message || ENDED.message);
+      if (!this.#retries.learn(route, failure)) throw error;
+      if (error.code !== "Unauthenticated") this.#listener.onInterrupted?.(error);
+      yield* this.#retries.backOff(error);
+    }
+  }
+
+  #receive(response: WatchResponse): Status | undefined {
+    const { header, compactRevision, cancelReason } = response;
+    if (compactRevision > 0) {
+      const message = `revision ${this.#nextRevision} has been compacted; the oldest one is ${compactRevision}`;
+      return this.#fail(new ClientError("Compacted", message, { compactRevision }));
+    }
+    if (response.canceled) return cancelReason === "" ? ENDED : statusOfReason(cancelReason);
+    if (response.created) return this.#created(header?.clusterId, header?.revision ?? 0);
+    if (response.events.length > 0) this.#receiveEvents(response);
+    else this.#receiveProgress(header?.revision ?? 0);
+    return undefined;
+  }
+
+  #created(clusterId: bigint | undefined, revision: number): Status | undefined {
+    // etcd's gRPC proxy leaves the id out of some responses.
+    this.#clusterId ||= clusterId;
+    if (clusterId && clusterId !== this.#clusterId)
+      return this.#fail(new ClientError("ClusterChanged", "the endpoints now belong to another cluster"));
+    if (this.#nextRevision === 0) this.#nextRevision = revision + 1;
+    this.#retries.reset();
+    this.#releaseWrites();
+    this.#listener.onConnected?.(this.#nextRevision - 1);
+    return undefined;
+  }
+
+  /** A revision may span fragments, and is delivered whole or not at all. */
+  #receiveEvents({ events, fragment }: WatchResponse): void {
+    this.#isIdle = false;
+    this.#progress = 0;
+    this.#fragments.push(events);
+    if (fragment) return;
+    const next = this.#nextRevision;
+    const all = this.#fragments.flat().filter(({ kv }) => (kv?.modRevision ?? 0) >= next);
+    this.#fragments = [];
+    const revision = all.at(-1)?.kv?.modRevision;
+    if (revision !== undefined) this.#advance(all, revision);
+  }
+
+  /**
+   * etcd before 3.5.13 may send a progress response ahead of events, so one counts only if the next follows directly.
+   */
+  #receiveProgress(revision: number): void {
+    const confirmed = this.#progress;
+    this.#progress = revision;
+    if (confirmed >= this.#nextRevision) this.#advance([], confirmed);
+  }
+
+  #advance(events: readonly Event[], revision: number): void {
+    this.#nextRevision = revision + 1;
+    this.#listener.onEvents(events, revision);
+  }
+
+  #askForProgress(): void {
+    this.#cancelProgress = this.#deps.host.after(this.#listener.progressIntervalMs ?? PROGRESS_INTERVAL_MS, () => {
+      if (this.#isIdle && !this.#slot.isPaused) this.#slot.write(PROGRESS_REQUEST);
+      this.#isIdle = true;
+      this.#askForProgress();
+    });
+  }
+
+  #fail(error: ClientError): Status {
+    this.#fatal = error;
+    return ENDED;
+  }
+}
+
+function failureOf(status: Status): Failure {
+  const failure = classify(WatchService.watch.path, status);
+  // Older versions of etcd report an expired token as a missing permission.
+  if (failure.code === "PermissionDenied") return { ...failure, remedy: "firstToken" };
+  // Whatever else ends a stream, even a clean end, says nothing about the watch.
+  return failure.code === "Internal" ? classify(WatchService.watch.path, ENDED) : failure;
+}

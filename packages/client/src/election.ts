@@ -1,0 +1,88 @@
+/** Leader election among processes: a lock whose holder publishes a value. It works with etcd's own elections. */
+import { KVService } from "@quorate/proto";
+import { type Bytes, keyOf } from "./bytes.ts";
+import { ClientError } from "./core/errors.ts";
+import { holderRequest, queueOf } from "./core/lock.ts";
+import { type Entry, entryOf } from "./entry.ts";
+import { type LockOptions, lockRequest, waitForLock } from "./lock.ts";
+import { type CallOptions, onAbort, type Scope } from "./scope.ts";
+import { Leadership } from "./session.ts";
+import { View } from "./view.ts";
+
+export class Election {
+  readonly #scope: Scope;
+  readonly #name: Uint8Array;
+
+  /** @internal */
+  constructor(scope: Scope, name: Bytes) {
+    this.#scope = scope;
+    this.#name = keyOf(name, "name");
+  }
+
+  /** Resolves when this process is elected, for one term. */
+  async campaign(value: Bytes, options: LockOptions = {}): Promise<Leadership> {
+    const request = lockRequest(this.#name, value, options);
+    return new Leadership(this.#scope, await waitForLock(this.#scope, request, options));
+  }
+
+  /**
+   * Runs `work` in each term, and campaigns again whenever the leadership is lost. `work` must stop when its
+   * `leadership.signal` fires. If it ends by itself, `lead` resigns and ends likewise. `options.signal` ends the term
+   * or the campaign, and then `lead` resolves; so does closing the client.
+   */
+  async lead(value: Bytes, work: (leadership: Leadership) => unknown, options: LockOptions = {}): Promise<void> {
+    try {
+      while (await this.#leadOneTerm(await this.campaign(value, options), work, options.signal));
+    } catch (error) {
+      const code = error instanceof ClientError ? error.code : undefined;
+      if (code !== "Closed" && !(code === "Aborted" && options.signal?.aborted === true)) throw error;
+    }
+  }
+
+  /** The leader's key and value; undefined if there is no candidate. */
+  async leader(options?: CallOptions): Promise<Entry | undefined> {
+    return entryOf((await this.#scope.call(KVService.range, holderRequest(this.#name), options)).kvs[0]);
+  }
+
+  /** Yields the current leader, and again when it or its value changes. A slow consumer gets only the latest. */
+  async *observe(options: CallOptions = {}): AsyncGenerator<Entry | undefined, void> {
+    const view = await View.open(this.#scope, queueOf(this.#name), options);
+    let wake = (): void => {};
+    const changed = (): Promise<void> =>
+      new Promise((resolve) => {
+        wake = resolve;
+      });
+    view.onChange(() => wake());
+    onAbort(view.signal, () => wake());
+    try {
+      for (let last: number | undefined = -1; !view.signal.aborted; ) {
+        const [leader] = [...view].sort((a, b) => a.createRevision - b.createRevision);
+        if (leader?.modRevision === last) await changed();
+        else yield leader;
+        last = leader?.modRevision;
+      }
+      if ((view.signal.reason as ClientError).code !== "Closed") throw view.signal.reason;
+    } finally {
+      view.close();
+    }
+  }
+
+  /** Returns whether the term was lost. */
+  async #leadOneTerm(
+    leadership: Leadership,
+    work: (leadership: Leadership) => unknown,
+    signal: AbortSignal | undefined,
+  ): Promise<boolean> {
+    const forget = onAbort(signal, () => leadership.stepDown());
+    try {
+      await work(leadership);
+    } catch (error) {
+      // Work that is stopped by its signal usually throws.
+      if (!leadership.signal.aborted) throw error;
+    } finally {
+      forget?.();
+      await leadership.resign();
+    }
+    return (leadership.signal.reason as ClientError).code !== "Closed";
+  }
+}

@@ -1,0 +1,65 @@
+/** A bounded queue from callbacks to one `for await` loop. When it is full it pauses its source, and drops nothing. */
+
+export type Pausable = { pause(): void; resume(): void };
+
+const MAX_BYTES = 1024 * 1024;
+
+export class Feed<T> {
+  #items: T[] = [];
+  #bytes = 0;
+  #source: Pausable | undefined;
+  #end: { readonly error: Error | undefined } | undefined;
+  #isDiscarded = false;
+  #isRead = false;
+  #wake: (() => void) | undefined;
+
+  attach(source: Pausable): void {
+    this.#source = source;
+  }
+
+  push(item: T, bytes: number): void {
+    if (this.#end !== undefined) return;
+    this.#items.push(item);
+    this.#bytes += bytes;
+    if (this.#bytes > MAX_BYTES) this.#source?.pause();
+    this.#wake?.();
+  }
+
+  /** The loop ends, or throws `error`, after the queued items. */
+  end(error?: Error): void {
+    this.#end ??= { error };
+    this.#wake?.();
+  }
+
+  /** The loop ends, or throws `error`, at once. */
+  discard(error?: Error): void {
+    this.#isDiscarded = true;
+    this.#items = [];
+    this.#end = { error };
+    this.#wake?.();
+  }
+
+  get isDiscarded(): boolean {
+    return this.#isDiscarded;
+  }
+
+  async *read(): AsyncGenerator<T, void> {
+    if (this.#isRead) throw new TypeError("this stream can be iterated only once");
+    this.#isRead = true;
+    while (this.#items.length > 0 || this.#end === undefined) {
+      if (this.#items.length === 0) await this.#changed();
+      const items = this.#items;
+      this.#items = [];
+      this.#bytes = 0;
+      this.#source?.resume();
+      for (const item of items) if (!this.#isDiscarded) yield item;
+    }
+    if (this.#end.error !== undefined) throw this.#end.error;
+  }
+
+  #changed(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+    });
+  }
+}

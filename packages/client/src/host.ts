@@ -1,0 +1,18 @@
+/** The clock, timers and randomness of any JavaScript runtime. */
+import type { Host } from "./core/ports.ts";
+
+/** A longer timer would fire at once. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+export const realHost: Host = {
+  now: () => performance.now(),
+  after: (ms, wake) => {
+    let timer: ReturnType<typeof setTimeout>;
+    const wait = (leftMs: number): void => {
+      timer = leftMs > MAX_TIMER_MS ? setTimeout(wait, MAX_TIMER_MS, leftMs - MAX_TIMER_MS) : setTimeout(wake, leftMs);
+    };
+    wait(ms);
+    return () => clearTimeout(timer);
+  },
+  random: { below: (bound) => Math.floor((crypto.getRandomValues(new Uint32Array(1))[0]! / 2 ** 32) * bound) },
+};

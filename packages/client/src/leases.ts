@@ -1,0 +1,56 @@
+/** Leases that the caller renews. `session` gives one that renews itself. */
+import { LeaseService } from "@quorate/proto";
+import { checkId, checkWhole, textOf } from "./bytes.ts";
+import { grantLease, renewLease, revokeLease } from "./core/session.ts";
+import { operationOf } from "./core/task.ts";
+import { type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
+
+/** `ttl` is in seconds. */
+export type Lease = { readonly lease: bigint; readonly ttl: number };
+
+/** `ttl` is what is left of `grantedTtl`. */
+export type LeaseInfo = Lease & {
+  readonly grantedTtl: number;
+  readonly keys: string[];
+  readonly keyBytes: Uint8Array[];
+};
+
+export class Leases {
+  readonly #scope: Scope;
+
+  /** @internal */
+  constructor(scope: Scope) {
+    this.#scope = scope;
+  }
+
+  /** The cluster raises a TTL that is shorter than an election takes. */
+  async grant(ttl: number, { signal, timeoutMs }: CallOptions = {}): Promise<Lease> {
+    const seconds = checkWhole(ttl ?? Number.NaN, "ttl", 1);
+    const term = await promiseOf(operationOf(grantLease(this.#scope.rpc, seconds, checkTimeout(timeoutMs))), signal);
+    return { lease: term.id, ttl: term.ttl };
+  }
+
+  /** Renews the lease once. Rejects with `LeaseNotFound` if it has ended. */
+  async renew(lease: bigint, { signal, timeoutMs }: CallOptions = {}): Promise<Lease> {
+    const task = renewLease(this.#scope.rpc, checkId(lease, "lease"), { timeoutMs: checkTimeout(timeoutMs) });
+    return { lease, ttl: (await promiseOf(operationOf(task), signal)).ttl };
+  }
+
+  /** Deletes the lease and its keys. Resolves to false if there was no such lease. */
+  async revoke(lease: bigint, { signal, timeoutMs }: CallOptions = {}): Promise<boolean> {
+    const task = revokeLease(this.#scope.rpc, checkId(lease, "lease"), checkTimeout(timeoutMs));
+    return promiseOf(operationOf(task), signal, true);
+  }
+
+  /** Undefined if there is no such lease. With `keys`, also lists the keys that are attached to it. */
+  async get(lease: bigint, options: CallOptions & { readonly keys?: boolean } = {}): Promise<LeaseInfo | undefined> {
+    const request = { ID: checkId(lease, "lease"), keys: options.keys === true };
+    const { TTL, grantedTTL, keys } = await this.#scope.call(LeaseService.leaseTimeToLive, request, options);
+    return TTL < 0 ? undefined : { lease, ttl: TTL, grantedTtl: grantedTTL, keys: keys.map(textOf), keyBytes: keys };
+  }
+
+  /** The ids of all leases of the cluster. */
+  async list(options?: CallOptions): Promise<bigint[]> {
+    return (await this.#scope.call(LeaseService.leaseLeases, {}, options)).leases.map(({ ID }) => ID);
+  }
+}

@@ -1,0 +1,35 @@
+/** The options of a lock or a campaign, and the wait for it. */
+import { type Bytes, bytesOf, checkOptions, checkWhole, keyOf } from "./bytes.ts";
+import { ClientError } from "./core/errors.ts";
+import { acquireLock, type Hold, type LockRequest } from "./core/lock.ts";
+import { delay, type Operation, operationOf, perform, race } from "./core/task.ts";
+import { CALL_OPTIONS, checkTimeout, type Scope } from "./scope.ts";
+
+export type LockOptions = {
+  /** The seconds after which the lock of a holder that has died is free again. Default: 10. */
+  readonly ttl?: number | undefined;
+  /** Cancels the wait. It has no effect once the lock is held. */
+  readonly signal?: AbortSignal | undefined;
+  /** Limits the wait, which otherwise continues through outages. */
+  readonly timeoutMs?: number | undefined;
+};
+
+export const DEFAULT_TTL = 10;
+
+export function lockRequest(name: Bytes, value: Bytes, options: LockOptions): LockRequest {
+  checkOptions(options, ["ttl"], CALL_OPTIONS);
+  const ttl = checkWhole(options.ttl, "ttl", 1) ?? DEFAULT_TTL;
+  return { name: keyOf(name, "name"), value: bytesOf(value, "value"), ttl };
+}
+
+export function waitForLock(scope: Scope, request: LockRequest, options: LockOptions): Promise<Hold> {
+  return withinTimeout(scope, operationOf(acquireLock(scope.rpc, request)), options);
+}
+
+export function withinTimeout<T>(scope: Scope, operation: Operation<T>, options: LockOptions): Promise<T> {
+  const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
+  const limit = delay(scope.rpc.host, checkTimeout(timeoutMs));
+  const timeout: Operation<T> = (done) =>
+    limit(() => done({ error: new ClientError("Timeout", `the lock was not taken within ${timeoutMs} ms`) }));
+  return scope.run(perform(race(operation, timeout)), signal);
+}

@@ -1,0 +1,186 @@
+/** Calls for operators. Those that concern one member take its endpoint. */
+import { AlarmAction, AlarmType, DowngradeAction, MaintenanceService } from "@quorate/proto";
+import { checkId, checkOptions, checkWhole } from "./bytes.ts";
+import type { ClientCore } from "./core/client-core.ts";
+import { ClientError, clientClosed } from "./core/errors.ts";
+import type { RpcMethod } from "./core/ports.ts";
+import { Feed } from "./feed.ts";
+import { choose } from "./op.ts";
+import { CALL_OPTIONS, type CallOptions, onAbort, type Scope } from "./scope.ts";
+
+export type MemberOptions = CallOptions & {
+  /** The member to ask, which need not be one of the client's endpoints. Default: any of those. */
+  readonly endpoint?: string | undefined;
+};
+
+export type MemberStatus = {
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  /** Undefined if the member knows no leader. */
+  readonly leader: bigint | undefined;
+  readonly isLearner: boolean;
+  readonly version: string;
+  readonly storageVersion: string;
+  readonly revision: number;
+  readonly raftTerm: number;
+  readonly raftIndex: number;
+  readonly raftAppliedIndex: number;
+  /** In bytes, with free pages. */
+  readonly dbSize: number;
+  readonly dbSizeInUse: number;
+  /** Undefined if the member does not report it, as etcd 3.5. */
+  readonly dbSizeQuota: number | undefined;
+  readonly errors: readonly string[];
+};
+
+export type Alarm = { readonly memberId: bigint; readonly type: "NOSPACE" | "CORRUPT" };
+export type KeyspaceHash = { readonly hash: number; readonly revision: number; readonly compactRevision: number };
+
+/** What `Maintenance` needs of its client. */
+export type MaintenanceDeps = {
+  readonly scope: Scope;
+  readonly core: ClientCore;
+  /** Runs `work` with a temporary client for one endpoint. */
+  readonly at: <T>(endpoint: string, work: (scope: Scope) => Promise<T>) => Promise<T>;
+};
+
+const ALARMS = { NOSPACE: AlarmType.NOSPACE, CORRUPT: AlarmType.CORRUPT };
+const DOWNGRADES = {
+  validate: DowngradeAction.VALIDATE,
+  enable: DowngradeAction.ENABLE,
+  cancel: DowngradeAction.CANCEL,
+};
+const MEMBER_OPTIONS = ["endpoint", ...CALL_OPTIONS];
+
+export class Maintenance {
+  readonly #deps: MaintenanceDeps;
+
+  /** @internal */
+  constructor(deps: MaintenanceDeps) {
+    this.#deps = deps;
+  }
+
+  async status(options: MemberOptions = {}): Promise<MemberStatus> {
+    checkOptions(options, MEMBER_OPTIONS);
+    const {
+      header,
+      leader,
+      dbSizeQuota,
+      downgradeInfo: _,
+      ...rest
+    } = await this.#ask(MaintenanceService.status, {}, options);
+    return {
+      ...rest,
+      clusterId: header?.clusterId ?? 0n,
+      memberId: header?.memberId ?? 0n,
+      revision: header?.revision ?? 0,
+      leader: leader || undefined,
+      dbSizeQuota: dbSizeQuota || undefined,
+    };
+  }
+
+  /** Returns the free pages of one member's backend to the file system. By default it waits as long as that takes. */
+  async defragment(endpoint: string, options: CallOptions = {}): Promise<void> {
+    const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
+    await this.#deps.at(endpoint, async (scope) => {
+      // With the usual timeout, so that an unreachable member is reported.
+      await scope.call(MaintenanceService.status, {}, options);
+      await scope.call(MaintenanceService.defragment, {}, { signal, timeoutMs });
+    });
+  }
+
+  /** A hash of the history up to `revision`. It is equal on all members with the same `compactRevision`. */
+  async hashKV(options: MemberOptions & { readonly revision?: number | undefined } = {}): Promise<KeyspaceHash> {
+    checkOptions(options, ["revision"], MEMBER_OPTIONS);
+    const revision = checkWhole(options.revision, "revision", 0) ?? 0;
+    const { hash, compactRevision, header } = await this.#ask(MaintenanceService.hashKV, { revision }, options);
+    return { hash, compactRevision, revision: revision || (header?.revision ?? 0) };
+  }
+
+  async alarms(options?: CallOptions): Promise<Alarm[]> {
+    const request = { action: AlarmAction.GET, memberID: 0n, alarm: AlarmType.NONE };
+    const { alarms } = await this.#deps.scope.call(MaintenanceService.alarm, request, options);
+    return alarms
+      .filter(({ alarm }) => alarm !== AlarmType.NONE)
+      .map(({ memberID, alarm }) => ({
+        memberId: memberID,
+        type: alarm === AlarmType.CORRUPT ? "CORRUPT" : "NOSPACE",
+      }));
+  }
+
+  async disarm({ memberId, type }: Alarm, options?: CallOptions): Promise<void> {
+    const alarm = choose(ALARMS, type, "type of an alarm");
+    const request = { action: AlarmAction.DEACTIVATE, memberID: checkId(memberId, "member"), alarm };
+    await this.#deps.scope.call(MaintenanceService.alarm, request, options);
+  }
+
+  /** Transfers the leadership to a voter. Only the leader accepts this, so it must be among the endpoints. */
+  async moveLeader(targetId: bigint, options: CallOptions = {}): Promise<void> {
+    const request = { targetID: checkId(targetId, "member") };
+    const { core, at } = this.#deps;
+    await this.status(options);
+    const others = core.pool.statuses.filter(({ isLearner, state }) => !isLearner && state !== "down");
+    for (const { url } of others.sort((a, b) => Number(b.state === "ready") - Number(a.state === "ready"))) {
+      try {
+        await at(url, (scope) => scope.call(MaintenanceService.moveLeader, request, options));
+        return;
+      } catch (error) {
+        if (!(error instanceof ClientError && (error.code === "NotLeader" || error.code === "Unavailable")))
+          throw error;
+      }
+    }
+    throw new ClientError("NotLeader", "none of the reachable endpoints is the leader");
+  }
+
+  /**
+   * The bytes of a snapshot file from any endpoint; use `at` to choose one. The last 32 bytes are the SHA-256 of the
+   * others. The loop throws if the transfer is incomplete.
+   */
+  async *snapshot(
+    options: {
+      readonly signal?: AbortSignal | undefined;
+      readonly onProgress?: ((receivedBytes: number, totalBytes: number) => void) | undefined;
+    } = {},
+  ): AsyncGenerator<Uint8Array, void> {
+    checkOptions(options, ["signal", "onProgress"]);
+    const { signal, onProgress } = options;
+    if (signal?.aborted === true) throw new ClientError("Aborted", "the call was aborted", { cause: signal.reason });
+    const feed = new Feed<{ readonly blob: Uint8Array; readonly remainingBytes: number }>();
+    const control = this.#deps.core.download(
+      MaintenanceService.snapshot,
+      {},
+      {
+        onMessage: (response) => feed.push(response, response.blob.length),
+        onEnd: ({ error }) => feed.end(error),
+      },
+    );
+    feed.attach(control);
+    const stop = (error: ClientError): void => {
+      control.close();
+      feed.discard(error);
+    };
+    const cleanups = [onAbort(signal, stop), this.#deps.scope.add(() => stop(clientClosed()))];
+    try {
+      let received = 0;
+      for await (const { blob, remainingBytes } of feed.read()) {
+        received += blob.length;
+        onProgress?.(received, received + remainingBytes);
+        yield blob;
+      }
+    } finally {
+      control.close();
+      for (const cleanup of cleanups) cleanup?.();
+    }
+  }
+
+  /** Resolves to the cluster's version. */
+  async downgrade(action: "validate" | "enable" | "cancel", version = "", options?: CallOptions): Promise<string> {
+    const request = { action: choose(DOWNGRADES, action, "action"), version };
+    return (await this.#deps.scope.call(MaintenanceService.downgrade, request, options)).version;
+  }
+
+  #ask<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: MemberOptions): Promise<Res> {
+    const call = (scope: Scope): Promise<Res> => scope.call(method, request, options);
+    return options.endpoint === undefined ? call(this.#deps.scope) : this.#deps.at(options.endpoint, call);
+  }
+}

@@ -1,0 +1,133 @@
+/** A lease that the client keeps alive, and the locks and leaderships that depend on one. */
+/// <reference lib="esnext.disposable" preserve="true" />
+import { KVService, newPutRequest } from "@quorate/proto";
+import { type Bytes, bytesOf, textOf } from "./bytes.ts";
+import { ClientError } from "./core/errors.ts";
+import { createdAt, type Hold } from "./core/lock.ts";
+import type { LeaseSession } from "./core/session.ts";
+import { ignore, operationOf } from "./core/task.ts";
+import type { Comparison } from "./op.ts";
+import { type CallOptions, promiseOf, type Scope } from "./scope.ts";
+
+/** A lease that cannot be revoked by then is left to expire. */
+const REVOKE_TIMEOUT_MS = 5_000;
+
+/** What is held for as long as its lease is renewed. */
+class Leased {
+  /** The id of the lease. The object itself can be given as the `lease` of a put. */
+  readonly lease: bigint;
+  /** In seconds. */
+  readonly ttl: number;
+  readonly #session: LeaseSession;
+  readonly #controller = new AbortController();
+  #closing: Promise<void> | undefined;
+
+  constructor(scope: Scope, session: LeaseSession) {
+    this.lease = session.id;
+    this.ttl = session.ttl;
+    this.#session = session;
+    const forget = scope.add(() => this.revoke("the client is closed"));
+    session.ended(({ error }) => {
+      forget();
+      this.#controller.abort(error);
+    });
+  }
+
+  /**
+   * Fires when the lease is lost, before the cluster lets it expire, and when it is given up. `reason` is a
+   * `ClientError`.
+   */
+  get signal(): AbortSignal {
+    // Reads the clock: after a blocked event loop the timer has not fired yet.
+    void this.#session.isAlive;
+    return this.#controller.signal;
+  }
+
+  protected revoke(why: string): Promise<void> {
+    this.#closing ??= promiseOf(operationOf(this.#session.close(new ClientError("Closed", why), REVOKE_TIMEOUT_MS)));
+    return this.#closing;
+  }
+
+  protected stop(why: string): void {
+    this.#closing ??= Promise.resolve();
+    this.#session.stop(new ClientError("Closed", why));
+  }
+}
+
+export class Session extends Leased {
+  /** Revokes the lease, which deletes its keys. It never fails: a lease that cannot be revoked expires. */
+  close(): Promise<void> {
+    return this.revoke("the session is closed");
+  }
+
+  /** Stops the renewals and leaves the lease, for another process to take over. */
+  detach(): void {
+    this.stop("the session is detached");
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
+
+export class Lock extends Leased {
+  /** The key of this holder. */
+  readonly key: string;
+  /** A fencing token: each later holder of the lock has a greater one. */
+  readonly token: number;
+  /** Holds in a transaction only while the lock is held. */
+  readonly guard: Comparison;
+
+  /** @internal */
+  constructor(scope: Scope, { key, token, session }: Hold) {
+    super(scope, session);
+    this.key = textOf(key);
+    this.token = token;
+    this.guard = { compare: createdAt(key, token) };
+  }
+
+  /**
+   * Fires `signal` and frees the lock. It never fails: if the cluster is unreachable, the lock is free after its TTL.
+   */
+  release(): Promise<void> {
+    return this.revoke("the lock was released");
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
+  }
+}
+
+/** One term as the leader of an election. */
+export class Leadership extends Lock {
+  readonly #scope: Scope;
+  readonly #hold: Hold;
+
+  /** @internal */
+  constructor(scope: Scope, hold: Hold) {
+    super(scope, hold);
+    this.#scope = scope;
+    this.#hold = hold;
+  }
+
+  /** Changes the leader's value. Rejects with `LockLost` if the term is over. */
+  async proclaim(value: Bytes, options?: CallOptions): Promise<void> {
+    const put = newPutRequest({ key: this.#hold.key, value: bytesOf(value, "value"), lease: this.lease });
+    const success = [{ request: { kind: "requestPut", value: put } } as const];
+    const request = { compare: [this.guard.compare], success, failure: [] };
+    if ((await this.#scope.call(KVService.txn, request, options)).succeeded) return;
+    const error = new ClientError("LockLost", "this is no longer the leader");
+    operationOf(this.#hold.session.close(error))(ignore);
+    throw error;
+  }
+
+  /** @internal Fires `signal`, but keeps the key until `resign` or the TTL, so that the work can stop first. */
+  stepDown(): void {
+    this.#hold.session.stop(new ClientError("Closed", "the leader is stepping down"));
+  }
+
+  /** The same as `release`. */
+  resign(): Promise<void> {
+    return this.release();
+  }
+}

@@ -1,0 +1,91 @@
+/** A live local copy of a range of keys. */
+/// <reference lib="esnext.disposable" preserve="true" />
+import type { Cancel } from "@quorate/base";
+import type { Event } from "@quorate/proto";
+import { type Bytes, bytesOf, type Interval } from "./bytes.ts";
+import { ClientError } from "./core/errors.ts";
+import { Mirror } from "./core/mirror.ts";
+import { operationOf } from "./core/task.ts";
+import { Entry, entryOf, WatchEvent } from "./entry.ts";
+import { type CallOptions, checkTimeout, onAbort, type Scope } from "./scope.ts";
+
+/**
+ * Reads are synchronous, and always show the range as it was at one revision. The view follows the cluster through
+ * failovers and compactions, and keeps its last state during an outage.
+ */
+export class View implements Iterable<Entry> {
+  readonly #mirror: Mirror;
+  readonly #controller = new AbortController();
+  readonly #listeners = new Set<(events: readonly WatchEvent[]) => void>();
+  readonly #cleanups: (Cancel | undefined)[];
+
+  /** @internal */
+  static async open(scope: Scope, range: Interval, { signal, timeoutMs }: CallOptions): Promise<View> {
+    const mirror = new Mirror(scope.rpc, range);
+    await scope.run(mirror.load(checkTimeout(timeoutMs)), signal);
+    return new View(scope, mirror, signal);
+  }
+
+  private constructor(scope: Scope, mirror: Mirror, signal: AbortSignal | undefined) {
+    this.#mirror = mirror;
+    const close = (): void => this.close();
+    this.#cleanups = [scope.add(close), onAbort(signal, close)];
+    const follow = operationOf(mirror.follow((events) => this.#notify(events)));
+    this.#cleanups.push(follow(({ error }) => this.#end(error)));
+    if (signal?.aborted === true) close();
+  }
+
+  /**
+   * Fires when the view stops following: it was closed, or the user lost the permission. `reason` is a `ClientError`.
+   */
+  get signal(): AbortSignal {
+    return this.#controller.signal;
+  }
+
+  get revision(): number {
+    return this.#mirror.revision;
+  }
+
+  get size(): number {
+    return this.#mirror.size;
+  }
+
+  get(key: Bytes): Entry | undefined {
+    return entryOf(this.#mirror.get(bytesOf(key, "key")));
+  }
+
+  /** In the order of the keys. */
+  *[Symbol.iterator](): Generator<Entry, void> {
+    for (const row of this.#mirror.rows()) yield new Entry(row);
+  }
+
+  /**
+   * Calls `listener` after changes. After a compaction they are the differences between two states, not each step.
+   * Returns a function that removes the listener.
+   */
+  onChange(listener: (events: readonly WatchEvent[]) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  close(): void {
+    this.#end(new ClientError("Closed", "the view is closed"));
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  #notify(changes: readonly Event[]): void {
+    if (changes.length === 0 || this.#listeners.size === 0) return;
+    const events = changes.map((event) => new WatchEvent(event));
+    // In a microtask, so that an exception of the user's code cannot reach the connection.
+    for (const listener of this.#listeners) queueMicrotask(() => this.#listeners.has(listener) && listener(events));
+  }
+
+  #end(reason: ClientError | undefined): void {
+    for (const cleanup of this.#cleanups.splice(0)) cleanup?.();
+    this.#listeners.clear();
+    this.#controller.abort(reason);
+  }
+}

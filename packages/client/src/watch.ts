@@ -1,0 +1,117 @@
+/** A watch as an async iterable. */
+/// <reference lib="esnext.disposable" preserve="true" />
+import type { Cancel } from "@quorate/base";
+import { type Event, FilterType, newWatchCreateRequest } from "@quorate/proto";
+import { checkOptions, checkWhole, intervalOf, type KeyRange, RANGE_OPTIONS } from "./bytes.ts";
+import { type ClientError, clientClosed } from "./core/errors.ts";
+import { ignore } from "./core/task.ts";
+import { WatchEvent } from "./entry.ts";
+import { Feed } from "./feed.ts";
+import { choose } from "./op.ts";
+import { checkTimeout, onAbort, type Scope } from "./scope.ts";
+
+export type WatchOptions = KeyRange & {
+  /** The first revision to report. Default: from now on, including every write that this client starts later. */
+  readonly fromRevision?: number | undefined;
+  readonly only?: "put" | "delete" | undefined;
+  /** Adds to each event the entry that it replaces. */
+  readonly previous?: boolean | undefined;
+  /** Ends the iteration, without an error. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called with the cause when the watch loses its member, and without one when it is established or resumed. */
+  readonly onStatus?: ((interruption: ClientError | undefined) => void) | undefined;
+  /** How often an idle watch asks for the current revision, which `batches` reports. Default: 10 s. */
+  readonly progressIntervalMs?: number | undefined;
+};
+
+/** All further events up to `revision`. The events of one transaction are in one batch. */
+export type WatchBatch = { readonly events: readonly WatchEvent[]; readonly revision: number };
+
+const OPTIONS = ["fromRevision", "only", "previous", "signal", "onStatus", "progressIntervalMs"];
+const FILTERS = { put: FilterType.NODELETE, delete: FilterType.NOPUT };
+/** The memory of a queued event besides its key and value. */
+const EVENT_BYTES = 200;
+
+/** It starts at once. Leaving the loop closes it. The loop throws `Compacted` if events are no longer available. */
+export class Watch implements AsyncIterable<WatchEvent> {
+  /** Resolves when the watch is established, with the last revision before its first event. */
+  readonly ready: Promise<number>;
+  readonly #feed = new Feed<{ readonly events: readonly Event[]; readonly revision: number }>();
+  readonly #cleanups: (Cancel | undefined)[] = [];
+
+  /** @internal */
+  constructor(scope: Scope, options: WatchOptions) {
+    checkOptions(options, RANGE_OPTIONS, OPTIONS);
+    const { fromRevision, only, signal, onStatus } = options;
+    const { key, rangeEnd = new Uint8Array(0) } = intervalOf(options);
+    const request = newWatchCreateRequest({
+      key,
+      rangeEnd,
+      startRevision: checkWhole(fromRevision, "fromRevision", 0) ?? 0,
+      filters: only === undefined ? [] : [choose(FILTERS, only, 'option "only"')],
+      prevKv: options.previous === true,
+    });
+    const progressIntervalMs = checkTimeout(options.progressIntervalMs, "progressIntervalMs");
+    // In a microtask, so that an exception of the user's code cannot reach the connection.
+    const report = (interruption?: ClientError): void =>
+      void (onStatus && queueMicrotask(() => onStatus(interruption)));
+    this.ready = new Promise((resolve, reject) => {
+      const control = scope.rpc.watch(request, {
+        progressIntervalMs,
+        onConnected: (revision) => {
+          resolve(revision);
+          report();
+        },
+        onInterrupted: report,
+        onEvents: (events, revision) => this.#feed.push({ events, revision }, events.reduce(addSize, EVENT_BYTES)),
+        onError: (error) => {
+          reject(error);
+          this.#feed.end(error);
+          this.#cleanUp();
+        },
+      });
+      this.#feed.attach(control);
+      const close = (): void => this.close();
+      this.#cleanups.push(
+        () => control.close(),
+        () => reject(clientClosed()),
+        scope.add(close),
+        onAbort(signal, close),
+      );
+    });
+    // Most callers see the error in their loop, and never look here.
+    this.ready.catch(ignore);
+    if (signal?.aborted === true) this.close();
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void> {
+    for await (const { events } of this.batches()) for (const event of events) if (!this.#feed.isDiscarded) yield event;
+  }
+
+  /** Iterates by batches instead of events. A batch without events tells how far the watch has advanced. */
+  async *batches(): AsyncGenerator<WatchBatch, void> {
+    try {
+      for await (const { events, revision } of this.#feed.read())
+        yield { events: events.map((event) => new WatchEvent(event)), revision };
+    } finally {
+      this.close();
+    }
+  }
+
+  close(): void {
+    this.#feed.discard();
+    this.#cleanUp();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  #cleanUp(): void {
+    for (const cleanup of this.#cleanups.splice(0)) cleanup?.();
+  }
+}
+
+function addSize(sum: number, { kv, prevKv }: Event): number {
+  return sum + EVENT_BYTES + (kv?.key.length ?? 0) + (kv?.value.length ?? 0) + (prevKv?.value.length ?? 0);
+}
