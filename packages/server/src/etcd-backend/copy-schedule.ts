@@ -36,6 +36,10 @@ export class CopySchedule {
     this.#committedMs = nowMs;
   }
 
+  isIdle(nowMs: number): boolean {
+    return nowMs >= this.#committedMs + IDLE_MS;
+  }
+
   /** Records an attempt, successful or not. */
   copied(bytes: number, startedMs: number, endedMs: number): void {
     this.#endedMs = endedMs;

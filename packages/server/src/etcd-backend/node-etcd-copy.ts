@@ -92,8 +92,12 @@ export class EtcdCopy {
 
   async #write(bytes: number): Promise<void> {
     const backend = this.#deps.backend();
+    // A member without writes may be busy with reads. One with writes must release the view soon, to reuse its pages.
+    const isBackground = !this.#isStopped && this.#schedule.isIdle(performance.now());
     // Starting a thread takes longer than a small copy, which the event loop makes in slices.
-    const image = await (bytes > SMALL_COPY_BYTES ? backend.exportImage() : exportImage(backend.snapshot()));
+    const image = await (bytes > SMALL_COPY_BYTES
+      ? backend.exportImage({ isBackground })
+      : exportImage(backend.snapshot()));
     try {
       await writeEtcdBackend(image, this.#deps.dir);
     } finally {

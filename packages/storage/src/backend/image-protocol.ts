@@ -8,6 +8,8 @@ export type ImageJobInit = {
   readonly mapSizeBytes: number | undefined;
   /** An image, or only etcd's hash over the rows. */
   readonly work: "image" | "hash";
+  /** Nobody waits for the result, so the thread yields the CPU to all others. */
+  readonly isBackground?: boolean;
 };
 
 export type ImageFormat = "bbolt" | "native";

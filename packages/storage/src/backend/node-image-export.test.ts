@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { getPriority } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import {
@@ -14,7 +15,7 @@ import {
   latin1FromBytes,
   MemoryBackend,
 } from "@quorate/base";
-import { tempFolder } from "@quorate/testkit";
+import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { BboltImage } from "../bbolt/reader.ts";
 import { bytesSource } from "../bbolt/source.ts";
 import type { ImageExport } from "./image-protocol.ts";
@@ -128,6 +129,34 @@ describe("storage/node-image-export", () => {
       assert.equal(image.byteLength, bytes.length);
       assert.ok(Buffer.from(await collect(image)).equals(bytes));
     }
+    await backend.close();
+  });
+
+  it("lowers the priority of a background job's thread, and of no other", {
+    skip: skipWithoutLinux("/proc"),
+  }, async () => {
+    const { backend, commit } = await openAt(newFile());
+    fill(backend, 3_000);
+    await commit(1);
+    const own = getPriority();
+    const niceOf = (thread: string) => {
+      try {
+        return getPriority(Number(thread));
+      } catch {
+        // The thread has exited since it was listed.
+        return own;
+      }
+    };
+    const lowered = () =>
+      readdirSync("/proc/self/task")
+        .map(niceOf)
+        .filter((nice) => nice !== own);
+    const ordinary = await backend.exportImage();
+    assert.deepEqual(lowered(), []);
+    const background = await backend.exportImage({ isBackground: true });
+    assert.deepEqual(lowered(), own === 19 ? [] : [Math.min(19, own + 10)]);
+    assert.equal(getPriority(), own);
+    assert.deepEqual(await collect(background), await collect(ordinary));
     await backend.close();
   });
 

@@ -2,6 +2,7 @@
  * Reads a whole backend on a thread of its own: an image, or the hash. All passes see the view that was taken first. A chunk is made
  * only when it is pulled, so what is held is bounded by what was asked for.
  */
+import { getPriority, setPriority } from "node:os";
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { assert, unreachable } from "@quorate/base";
 import { encodeImage } from "../bbolt/writer.ts";
@@ -14,6 +15,9 @@ import { inSlices } from "./node-slices.ts";
 
 /** What crosses to the event loop at once: each crossing costs it the same. */
 const CHUNK_BYTES = 256 * 1024;
+/** A tenth of another thread's share: a saturated member still finishes the work, and releases its view. */
+const BACKGROUND_NICE = 10;
+const MAX_NICE = 19;
 
 type Reply = (message: ImageReply, transfer?: ArrayBuffer[]) => void;
 
@@ -30,17 +34,29 @@ async function main(port: MessagePort, init: ImageJobInit): Promise<void> {
 }
 
 async function readOneCommit(
-  { file, mapSizeBytes, work }: ImageJobInit,
+  { file, mapSizeBytes, work, isBackground }: ImageJobInit,
   requests: Requests,
   reply: Reply,
 ): Promise<void> {
   const view = new PinnedPages(file, mapSizeBytes);
   try {
     reply({ kind: "pinned", applied: view.applied, confState: view.confState });
+    // Only now: commits are held back until the view is pinned.
+    if (isBackground === true) lowerThreadPriority();
     if (work === "hash") await sendHash(view.rows, requests, reply);
     else await sendImage(view, requests, reply);
   } finally {
     await view.close();
+  }
+}
+
+/** Only on Linux does a thread have its own nice value; elsewhere this would slow the whole process. */
+function lowerThreadPriority(): void {
+  if (process.platform !== "linux") return;
+  try {
+    setPriority(Math.min(MAX_NICE, getPriority() + BACKGROUND_NICE));
+  } catch {
+    // A sandbox may forbid it. The work is then only less considerate.
   }
 }
 

@@ -258,8 +258,8 @@ class LmdbBackend implements HostBackend {
    * until the view is taken (50 ms); else of that or of the one under way, as `applied` says.
    * @throws StorageError `SnapshotExpired` where too many are under way, and later, like a snapshot.
    */
-  async exportImage(): Promise<ImageExport> {
-    const job = await this.#startJob("image");
+  async exportImage({ isBackground = false }: Pick<ImageJobInit, "isBackground"> = {}): Promise<ImageExport> {
+    const job = await this.#startJob("image", isBackground);
     return job.image();
   }
 
@@ -378,7 +378,7 @@ class LmdbBackend implements HostBackend {
     this.#options.onCommitted?.(position);
   }
 
-  async #startJob(work: ImageJobInit["work"]): Promise<ImageJob> {
+  async #startJob(work: ImageJobInit["work"], isBackground = false): Promise<ImageJob> {
     this.#holds++;
     try {
       if (this.#afterSwitch !== undefined) await new Promise<void>((resolve) => this.#afterSwitch?.push(resolve));
@@ -386,7 +386,7 @@ class LmdbBackend implements HostBackend {
       if (this.#jobs.size >= MAX_IMAGE_JOBS)
         throw this.#error("SnapshotExpired", `${MAX_IMAGE_JOBS} images are under way already`);
       const { file, mapSizeBytes } = this.#options;
-      const job = new ImageJob({ file, mapSizeBytes, work });
+      const job = new ImageJob({ file, mapSizeBytes, work, isBackground });
       this.#jobs.add(job);
       void job.whenEnded.then(() => this.#jobs.delete(job));
       await job.pinned();
