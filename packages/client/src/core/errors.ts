@@ -70,7 +70,12 @@ export class ClientError extends Error {
 /** The error of a write that `error` interrupted. */
 export function outcomeUnknown(error: ClientError): ClientError {
   const message = `the write may or may not have been applied: ${error.message}`;
-  return new ClientError("OutcomeUnknown", message, { reason: error.reason, cause: error.cause });
+  return new ClientError("OutcomeUnknown", message, { reason: error.reason, cause: error });
+}
+
+/** What went wrong, for a write whose possible effect is harmless or is undone. */
+export function underlying(error: unknown): unknown {
+  return error instanceof ClientError && error.code === "OutcomeUnknown" ? error.cause : error;
 }
 
 export function invalidArgument(message: string): ClientError {

@@ -6,7 +6,7 @@
  * Revoking the lease leaves the queue. That also stops a delayed duplicate of the put, which would otherwise join the
  * queue again with nobody behind it: this is why contenders do not share a session.
  */
-import { concatBytes, prefixEnd } from "@quorate/base";
+import { concatBytes, hasCode, prefixEnd } from "@quorate/base";
 import {
   type Compare,
   CompareResult,
@@ -26,7 +26,7 @@ import {
   SortTarget,
   type TxnResponse,
 } from "@quorate/proto";
-import { ClientError } from "./errors.ts";
+import { ClientError, underlying } from "./errors.ts";
 import { IDEMPOTENT, persist, persistentCall, type Rpc } from "./rpc.ts";
 import { grantLease, LeaseSession } from "./session.ts";
 import { attempt, DONE, ignore, type Operation, operationOf, perform, race, type Task } from "./task.ts";
@@ -70,8 +70,7 @@ export function* acquireLock(rpc: Rpc, request: LockRequest): Task<Hold> {
       const hold = yield* persist(rpc.host, () => contend(rpc, request, true));
       if (hold !== undefined) return hold;
     } catch (error) {
-      const reason = error instanceof ClientError ? error.reason : undefined;
-      if (reason !== "LeaseLost" && reason !== "LeaseNotFound") throw error;
+      if (!hasCode(error, "LeaseLost") && !hasCode(error, "LeaseNotFound")) throw error;
     }
   }
 }
@@ -93,6 +92,8 @@ function* contend(rpc: Rpc, request: LockRequest, waits: boolean): Task<Hold | u
     hold = { key, token, session };
     watchOwnKey(rpc, hold);
     return hold;
+  } catch (error) {
+    throw underlying(error);
   } finally {
     if (hold === undefined) operationOf(session.close(new ClientError("Closed", "the lock was not taken")))(ignore);
   }

@@ -22,8 +22,8 @@ import { translationsInto } from "./namespace.ts";
 const translations = translationsInto(encodeUtf8("ns/"));
 const row = newKeyValue({ key: encodeUtf8("ns/a") });
 
-function inward<Req, Res>({ path }: Method<Req, Res>, request: Req): Req {
-  return translations.get(path)!.request(request) as Req;
+function inward<Req, Res>({ path, encodeRequest, decodeRequest }: Method<Req, Res>, request: Req): Req {
+  return decodeRequest(encodeRequest(translations.get(path)!.request(request) as Req));
 }
 
 function outward<Req, Res>({ path }: Method<Req, Res>, response: Res): Res {

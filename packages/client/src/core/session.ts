@@ -4,7 +4,7 @@
  */
 import type { Cancel } from "@quorate/base";
 import { LeaseService } from "@quorate/proto";
-import { ClientError, isTransient } from "./errors.ts";
+import { ClientError, isTransient, underlying } from "./errors.ts";
 import { IDEMPOTENT, type Rpc } from "./rpc.ts";
 import { attempt, backoffMs, delay, ignore, type Operation, operationOf, perform, type Task, Waiters } from "./task.ts";
 
@@ -25,11 +25,10 @@ export function* grantLease(rpc: Rpc, ttl: number, timeoutMs?: number): Task<Lea
   const sentMs = now();
   const result = yield* attempt(rpc.call(LeaseService.leaseGrant, { ID: id, TTL: ttl }, { ...IDEMPOTENT, timeoutMs }));
   if (result.error === undefined) return { id, ttl: result.value.TTL, sentMs };
-  const { code, reason, cause, message } = result.error;
-  if (code !== "OutcomeUnknown") throw result.error;
-  if (reason === "AlreadyExists") return { id, ttl, sentMs };
+  // An earlier attempt was applied.
+  if (result.error.code === "OutcomeUnknown" && result.error.reason === "AlreadyExists") return { id, ttl, sentMs };
   // A lease whose id nobody knows has no effect, and expires.
-  throw new ClientError(reason, message.replace(/^.*?: /, ""), { cause });
+  throw underlying(result.error);
 }
 
 /** Deletes a lease and its keys. Returns false if there was no such lease. */

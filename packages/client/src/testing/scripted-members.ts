@@ -1,0 +1,143 @@
+/**
+ * Members whose every response a test writes, on a clock that the test advances: for the core's timing and ordering.
+ */
+import { Prng } from "@quorate/base";
+import { ClientCore, type CoreOptions } from "../core/client-core.ts";
+import type { CallHeaders, Channel, Host, Status, StreamListener, UnaryEnd } from "../core/ports.ts";
+import type { Operation, Result } from "../core/task.ts";
+
+/** A call or stream that has reached a member. */
+export type Received = {
+  readonly url: string;
+  /** "Put", "Watch". */
+  readonly method: string;
+  readonly requests: unknown[];
+  readonly headers: CallHeaders;
+  isOpen: boolean;
+  isPaused: boolean;
+  respond(response: unknown): void;
+  fail(code: number, message: string): void;
+};
+
+/** How a member treats connections and probes. */
+export type Condition = "up" | "down" | "frozen" | "learner";
+
+export class ScriptedMembers {
+  readonly conditions: Map<string, Condition> = new Map();
+  /** Everything except probes, in order. */
+  readonly received: Received[] = [];
+  readonly core: ClientCore;
+  nowMs = 0;
+  readonly #timers = new Set<{ readonly atMs: number; readonly wake: () => void }>();
+
+  constructor(conditions: Readonly<Record<string, Condition>>, options: Partial<CoreOptions> = {}) {
+    for (const [url, condition] of Object.entries(conditions)) this.conditions.set(url, condition);
+    const host: Host = { now: () => this.nowMs, after: (ms, wake) => this.#after(ms, wake), random: new Prng(1) };
+    const defaults = { credentials: { kind: "none" }, timeoutMs: 10_000, sync: undefined } as const;
+    this.core = new ClientCore({ endpoints: Object.keys(conditions), ...defaults, ...options }, host, (url, onClosed) =>
+      this.#dial(url, onClosed),
+    );
+    this.advance(1);
+  }
+
+  get last(): Received {
+    return this.received.at(-1)!;
+  }
+
+  get pendingTimers(): number {
+    return this.#timers.size;
+  }
+
+  /** Starts an operation. The array gets its result. */
+  start<T>(operation: Operation<T>): Result<T>[] {
+    const results: Result<T>[] = [];
+    operation((result) => results.push(result));
+    return results;
+  }
+
+  advance(ms: number): void {
+    const untilMs = this.nowMs + ms;
+    for (;;) {
+      const [next] = [...this.#timers].sort((a, b) => a.atMs - b.atMs);
+      if (next === undefined || next.atMs > untilMs) break;
+      this.#timers.delete(next);
+      this.nowMs = Math.max(this.nowMs, next.atMs);
+      next.wake();
+    }
+    this.nowMs = untilMs;
+  }
+
+  #after(ms: number, wake: () => void): () => void {
+    const timer = { atMs: this.nowMs + ms, wake };
+    this.#timers.add(timer);
+    return () => void this.#timers.delete(timer);
+  }
+
+  #dial(url: string, onClosed: (why: string) => void): Channel {
+    const calls: Received[] = [];
+    const receive = (
+      path: string,
+      request: unknown,
+      headers: CallHeaders,
+      listener: StreamListener<never>,
+    ): Received => {
+      const call: Received = {
+        url,
+        method: path.split("/")[2]!,
+        requests: [request],
+        headers,
+        isOpen: true,
+        isPaused: false,
+        respond: (response) => listener.onMessage(response as never),
+        fail: (code, message) => {
+          if (!call.isOpen) return;
+          call.isOpen = false;
+          listener.onEnd({ code, message });
+        },
+      };
+      calls.push(call);
+      if (call.method === "MemberList" && !headers.requiresLeader) this.#after(0, () => this.#answerProbe(call));
+      else this.received.push(call);
+      return call;
+    };
+    const close = (): void => {
+      for (const call of calls) call.fail(14, "connection lost");
+      this.#after(0, () => onClosed("closed"));
+    };
+    return {
+      isClosing: false,
+      unary: (method, request, { headers, timeoutMs }, done) => {
+        const end = (result: UnaryEnd<never>): void => {
+          call.isOpen = false;
+          cancelDeadline();
+          done(result);
+        };
+        const call = receive(method.path, request, headers, {
+          onMessage: (response) => end({ kind: "ok", response }),
+          onEnd: (status: Status) => end({ kind: "failed", status, isUnsent: false }),
+        });
+        const cancelDeadline = this.#after(timeoutMs, () => call.fail(4, "context deadline exceeded"));
+        return () => call.fail(1, "context canceled");
+      },
+      stream: (method, request, headers, listener) => {
+        const call = receive(method.path, request, headers, listener);
+        return {
+          write: (more) => void call.requests.push(more),
+          pause: () => void Object.assign(call, { isPaused: true }),
+          resume: () => void Object.assign(call, { isPaused: false }),
+          cancel: () => call.fail(1, "context canceled"),
+        };
+      },
+      drain: () => {},
+      close,
+    };
+  }
+
+  #answerProbe(probe: Received): void {
+    const condition = this.conditions.get(probe.url);
+    if (!probe.isOpen || condition === "frozen") return;
+    if (condition === "down") probe.fail(14, "connection refused");
+    else if (condition === "learner") probe.fail(14, "etcdserver: rpc not supported for learner");
+    else probe.respond({ members: [] });
+  }
+}
