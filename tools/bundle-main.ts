@@ -21,6 +21,8 @@ const SELDOM = ["yaml", "@node-rs/bcrypt"];
 
 const programs = {
   quorate: "cli/quorate-main",
+  dispatch: "cli/dispatch",
+  "ctl-main": "cli/ctl-main",
   "server-main": "cli/server-main",
   "snapshot-main": "cli/snapshot-main",
   "export-main": "cli/export-main",

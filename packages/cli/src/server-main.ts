@@ -4,9 +4,7 @@ import { printableLines, redactCommandLine, redactText } from "@quorate/flags";
 import { createConfigHost, type Notice, type RunningServer, readConfig, startServer } from "@quorate/server";
 import { type NodeLog, notifySystemd, openLog } from "@quorate/telemetry";
 import { failOnUncaught, type ProcessHost, runToEnd } from "./node-run.ts";
-
-/** The package's version; a test checks that they match. */
-const VERSION = "0.1.0";
+import { VERSION } from "./version.ts";
 
 const EXIT_FAILED = 1;
 const CALLER = "server/server-main.ts";

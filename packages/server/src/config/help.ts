@@ -6,6 +6,7 @@ import { FLAGS } from "./flags.ts";
 
 const USAGE = [
   ["quorate [flags]", "Start a member."],
+  ["quorate help", "List the client commands: get, put, watch, status and others."],
   ["quorate snapshot [restore FILE | status FILE]", "Restore a data directory from a snapshot, or inspect a snapshot."],
   ["quorate export --to DIR", "Convert a stopped member's data into a data directory for etcd."],
   ["quorate migrate check", "Check a running cluster, and print the commands that migrate it to Quorate or back."],

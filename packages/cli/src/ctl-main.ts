@@ -1,0 +1,6 @@
+/** The client commands, such as `quorate get`. A separate program, which a member never loads. */
+import { runCommandLine } from "./ctl/node-run.ts";
+import { dispatch } from "./dispatch.ts";
+
+// Exits at once: a pending name lookup or an open standard input would keep the process alive.
+process.exit(await runCommandLine(dispatch(process.argv.slice(2)).words));

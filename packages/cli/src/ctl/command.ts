@@ -1,0 +1,84 @@
+/** The rows of the command table, from which parsing, help and completion are generated, and what a command gets. */
+import type { Client, ConnectOptions } from "@quorate/client";
+import type { Output } from "./output.ts";
+
+/** Reads a flag's value or an argument. `name` is for the message of the usage error that it throws. */
+export type Parse<T> = (text: string, name: string) => T;
+
+export type Flag<T = unknown> = {
+  readonly about: string;
+  /** The placeholder of its value, such as `N`. A switch has none. `FILE` and `DIR` are completed as paths. */
+  readonly value: string | undefined;
+  readonly parse: Parse<T>;
+  readonly initial: T;
+  readonly short?: string;
+  readonly choices?: readonly string[];
+  /** Accepted, but not shown in help or completion. */
+  readonly isHidden?: boolean;
+};
+
+/** By name in camel case: `fromKey` is `--from-key`. */
+export type Flags = Readonly<Record<string, Flag>>;
+export type ValuesOf<F extends Flags> = { readonly [Name in keyof F]: F[Name]["initial"] };
+
+export type Context = {
+  readonly out: Output;
+  /** Connects and logs in, once. With `follow`, the client also uses the other members of the cluster. */
+  connect(options?: { readonly follow?: boolean }): Promise<Client>;
+  /** What the connection flags say, for a command that makes its own clients. */
+  connectOptions(): Promise<ConnectOptions & { readonly endpoints: readonly string[] }>;
+  /** `--command-timeout`, if it was given. Clients apply it already; long calls use it to replace their own limit. */
+  readonly timeoutMs: number | undefined;
+  /**
+   * From this call on, Ctrl-C, SIGTERM, SIGHUP and a closed output fire the signal instead of killing the process, so
+   * that the command can clean up. Its `reason` is an `Interruption`. A second Ctrl-C kills the process.
+   */
+  interruption(): AbortSignal;
+  /** Whether standard input is a terminal. */
+  readonly isInteractive: boolean;
+  input(): AsyncIterable<Uint8Array>;
+  /** Asks a yes-or-no question if `isInteractive`, and ends the command unless the answer is yes. */
+  confirm(question: string): Promise<void>;
+  /** Reads a line from the terminal without showing it. Undefined if there is no terminal. */
+  askSecret(prompt: string): Promise<string | undefined>;
+  /** How many of the arguments came after `--`. */
+  readonly argsAfterDashes: number;
+};
+
+type Named = {
+  readonly name: string;
+  readonly aliases?: readonly string[];
+  /** Lower case, without a period. For a top-level command at most 25 characters, to fit `quorate help`. */
+  readonly summary: string;
+  /** For its own help: what it does, in sentences. */
+  readonly about?: string;
+  readonly examples?: readonly string[];
+};
+
+type Runnable<F extends Flags> = Named & {
+  /** In commander's syntax: `<key> [end]`, `[command...]`. `<file>` and `[file]` are completed as paths. */
+  readonly args?: string;
+  readonly flags?: F;
+  /** An argument may be a password, so `ps` must not show any. */
+  readonly hasSecretArgs?: boolean;
+  /** Resolves to the exit code, or to nothing for 0. Required arguments are present. */
+  run(context: Context, args: readonly string[], flags: ValuesOf<F>): Promise<number | undefined> | Promise<void>;
+};
+
+export type Group = Named & { readonly commands: readonly Command[] };
+export type Leaf = Runnable<Flags>;
+export type Command = Leaf | Group;
+
+/** Infers the types of the flags' values for `run`. */
+export function command<F extends Flags = Record<never, Flag>>(row: Runnable<F>): Command {
+  return row as Leaf;
+}
+
+export function findCommand(commands: readonly Command[], word: string | undefined): Command | undefined {
+  return commands.find(({ name, aliases = [] }) => [name, ...aliases].includes(word ?? ""));
+}
+
+/** `fromKey` becomes `from-key`. */
+export function flagName(key: string): string {
+  return key.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}

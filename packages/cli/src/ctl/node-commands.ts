@@ -1,0 +1,44 @@
+/** The command table. */
+import { PROGRAMS } from "../dispatch.ts";
+import { VERSION } from "../version.ts";
+import { type Command, command, findCommand } from "./command.ts";
+import { del, put } from "./data/write.ts";
+import { globalFlagsHelp, overview, type Sections } from "./help.ts";
+import { parseCommandLine } from "./node-parse.ts";
+
+const DATA_COMMANDS: readonly Command[] = [put, del];
+
+const SECTIONS: Sections = [["Data", DATA_COMMANDS]];
+const LISTED = SECTIONS.flatMap(([, commands]) => commands);
+
+const help = command({
+  name: "help",
+  summary: "describe a command",
+  args: "[command...]",
+  async run({ out }, words) {
+    const [first] = words;
+    if (first === undefined) return out.value(overview(SECTIONS, OTHERS));
+    if (first === "flags") return out.value(globalFlagsHelp());
+    const line = parseCommandLine(COMMANDS, [...words, "--help"]);
+    if (line.kind === "help") out.value(line.text);
+  },
+});
+
+const version = command({
+  name: "version",
+  summary: "print the version",
+  about: "Prints the version of this program. `quorate status` shows those of the members.",
+  run: async ({ out }) => out.result({ version: VERSION, node: process.versions.node }, `quorate ${VERSION}`),
+});
+
+/** Separate programs, which are here for suggestions and completion. */
+const programs = PROGRAMS.filter((name) => findCommand(LISTED, name) === undefined).map((name) =>
+  command({
+    name,
+    summary: `see quorate ${name} --help`,
+    run: async ({ out }) => out.line(`Run quorate ${name} --help.`),
+  }),
+);
+
+const OTHERS: readonly Command[] = [...programs, version];
+export const COMMANDS: readonly Command[] = [...LISTED, ...OTHERS, help];

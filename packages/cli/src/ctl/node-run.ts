@@ -1,0 +1,94 @@
+/** Runs one client command in this process: gives it its context, reports its failure, and cleans up. */
+import type { Client } from "@quorate/client";
+import { errorText, printable, redactCommandLine } from "@quorate/flags";
+import type { Context } from "./command.ts";
+import { EXIT, Failure, failureOf, hasCode } from "./failure.ts";
+import { type Globals, globalsOfEnvironment, mergeGlobals } from "./global-flags.ts";
+import { COMMANDS } from "./node-commands.ts";
+import { connectOptionsOf, connectOrExplain } from "./node-connection.ts";
+import { type Invocation, parseCommandLine } from "./node-parse.ts";
+import { abortOnSignals, ask, StdioSink } from "./node-stdio.ts";
+import { Output } from "./output.ts";
+
+/** Returns the exit code, after all output has been written. */
+export async function runCommandLine(words: readonly string[]): Promise<number> {
+  const stop = new AbortController();
+  const stdout = new StdioSink("stdout", (failure) => stop.abort(failure));
+  const stderr = new StdioSink("stderr");
+  let exitCode = 0;
+  try {
+    const line = parseCommandLine(COMMANDS, words);
+    if (line.kind === "help") stdout.write(`${line.text}\n`);
+    else exitCode = await run(line, words, { stdout, stderr, stop });
+    await stdout.flush();
+  } catch (error) {
+    const failure = failureOf(hasCode(error, "Aborted") && stop.signal.aborted ? stop.signal.reason : error);
+    await stdout.flush().catch(() => {});
+    if (failure.message !== "") stderr.write(errorText(failure.message));
+    exitCode ||= failure.exitCode;
+  }
+  await stderr.flush().catch(() => {});
+  return exitCode;
+}
+
+type Streams = { readonly stdout: StdioSink; readonly stderr: StdioSink; readonly stop: AbortController };
+
+async function run(line: Invocation, words: readonly string[], { stdout, stderr, stop }: Streams): Promise<number> {
+  const { leaf, path, args, flags } = line;
+  // Replaces the command line that `ps` shows.
+  process.title = ["quorate", ...(leaf.hasSecretArgs === true ? [path] : redactCommandLine(words))].join(" ");
+  const globals = mergeGlobals(line.globals, globalsOfEnvironment(process.env));
+  const out = outputOf(globals, stdout, stderr);
+  const options = once(() => connectOptionsOf(globals, context));
+  let client: Promise<Client> | undefined;
+  const context: Context = {
+    out,
+    connect({ follow = false } = {}) {
+      client ??= options().then((given) => connectOrExplain({ ...given, sync: follow ? undefined : false }));
+      return client;
+    },
+    connectOptions: options,
+    timeoutMs: globals.commandTimeout,
+    interruption: once(() => {
+      abortOnSignals(stop);
+      return stop.signal;
+    }),
+    get isInteractive() {
+      return process.stdin.isTTY === true;
+    },
+    input: () => process.stdin,
+    async confirm(question) {
+      if (!context.isInteractive) return;
+      const answer = await prompt(`${question} [y/N] `, false);
+      if (/^y(es)?$/i.test(answer?.trim() ?? "")) return;
+      out.note("Nothing was changed.");
+      throw new Failure("", EXIT.no);
+    },
+    askSecret: (text) => prompt(text, true),
+    argsAfterDashes: words.includes("--") ? words.length - words.indexOf("--") - 1 : 0,
+  };
+  const prompt = async (text: string, isSecret: boolean): Promise<string | undefined> => {
+    out.endProgress();
+    await Promise.all([stdout.flush(), stderr.flush()]);
+    return ask(printable(text), isSecret);
+  };
+  try {
+    return (await leaf.run(context, args, flags)) ?? 0;
+  } finally {
+    out.endProgress();
+    // Releases locks and sessions.
+    await (await client?.catch(() => undefined))?.close();
+  }
+}
+
+function outputOf({ json, writeOut, hex }: Globals, stdout: StdioSink, stderr: StdioSink): Output {
+  return new Output(stdout, stderr, { format: json ? "json" : writeOut, isHex: hex, now: Date.now });
+}
+
+function once<T extends object>(make: () => T): () => T {
+  let made: T | undefined;
+  return () => {
+    made ??= make();
+    return made;
+  };
+}

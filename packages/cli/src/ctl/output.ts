@@ -1,0 +1,146 @@
+/**
+ * Everything that a client command prints. Results go to standard output: escaped if it is a terminal, and otherwise
+ * byte for byte. Messages go to standard error, always escaped.
+ */
+import { toHex } from "@quorate/base";
+import { printable, printableLines } from "@quorate/flags";
+import { columnsOf, jsonOf, shown, shownLines } from "./text.ts";
+
+export type Sink = {
+  readonly isTerminal: boolean;
+  readonly columns: number;
+  write(data: string | Uint8Array): void;
+  /** Resolves when all that was written has left the process. Rejects if that has failed. */
+  flush(): Promise<void>;
+};
+
+export type OutputOptions = {
+  /** Undefined: tables on a terminal, and otherwise plain lines. */
+  readonly format: "simple" | "table" | "json" | undefined;
+  readonly isHex: boolean;
+  readonly now: () => number;
+};
+
+/** Bytes are a key or a value, and follow `--hex`. */
+export type Cell = string | number | Uint8Array;
+
+/** Progress appears only after this long, and is updated this often. */
+const PROGRESS_MS = { terminal: 250, log: 5_000 };
+/** A longer cell does not widen its column. */
+const MAX_COLUMN = 80;
+const GAP = 2;
+
+export class Output {
+  readonly isJson: boolean;
+  /** Whether `table` aligns its columns under a heading. */
+  readonly isTable: boolean;
+  readonly isTerminal: boolean;
+  readonly #stdout: Sink;
+  readonly #stderr: Sink;
+  readonly #options: OutputOptions;
+  #progressAtMs: number;
+  #hasProgressLine = false;
+
+  constructor(stdout: Sink, stderr: Sink, options: OutputOptions) {
+    this.isJson = options.format === "json";
+    this.isTable = options.format === undefined ? stdout.isTerminal : options.format === "table";
+    this.isTerminal = stdout.isTerminal;
+    this.#stdout = stdout;
+    this.#stderr = stderr;
+    this.#options = options;
+    this.#progressAtMs = options.now();
+  }
+
+  /** One line, with tabs between the cells. On a terminal, a line break in a cell is escaped. */
+  line(...cells: readonly Cell[]): void {
+    cells.forEach((cell, i) => {
+      if (i > 0) this.#write("\t");
+      this.#write(this.isTerminal ? shown(this.#data(cell)) : this.#data(cell));
+    });
+    this.#write("\n");
+  }
+
+  /** A value or a text that may have several lines. With `isExact`, a pipe gets no final line break. */
+  value(cell: Cell, isExact = false): void {
+    const data = this.#data(cell);
+    if (this.isTerminal) this.#write(`${shownLines(data).replace(/\n$/, "")}\n`);
+    else {
+      this.#write(data);
+      if (!isExact) this.#write("\n");
+    }
+  }
+
+  /** One line of JSON; see `jsonOf`. */
+  json(value: unknown): void {
+    this.line(jsonOf(value));
+  }
+
+  /** `json` with --json, and otherwise the lines. */
+  result(json: unknown, ...lines: readonly Cell[]): void {
+    if (this.isJson) this.json(json);
+    else for (const line of lines) this.line(line);
+  }
+
+  /** Aligned columns under a heading if `isTable`, and otherwise a `line` for each row. */
+  table(heading: readonly string[], rows: readonly (readonly Cell[])[]): void {
+    this.pagedTable(heading)(rows);
+  }
+
+  /** Returns a function that prints more rows of one table. Columns only grow. */
+  pagedTable(heading: readonly string[]): (rows: readonly (readonly Cell[])[]) => void {
+    const widths: number[] = [];
+    return (rows) => {
+      if (!this.isTable) for (const row of rows) this.line(...row);
+      else if (rows.length > 0) this.#aligned(widths.length === 0 ? [heading, ...rows] : rows, widths);
+    };
+  }
+
+  /** A message for the person, which is not part of the result. */
+  note(message: string): void {
+    this.endProgress();
+    this.#stderr.write(`${printableLines(message)}\n`);
+  }
+
+  /** Call it often during long work. A terminal gets one updated line, and a log a line every few seconds. */
+  progress(message: string): void {
+    const { isTerminal, columns } = this.#stderr;
+    const nowMs = this.#options.now();
+    if (nowMs - this.#progressAtMs < PROGRESS_MS[isTerminal ? "terminal" : "log"]) return;
+    this.#progressAtMs = nowMs;
+    const text = printable(message);
+    this.#stderr.write(isTerminal ? `\r${text.slice(0, columns - 1)}\x1b[K` : `${text}\n`);
+    this.#hasProgressLine = isTerminal;
+  }
+
+  /** Erases the line of `progress`. Any other output to the terminal does so too. */
+  endProgress(): void {
+    if (this.#hasProgressLine) this.#stderr.write("\r\x1b[K");
+    this.#hasProgressLine = false;
+  }
+
+  /** Await it in a loop that prints much, so that a slow reader bounds the memory. Throws if the reader is gone. */
+  flush(): Promise<void> {
+    return this.#stdout.flush();
+  }
+
+  #aligned(rows: readonly (readonly Cell[])[], widths: number[]): void {
+    const texts = rows.map((row) => row.map((cell) => shown(this.#data(cell))));
+    for (const row of texts)
+      row.forEach((text, i) => {
+        widths[i] = Math.max(widths[i] ?? 0, Math.min(MAX_COLUMN, columnsOf(text)));
+      });
+    const padded = (text: string, i: number): string =>
+      text + " ".repeat(Math.max(0, widths[i]! - columnsOf(text)) + GAP);
+    for (const row of texts) this.#write(`${(row.slice(0, -1).map(padded).join("") + row.at(-1)).trimEnd()}\n`);
+  }
+
+  #data(cell: Cell): string | Uint8Array {
+    if (typeof cell !== "object") return String(cell);
+    return this.#options.isHex ? toHex(cell).replaceAll(/../g, "\\x$&") : cell;
+  }
+
+  #write(data: string | Uint8Array): void {
+    if (this.isTerminal) this.endProgress();
+    this.#stdout.write(data);
+  }
+}

@@ -1,0 +1,54 @@
+/** Keys and values as text: for a terminal, which must not interpret them, and for JSON, which must not lose bytes. */
+import { base64Encode, idToHex } from "@quorate/base";
+import { printable } from "@quorate/flags";
+
+const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+/** East Asian scripts and emoji take two columns. */
+const WIDE =
+  /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\uff00-\uff60\u{1f300}-\u{1faff}\u{20000}-\u{3fffd}]/gu;
+
+/** Undefined if the bytes are not UTF-8. */
+export function utf8Of(bytes: Uint8Array): string | undefined {
+  try {
+    return strict.decode(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
+/** One line for a terminal. In binary data, every byte that is not printable ASCII is written as `\xNN`. */
+export function shown(data: string | Uint8Array): string {
+  if (typeof data === "string") return printable(data);
+  const text = utf8Of(data);
+  return text === undefined ? Array.from(data, shownByte).join("") : printable(text);
+}
+
+/** Like `shown`, but text keeps its line breaks and tabs. */
+export function shownLines(data: string | Uint8Array): string {
+  const text = typeof data === "string" ? data : utf8Of(data);
+  return text === undefined ? shown(data) : text.replaceAll(/[^\n\t]+/g, printable);
+}
+
+export function columnsOf(text: string): number {
+  return /^[ -~]*$/.test(text) ? text.length : [...text.replaceAll(WIDE, "  ")].length;
+}
+
+/** Bytes become a string if they are UTF-8, and otherwise `{"base64": "..."}`. Ids become hexadecimal strings. */
+export function jsonOf(value: unknown): string {
+  // The holder has the value as it was before its own `toJSON`.
+  return JSON.stringify(value, function (this: Record<string, unknown>, name: string, converted: unknown) {
+    const field = this[name];
+    if (field instanceof Uint8Array) return utf8Of(field) ?? { base64: base64Encode(field) };
+    return typeof field === "bigint" ? idToHex(BigInt.asUintN(64, field)) : converted;
+  });
+}
+
+/** `1 key`, `2 keys`. */
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+function shownByte(byte: number): string {
+  const isPlain = byte >= 0x20 && byte < 0x7f && byte !== 0x5c;
+  return isPlain ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, "0")}`;
+}

@@ -1,0 +1,83 @@
+/** The kinds of flags, and the parsers of values that flags and arguments share. */
+import { idFromHex } from "@quorate/base";
+import { parseGoBool, parseGoDuration, quote } from "@quorate/flags";
+import type { Flag, Parse } from "./command.ts";
+import { type Failure, usageError } from "./failure.ts";
+
+type Extras = Pick<Flag, "short" | "isHidden">;
+
+/** `--name`, or as in etcdctl `--name=false`. */
+export function toggle(about: string, extras: Extras & { readonly initial?: boolean } = {}): Flag<boolean> {
+  return { about, value: undefined, parse: bool, initial: false, ...extras };
+}
+
+/** `--name VALUE`; undefined if it is not given. */
+export function option<T>(value: string, about: string, parse: Parse<T>, extras: Extras = {}): Flag<T | undefined> {
+  return { about, value, parse, initial: undefined, ...extras };
+}
+
+/** One of `choices`, which are lower case. The value may have any case. */
+export function choice<const T extends string>(
+  choices: readonly T[],
+  about: string,
+  extras: Extras = {},
+): Flag<T | undefined> {
+  const parse = (given: string, name: string): T => {
+    const found = choices.find((one) => one === given.toLowerCase());
+    if (found === undefined) throw mustBe(name, `one of ${choices.join(", ")}`, given);
+    return found;
+  };
+  return { ...option("NAME", `${about}: ${choices.join(", ")}`, parse, extras), choices };
+}
+
+export function text(given: string): string {
+  return given;
+}
+
+/** A list with commas. A flag with this parser may be repeated. */
+export function list(given: string): string[] {
+  return given.split(",").flatMap((item) => item.trim() || []);
+}
+
+/** Zero or more. */
+export function whole(given: string, name: string): number {
+  if (!/^\d+$/.test(given) || !Number.isSafeInteger(Number(given))) throw mustBe(name, "a whole number", given);
+  return Number(given);
+}
+
+/** In Go's syntax. Returns milliseconds. */
+export function duration(given: string, name: string): number {
+  const parsed = parseGoDuration(given);
+  if ("problem" in parsed || parsed.value <= 0) throw mustBe(name, "a duration such as 500ms, 5s or 1m30s", given);
+  return parsed.value;
+}
+
+/** A TTL: a number of seconds, or a duration. */
+export function seconds(given: string, name: string): number {
+  const parsed = parseGoDuration(/^\d+$/.test(given) ? `${whole(given, name)}s` : given);
+  if ("problem" in parsed || parsed.value <= 0 || parsed.value % 1000 !== 0)
+    throw mustBe(name, "whole seconds, such as 30 or 5m", given);
+  return parsed.value / 1000;
+}
+
+/** The id of a member. */
+export function hexId(given: string, name: string): bigint {
+  const id = idFromHex(given);
+  if (id === undefined) throw mustBe(name, "a hexadecimal id such as 694d77aa9e38260f", given);
+  return id;
+}
+
+/** Lease ids are signed. */
+export function leaseId(given: string, name: string): bigint {
+  return BigInt.asIntN(64, hexId(given, name));
+}
+
+function bool(given: string, name: string): boolean {
+  const parsed = parseGoBool(given);
+  if ("problem" in parsed) throw mustBe(name, "true or false", given);
+  return parsed.value;
+}
+
+function mustBe(name: string, expected: string, given: string): Failure {
+  return usageError(`${name} must be ${expected}, not ${quote(given)}`);
+}
