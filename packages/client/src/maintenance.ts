@@ -6,7 +6,7 @@ import { ClientError, clientClosed } from "./core/errors.ts";
 import type { RpcMethod } from "./core/ports.ts";
 import { Feed } from "./feed.ts";
 import { choose } from "./op.ts";
-import { CALL_OPTIONS, type CallOptions, onAbort, type Scope } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, checkSignal, onAbort, type Scope } from "./scope.ts";
 
 export type MemberOptions = CallOptions & {
   /** The member to ask, which need not be one of the client's endpoints. Default: any of those. */
@@ -143,7 +143,8 @@ export class Maintenance {
     } = {},
   ): AsyncGenerator<Uint8Array, void> {
     checkOptions(options, ["signal", "onProgress"]);
-    const { signal, onProgress } = options;
+    const { onProgress } = options;
+    const signal = checkSignal(options.signal);
     if (signal?.aborted === true) throw new ClientError("Aborted", "the call was aborted", { cause: signal.reason });
     const feed = new Feed<{ readonly blob: Uint8Array; readonly remainingBytes: number }>();
     const control = this.#deps.core.download(

@@ -74,7 +74,7 @@ export class Scope {
 }
 
 export async function promiseOf<T>(operation: Operation<T>, signal?: AbortSignal, isWrite = false): Promise<T> {
-  if (signal?.aborted === true) throw aborted(signal);
+  if (checkSignal(signal)?.aborted === true) throw aborted(signal!);
   let forget: Cancel | undefined;
   const result = await new Promise<Result<T>>((resolve) => {
     const cancel = operation(resolve);
@@ -113,6 +113,12 @@ function listenTo(signal: AbortSignal): Set<(error: ClientError) => void> {
 
 function aborted(signal: AbortSignal): ClientError {
   return new ClientError("Aborted", "the call was aborted", { cause: signal.reason });
+}
+
+/** A wrong signal must be refused before the request is sent. */
+export function checkSignal(signal: AbortSignal | undefined): AbortSignal | undefined {
+  if (signal === undefined || typeof signal?.addEventListener === "function") return signal;
+  throw invalidArgument("signal must be an AbortSignal, such as controller.signal");
 }
 
 export function checkTimeout<N extends number | undefined>(ms: N, name = "timeoutMs"): N {

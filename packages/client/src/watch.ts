@@ -8,7 +8,7 @@ import { ignore } from "./core/task.ts";
 import { WatchEvent } from "./entry.ts";
 import { Feed } from "./feed.ts";
 import { choose } from "./op.ts";
-import { checkTimeout, onAbort, type Scope } from "./scope.ts";
+import { checkSignal, checkTimeout, onAbort, type Scope } from "./scope.ts";
 
 export type WatchOptions = KeyRange & {
   /** The first revision to report. Default: from now on, including every write that this client starts later. */
@@ -42,7 +42,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** @internal */
   constructor(scope: Scope, options: WatchOptions) {
     checkOptions(options, RANGE_OPTIONS, OPTIONS);
-    const { fromRevision, only, signal, onStatus } = options;
+    const { fromRevision, only, onStatus } = options;
+    const signal = checkSignal(options.signal);
     const { key, rangeEnd = new Uint8Array(0) } = intervalOf(options);
     const request = newWatchCreateRequest({
       key,

@@ -83,11 +83,17 @@ export function tryLock(rpc: Rpc, request: LockRequest): Task<Hold | undefined> 
 function* contend(rpc: Rpc, request: LockRequest, waits: boolean): Task<Hold | undefined> {
   const session = new LeaseSession(rpc, yield* grantLease(rpc, request.ttl));
   let hold: Hold | undefined;
+  let hasLeft = false;
   try {
     const key = concatBytes([request.name, SLASH, encodeUtf8(session.id.toString(16))]);
     const turn = operationOf(queueUp(rpc, request, { key, lease: session.id, waits }));
     const token = yield* perform(race(turn, session.ended));
-    if (token === undefined) return undefined;
+    if (token === undefined) {
+      // Awaited, or the caller's next attempt could find this key ahead of its own.
+      yield* session.close(notTaken());
+      hasLeft = true;
+      return undefined;
+    }
     if (!session.isAlive) return yield* perform(session.ended);
     hold = { key, token, session };
     watchOwnKey(rpc, hold);
@@ -95,8 +101,12 @@ function* contend(rpc: Rpc, request: LockRequest, waits: boolean): Task<Hold | u
   } catch (error) {
     throw underlying(error);
   } finally {
-    if (hold === undefined) operationOf(session.close(new ClientError("Closed", "the lock was not taken")))(ignore);
+    if (hold === undefined && !hasLeft) operationOf(session.close(notTaken()))(ignore);
   }
+}
+
+function notTaken(): ClientError {
+  return new ClientError("Closed", "the lock was not taken");
 }
 
 /** Returns the token once the key is the oldest. Undefined if the key was deleted, or the contender does not wait. */
