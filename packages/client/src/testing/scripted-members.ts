@@ -135,8 +135,9 @@ export class ScriptedMembers {
 
   #answerProbe(probe: Received): void {
     const condition = this.conditions.get(probe.url);
-    if (!probe.isOpen || condition === "frozen") return;
-    if (condition === "down") probe.fail(14, "connection refused");
+    if (!probe.isOpen) return;
+    if (condition === "frozen") this.#after(100, () => this.#answerProbe(probe));
+    else if (condition === "down") probe.fail(14, "connection refused");
     else if (condition === "learner") probe.fail(14, "etcdserver: rpc not supported for learner");
     else probe.respond({ members: [] });
   }
