@@ -5,7 +5,7 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
-import { build } from "esbuild";
+import { build, type Plugin } from "esbuild";
 import { withLazyBuiltins } from "./package/builtins.ts";
 import { withConstants } from "./package/constants.ts";
 import { standaloneDeclarations } from "./package/declarations.ts";
@@ -45,6 +45,15 @@ const threads = ["storage", "server"].flatMap((name) =>
     .map((path) => [basename(path, ".ts"), `${name}/${path.slice(0, -".ts".length)}`] as const),
 );
 
+/** Embedded members hand out the clients of `quorate/client`. A second copy would have its own `ClientError`. */
+const sharedClient: Plugin = {
+  name: "shared-client",
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^@quorate\/client$/ }, ({ resolveDir }) =>
+      resolveDir === compiled("server", "embed") ? { path: "./client.js", external: true, sideEffects: false } : null,
+    ),
+};
+
 const outdir = join(ROOT, "dist");
 const { outputFiles, metafile } = await build({
   entryPoints: Object.fromEntries(
@@ -59,6 +68,7 @@ const { outputFiles, metafile } = await build({
   format: "esm",
   target: "node20",
   external: [...NATIVE, ...SELDOM],
+  plugins: [sharedClient],
   logLevel: "warning",
   metafile: true,
   write: false,

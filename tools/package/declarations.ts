@@ -37,6 +37,8 @@ export function standaloneDeclarations(
 /** The declarations that a specifier means; undefined for what others publish. */
 function targetOf(from: string, specifier: string): string | undefined {
   const name = WORKSPACE.exec(specifier)?.[1];
+  // The index of client also exports its core and transports, whose types need Node's.
+  if (name === "client") return "client/library.d.ts";
   if (name !== undefined) return `${name}/index.d.ts`;
   if (!specifier.startsWith(".")) return undefined;
   return posix.join(posix.dirname(from), specifier.replace(/\.[jt]s$/, ".d.ts"));

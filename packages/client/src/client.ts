@@ -59,6 +59,11 @@ export class Client extends Keyspace {
     return this.#core.pool.statuses;
   }
 
+  /** Whether `close` has been called. */
+  get isClosed(): boolean {
+    return this.#closing !== undefined;
+  }
+
   /** Discards the history before `revision`. With `physical`, it resolves only when the space is free for reuse. */
   async compact(revision: number, options: CallOptions & { readonly physical?: boolean } = {}): Promise<void> {
     checkOptions(options, ["physical"], CALL_OPTIONS);

@@ -146,7 +146,7 @@ export class GrpcServer {
     this.#acceptor.close();
     for (const { core } of this.#links) core.connection.drain();
     return new Promise((resolve) => {
-      const timer = setTimeout(() => this.#destroyAll(), graceMs);
+      const timer = setTimeout(() => this.destroyConnections(), graceMs);
       this.#onEmpty = () => {
         clearTimeout(timer);
         clearInterval(this.#ticker);
@@ -255,7 +255,8 @@ export class GrpcServer {
     }
   }
 
-  #destroyAll(): void {
+  /** Closes every connection now, without a GOAWAY. */
+  destroyConnections(): void {
     for (const { link } of this.#links) link.destroy("the server was closed");
     for (const socket of this.#sockets) socket.destroy();
   }

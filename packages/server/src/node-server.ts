@@ -14,7 +14,7 @@ import { Router, Turn } from "@quorate/grpc";
 import { checkPortsFree, type Traces } from "@quorate/http";
 import { type ClusterMember, SimpleTokens } from "@quorate/machine";
 import { minLeaseTtl, requestTimeoutMs } from "@quorate/member";
-import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
+import type { Dialer, TlsOptions as PeerTls } from "@quorate/rafthttp";
 import { type DataDir, type DataDirLock, newSha256, sha1 } from "@quorate/storage";
 import { Metrics, RecentLogs, SlowLog, type StructuredLogger, TurnClock } from "@quorate/telemetry";
 import { NodePasswords } from "./auth/node-passwords.ts";
@@ -53,6 +53,8 @@ export type RunningServer = {
   readonly stop: () => void;
   /** Stops without waiting for calls or a new leader. For a cluster that is being discarded. */
   readonly abandon: () => void;
+  /** Stops as a crash would: sends nothing more and commits nothing. It still releases its threads and files. */
+  readonly kill: () => void;
   readonly member: MemberServer;
 };
 
@@ -60,6 +62,8 @@ export type ServerDeps = {
   readonly logger: StructuredLogger;
   /** Called once the etcd version that this member advertises is known. */
   readonly claimed?: (version: string) => void;
+  /** Intercepts all connections that this member opens to its peers. */
+  readonly wrapDialer?: ((dialer: Dialer) => Dialer) | undefined;
 };
 
 /** `graceMs` is how long open calls may take to finish. */
@@ -84,7 +88,7 @@ export async function startServer(options: Config, deps: ServerDeps): Promise<Ru
   const recentLines = options.log.level === "debug" ? new RecentLogs(deps.logger, Date.now) : undefined;
   const { logger } = recentLines ?? deps;
   const peerTls = peerTlsOf(options, logger);
-  const peerClient = new PeerClient(peerTls, logger);
+  const peerClient = new PeerClient(peerTls, logger, deps.wrapDialer);
   const dir = dataDirOf(options);
   let lock: DataDirLock | undefined;
   try {
@@ -204,6 +208,14 @@ class QuorateServer implements RunningServer {
 
   abandon(): void {
     this.#end({ kind: "stopped" }, { transfersLeadership: false, graceMs: 0 });
+  }
+
+  kill(): void {
+    // The connections first, so that nobody is told that the member stops.
+    this.#ports.destroy();
+    this.#deps.peerClient.close();
+    this.member.kill();
+    this.abandon();
   }
 
   async #openMember(first: FirstStart | undefined): Promise<OpenedMember> {

@@ -1,4 +1,4 @@
-/** Validates the options of `startMember` and `startCluster`, and warns of unknown ones. */
+/** Validates the options of `startMember`, `startCluster` and `leader`, and warns of unknown ones. */
 import { warnOfUnknownOptions } from "@quorate/base";
 import { EmbedError } from "./embedded.ts";
 
@@ -13,9 +13,10 @@ const SHARED = {
   log: ["a function", (value) => typeof value === "function"],
 } satisfies Record<string, Rule>;
 
-const RULES: Record<"startMember" | "startCluster", Record<string, Rule>> = {
+const RULES: Record<"startMember" | "startCluster" | "leader", Record<string, Rule>> = {
   startMember: { ...SHARED, name: TEXT, dataDir: TEXT, clientPort: PORT, peerPort: PORT },
   startCluster: { ...SHARED, size: ["a whole number from 1 to 100", (value) => isWholeNumber(value, 1, 100)] },
+  leader: { timeoutMs: ["a positive number", (value) => typeof value === "number" && value > 0] },
 };
 
 /** @throws EmbedError `BadOption`. */

@@ -4,6 +4,7 @@
  */
 /// <reference lib="esnext.disposable" preserve="true" />
 import { CodedError } from "@quorate/base";
+import type { Client, ConnectOptions } from "@quorate/client";
 
 export type StartOptions = {
   /** Default: `default`. */
@@ -22,9 +23,13 @@ export type StartOptions = {
   readonly log?: ((line: string) => void) | undefined;
 };
 
-/** Why a member exited: `stop` or `close`, removal from its cluster, or a failure. */
+/** The options of `connect` in `quorate/client`, without those that choose endpoints or wait for them. */
+export type EmbeddedClientOptions = Omit<ConnectOptions, "endpoints" | "connectTimeoutMs" | "signal">;
+
+/** Why a member exited: `stop` or `close`, `kill`, removal from its cluster, or a failure. */
 export type MemberEnd =
   | { readonly reason: "stopped" }
+  | { readonly reason: "killed" }
   | { readonly reason: "removed" }
   | { readonly reason: "failed"; readonly error: Error };
 
@@ -39,22 +44,37 @@ export type EmbeddedMember = {
   readonly dataDir: string;
   /** Resolves when the member exits for any reason, and never rejects. Each start makes a new promise. */
   readonly ended: Promise<MemberEnd>;
+  /** A new client that talks only to this member. It reconnects after a restart, and `close` closes it. */
+  client(options?: EmbeddedClientOptions): Client;
   /** Deletes every key and lease. The revision keeps growing, and watchers are notified. */
   clear(): Promise<void>;
   /** Stops the member gracefully and keeps its data. */
   stop(): Promise<void>;
-  /** Restarts the member after `stop`, on the same ports. Resolves once it serves clients. */
+  /**
+   * Stops the member as a crash would: its connections are closed at once, and it neither transfers leadership nor
+   * commits its backend. Resolves once its ports and files are released.
+   */
+  kill(): Promise<void>;
+  /** Restarts the member on the same ports. Resolves once it serves clients, which needs a quorum. */
   start(): Promise<void>;
   /** Stops the member permanently, and removes its data directory if that is temporary. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 };
 
+/** A member of a cluster, its name, or its index in `members`. */
+export type MemberRef = EmbeddedMember | string | number;
+
+/** One side of a partition. */
+export type MemberGroup = MemberRef | readonly MemberRef[];
+
 export type EmbedErrorCode =
   /** An unknown or invalid option. */
   | "BadOption"
   /** The member is not running, or exited before it was ready. */
-  | "Ended";
+  | "Ended"
+  /** The cluster had no leader in time. */
+  | "NoLeader";
 
 export class EmbedError extends CodedError<{ readonly code: EmbedErrorCode }> {
   override readonly name = "EmbedError";

@@ -1,8 +1,19 @@
 /** Starts a whole cluster inside one program, and elects its first leader without waiting for a timeout. */
 import { assert } from "@quorate/base";
+import type { Client } from "@quorate/client";
 import { checkOptions, definedFlags } from "./check-options.ts";
-import type { EmbeddedMember, StartOptions } from "./embedded.ts";
+import {
+  type EmbeddedClientOptions,
+  type EmbeddedMember,
+  EmbedError,
+  type MemberGroup,
+  type StartOptions,
+} from "./embedded.ts";
 import { closedOnFailure, HostedMember, onFreePorts, placeOf } from "./node-embedded-member.ts";
+import { findLeader } from "./node-find-leader.ts";
+import { PeerNetwork } from "./node-peer-network.ts";
+import { OwnedClients } from "./owned-clients.ts";
+import { separatedPairs } from "./partition-groups.ts";
 
 /** Options for all members. They are named m1, m2 and so on, and use free ports and temporary data directories. */
 export type ClusterOptions = Pick<StartOptions, "flags" | "host"> & {
@@ -16,6 +27,20 @@ export type EmbeddedCluster = {
   readonly members: readonly EmbeddedMember[];
   /** The endpoints of all members: `["127.0.0.1:PORT", ...]`. */
   readonly endpoints: readonly string[];
+  /** A new client of all members. `close` closes it. */
+  client(options?: EmbeddedClientOptions): Client;
+  /**
+   * Waits for a leader that a quorum confirms, so never one that is deposed or cut off.
+   * @throws EmbedError `NoLeader` after `timeoutMs` (default: 30 s).
+   */
+  leader(options?: { readonly timeoutMs?: number | undefined }): Promise<EmbeddedMember>;
+  /**
+   * Silently drops all traffic between members of different groups until `heal`, also across restarts. A single group
+   * is cut off from the rest. Clients still reach every member.
+   */
+  partition(...groups: readonly MemberGroup[]): void;
+  /** Ends all partitions. */
+  heal(): void;
   /** Stops all members and removes their data. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
@@ -23,6 +48,7 @@ export type EmbeddedCluster = {
 
 /** Only one member campaigns; others that campaigned at the same time would split the vote. */
 const FLAGS = { "initial-election-tick-advance": false };
+const LEADER_TIMEOUT_MS = 30_000;
 
 /** Starts a cluster; resolves once every member serves. */
 export async function startCluster(clusterOptions: ClusterOptions = {}): Promise<EmbeddedCluster> {
@@ -32,19 +58,47 @@ export async function startCluster(clusterOptions: ClusterOptions = {}): Promise
   return onFreePorts(true, async () => {
     const places = await Promise.all(Array.from({ length: size }, () => placeOf(options)));
     const names = places.map((_, i) => `m${i + 1}`);
-    const cluster = places.map(({ peerUrl }, i) => `${names[i]}=${peerUrl}`).join(",");
+    const initialCluster = places.map(({ peerUrl }, i) => `${names[i]}=${peerUrl}`).join(",");
+    const network = new PeerNetwork();
     const members = places.map((place, i) => {
       const name = names[i] ?? "";
       const own = log === undefined ? {} : { log: (line: string) => log(line, name) };
-      return new HostedMember({ ...options, ...own, name }, place, cluster);
+      return new HostedMember({ ...options, ...own, name }, place, { initialCluster, network });
     });
     await closedOnFailure(members, async () => {
       await Promise.all(members.map((member) => member.open()));
       await Promise.all([elect(members), ...members.map((member) => member.start())]);
     });
-    const close = async (): Promise<void> => void (await Promise.all(members.map((member) => member.close())));
-    return { members, endpoints: members.map(({ endpoint }) => endpoint), close, [Symbol.asyncDispose]: close };
+    return clusterOf(members, network);
   });
+}
+
+function clusterOf(members: readonly HostedMember[], network: PeerNetwork): EmbeddedCluster {
+  const urls = members.map(({ clientUrl }) => clientUrl);
+  const isSelfSigned = members.some((member) => member.isSelfSigned);
+  const clients = new OwnedClients(urls, isSelfSigned);
+  const close = async (): Promise<void> => {
+    // The data is discarded, so locks and leases need not be released.
+    await Promise.all([clients.close({ force: true }), ...members.map((member) => member.close())]);
+  };
+  return {
+    members,
+    endpoints: members.map(({ endpoint }) => endpoint),
+    client: (options = {}) => {
+      if (members.every(({ isClosed }) => isClosed)) throw new EmbedError("Ended", "the cluster is closed");
+      return clients.create(options);
+    },
+    leader: async (options = {}) => {
+      checkOptions("leader", options);
+      return findLeader(members, options.timeoutMs ?? LEADER_TIMEOUT_MS);
+    },
+    partition: (...groups) => {
+      for (const [one, other] of separatedPairs(members, groups)) network.cut(one.peerUrl, other.peerUrl);
+    },
+    heal: () => network.heal(),
+    close,
+    [Symbol.asyncDispose]: close,
+  };
 }
 
 /** The first member campaigns as soon as it reaches another: an election timeout would be most of the start. */

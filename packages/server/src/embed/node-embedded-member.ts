@@ -4,17 +4,26 @@
  */
 import { updateMember } from "@quorate/api";
 import { hasCode, messageOf, parseMemberUrl } from "@quorate/base";
+import type { Client } from "@quorate/client";
 import { createLogger, type StructuredLogger } from "@quorate/telemetry";
 import type { Config } from "../config/config.ts";
 import { flagNamed } from "../config/flags.ts";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
-import { type RunningServer, type ServerEnd, startServer } from "../node-server.ts";
+import { type RunningServer, type ServerDeps, type ServerEnd, startServer } from "../node-server.ts";
 import { definedFlags } from "./check-options.ts";
 import { clearStore } from "./clear-store.ts";
-import { type EmbeddedMember, EmbedError, type MemberEnd, type StartOptions } from "./embedded.ts";
+import {
+  type EmbeddedClientOptions,
+  type EmbeddedMember,
+  EmbedError,
+  type MemberEnd,
+  type StartOptions,
+} from "./embedded.ts";
 import { freePort } from "./node-free-port.ts";
+import type { PeerNetwork } from "./node-peer-network.ts";
 import { tempDir } from "./node-temp-dir.ts";
+import { OwnedClients } from "./owned-clients.ts";
 
 const LOCALHOST = "127.0.0.1";
 /** Another process may take a free port before the member listens on it. */
@@ -64,6 +73,9 @@ export async function placeOf({ host = LOCALHOST, clientPort, peerPort, flags = 
   return { clientUrl, peerUrl: await url(peerPort, "peer-cert-file", "peer-auto-tls") };
 }
 
+/** What the members of `startCluster` share. */
+type Shared = { readonly initialCluster: string; readonly network: PeerNetwork };
+
 export class HostedMember implements EmbeddedMember {
   readonly name: string;
   readonly clientUrl: string;
@@ -73,11 +85,17 @@ export class HostedMember implements EmbeddedMember {
   readonly #logger: StructuredLogger;
   readonly #isTemporary: boolean;
   readonly #removeData: () => void;
+  readonly #wrapDialer: ServerDeps["wrapDialer"];
+  readonly #clients: OwnedClients;
   #server: RunningServer | undefined;
+  /** Set while a server is being started. */
+  #opening: Promise<void> | undefined;
+  /** How the current server was told to exit. */
+  #exit: "stopped" | "killed" | undefined;
+  #isClosed = false;
   #ended: Promise<MemberEnd> = Promise.resolve({ reason: "stopped" });
 
-  /** @param cluster the default for the flag `initial-cluster`. */
-  constructor(options: StartOptions, { clientUrl, peerUrl }: Place, cluster?: string) {
+  constructor(options: StartOptions, { clientUrl, peerUrl }: Place, shared?: Shared) {
     const { name = "default", dataDir, flags = {}, log } = options;
     this.name = name;
     this.clientUrl = clientUrl;
@@ -88,7 +106,7 @@ export class HostedMember implements EmbeddedMember {
     this.#removeData = folder.remove;
     try {
       this.#config = configOf({
-        "initial-cluster": cluster ?? `${name}=${peerUrl}`,
+        "initial-cluster": shared?.initialCluster ?? `${name}=${peerUrl}`,
         ...checkedFlags(definedFlags(flags)),
         name,
         "data-dir": folder.path,
@@ -106,6 +124,20 @@ export class HostedMember implements EmbeddedMember {
       { level, format: "json" },
       { sink: { write: (line) => log?.(line.trimEnd()) }, wallMs: Date.now },
     );
+    this.#wrapDialer = shared && ((dialer) => shared.network.attach(peerUrl, dialer));
+    this.#clients = new OwnedClients([clientUrl], this.isSelfSigned);
+  }
+
+  get isSelfSigned(): boolean {
+    return this.#config.clientTls?.own !== undefined;
+  }
+
+  get isRunning(): boolean {
+    return this.#server !== undefined && this.#exit === undefined;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   get endpoint(): string {
@@ -131,13 +163,24 @@ export class HostedMember implements EmbeddedMember {
   }
 
   /** Starts the member without waiting for a quorum. */
-  async open(): Promise<void> {
-    if (this.#server !== undefined) return;
-    const server = await startServer(this.#config, { logger: this.#logger });
+  open(): Promise<void> {
+    this.#opening ??= this.#open().finally(() => {
+      this.#opening = undefined;
+    });
+    return this.#opening;
+  }
+
+  async #open(): Promise<void> {
+    if (this.isRunning) return;
+    this.#isClosed = false;
+    // The previous server holds the ports and the directory until it has exited.
+    await this.#ended;
+    const server = await startServer(this.#config, { logger: this.#logger, wrapDialer: this.#wrapDialer });
     this.#server = server;
+    this.#exit = undefined;
     this.#ended = server.ended.then((end) => {
       this.#server = undefined;
-      return memberEnd(end);
+      return end.kind === "stopped" ? { reason: this.#exit ?? "stopped" } : memberEnd(end);
     });
   }
 
@@ -154,20 +197,38 @@ export class HostedMember implements EmbeddedMember {
     if (failure !== undefined) this.#logger.warn("failed to update the peer URL", { error: messageOf(failure) });
   }
 
+  client(options: EmbeddedClientOptions = {}): Client {
+    if (this.#isClosed) throw new EmbedError("Ended", `the member ${this.name} is closed`);
+    return this.#clients.create(options);
+  }
+
   clear(): Promise<void> {
     return clearStore(this.server.member);
   }
 
-  async stop(): Promise<void> {
-    this.#server?.stop();
-    await this.#ended;
+  stop(): Promise<void> {
+    return this.#end("stop");
+  }
+
+  kill(): Promise<void> {
+    return this.#end("kill");
   }
 
   async close(): Promise<void> {
-    // A member whose data is discarded need not transfer leadership or finish calls.
-    if (this.#isTemporary) this.#server?.abandon();
-    await this.stop();
+    this.#isClosed = true;
+    // A member whose data is discarded need not release its clients' locks, transfer leadership or finish calls.
+    const canRelease = !this.#isTemporary && this.isRunning && this.server.member.raft.lead !== 0n;
+    await this.#clients.close({ force: !canRelease });
+    await this.#end(this.#isTemporary ? "abandon" : "stop");
     this.#removeData();
+  }
+
+  /** Acts synchronously unless a start is in progress, whose failure `start` reports. */
+  async #end(how: "stop" | "abandon" | "kill"): Promise<void> {
+    if (this.#opening !== undefined) await this.#opening.catch(() => {});
+    if (this.#exit !== "killed") this.#exit = how === "kill" ? "killed" : "stopped";
+    this.#server?.[how]();
+    await this.#ended;
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -52,9 +52,14 @@ export class EtcdCopy {
 
   /** Resolves when the copy has what is committed. Call it before the backend is closed. */
   async stop(): Promise<void> {
+    await this.abandon();
+    if (this.#wanted !== this.#written) await this.#renew();
+  }
+
+  /** Finishes the copy in progress and starts no other. */
+  async abandon(): Promise<void> {
     this.#isStopped = true;
     await this.#underWay;
-    if (this.#wanted !== this.#written) await this.#renew();
   }
 
   /** A copy that cannot be kept up to date is removed: it would be mistaken for the data. */

@@ -91,6 +91,13 @@ export class IndexCheckpoints {
     if (isSuspect) await removeQuietly(checkpointPath(host.backend.file));
   }
 
+  /** Stops without a last checkpoint. Resolves when no file is open, which may need the backend to be closed. */
+  async abandon(): Promise<void> {
+    this.#isAbandoned = true;
+    this.#stopping.abort();
+    await this.#work;
+  }
+
   async #saveWhenDue(): Promise<void> {
     const backendBytes = (): number => this.#deps.host.backend.stats.sizeInUseBytes;
     for (let restMs = 0; await this.#rest(POLL_MS + restMs); )

@@ -101,6 +101,8 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   readonly #checkpoints: IndexCheckpoints;
   #ticker: NodeJS.Timeout | undefined;
   #isStopping = false;
+  /** Set by `kill`. Resolves when the writes that the log had begun are finished. */
+  #killed: Promise<void> | undefined;
 
   constructor(options: MemberServerOptions, opened: OpenedMember, deps: MemberServerDeps) {
     const { host, links, backends } = partsOf(options, opened, deps);
@@ -214,22 +216,31 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     if (this.raft.lead === 0n) this.host.push({ kind: "advanceTicks", ticks: this.#options.member.electionTicks - 1 });
   }
 
+  /** Disconnects the peers and takes no further step. `stop` must follow, and then commits nothing. */
+  kill(): void {
+    if (this.#isStopping || this.#killed !== undefined) return;
+    clearInterval(this.#ticker);
+    this.transport.stop();
+    this.#killed = new Promise((done) => this.host.stop(done));
+  }
+
   /** Fails all waiting requests, disconnects the peers and closes the storage. */
   async stop(): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;
     this.controller.stop();
-    await this.#checkpoints.stop();
+    const isKilled = this.#killed !== undefined;
+    const abandoned = isKilled ? this.#checkpoints.abandon() : await this.#checkpoints.stop();
     clearInterval(this.#ticker);
     this.#guard.stop();
     this.endWaits();
     this.storage.endWaits?.();
-    await new Promise<void>((done) => this.host.stop(done));
+    await (this.#killed ?? new Promise<void>((done) => this.host.stop(done)));
     this.transport.stop();
-    if (this.disk.level === "enough") await this.#commitApplied();
-    await this.#etcdCopy.stop();
+    if (!isKilled && this.disk.level === "enough") await this.#commitApplied();
+    await (isKilled ? this.#etcdCopy.abandon() : this.#etcdCopy.stop());
     try {
-      await this.#backends.maintenance.close();
+      await Promise.all([this.#backends.maintenance.close(), abandoned]);
     } finally {
       // A WAL that was waiting for disk space fails to close, but it holds everything that was acknowledged.
       await this.storage.close().catch((error: unknown) => this.#endOnFullDisk(error));

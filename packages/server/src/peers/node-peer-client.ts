@@ -43,10 +43,11 @@ export class PeerClient {
   );
   #isClosed = false;
 
-  constructor(tls: TlsOptions | undefined, logger?: StructuredLogger) {
-    this.dialer = createDialer(tls, DEFAULT_LIMITS.dialTimeoutMs, (url, why) =>
+  constructor(tls: TlsOptions | undefined, logger?: StructuredLogger, wrap?: (dialer: Dialer) => Dialer) {
+    const dialer = createDialer(tls, DEFAULT_LIMITS.dialTimeoutMs, (url, why) =>
       logger?.warn("cannot reach peer", { "peer-url": url, error: why }),
     );
+    this.dialer = wrap?.(dialer) ?? dialer;
   }
 
   /** Resolves to undefined if the request fails or times out. */

@@ -145,6 +145,12 @@ export class Ports {
     for (const server of this.#httpServers) server.closeAllConnections();
   }
 
+  /** Closes every connection at once, without a GOAWAY or a response. `closeForClients` must follow. */
+  destroy(): void {
+    for (const server of this.#grpcServers) server.destroyConnections();
+    this.close();
+  }
+
   close(): void {
     for (const server of [...this.#peerServers, ...this.#httpServers]) {
       server.close();

@@ -1,0 +1,79 @@
+/**
+ * Partitions the members of an embedded cluster. Every connection between two members was opened by the dialer of one
+ * of them, so cutting it there stops all peer traffic. Connections that are not cut are left untouched.
+ */
+import type { Socket } from "node:net";
+import { parseMemberUrl } from "@quorate/base";
+import type { Dialer } from "@quorate/rafthttp";
+
+/** The connections that one member has opened to another. */
+type Link = { isCut: boolean; readonly sockets: Set<Socket> };
+
+/** A host whose lookup never ends. Like a dial into a partition, it is neither accepted nor refused. */
+const UNREACHABLE = { hostname: "partitioned.invalid", lookup: (): void => {} };
+
+/** Members are identified by their peer URLs. */
+export class PeerNetwork {
+  readonly #links = new Map<string, Link>();
+
+  /** Wraps the dialer of the member at `from`. */
+  attach(from: string, dialer: Dialer): Dialer {
+    return {
+      open: (to, options, own) => {
+        const link = this.#link(from, to);
+        const { isCut } = link;
+        const request = dialer.open(to, isCut ? { ...options, ...UNREACHABLE } : options, own);
+        return request.on("socket", (socket) => {
+          if (isCut && !link.isCut) socket.destroy();
+          else track(link, socket);
+        });
+      },
+      close: dialer.close,
+    };
+  }
+
+  cut(one: string, other: string): void {
+    for (const link of [this.#link(one, other), this.#link(other, one)]) {
+      link.isCut = true;
+      for (const socket of link.sockets) silence(socket);
+    }
+  }
+
+  /** The connections that were cut have lost bytes, so they are closed. Their members dial again. */
+  heal(): void {
+    for (const link of this.#links.values()) {
+      if (link.isCut) for (const socket of link.sockets) socket.destroy();
+      link.isCut = false;
+    }
+  }
+
+  #link(from: string, to: string): Link {
+    const key = `${normalized(from)} ${normalized(to)}`;
+    const link = this.#links.get(key) ?? { isCut: false, sockets: new Set() };
+    this.#links.set(key, link);
+    return link;
+  }
+}
+
+function track({ isCut, sockets }: Link, socket: Socket): void {
+  if (isCut) silence(socket);
+  // Short requests reuse their sockets.
+  if (sockets.has(socket)) return;
+  sockets.add(socket);
+  socket.once("close", () => sockets.delete(socket));
+}
+
+/**
+ * Stops both directions and leaves the connection open, so each end notices only by its own timeouts. `pause` and
+ * `cork` would not last: node:http undoes them.
+ */
+function silence(socket: Socket): void {
+  socket.push = () => false;
+  socket._write = () => {};
+  socket._writev = () => {};
+}
+
+function normalized(url: string): string {
+  const parsed = parseMemberUrl(url);
+  return "problem" in parsed ? url : parsed.value.text;
+}
