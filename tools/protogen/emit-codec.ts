@@ -30,7 +30,7 @@ export function emitWrite({ name, shaped }: Layout): string {
     run.oneof === undefined ? writeIfPresent(run.fields[0] as Shaped) : emitSwitch(run, writeAlways),
   );
   const parameters = lines.length === 0 ? `_w: Writer, _x: ${name}` : `w: Writer, x: ${name}`;
-  return `/** Writes the fields; the writer's array has room for \`size${name}\` bytes. */
+  return `/** Writes the fields; the writer's array must have space for \`size${name}\` bytes. */
 export function write${name}(${parameters}): void {${["", ...lines].join("\n")}
 }
 `;
@@ -200,7 +200,7 @@ export function emitRead({ name, members, shaped }: Layout): string {
   const cases = shaped.flatMap((one) => emitCases(one));
   const { constant, known } = knownNumbers(name, shaped);
   const result = values.length === 0 ? "  return {};" : `  return {\n${values.join("\n")}\n  };`;
-  return `${constant}/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+  return `${constant}/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function read${name}(r: Reader): ${name} {${["", ...locals].join("\n")}
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     ${cases.length === 0 ? `r.skip(tag, ${known});` : `switch (tag) {\n${cases.join("\n")}\n      default:\n        r.skip(tag, ${known});\n    }`}

@@ -15,7 +15,9 @@ const MAX_ZERO_BITS = 31;
 
 /** The TypeScript of one file. @param origins for each imported name, the module it comes from. */
 export function emitFile(file: ProtoFile, names: Names, origins: ReadonlyMap<string, string>): string {
-  const body = file.declarations.map((decl) => emitDeclaration(decl, file, names)).join("\n");
+  // Services come last, because they read constants of their messages when the module loads.
+  const ordered = file.declarations.toSorted((a, b) => Number(a.kind === "service") - Number(b.kind === "service"));
+  const body = ordered.map((decl) => emitDeclaration(decl, file, names)).join("\n");
   const header = [
     "/**",
     ...file.doc.map((line) => ` * ${line}`),
@@ -25,14 +27,14 @@ export function emitFile(file: ProtoFile, names: Names, origins: ReadonlyMap<str
   return `${[...header, ...emitImports(body, origins)].join("\n")}\n\n${body}`;
 }
 
-function emitDeclaration(decl: Declaration, { packageName, syntax }: ProtoFile, names: Names): string {
+function emitDeclaration(decl: Declaration, file: ProtoFile, names: Names): string {
   switch (decl.kind) {
     case "enum":
       return emitEnum(decl);
     case "message":
-      return emitMessage(decl, names, syntax === "proto3");
+      return emitMessage(decl, file, names);
     case "service":
-      return emitService(decl, packageName);
+      return emitService(decl, file.packageName);
   }
 }
 
@@ -108,8 +110,8 @@ ${values.join("\n")}
 `;
 }
 
-function emitMessage(message: MessageDecl, names: Names, isProto3: boolean): string {
-  const layout = layoutOf(message, names, isProto3);
+function emitMessage(message: MessageDecl, file: ProtoFile, names: Names): string {
+  const layout = layoutOf(message, names, file.syntax === "proto3");
   const { name } = message;
   const scalars = layout.shaped.filter(({ hasBit }) => hasBit);
   const parts = [...layout.members.flatMap((member) => emitOneof(message, member)), emitType(message, layout)];
@@ -120,8 +122,10 @@ ${scalars.map(({ field }) => `  ${field.name}: ${zeroBit(field)},`).join("\n")}
 } as const;
 `);
   }
+  const first = file.declarations.find((decl) => decl.kind === "message" && codecKey(decl) === codecKey(message));
+  if (first !== undefined && first !== message) return [...parts, emitSharedCodec(name, first.name)].join("\n");
   parts.push(emitNew(message, layout), emitSize(layout), emitWrite(layout), emitRead(layout));
-  parts.push(`/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+  parts.push(`/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encode${name}(x: ${name}): Uint8Array {
   const bytes = new Uint8Array(size${name}(x));
   write${name}(new Writer(bytes), x);
@@ -134,6 +138,19 @@ export function decode${name}(bytes: Uint8Array): ${name} {
 }
 `);
   return parts.join("\n");
+}
+
+/** Everything that a message's functions depend on, apart from its name. */
+function codecKey({ zeros, fields }: MessageDecl): string {
+  return JSON.stringify([zeros, fields.map((field) => ({ ...field, doc: [] }))]);
+}
+
+/** A message with the same fields as an earlier one of its file uses that one's functions. */
+function emitSharedCodec(name: string, first: string): string {
+  const constants = ["new", "size", "write", "read", "encode", "decode"].map(
+    (verb) => `export const ${verb}${name}: typeof ${verb}${first} = ${verb}${first};\n`,
+  );
+  return constants.join("");
 }
 
 function layoutOf({ name, fields }: MessageDecl, names: Names, isProto3: boolean): Layout {

@@ -23,6 +23,21 @@ describe("tools/protogen", () => {
     for (const [name, text] of generated) assert.equal(present.get(name), text, name);
   });
 
+  it("shares the functions of messages only if their fields and directives are the same", () => {
+    const message = (name: string, field: string, directive = ""): string =>
+      `${directive}message ${name} {\n  optional ${field};\n}\n`;
+    const text = [
+      message("A", "bool a = 1"),
+      message("Same", "bool a = 1", "// Another comment.\n"),
+      message("OtherNumber", "bool a = 2"),
+      message("OtherName", "bool b = 1"),
+      message("OtherType", "string a = 1"),
+      message("OtherZeros", "bool a = 1", "// @zeros all\n"),
+    ].join("");
+    const code = generate(new Map([["x.proto", HEAD + text]])).get("x.ts");
+    assert.deepEqual(code?.match(/const write.*/g), ["const writeSame: typeof writeA = writeA;"]);
+  });
+
   it("reads comments, labels, number fields, imported types and the zeros directive", () => {
     const file = parse(
       'import "other.proto";\n// A thing.\n// @zeros all but b\nmessage T {\n  // Its id.\n  optional uint64 a_b = 1;\n' +

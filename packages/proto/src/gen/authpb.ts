@@ -25,7 +25,7 @@ export function sizeUserAddOptions(x: UserAddOptions): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeUserAddOptions` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeUserAddOptions` bytes. */
 export function writeUserAddOptions(w: Writer, x: UserAddOptions): void {
   if (x.noPassword) {
     w.number(8);
@@ -33,7 +33,7 @@ export function writeUserAddOptions(w: Writer, x: UserAddOptions): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readUserAddOptions(r: Reader): UserAddOptions {
   let noPassword = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -50,7 +50,7 @@ export function readUserAddOptions(r: Reader): UserAddOptions {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeUserAddOptions(x: UserAddOptions): Uint8Array {
   const bytes = new Uint8Array(sizeUserAddOptions(x));
   writeUserAddOptions(new Writer(bytes), x);
@@ -93,7 +93,7 @@ export function sizeUser(x: User): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeUser` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeUser` bytes. */
 export function writeUser(w: Writer, x: User): void {
   if (x.name.length !== 0) {
     w.number(10);
@@ -114,7 +114,7 @@ export function writeUser(w: Writer, x: User): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readUser(r: Reader): User {
   let name: Uint8Array = EMPTY_BYTES;
   let password: Uint8Array = EMPTY_BYTES;
@@ -149,7 +149,7 @@ export function readUser(r: Reader): User {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeUser(x: User): Uint8Array {
   const bytes = new Uint8Array(sizeUser(x));
   writeUser(new Writer(bytes), x);
@@ -205,7 +205,7 @@ export function sizePermission(x: Permission): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizePermission` bytes. */
+/** Writes the fields; the writer's array must have space for `sizePermission` bytes. */
 export function writePermission(w: Writer, x: Permission): void {
   if (x.permType !== 0) {
     w.number(8);
@@ -221,7 +221,7 @@ export function writePermission(w: Writer, x: Permission): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readPermission(r: Reader): Permission {
   let permType: PermissionType = 0;
   let key: Uint8Array = EMPTY_BYTES;
@@ -248,7 +248,7 @@ export function readPermission(r: Reader): Permission {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodePermission(x: Permission): Uint8Array {
   const bytes = new Uint8Array(sizePermission(x));
   writePermission(new Writer(bytes), x);
@@ -284,7 +284,7 @@ export function sizeRole(x: Role): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeRole` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeRole` bytes. */
 export function writeRole(w: Writer, x: Role): void {
   if (x.name.length !== 0) {
     w.number(10);
@@ -297,7 +297,7 @@ export function writeRole(w: Writer, x: Role): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readRole(r: Reader): Role {
   let name: Uint8Array = EMPTY_BYTES;
   const keyPermission: Permission[] = [];
@@ -322,7 +322,7 @@ export function readRole(r: Reader): Role {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeRole(x: Role): Uint8Array {
   const bytes = new Uint8Array(sizeRole(x));
   writeRole(new Writer(bytes), x);

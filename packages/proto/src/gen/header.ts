@@ -33,7 +33,7 @@ export function sizeResponseHeader(x: ResponseHeader): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeResponseHeader` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeResponseHeader` bytes. */
 export function writeResponseHeader(w: Writer, x: ResponseHeader): void {
   if (x.clusterId !== 0n) {
     w.number(8);
@@ -53,7 +53,7 @@ export function writeResponseHeader(w: Writer, x: ResponseHeader): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readResponseHeader(r: Reader): ResponseHeader {
   let clusterId = 0n;
   let memberId = 0n;
@@ -85,7 +85,7 @@ export function readResponseHeader(r: Reader): ResponseHeader {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeResponseHeader(x: ResponseHeader): Uint8Array {
   const bytes = new Uint8Array(sizeResponseHeader(x));
   writeResponseHeader(new Writer(bytes), x);

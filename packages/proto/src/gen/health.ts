@@ -6,53 +6,6 @@ import type { Method } from "../wire/method.ts";
 import { Reader } from "../wire/reader.ts";
 import { entrySize, sizeInt, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
 
-/** The methods of Health. */
-export const HealthService: {
-  readonly check: Method<HealthCheckRequest, HealthCheckResponse>;
-  readonly list: Method<HealthListRequest, HealthListResponse>;
-  readonly watch: Method<HealthCheckRequest, HealthCheckResponse>;
-} = {
-  check: {
-    path: "/grpc.health.v1.Health/Check",
-    isClientStreaming: false,
-    isServerStreaming: false,
-    encodeRequest: encodeHealthCheckRequest,
-    sizeRequest: sizeHealthCheckRequest,
-    writeRequest: writeHealthCheckRequest,
-    decodeRequest: decodeHealthCheckRequest,
-    encodeResponse: encodeHealthCheckResponse,
-    sizeResponse: sizeHealthCheckResponse,
-    writeResponse: writeHealthCheckResponse,
-    decodeResponse: decodeHealthCheckResponse,
-  },
-  list: {
-    path: "/grpc.health.v1.Health/List",
-    isClientStreaming: false,
-    isServerStreaming: false,
-    encodeRequest: encodeHealthListRequest,
-    sizeRequest: sizeHealthListRequest,
-    writeRequest: writeHealthListRequest,
-    decodeRequest: decodeHealthListRequest,
-    encodeResponse: encodeHealthListResponse,
-    sizeResponse: sizeHealthListResponse,
-    writeResponse: writeHealthListResponse,
-    decodeResponse: decodeHealthListResponse,
-  },
-  watch: {
-    path: "/grpc.health.v1.Health/Watch",
-    isClientStreaming: false,
-    isServerStreaming: true,
-    encodeRequest: encodeHealthCheckRequest,
-    sizeRequest: sizeHealthCheckRequest,
-    writeRequest: writeHealthCheckRequest,
-    decodeRequest: decodeHealthCheckRequest,
-    encodeResponse: encodeHealthCheckResponse,
-    sizeResponse: sizeHealthCheckResponse,
-    writeResponse: writeHealthCheckResponse,
-    decodeResponse: decodeHealthCheckResponse,
-  },
-};
-
 export type HealthCheckRequest = {
   /** Empty: the server as a whole. */
   service: string;
@@ -72,7 +25,7 @@ export function sizeHealthCheckRequest(x: HealthCheckRequest): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeHealthCheckRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeHealthCheckRequest` bytes. */
 export function writeHealthCheckRequest(w: Writer, x: HealthCheckRequest): void {
   if (x.service !== "") {
     w.number(10);
@@ -80,7 +33,7 @@ export function writeHealthCheckRequest(w: Writer, x: HealthCheckRequest): void 
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readHealthCheckRequest(r: Reader): HealthCheckRequest {
   let service = "";
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -97,7 +50,7 @@ export function readHealthCheckRequest(r: Reader): HealthCheckRequest {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeHealthCheckRequest(x: HealthCheckRequest): Uint8Array {
   const bytes = new Uint8Array(sizeHealthCheckRequest(x));
   writeHealthCheckRequest(new Writer(bytes), x);
@@ -148,7 +101,7 @@ export function sizeHealthCheckResponse(x: HealthCheckResponse): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeHealthCheckResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeHealthCheckResponse` bytes. */
 export function writeHealthCheckResponse(w: Writer, x: HealthCheckResponse): void {
   if (x.status !== 0) {
     w.number(8);
@@ -156,7 +109,7 @@ export function writeHealthCheckResponse(w: Writer, x: HealthCheckResponse): voi
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readHealthCheckResponse(r: Reader): HealthCheckResponse {
   let status: ServingStatus = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -173,7 +126,7 @@ export function readHealthCheckResponse(r: Reader): HealthCheckResponse {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeHealthCheckResponse(x: HealthCheckResponse): Uint8Array {
   const bytes = new Uint8Array(sizeHealthCheckResponse(x));
   writeHealthCheckResponse(new Writer(bytes), x);
@@ -197,11 +150,11 @@ export function sizeHealthListRequest(_x: HealthListRequest): number {
   return 0;
 }
 
-/** Writes the fields; the writer's array has room for `sizeHealthListRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeHealthListRequest` bytes. */
 export function writeHealthListRequest(_w: Writer, _x: HealthListRequest): void {
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readHealthListRequest(r: Reader): HealthListRequest {
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     r.skip(tag, 0);
@@ -209,7 +162,7 @@ export function readHealthListRequest(r: Reader): HealthListRequest {
   return {};
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeHealthListRequest(x: HealthListRequest): Uint8Array {
   const bytes = new Uint8Array(sizeHealthListRequest(x));
   writeHealthListRequest(new Writer(bytes), x);
@@ -242,7 +195,7 @@ export function sizeHealthListResponse(x: HealthListResponse): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeHealthListResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeHealthListResponse` bytes. */
 export function writeHealthListResponse(w: Writer, x: HealthListResponse): void {
   for (const [key, value] of x.statuses) {
     const length = sizeHealthCheckResponse(value);
@@ -252,7 +205,7 @@ export function writeHealthListResponse(w: Writer, x: HealthListResponse): void 
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readHealthListResponse(r: Reader): HealthListResponse {
   const statuses: Map<string, HealthCheckResponse> = new Map();
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -282,7 +235,7 @@ export function readHealthListResponse(r: Reader): HealthListResponse {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeHealthListResponse(x: HealthListResponse): Uint8Array {
   const bytes = new Uint8Array(sizeHealthListResponse(x));
   writeHealthListResponse(new Writer(bytes), x);
@@ -293,3 +246,50 @@ export function encodeHealthListResponse(x: HealthListResponse): Uint8Array {
 export function decodeHealthListResponse(bytes: Uint8Array): HealthListResponse {
   return readHealthListResponse(new Reader(bytes));
 }
+
+/** The methods of Health. */
+export const HealthService: {
+  readonly check: Method<HealthCheckRequest, HealthCheckResponse>;
+  readonly list: Method<HealthListRequest, HealthListResponse>;
+  readonly watch: Method<HealthCheckRequest, HealthCheckResponse>;
+} = {
+  check: {
+    path: "/grpc.health.v1.Health/Check",
+    isClientStreaming: false,
+    isServerStreaming: false,
+    encodeRequest: encodeHealthCheckRequest,
+    sizeRequest: sizeHealthCheckRequest,
+    writeRequest: writeHealthCheckRequest,
+    decodeRequest: decodeHealthCheckRequest,
+    encodeResponse: encodeHealthCheckResponse,
+    sizeResponse: sizeHealthCheckResponse,
+    writeResponse: writeHealthCheckResponse,
+    decodeResponse: decodeHealthCheckResponse,
+  },
+  list: {
+    path: "/grpc.health.v1.Health/List",
+    isClientStreaming: false,
+    isServerStreaming: false,
+    encodeRequest: encodeHealthListRequest,
+    sizeRequest: sizeHealthListRequest,
+    writeRequest: writeHealthListRequest,
+    decodeRequest: decodeHealthListRequest,
+    encodeResponse: encodeHealthListResponse,
+    sizeResponse: sizeHealthListResponse,
+    writeResponse: writeHealthListResponse,
+    decodeResponse: decodeHealthListResponse,
+  },
+  watch: {
+    path: "/grpc.health.v1.Health/Watch",
+    isClientStreaming: false,
+    isServerStreaming: true,
+    encodeRequest: encodeHealthCheckRequest,
+    sizeRequest: sizeHealthCheckRequest,
+    writeRequest: writeHealthCheckRequest,
+    decodeRequest: decodeHealthCheckRequest,
+    encodeResponse: encodeHealthCheckResponse,
+    sizeResponse: sizeHealthCheckResponse,
+    writeResponse: writeHealthCheckResponse,
+    decodeResponse: decodeHealthCheckResponse,
+  },
+};

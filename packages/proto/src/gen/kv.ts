@@ -9,95 +9,6 @@ import type { Method } from "../wire/method.ts";
 import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeInt, sizeNumber, Writer } from "../wire/writer.ts";
 
-/** The methods of KV. */
-export const KVService: {
-  readonly range: Method<RangeRequest, RangeResponse>;
-  readonly rangeStream: Method<RangeRequest, RangeStreamResponse>;
-  readonly put: Method<PutRequest, PutResponse>;
-  readonly deleteRange: Method<DeleteRangeRequest, DeleteRangeResponse>;
-  readonly txn: Method<TxnRequest, TxnResponse>;
-  readonly compact: Method<CompactionRequest, CompactionResponse>;
-} = {
-  range: {
-    path: "/etcdserverpb.KV/Range",
-    isClientStreaming: false,
-    isServerStreaming: false,
-    encodeRequest: encodeRangeRequest,
-    sizeRequest: sizeRangeRequest,
-    writeRequest: writeRangeRequest,
-    decodeRequest: decodeRangeRequest,
-    encodeResponse: encodeRangeResponse,
-    sizeResponse: sizeRangeResponse,
-    writeResponse: writeRangeResponse,
-    decodeResponse: decodeRangeResponse,
-  },
-  rangeStream: {
-    path: "/etcdserverpb.KV/RangeStream",
-    isClientStreaming: false,
-    isServerStreaming: true,
-    encodeRequest: encodeRangeRequest,
-    sizeRequest: sizeRangeRequest,
-    writeRequest: writeRangeRequest,
-    decodeRequest: decodeRangeRequest,
-    encodeResponse: encodeRangeStreamResponse,
-    sizeResponse: sizeRangeStreamResponse,
-    writeResponse: writeRangeStreamResponse,
-    decodeResponse: decodeRangeStreamResponse,
-  },
-  put: {
-    path: "/etcdserverpb.KV/Put",
-    isClientStreaming: false,
-    isServerStreaming: false,
-    encodeRequest: encodePutRequest,
-    sizeRequest: sizePutRequest,
-    writeRequest: writePutRequest,
-    decodeRequest: decodePutRequest,
-    encodeResponse: encodePutResponse,
-    sizeResponse: sizePutResponse,
-    writeResponse: writePutResponse,
-    decodeResponse: decodePutResponse,
-  },
-  deleteRange: {
-    path: "/etcdserverpb.KV/DeleteRange",
-    isClientStreaming: false,
-    isServerStreaming: false,
-    encodeRequest: encodeDeleteRangeRequest,
-    sizeRequest: sizeDeleteRangeRequest,
-    writeRequest: writeDeleteRangeRequest,
-    decodeRequest: decodeDeleteRangeRequest,
-    encodeResponse: encodeDeleteRangeResponse,
-    sizeResponse: sizeDeleteRangeResponse,
-    writeResponse: writeDeleteRangeResponse,
-    decodeResponse: decodeDeleteRangeResponse,
-  },
-  txn: {
-    path: "/etcdserverpb.KV/Txn",
-    isClientStreaming: false,
-    isServerStreaming: false,
-    encodeRequest: encodeTxnRequest,
-    sizeRequest: sizeTxnRequest,
-    writeRequest: writeTxnRequest,
-    decodeRequest: decodeTxnRequest,
-    encodeResponse: encodeTxnResponse,
-    sizeResponse: sizeTxnResponse,
-    writeResponse: writeTxnResponse,
-    decodeResponse: decodeTxnResponse,
-  },
-  compact: {
-    path: "/etcdserverpb.KV/Compact",
-    isClientStreaming: false,
-    isServerStreaming: false,
-    encodeRequest: encodeCompactionRequest,
-    sizeRequest: sizeCompactionRequest,
-    writeRequest: writeCompactionRequest,
-    decodeRequest: decodeCompactionRequest,
-    encodeResponse: encodeCompactionResponse,
-    sizeResponse: sizeCompactionResponse,
-    writeResponse: writeCompactionResponse,
-    decodeResponse: decodeCompactionResponse,
-  },
-};
-
 /** SortOrder, with its numbers on the wire. */
 export const SortOrder = {
   NONE: 0,
@@ -199,7 +110,7 @@ export function sizeRangeRequest(x: RangeRequest): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeRangeRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeRangeRequest` bytes. */
 export function writeRangeRequest(w: Writer, x: RangeRequest): void {
   if (x.key.length !== 0) {
     w.number(10);
@@ -255,7 +166,7 @@ export function writeRangeRequest(w: Writer, x: RangeRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readRangeRequest(r: Reader): RangeRequest {
   let key: Uint8Array = EMPTY_BYTES;
   let rangeEnd: Uint8Array | undefined;
@@ -332,7 +243,7 @@ export function readRangeRequest(r: Reader): RangeRequest {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeRangeRequest(x: RangeRequest): Uint8Array {
   const bytes = new Uint8Array(sizeRangeRequest(x));
   writeRangeRequest(new Writer(bytes), x);
@@ -379,7 +290,7 @@ export function sizeRangeResponse(x: RangeResponse): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeRangeResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeRangeResponse` bytes. */
 export function writeRangeResponse(w: Writer, x: RangeResponse): void {
   if (x.header !== undefined) {
     w.number(10);
@@ -401,7 +312,7 @@ export function writeRangeResponse(w: Writer, x: RangeResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readRangeResponse(r: Reader): RangeResponse {
   let header: ResponseHeader | undefined;
   const kvs: KeyValue[] = [];
@@ -439,7 +350,7 @@ export function readRangeResponse(r: Reader): RangeResponse {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeRangeResponse(x: RangeResponse): Uint8Array {
   const bytes = new Uint8Array(sizeRangeResponse(x));
   writeRangeResponse(new Writer(bytes), x);
@@ -473,7 +384,7 @@ export function sizeRangeStreamResponse(x: RangeStreamResponse): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeRangeStreamResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeRangeStreamResponse` bytes. */
 export function writeRangeStreamResponse(w: Writer, x: RangeStreamResponse): void {
   if (x.rangeResponse !== undefined) {
     w.number(10);
@@ -482,7 +393,7 @@ export function writeRangeStreamResponse(w: Writer, x: RangeStreamResponse): voi
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readRangeStreamResponse(r: Reader): RangeStreamResponse {
   let rangeResponse: RangeResponse | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -502,7 +413,7 @@ export function readRangeStreamResponse(r: Reader): RangeStreamResponse {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeRangeStreamResponse(x: RangeStreamResponse): Uint8Array {
   const bytes = new Uint8Array(sizeRangeStreamResponse(x));
   writeRangeStreamResponse(new Writer(bytes), x);
@@ -550,7 +461,7 @@ export function sizePutRequest(x: PutRequest): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizePutRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizePutRequest` bytes. */
 export function writePutRequest(w: Writer, x: PutRequest): void {
   if (x.key.length !== 0) {
     w.number(10);
@@ -578,7 +489,7 @@ export function writePutRequest(w: Writer, x: PutRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readPutRequest(r: Reader): PutRequest {
   let key: Uint8Array = EMPTY_BYTES;
   let value: Uint8Array = EMPTY_BYTES;
@@ -620,7 +531,7 @@ export function readPutRequest(r: Reader): PutRequest {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodePutRequest(x: PutRequest): Uint8Array {
   const bytes = new Uint8Array(sizePutRequest(x));
   writePutRequest(new Writer(bytes), x);
@@ -659,7 +570,7 @@ export function sizePutResponse(x: PutResponse): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizePutResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizePutResponse` bytes. */
 export function writePutResponse(w: Writer, x: PutResponse): void {
   if (x.header !== undefined) {
     w.number(10);
@@ -673,7 +584,7 @@ export function writePutResponse(w: Writer, x: PutResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readPutResponse(r: Reader): PutResponse {
   let header: ResponseHeader | undefined;
   let prevKv: KeyValue | undefined;
@@ -701,7 +612,7 @@ export function readPutResponse(r: Reader): PutResponse {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodePutResponse(x: PutResponse): Uint8Array {
   const bytes = new Uint8Array(sizePutResponse(x));
   writePutResponse(new Writer(bytes), x);
@@ -738,7 +649,7 @@ export function sizeDeleteRangeRequest(x: DeleteRangeRequest): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeDeleteRangeRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeDeleteRangeRequest` bytes. */
 export function writeDeleteRangeRequest(w: Writer, x: DeleteRangeRequest): void {
   if (x.key.length !== 0) {
     w.number(10);
@@ -754,7 +665,7 @@ export function writeDeleteRangeRequest(w: Writer, x: DeleteRangeRequest): void 
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readDeleteRangeRequest(r: Reader): DeleteRangeRequest {
   let key: Uint8Array = EMPTY_BYTES;
   let rangeEnd: Uint8Array | undefined;
@@ -781,7 +692,7 @@ export function readDeleteRangeRequest(r: Reader): DeleteRangeRequest {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeDeleteRangeRequest(x: DeleteRangeRequest): Uint8Array {
   const bytes = new Uint8Array(sizeDeleteRangeRequest(x));
   writeDeleteRangeRequest(new Writer(bytes), x);
@@ -823,7 +734,7 @@ export function sizeDeleteRangeResponse(x: DeleteRangeResponse): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeDeleteRangeResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeDeleteRangeResponse` bytes. */
 export function writeDeleteRangeResponse(w: Writer, x: DeleteRangeResponse): void {
   if (x.header !== undefined) {
     w.number(10);
@@ -841,7 +752,7 @@ export function writeDeleteRangeResponse(w: Writer, x: DeleteRangeResponse): voi
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readDeleteRangeResponse(r: Reader): DeleteRangeResponse {
   let header: ResponseHeader | undefined;
   let deleted = 0;
@@ -874,7 +785,7 @@ export function readDeleteRangeResponse(r: Reader): DeleteRangeResponse {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeDeleteRangeResponse(x: DeleteRangeResponse): Uint8Array {
   const bytes = new Uint8Array(sizeDeleteRangeResponse(x));
   writeDeleteRangeResponse(new Writer(bytes), x);
@@ -936,7 +847,7 @@ export function sizeRequestOp(x: RequestOp): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeRequestOp` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeRequestOp` bytes. */
 export function writeRequestOp(w: Writer, x: RequestOp): void {
   if (x.request !== undefined) {
     const one = x.request;
@@ -969,7 +880,7 @@ export function writeRequestOp(w: Writer, x: RequestOp): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readRequestOp(r: Reader): RequestOp {
   let request: RequestOpRequest | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -1007,7 +918,7 @@ export function readRequestOp(r: Reader): RequestOp {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeRequestOp(x: RequestOp): Uint8Array {
   const bytes = new Uint8Array(sizeRequestOp(x));
   writeRequestOp(new Writer(bytes), x);
@@ -1068,7 +979,7 @@ export function sizeResponseOp(x: ResponseOp): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeResponseOp` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeResponseOp` bytes. */
 export function writeResponseOp(w: Writer, x: ResponseOp): void {
   if (x.response !== undefined) {
     const one = x.response;
@@ -1101,7 +1012,7 @@ export function writeResponseOp(w: Writer, x: ResponseOp): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readResponseOp(r: Reader): ResponseOp {
   let response: ResponseOpResponse | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -1139,7 +1050,7 @@ export function readResponseOp(r: Reader): ResponseOp {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeResponseOp(x: ResponseOp): Uint8Array {
   const bytes = new Uint8Array(sizeResponseOp(x));
   writeResponseOp(new Writer(bytes), x);
@@ -1259,7 +1170,7 @@ export function sizeCompare(x: Compare): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeCompare` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeCompare` bytes. */
 export function writeCompare(w: Writer, x: Compare): void {
   if (x.result !== 0) {
     w.number(8);
@@ -1311,7 +1222,7 @@ export function writeCompare(w: Writer, x: Compare): void {
 
 const compareNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 64];
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readCompare(r: Reader): Compare {
   let result: CompareResult = 0;
   let target: CompareTarget = 0;
@@ -1360,7 +1271,7 @@ export function readCompare(r: Reader): Compare {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeCompare(x: Compare): Uint8Array {
   const bytes = new Uint8Array(sizeCompare(x));
   writeCompare(new Writer(bytes), x);
@@ -1406,7 +1317,7 @@ export function sizeTxnRequest(x: TxnRequest): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeTxnRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeTxnRequest` bytes. */
 export function writeTxnRequest(w: Writer, x: TxnRequest): void {
   for (let i = 0; i < x.compare.length; i++) {
     w.number(10);
@@ -1425,7 +1336,7 @@ export function writeTxnRequest(w: Writer, x: TxnRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readTxnRequest(r: Reader): TxnRequest {
   const compare: Compare[] = [];
   const success: RequestOp[] = [];
@@ -1461,7 +1372,7 @@ export function readTxnRequest(r: Reader): TxnRequest {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeTxnRequest(x: TxnRequest): Uint8Array {
   const bytes = new Uint8Array(sizeTxnRequest(x));
   writeTxnRequest(new Writer(bytes), x);
@@ -1503,7 +1414,7 @@ export function sizeTxnResponse(x: TxnResponse): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeTxnResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeTxnResponse` bytes. */
 export function writeTxnResponse(w: Writer, x: TxnResponse): void {
   if (x.header !== undefined) {
     w.number(10);
@@ -1521,7 +1432,7 @@ export function writeTxnResponse(w: Writer, x: TxnResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readTxnResponse(r: Reader): TxnResponse {
   let header: ResponseHeader | undefined;
   let succeeded = false;
@@ -1554,7 +1465,7 @@ export function readTxnResponse(r: Reader): TxnResponse {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeTxnResponse(x: TxnResponse): Uint8Array {
   const bytes = new Uint8Array(sizeTxnResponse(x));
   writeTxnResponse(new Writer(bytes), x);
@@ -1589,7 +1500,7 @@ export function sizeCompactionRequest(x: CompactionRequest): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeCompactionRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeCompactionRequest` bytes. */
 export function writeCompactionRequest(w: Writer, x: CompactionRequest): void {
   if (x.revision !== 0) {
     w.number(8);
@@ -1601,7 +1512,7 @@ export function writeCompactionRequest(w: Writer, x: CompactionRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readCompactionRequest(r: Reader): CompactionRequest {
   let revision = 0;
   let physical = false;
@@ -1623,7 +1534,7 @@ export function readCompactionRequest(r: Reader): CompactionRequest {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeCompactionRequest(x: CompactionRequest): Uint8Array {
   const bytes = new Uint8Array(sizeCompactionRequest(x));
   writeCompactionRequest(new Writer(bytes), x);
@@ -1656,7 +1567,7 @@ export function sizeCompactionResponse(x: CompactionResponse): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeCompactionResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeCompactionResponse` bytes. */
 export function writeCompactionResponse(w: Writer, x: CompactionResponse): void {
   if (x.header !== undefined) {
     w.number(10);
@@ -1665,7 +1576,7 @@ export function writeCompactionResponse(w: Writer, x: CompactionResponse): void 
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readCompactionResponse(r: Reader): CompactionResponse {
   let header: ResponseHeader | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -1685,7 +1596,7 @@ export function readCompactionResponse(r: Reader): CompactionResponse {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeCompactionResponse(x: CompactionResponse): Uint8Array {
   const bytes = new Uint8Array(sizeCompactionResponse(x));
   writeCompactionResponse(new Writer(bytes), x);
@@ -1696,3 +1607,92 @@ export function encodeCompactionResponse(x: CompactionResponse): Uint8Array {
 export function decodeCompactionResponse(bytes: Uint8Array): CompactionResponse {
   return readCompactionResponse(new Reader(bytes));
 }
+
+/** The methods of KV. */
+export const KVService: {
+  readonly range: Method<RangeRequest, RangeResponse>;
+  readonly rangeStream: Method<RangeRequest, RangeStreamResponse>;
+  readonly put: Method<PutRequest, PutResponse>;
+  readonly deleteRange: Method<DeleteRangeRequest, DeleteRangeResponse>;
+  readonly txn: Method<TxnRequest, TxnResponse>;
+  readonly compact: Method<CompactionRequest, CompactionResponse>;
+} = {
+  range: {
+    path: "/etcdserverpb.KV/Range",
+    isClientStreaming: false,
+    isServerStreaming: false,
+    encodeRequest: encodeRangeRequest,
+    sizeRequest: sizeRangeRequest,
+    writeRequest: writeRangeRequest,
+    decodeRequest: decodeRangeRequest,
+    encodeResponse: encodeRangeResponse,
+    sizeResponse: sizeRangeResponse,
+    writeResponse: writeRangeResponse,
+    decodeResponse: decodeRangeResponse,
+  },
+  rangeStream: {
+    path: "/etcdserverpb.KV/RangeStream",
+    isClientStreaming: false,
+    isServerStreaming: true,
+    encodeRequest: encodeRangeRequest,
+    sizeRequest: sizeRangeRequest,
+    writeRequest: writeRangeRequest,
+    decodeRequest: decodeRangeRequest,
+    encodeResponse: encodeRangeStreamResponse,
+    sizeResponse: sizeRangeStreamResponse,
+    writeResponse: writeRangeStreamResponse,
+    decodeResponse: decodeRangeStreamResponse,
+  },
+  put: {
+    path: "/etcdserverpb.KV/Put",
+    isClientStreaming: false,
+    isServerStreaming: false,
+    encodeRequest: encodePutRequest,
+    sizeRequest: sizePutRequest,
+    writeRequest: writePutRequest,
+    decodeRequest: decodePutRequest,
+    encodeResponse: encodePutResponse,
+    sizeResponse: sizePutResponse,
+    writeResponse: writePutResponse,
+    decodeResponse: decodePutResponse,
+  },
+  deleteRange: {
+    path: "/etcdserverpb.KV/DeleteRange",
+    isClientStreaming: false,
+    isServerStreaming: false,
+    encodeRequest: encodeDeleteRangeRequest,
+    sizeRequest: sizeDeleteRangeRequest,
+    writeRequest: writeDeleteRangeRequest,
+    decodeRequest: decodeDeleteRangeRequest,
+    encodeResponse: encodeDeleteRangeResponse,
+    sizeResponse: sizeDeleteRangeResponse,
+    writeResponse: writeDeleteRangeResponse,
+    decodeResponse: decodeDeleteRangeResponse,
+  },
+  txn: {
+    path: "/etcdserverpb.KV/Txn",
+    isClientStreaming: false,
+    isServerStreaming: false,
+    encodeRequest: encodeTxnRequest,
+    sizeRequest: sizeTxnRequest,
+    writeRequest: writeTxnRequest,
+    decodeRequest: decodeTxnRequest,
+    encodeResponse: encodeTxnResponse,
+    sizeResponse: sizeTxnResponse,
+    writeResponse: writeTxnResponse,
+    decodeResponse: decodeTxnResponse,
+  },
+  compact: {
+    path: "/etcdserverpb.KV/Compact",
+    isClientStreaming: false,
+    isServerStreaming: false,
+    encodeRequest: encodeCompactionRequest,
+    sizeRequest: sizeCompactionRequest,
+    writeRequest: writeCompactionRequest,
+    decodeRequest: decodeCompactionRequest,
+    encodeResponse: encodeCompactionResponse,
+    sizeResponse: sizeCompactionResponse,
+    writeResponse: writeCompactionResponse,
+    decodeResponse: decodeCompactionResponse,
+  },
+};

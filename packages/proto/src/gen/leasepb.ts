@@ -31,7 +31,7 @@ export function sizeLease(x: Lease): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeLease` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeLease` bytes. */
 export function writeLease(w: Writer, x: Lease): void {
   if (x.ID !== 0n) {
     w.number(8);
@@ -47,7 +47,7 @@ export function writeLease(w: Writer, x: Lease): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readLease(r: Reader): Lease {
   let ID = 0n;
   let TTL = 0;
@@ -74,7 +74,7 @@ export function readLease(r: Reader): Lease {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeLease(x: Lease): Uint8Array {
   const bytes = new Uint8Array(sizeLease(x));
   writeLease(new Writer(bytes), x);
@@ -107,7 +107,7 @@ export function sizeLeaseInternalRequest(x: LeaseInternalRequest): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeLeaseInternalRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeLeaseInternalRequest` bytes. */
 export function writeLeaseInternalRequest(w: Writer, x: LeaseInternalRequest): void {
   if (x.leaseTimeToLiveRequest !== undefined) {
     w.number(10);
@@ -116,7 +116,7 @@ export function writeLeaseInternalRequest(w: Writer, x: LeaseInternalRequest): v
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readLeaseInternalRequest(r: Reader): LeaseInternalRequest {
   let leaseTimeToLiveRequest: LeaseTimeToLiveRequest | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -136,7 +136,7 @@ export function readLeaseInternalRequest(r: Reader): LeaseInternalRequest {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeLeaseInternalRequest(x: LeaseInternalRequest): Uint8Array {
   const bytes = new Uint8Array(sizeLeaseInternalRequest(x));
   writeLeaseInternalRequest(new Writer(bytes), x);
@@ -169,7 +169,7 @@ export function sizeLeaseInternalResponse(x: LeaseInternalResponse): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeLeaseInternalResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeLeaseInternalResponse` bytes. */
 export function writeLeaseInternalResponse(w: Writer, x: LeaseInternalResponse): void {
   if (x.leaseTimeToLiveResponse !== undefined) {
     w.number(10);
@@ -178,7 +178,7 @@ export function writeLeaseInternalResponse(w: Writer, x: LeaseInternalResponse):
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readLeaseInternalResponse(r: Reader): LeaseInternalResponse {
   let leaseTimeToLiveResponse: LeaseTimeToLiveResponse | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -198,7 +198,7 @@ export function readLeaseInternalResponse(r: Reader): LeaseInternalResponse {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeLeaseInternalResponse(x: LeaseInternalResponse): Uint8Array {
   const bytes = new Uint8Array(sizeLeaseInternalResponse(x));
   writeLeaseInternalResponse(new Writer(bytes), x);

@@ -8,39 +8,6 @@ import type { Method } from "../wire/method.ts";
 import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeNumber, Writer } from "../wire/writer.ts";
 
-/** The methods of Lock. */
-export const LockService: {
-  readonly lock: Method<LockRequest, LockResponse>;
-  readonly unlock: Method<UnlockRequest, UnlockResponse>;
-} = {
-  lock: {
-    path: "/v3lockpb.Lock/Lock",
-    isClientStreaming: false,
-    isServerStreaming: false,
-    encodeRequest: encodeLockRequest,
-    sizeRequest: sizeLockRequest,
-    writeRequest: writeLockRequest,
-    decodeRequest: decodeLockRequest,
-    encodeResponse: encodeLockResponse,
-    sizeResponse: sizeLockResponse,
-    writeResponse: writeLockResponse,
-    decodeResponse: decodeLockResponse,
-  },
-  unlock: {
-    path: "/v3lockpb.Lock/Unlock",
-    isClientStreaming: false,
-    isServerStreaming: false,
-    encodeRequest: encodeUnlockRequest,
-    sizeRequest: sizeUnlockRequest,
-    writeRequest: writeUnlockRequest,
-    decodeRequest: decodeUnlockRequest,
-    encodeResponse: encodeUnlockResponse,
-    sizeResponse: sizeUnlockResponse,
-    writeResponse: writeUnlockResponse,
-    decodeResponse: decodeUnlockResponse,
-  },
-};
-
 export type LockRequest = {
   name: Uint8Array;
   /** The lock is given up with it. */
@@ -63,7 +30,7 @@ export function sizeLockRequest(x: LockRequest): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeLockRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeLockRequest` bytes. */
 export function writeLockRequest(w: Writer, x: LockRequest): void {
   if (x.name.length !== 0) {
     w.number(10);
@@ -75,7 +42,7 @@ export function writeLockRequest(w: Writer, x: LockRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readLockRequest(r: Reader): LockRequest {
   let name: Uint8Array = EMPTY_BYTES;
   let lease = 0n;
@@ -97,7 +64,7 @@ export function readLockRequest(r: Reader): LockRequest {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeLockRequest(x: LockRequest): Uint8Array {
   const bytes = new Uint8Array(sizeLockRequest(x));
   writeLockRequest(new Writer(bytes), x);
@@ -134,7 +101,7 @@ export function sizeLockResponse(x: LockResponse): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeLockResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeLockResponse` bytes. */
 export function writeLockResponse(w: Writer, x: LockResponse): void {
   if (x.header !== undefined) {
     w.number(10);
@@ -147,7 +114,7 @@ export function writeLockResponse(w: Writer, x: LockResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readLockResponse(r: Reader): LockResponse {
   let header: ResponseHeader | undefined;
   let key: Uint8Array = EMPTY_BYTES;
@@ -172,7 +139,7 @@ export function readLockResponse(r: Reader): LockResponse {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeLockResponse(x: LockResponse): Uint8Array {
   const bytes = new Uint8Array(sizeLockResponse(x));
   writeLockResponse(new Writer(bytes), x);
@@ -202,7 +169,7 @@ export function sizeUnlockRequest(x: UnlockRequest): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeUnlockRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeUnlockRequest` bytes. */
 export function writeUnlockRequest(w: Writer, x: UnlockRequest): void {
   if (x.key.length !== 0) {
     w.number(10);
@@ -210,7 +177,7 @@ export function writeUnlockRequest(w: Writer, x: UnlockRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readUnlockRequest(r: Reader): UnlockRequest {
   let key: Uint8Array = EMPTY_BYTES;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -227,7 +194,7 @@ export function readUnlockRequest(r: Reader): UnlockRequest {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeUnlockRequest(x: UnlockRequest): Uint8Array {
   const bytes = new Uint8Array(sizeUnlockRequest(x));
   writeUnlockRequest(new Writer(bytes), x);
@@ -260,7 +227,7 @@ export function sizeUnlockResponse(x: UnlockResponse): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeUnlockResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeUnlockResponse` bytes. */
 export function writeUnlockResponse(w: Writer, x: UnlockResponse): void {
   if (x.header !== undefined) {
     w.number(10);
@@ -269,7 +236,7 @@ export function writeUnlockResponse(w: Writer, x: UnlockResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readUnlockResponse(r: Reader): UnlockResponse {
   let header: ResponseHeader | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -289,7 +256,7 @@ export function readUnlockResponse(r: Reader): UnlockResponse {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeUnlockResponse(x: UnlockResponse): Uint8Array {
   const bytes = new Uint8Array(sizeUnlockResponse(x));
   writeUnlockResponse(new Writer(bytes), x);
@@ -300,3 +267,36 @@ export function encodeUnlockResponse(x: UnlockResponse): Uint8Array {
 export function decodeUnlockResponse(bytes: Uint8Array): UnlockResponse {
   return readUnlockResponse(new Reader(bytes));
 }
+
+/** The methods of Lock. */
+export const LockService: {
+  readonly lock: Method<LockRequest, LockResponse>;
+  readonly unlock: Method<UnlockRequest, UnlockResponse>;
+} = {
+  lock: {
+    path: "/v3lockpb.Lock/Lock",
+    isClientStreaming: false,
+    isServerStreaming: false,
+    encodeRequest: encodeLockRequest,
+    sizeRequest: sizeLockRequest,
+    writeRequest: writeLockRequest,
+    decodeRequest: decodeLockRequest,
+    encodeResponse: encodeLockResponse,
+    sizeResponse: sizeLockResponse,
+    writeResponse: writeLockResponse,
+    decodeResponse: decodeLockResponse,
+  },
+  unlock: {
+    path: "/v3lockpb.Lock/Unlock",
+    isClientStreaming: false,
+    isServerStreaming: false,
+    encodeRequest: encodeUnlockRequest,
+    sizeRequest: sizeUnlockRequest,
+    writeRequest: writeUnlockRequest,
+    decodeRequest: decodeUnlockRequest,
+    encodeResponse: encodeUnlockResponse,
+    sizeResponse: sizeUnlockResponse,
+    writeResponse: writeUnlockResponse,
+    decodeResponse: decodeUnlockResponse,
+  },
+};

@@ -27,7 +27,7 @@ export function sizeRaftAttributes(x: RaftAttributes): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeRaftAttributes` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeRaftAttributes` bytes. */
 export function writeRaftAttributes(w: Writer, x: RaftAttributes): void {
   for (let i = 0; i < x.peerUrls.length; i++) {
     w.number(10);
@@ -39,7 +39,7 @@ export function writeRaftAttributes(w: Writer, x: RaftAttributes): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readRaftAttributes(r: Reader): RaftAttributes {
   const peerUrls: string[] = [];
   let isLearner = false;
@@ -61,7 +61,7 @@ export function readRaftAttributes(r: Reader): RaftAttributes {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeRaftAttributes(x: RaftAttributes): Uint8Array {
   const bytes = new Uint8Array(sizeRaftAttributes(x));
   writeRaftAttributes(new Writer(bytes), x);
@@ -95,7 +95,7 @@ export function sizeAttributes(x: Attributes): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeAttributes` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeAttributes` bytes. */
 export function writeAttributes(w: Writer, x: Attributes): void {
   if (x.name !== "") {
     w.number(10);
@@ -107,7 +107,7 @@ export function writeAttributes(w: Writer, x: Attributes): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readAttributes(r: Reader): Attributes {
   let name = "";
   const clientUrls: string[] = [];
@@ -129,7 +129,7 @@ export function readAttributes(r: Reader): Attributes {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeAttributes(x: Attributes): Uint8Array {
   const bytes = new Uint8Array(sizeAttributes(x));
   writeAttributes(new Writer(bytes), x);
@@ -172,7 +172,7 @@ export function sizeStoredMember(x: StoredMember): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeStoredMember` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeStoredMember` bytes. */
 export function writeStoredMember(w: Writer, x: StoredMember): void {
   if (x.ID !== 0n) {
     w.number(8);
@@ -190,7 +190,7 @@ export function writeStoredMember(w: Writer, x: StoredMember): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readStoredMember(r: Reader): StoredMember {
   let ID = 0n;
   let raftAttributes: RaftAttributes | undefined;
@@ -223,7 +223,7 @@ export function readStoredMember(r: Reader): StoredMember {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeStoredMember(x: StoredMember): Uint8Array {
   const bytes = new Uint8Array(sizeStoredMember(x));
   writeStoredMember(new Writer(bytes), x);
@@ -253,7 +253,7 @@ export function sizeClusterVersionSetRequest(x: ClusterVersionSetRequest): numbe
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeClusterVersionSetRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeClusterVersionSetRequest` bytes. */
 export function writeClusterVersionSetRequest(w: Writer, x: ClusterVersionSetRequest): void {
   if (x.ver !== "") {
     w.number(10);
@@ -261,7 +261,7 @@ export function writeClusterVersionSetRequest(w: Writer, x: ClusterVersionSetReq
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readClusterVersionSetRequest(r: Reader): ClusterVersionSetRequest {
   let ver = "";
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -278,7 +278,7 @@ export function readClusterVersionSetRequest(r: Reader): ClusterVersionSetReques
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeClusterVersionSetRequest(x: ClusterVersionSetRequest): Uint8Array {
   const bytes = new Uint8Array(sizeClusterVersionSetRequest(x));
   writeClusterVersionSetRequest(new Writer(bytes), x);
@@ -314,7 +314,7 @@ export function sizeClusterMemberAttrSetRequest(x: ClusterMemberAttrSetRequest):
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeClusterMemberAttrSetRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeClusterMemberAttrSetRequest` bytes. */
 export function writeClusterMemberAttrSetRequest(w: Writer, x: ClusterMemberAttrSetRequest): void {
   if (x.memberID !== 0n) {
     w.number(8);
@@ -327,7 +327,7 @@ export function writeClusterMemberAttrSetRequest(w: Writer, x: ClusterMemberAttr
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readClusterMemberAttrSetRequest(r: Reader): ClusterMemberAttrSetRequest {
   let memberID = 0n;
   let memberAttributes: Attributes | undefined;
@@ -352,7 +352,7 @@ export function readClusterMemberAttrSetRequest(r: Reader): ClusterMemberAttrSet
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeClusterMemberAttrSetRequest(x: ClusterMemberAttrSetRequest): Uint8Array {
   const bytes = new Uint8Array(sizeClusterMemberAttrSetRequest(x));
   writeClusterMemberAttrSetRequest(new Writer(bytes), x);
@@ -385,7 +385,7 @@ export function sizeDowngradeInfoSetRequest(x: DowngradeInfoSetRequest): number 
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeDowngradeInfoSetRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeDowngradeInfoSetRequest` bytes. */
 export function writeDowngradeInfoSetRequest(w: Writer, x: DowngradeInfoSetRequest): void {
   if (x.enabled) {
     w.number(8);
@@ -397,7 +397,7 @@ export function writeDowngradeInfoSetRequest(w: Writer, x: DowngradeInfoSetReque
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readDowngradeInfoSetRequest(r: Reader): DowngradeInfoSetRequest {
   let enabled = false;
   let ver = "";
@@ -419,7 +419,7 @@ export function readDowngradeInfoSetRequest(r: Reader): DowngradeInfoSetRequest 
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeDowngradeInfoSetRequest(x: DowngradeInfoSetRequest): Uint8Array {
   const bytes = new Uint8Array(sizeDowngradeInfoSetRequest(x));
   writeDowngradeInfoSetRequest(new Writer(bytes), x);

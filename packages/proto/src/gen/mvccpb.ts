@@ -43,7 +43,7 @@ export function sizeKeyValue(x: KeyValue): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeKeyValue` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeKeyValue` bytes. */
 export function writeKeyValue(w: Writer, x: KeyValue): void {
   if (x.key.length !== 0) {
     w.number(10);
@@ -71,7 +71,7 @@ export function writeKeyValue(w: Writer, x: KeyValue): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readKeyValue(r: Reader): KeyValue {
   let key: Uint8Array = EMPTY_BYTES;
   let createRevision = 0;
@@ -113,7 +113,7 @@ export function readKeyValue(r: Reader): KeyValue {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeKeyValue(x: KeyValue): Uint8Array {
   const bytes = new Uint8Array(sizeKeyValue(x));
   writeKeyValue(new Writer(bytes), x);
@@ -175,7 +175,7 @@ export function sizeEvent(x: Event): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeEvent` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeEvent` bytes. */
 export function writeEvent(w: Writer, x: Event): void {
   if (x.type !== 0) {
     w.number(8);
@@ -193,7 +193,7 @@ export function writeEvent(w: Writer, x: Event): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readEvent(r: Reader): Event {
   let type: EventType = 0;
   let kv: KeyValue | undefined;
@@ -226,7 +226,7 @@ export function readEvent(r: Reader): Event {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeEvent(x: Event): Uint8Array {
   const bytes = new Uint8Array(sizeEvent(x));
   writeEvent(new Writer(bytes), x);

@@ -7,25 +7,6 @@ import type { Method } from "../wire/method.ts";
 import { Reader } from "../wire/reader.ts";
 import { sizeFixed64, sizeInt, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
 
-/** The methods of TraceService. */
-export const TraceService: {
-  readonly export: Method<ExportTraceServiceRequest, ExportTraceServiceResponse>;
-} = {
-  export: {
-    path: "/opentelemetry.proto.collector.trace.v1.TraceService/Export",
-    isClientStreaming: false,
-    isServerStreaming: false,
-    encodeRequest: encodeExportTraceServiceRequest,
-    sizeRequest: sizeExportTraceServiceRequest,
-    writeRequest: writeExportTraceServiceRequest,
-    decodeRequest: decodeExportTraceServiceRequest,
-    encodeResponse: encodeExportTraceServiceResponse,
-    sizeResponse: sizeExportTraceServiceResponse,
-    writeResponse: writeExportTraceServiceResponse,
-    decodeResponse: decodeExportTraceServiceResponse,
-  },
-};
-
 export type ExportTraceServiceRequest = {
   resourceSpans: ResourceSpans[];
 };
@@ -47,7 +28,7 @@ export function sizeExportTraceServiceRequest(x: ExportTraceServiceRequest): num
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeExportTraceServiceRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeExportTraceServiceRequest` bytes. */
 export function writeExportTraceServiceRequest(w: Writer, x: ExportTraceServiceRequest): void {
   for (let i = 0; i < x.resourceSpans.length; i++) {
     w.number(10);
@@ -56,7 +37,7 @@ export function writeExportTraceServiceRequest(w: Writer, x: ExportTraceServiceR
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readExportTraceServiceRequest(r: Reader): ExportTraceServiceRequest {
   const resourceSpans: ResourceSpans[] = [];
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -76,7 +57,7 @@ export function readExportTraceServiceRequest(r: Reader): ExportTraceServiceRequ
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeExportTraceServiceRequest(x: ExportTraceServiceRequest): Uint8Array {
   const bytes = new Uint8Array(sizeExportTraceServiceRequest(x));
   writeExportTraceServiceRequest(new Writer(bytes), x);
@@ -110,7 +91,7 @@ export function sizeExportTraceServiceResponse(x: ExportTraceServiceResponse): n
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeExportTraceServiceResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeExportTraceServiceResponse` bytes. */
 export function writeExportTraceServiceResponse(w: Writer, x: ExportTraceServiceResponse): void {
   if (x.partialSuccess !== undefined) {
     w.number(10);
@@ -119,7 +100,7 @@ export function writeExportTraceServiceResponse(w: Writer, x: ExportTraceService
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readExportTraceServiceResponse(r: Reader): ExportTraceServiceResponse {
   let partialSuccess: ExportTracePartialSuccess | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -139,7 +120,7 @@ export function readExportTraceServiceResponse(r: Reader): ExportTraceServiceRes
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeExportTraceServiceResponse(x: ExportTraceServiceResponse): Uint8Array {
   const bytes = new Uint8Array(sizeExportTraceServiceResponse(x));
   writeExportTraceServiceResponse(new Writer(bytes), x);
@@ -172,7 +153,7 @@ export function sizeExportTracePartialSuccess(x: ExportTracePartialSuccess): num
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeExportTracePartialSuccess` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeExportTracePartialSuccess` bytes. */
 export function writeExportTracePartialSuccess(w: Writer, x: ExportTracePartialSuccess): void {
   if (x.rejectedSpans !== 0) {
     w.number(8);
@@ -184,7 +165,7 @@ export function writeExportTracePartialSuccess(w: Writer, x: ExportTracePartialS
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readExportTracePartialSuccess(r: Reader): ExportTracePartialSuccess {
   let rejectedSpans = 0;
   let errorMessage = "";
@@ -206,7 +187,7 @@ export function readExportTracePartialSuccess(r: Reader): ExportTracePartialSucc
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeExportTracePartialSuccess(x: ExportTracePartialSuccess): Uint8Array {
   const bytes = new Uint8Array(sizeExportTracePartialSuccess(x));
   writeExportTracePartialSuccess(new Writer(bytes), x);
@@ -246,7 +227,7 @@ export function sizeResourceSpans(x: ResourceSpans): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeResourceSpans` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeResourceSpans` bytes. */
 export function writeResourceSpans(w: Writer, x: ResourceSpans): void {
   if (x.resource !== undefined) {
     w.number(10);
@@ -260,7 +241,7 @@ export function writeResourceSpans(w: Writer, x: ResourceSpans): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readResourceSpans(r: Reader): ResourceSpans {
   let resource: TracedResource | undefined;
   const scopeSpans: ScopeSpans[] = [];
@@ -288,7 +269,7 @@ export function readResourceSpans(r: Reader): ResourceSpans {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeResourceSpans(x: ResourceSpans): Uint8Array {
   const bytes = new Uint8Array(sizeResourceSpans(x));
   writeResourceSpans(new Writer(bytes), x);
@@ -321,7 +302,7 @@ export function sizeTracedResource(x: TracedResource): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeTracedResource` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeTracedResource` bytes. */
 export function writeTracedResource(w: Writer, x: TracedResource): void {
   for (let i = 0; i < x.attributes.length; i++) {
     w.number(10);
@@ -330,7 +311,7 @@ export function writeTracedResource(w: Writer, x: TracedResource): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readTracedResource(r: Reader): TracedResource {
   const attributes: SpanAttribute[] = [];
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -350,7 +331,7 @@ export function readTracedResource(r: Reader): TracedResource {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeTracedResource(x: TracedResource): Uint8Array {
   const bytes = new Uint8Array(sizeTracedResource(x));
   writeTracedResource(new Writer(bytes), x);
@@ -389,7 +370,7 @@ export function sizeScopeSpans(x: ScopeSpans): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeScopeSpans` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeScopeSpans` bytes. */
 export function writeScopeSpans(w: Writer, x: ScopeSpans): void {
   if (x.scope !== undefined) {
     w.number(10);
@@ -403,7 +384,7 @@ export function writeScopeSpans(w: Writer, x: ScopeSpans): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readScopeSpans(r: Reader): ScopeSpans {
   let scope: InstrumentationScope | undefined;
   const spans: TraceSpan[] = [];
@@ -431,7 +412,7 @@ export function readScopeSpans(r: Reader): ScopeSpans {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeScopeSpans(x: ScopeSpans): Uint8Array {
   const bytes = new Uint8Array(sizeScopeSpans(x));
   writeScopeSpans(new Writer(bytes), x);
@@ -464,7 +445,7 @@ export function sizeInstrumentationScope(x: InstrumentationScope): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeInstrumentationScope` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeInstrumentationScope` bytes. */
 export function writeInstrumentationScope(w: Writer, x: InstrumentationScope): void {
   if (x.name !== "") {
     w.number(10);
@@ -476,7 +457,7 @@ export function writeInstrumentationScope(w: Writer, x: InstrumentationScope): v
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readInstrumentationScope(r: Reader): InstrumentationScope {
   let name = "";
   let version = "";
@@ -498,7 +479,7 @@ export function readInstrumentationScope(r: Reader): InstrumentationScope {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeInstrumentationScope(x: InstrumentationScope): Uint8Array {
   const bytes = new Uint8Array(sizeInstrumentationScope(x));
   writeInstrumentationScope(new Writer(bytes), x);
@@ -564,7 +545,7 @@ export function sizeTraceSpan(x: TraceSpan): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeTraceSpan` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeTraceSpan` bytes. */
 export function writeTraceSpan(w: Writer, x: TraceSpan): void {
   if (x.traceId.length !== 0) {
     w.number(10);
@@ -612,7 +593,7 @@ export function writeTraceSpan(w: Writer, x: TraceSpan): void {
 
 const traceSpanNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 15];
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readTraceSpan(r: Reader): TraceSpan {
   let traceId: Uint8Array = EMPTY_BYTES;
   let spanId: Uint8Array = EMPTY_BYTES;
@@ -680,7 +661,7 @@ export function readTraceSpan(r: Reader): TraceSpan {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeTraceSpan(x: TraceSpan): Uint8Array {
   const bytes = new Uint8Array(sizeTraceSpan(x));
   writeTraceSpan(new Writer(bytes), x);
@@ -733,7 +714,7 @@ export function sizeSpanStatus(x: SpanStatus): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeSpanStatus` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeSpanStatus` bytes. */
 export function writeSpanStatus(w: Writer, x: SpanStatus): void {
   if (x.message !== "") {
     w.number(18);
@@ -747,7 +728,7 @@ export function writeSpanStatus(w: Writer, x: SpanStatus): void {
 
 const spanStatusNumbers: readonly number[] = [2, 3];
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readSpanStatus(r: Reader): SpanStatus {
   let message = "";
   let code = 0;
@@ -769,7 +750,7 @@ export function readSpanStatus(r: Reader): SpanStatus {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeSpanStatus(x: SpanStatus): Uint8Array {
   const bytes = new Uint8Array(sizeSpanStatus(x));
   writeSpanStatus(new Writer(bytes), x);
@@ -805,7 +786,7 @@ export function sizeSpanAttribute(x: SpanAttribute): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeSpanAttribute` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeSpanAttribute` bytes. */
 export function writeSpanAttribute(w: Writer, x: SpanAttribute): void {
   if (x.key !== "") {
     w.number(10);
@@ -818,7 +799,7 @@ export function writeSpanAttribute(w: Writer, x: SpanAttribute): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readSpanAttribute(r: Reader): SpanAttribute {
   let key = "";
   let value: SpanValue | undefined;
@@ -843,7 +824,7 @@ export function readSpanAttribute(r: Reader): SpanAttribute {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeSpanAttribute(x: SpanAttribute): Uint8Array {
   const bytes = new Uint8Array(sizeSpanAttribute(x));
   writeSpanAttribute(new Writer(bytes), x);
@@ -890,7 +871,7 @@ export function sizeSpanValue(x: SpanValue): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeSpanValue` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeSpanValue` bytes. */
 export function writeSpanValue(w: Writer, x: SpanValue): void {
   if (x.value !== undefined) {
     const one = x.value;
@@ -911,7 +892,7 @@ export function writeSpanValue(w: Writer, x: SpanValue): void {
 
 const spanValueNumbers: readonly number[] = [1, 3];
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readSpanValue(r: Reader): SpanValue {
   let value: SpanValueValue | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -931,7 +912,7 @@ export function readSpanValue(r: Reader): SpanValue {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeSpanValue(x: SpanValue): Uint8Array {
   const bytes = new Uint8Array(sizeSpanValue(x));
   writeSpanValue(new Writer(bytes), x);
@@ -942,3 +923,22 @@ export function encodeSpanValue(x: SpanValue): Uint8Array {
 export function decodeSpanValue(bytes: Uint8Array): SpanValue {
   return readSpanValue(new Reader(bytes));
 }
+
+/** The methods of TraceService. */
+export const TraceService: {
+  readonly export: Method<ExportTraceServiceRequest, ExportTraceServiceResponse>;
+} = {
+  export: {
+    path: "/opentelemetry.proto.collector.trace.v1.TraceService/Export",
+    isClientStreaming: false,
+    isServerStreaming: false,
+    encodeRequest: encodeExportTraceServiceRequest,
+    sizeRequest: sizeExportTraceServiceRequest,
+    writeRequest: writeExportTraceServiceRequest,
+    decodeRequest: decodeExportTraceServiceRequest,
+    encodeResponse: encodeExportTraceServiceResponse,
+    sizeResponse: sizeExportTraceServiceResponse,
+    writeResponse: writeExportTraceServiceResponse,
+    decodeResponse: decodeExportTraceServiceResponse,
+  },
+};

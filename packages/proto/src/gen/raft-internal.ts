@@ -37,7 +37,7 @@ export function sizeRequestHeader(x: RequestHeader): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeRequestHeader` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeRequestHeader` bytes. */
 export function writeRequestHeader(w: Writer, x: RequestHeader): void {
   if (x.ID !== 0n) {
     w.number(8);
@@ -53,7 +53,7 @@ export function writeRequestHeader(w: Writer, x: RequestHeader): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readRequestHeader(r: Reader): RequestHeader {
   let ID = 0n;
   let username = "";
@@ -80,7 +80,7 @@ export function readRequestHeader(r: Reader): RequestHeader {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeRequestHeader(x: RequestHeader): Uint8Array {
   const bytes = new Uint8Array(sizeRequestHeader(x));
   writeRequestHeader(new Writer(bytes), x);
@@ -104,11 +104,11 @@ export function sizeEmptyResponse(_x: EmptyResponse): number {
   return 0;
 }
 
-/** Writes the fields; the writer's array has room for `sizeEmptyResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeEmptyResponse` bytes. */
 export function writeEmptyResponse(_w: Writer, _x: EmptyResponse): void {
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readEmptyResponse(r: Reader): EmptyResponse {
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     r.skip(tag, 0);
@@ -116,7 +116,7 @@ export function readEmptyResponse(r: Reader): EmptyResponse {
   return {};
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeEmptyResponse(x: EmptyResponse): Uint8Array {
   const bytes = new Uint8Array(sizeEmptyResponse(x));
   writeEmptyResponse(new Writer(bytes), x);
@@ -153,7 +153,7 @@ export function sizeInternalAuthenticateRequest(x: InternalAuthenticateRequest):
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeInternalAuthenticateRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeInternalAuthenticateRequest` bytes. */
 export function writeInternalAuthenticateRequest(w: Writer, x: InternalAuthenticateRequest): void {
   if (x.name !== "") {
     w.number(10);
@@ -169,7 +169,7 @@ export function writeInternalAuthenticateRequest(w: Writer, x: InternalAuthentic
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readInternalAuthenticateRequest(r: Reader): InternalAuthenticateRequest {
   let name = "";
   let password = "";
@@ -196,7 +196,7 @@ export function readInternalAuthenticateRequest(r: Reader): InternalAuthenticate
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeInternalAuthenticateRequest(x: InternalAuthenticateRequest): Uint8Array {
   const bytes = new Uint8Array(sizeInternalAuthenticateRequest(x));
   writeInternalAuthenticateRequest(new Writer(bytes), x);
@@ -429,7 +429,7 @@ export function sizeInternalRaftRequest(x: InternalRaftRequest): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeInternalRaftRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeInternalRaftRequest` bytes. */
 export function writeInternalRaftRequest(w: Writer, x: InternalRaftRequest): void {
   if (x.ID !== 0n) {
     w.number(8);
@@ -634,7 +634,7 @@ export function writeInternalRaftRequest(w: Writer, x: InternalRaftRequest): voi
 
 const internalRaftRequestNumbers: readonly number[] = [1, 3, 4, 5, 6, 7, 8, 9, 10, 11, 100, 1000, 1011, 1012, 1013, 1100, 1101, 1102, 1103, 1104, 1105, 1106, 1107, 1200, 1201, 1202, 1203, 1204, 1300, 1301, 1302, 9900];
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readInternalRaftRequest(r: Reader): InternalRaftRequest {
   let header: RequestHeader | undefined;
   let ID = 0n;
@@ -841,7 +841,7 @@ export function readInternalRaftRequest(r: Reader): InternalRaftRequest {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeInternalRaftRequest(x: InternalRaftRequest): Uint8Array {
   const bytes = new Uint8Array(sizeInternalRaftRequest(x));
   writeInternalRaftRequest(new Writer(bytes), x);

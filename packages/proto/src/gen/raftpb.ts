@@ -63,7 +63,7 @@ export function sizeEntry(x: Entry): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeEntry` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeEntry` bytes. */
 export function writeEntry(w: Writer, x: Entry): void {
   if (x.type !== 0 || (x.explicitZeros & 1) !== 0) {
     w.number(8);
@@ -83,7 +83,7 @@ export function writeEntry(w: Writer, x: Entry): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readEntry(r: Reader): Entry {
   let type: EntryType = 0;
   let term = 0;
@@ -120,7 +120,7 @@ export function readEntry(r: Reader): Entry {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeEntry(x: Entry): Uint8Array {
   const bytes = new Uint8Array(sizeEntry(x));
   writeEntry(new Writer(bytes), x);
@@ -173,7 +173,7 @@ export function sizeConfState(x: ConfState): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeConfState` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeConfState` bytes. */
 export function writeConfState(w: Writer, x: ConfState): void {
   for (let i = 0; i < x.voters.length; i++) {
     w.number(8);
@@ -197,7 +197,7 @@ export function writeConfState(w: Writer, x: ConfState): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readConfState(r: Reader): ConfState {
   const voters: bigint[] = [];
   const learners: bigint[] = [];
@@ -261,7 +261,7 @@ export function readConfState(r: Reader): ConfState {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeConfState(x: ConfState): Uint8Array {
   const bytes = new Uint8Array(sizeConfState(x));
   writeConfState(new Writer(bytes), x);
@@ -310,7 +310,7 @@ export function sizeSnapshotMetadata(x: SnapshotMetadata): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeSnapshotMetadata` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeSnapshotMetadata` bytes. */
 export function writeSnapshotMetadata(w: Writer, x: SnapshotMetadata): void {
   {
     w.number(10);
@@ -327,7 +327,7 @@ export function writeSnapshotMetadata(w: Writer, x: SnapshotMetadata): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readSnapshotMetadata(r: Reader): SnapshotMetadata {
   let confState: ConfState | undefined;
   let index = 0;
@@ -361,7 +361,7 @@ export function readSnapshotMetadata(r: Reader): SnapshotMetadata {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeSnapshotMetadata(x: SnapshotMetadata): Uint8Array {
   const bytes = new Uint8Array(sizeSnapshotMetadata(x));
   writeSnapshotMetadata(new Writer(bytes), x);
@@ -398,7 +398,7 @@ export function sizeSnapshot(x: Snapshot): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeSnapshot` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeSnapshot` bytes. */
 export function writeSnapshot(w: Writer, x: Snapshot): void {
   if (x.data !== undefined) {
     w.number(10);
@@ -411,7 +411,7 @@ export function writeSnapshot(w: Writer, x: Snapshot): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readSnapshot(r: Reader): Snapshot {
   let data: Uint8Array | undefined;
   let metadata: SnapshotMetadata | undefined;
@@ -436,7 +436,7 @@ export function readSnapshot(r: Reader): Snapshot {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeSnapshot(x: Snapshot): Uint8Array {
   const bytes = new Uint8Array(sizeSnapshot(x));
   writeSnapshot(new Writer(bytes), x);
@@ -596,7 +596,7 @@ export function sizeMessage(x: Message): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeMessage` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeMessage` bytes. */
 export function writeMessage(w: Writer, x: Message): void {
   if (x.type !== 0 || (x.explicitZeros & 1) !== 0) {
     w.number(8);
@@ -659,7 +659,7 @@ export function writeMessage(w: Writer, x: Message): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readMessage(r: Reader): Message {
   let type: MessageType = 0;
   let to = 0n;
@@ -762,7 +762,7 @@ export function readMessage(r: Reader): Message {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeMessage(x: Message): Uint8Array {
   const bytes = new Uint8Array(sizeMessage(x));
   writeMessage(new Writer(bytes), x);
@@ -809,7 +809,7 @@ export function sizeHardState(x: HardState): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeHardState` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeHardState` bytes. */
 export function writeHardState(w: Writer, x: HardState): void {
   if (x.term !== 0 || (x.explicitZeros & 1) !== 0) {
     w.number(8);
@@ -825,7 +825,7 @@ export function writeHardState(w: Writer, x: HardState): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readHardState(r: Reader): HardState {
   let term = 0;
   let vote = 0n;
@@ -857,7 +857,7 @@ export function readHardState(r: Reader): HardState {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeHardState(x: HardState): Uint8Array {
   const bytes = new Uint8Array(sizeHardState(x));
   writeHardState(new Writer(bytes), x);
@@ -947,7 +947,7 @@ export function sizeConfChange(x: ConfChange): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeConfChange` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeConfChange` bytes. */
 export function writeConfChange(w: Writer, x: ConfChange): void {
   if (x.id !== 0n || (x.explicitZeros & 1) !== 0) {
     w.number(8);
@@ -967,7 +967,7 @@ export function writeConfChange(w: Writer, x: ConfChange): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readConfChange(r: Reader): ConfChange {
   let id = 0n;
   let type: ConfChangeType = 0;
@@ -1004,7 +1004,7 @@ export function readConfChange(r: Reader): ConfChange {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeConfChange(x: ConfChange): Uint8Array {
   const bytes = new Uint8Array(sizeConfChange(x));
   writeConfChange(new Writer(bytes), x);
@@ -1047,7 +1047,7 @@ export function sizeConfChangeSingle(x: ConfChangeSingle): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeConfChangeSingle` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeConfChangeSingle` bytes. */
 export function writeConfChangeSingle(w: Writer, x: ConfChangeSingle): void {
   if (x.type !== 0 || (x.explicitZeros & 1) !== 0) {
     w.number(8);
@@ -1059,7 +1059,7 @@ export function writeConfChangeSingle(w: Writer, x: ConfChangeSingle): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readConfChangeSingle(r: Reader): ConfChangeSingle {
   let type: ConfChangeType = 0;
   let nodeId = 0n;
@@ -1085,7 +1085,7 @@ export function readConfChangeSingle(r: Reader): ConfChangeSingle {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeConfChangeSingle(x: ConfChangeSingle): Uint8Array {
   const bytes = new Uint8Array(sizeConfChangeSingle(x));
   writeConfChangeSingle(new Writer(bytes), x);
@@ -1133,7 +1133,7 @@ export function sizeConfChangeV2(x: ConfChangeV2): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeConfChangeV2` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeConfChangeV2` bytes. */
 export function writeConfChangeV2(w: Writer, x: ConfChangeV2): void {
   if (x.transition !== 0 || (x.explicitZeros & 1) !== 0) {
     w.number(8);
@@ -1150,7 +1150,7 @@ export function writeConfChangeV2(w: Writer, x: ConfChangeV2): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readConfChangeV2(r: Reader): ConfChangeV2 {
   let transition: ConfChangeTransition = 0;
   const changes: ConfChangeSingle[] = [];
@@ -1183,7 +1183,7 @@ export function readConfChangeV2(r: Reader): ConfChangeV2 {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeConfChangeV2(x: ConfChangeV2): Uint8Array {
   const bytes = new Uint8Array(sizeConfChangeV2(x));
   writeConfChangeV2(new Writer(bytes), x);

@@ -35,7 +35,7 @@ export function sizeSnapFile(x: SnapFile): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeSnapFile` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeSnapFile` bytes. */
 export function writeSnapFile(w: Writer, x: SnapFile): void {
   if (x.crc !== 0 || (x.explicitZeros & 1) !== 0) {
     w.number(8);
@@ -47,7 +47,7 @@ export function writeSnapFile(w: Writer, x: SnapFile): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readSnapFile(r: Reader): SnapFile {
   let crc = 0;
   let data: Uint8Array | undefined;
@@ -72,7 +72,7 @@ export function readSnapFile(r: Reader): SnapFile {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeSnapFile(x: SnapFile): Uint8Array {
   const bytes = new Uint8Array(sizeSnapFile(x));
   writeSnapFile(new Writer(bytes), x);

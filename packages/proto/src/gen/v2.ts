@@ -100,7 +100,7 @@ export function sizeV2Request(x: V2Request): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeV2Request` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeV2Request` bytes. */
 export function writeV2Request(w: Writer, x: V2Request): void {
   if (x.ID !== 0n || (x.explicitZeros & 1) !== 0) {
     w.number(8);
@@ -172,7 +172,7 @@ export function writeV2Request(w: Writer, x: V2Request): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readV2Request(r: Reader): V2Request {
   let ID = 0n;
   let method = "";
@@ -286,7 +286,7 @@ export function readV2Request(r: Reader): V2Request {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeV2Request(x: V2Request): Uint8Array {
   const bytes = new Uint8Array(sizeV2Request(x));
   writeV2Request(new Writer(bytes), x);

@@ -40,7 +40,7 @@ export function sizeRecord(x: Record): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeRecord` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeRecord` bytes. */
 export function writeRecord(w: Writer, x: Record): void {
   if (x.type !== 0 || (x.explicitZeros & 1) !== 0) {
     w.number(8);
@@ -56,7 +56,7 @@ export function writeRecord(w: Writer, x: Record): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readRecord(r: Reader): Record {
   let type = 0;
   let crc = 0;
@@ -87,7 +87,7 @@ export function readRecord(r: Reader): Record {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeRecord(x: Record): Uint8Array {
   const bytes = new Uint8Array(sizeRecord(x));
   writeRecord(new Writer(bytes), x);
@@ -136,7 +136,7 @@ export function sizeWalSnapshot(x: WalSnapshot): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeWalSnapshot` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeWalSnapshot` bytes. */
 export function writeWalSnapshot(w: Writer, x: WalSnapshot): void {
   if (x.index !== 0 || (x.explicitZeros & 1) !== 0) {
     w.number(8);
@@ -153,7 +153,7 @@ export function writeWalSnapshot(w: Writer, x: WalSnapshot): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readWalSnapshot(r: Reader): WalSnapshot {
   let index = 0;
   let term = 0;
@@ -187,7 +187,7 @@ export function readWalSnapshot(r: Reader): WalSnapshot {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeWalSnapshot(x: WalSnapshot): Uint8Array {
   const bytes = new Uint8Array(sizeWalSnapshot(x));
   writeWalSnapshot(new Writer(bytes), x);
@@ -230,7 +230,7 @@ export function sizeWalMetadata(x: WalMetadata): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeWalMetadata` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeWalMetadata` bytes. */
 export function writeWalMetadata(w: Writer, x: WalMetadata): void {
   if (x.nodeId !== 0n || (x.explicitZeros & 1) !== 0) {
     w.number(8);
@@ -242,7 +242,7 @@ export function writeWalMetadata(w: Writer, x: WalMetadata): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readWalMetadata(r: Reader): WalMetadata {
   let nodeId = 0n;
   let clusterId = 0n;
@@ -268,7 +268,7 @@ export function readWalMetadata(r: Reader): WalMetadata {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeWalMetadata(x: WalMetadata): Uint8Array {
   const bytes = new Uint8Array(sizeWalMetadata(x));
   writeWalMetadata(new Writer(bytes), x);

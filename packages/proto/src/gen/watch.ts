@@ -9,25 +9,6 @@ import type { Method } from "../wire/method.ts";
 import { Reader } from "../wire/reader.ts";
 import { sizeInt, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
 
-/** The methods of Watch. */
-export const WatchService: {
-  readonly watch: Method<WatchRequest, WatchResponse>;
-} = {
-  watch: {
-    path: "/etcdserverpb.Watch/Watch",
-    isClientStreaming: true,
-    isServerStreaming: true,
-    encodeRequest: encodeWatchRequest,
-    sizeRequest: sizeWatchRequest,
-    writeRequest: writeWatchRequest,
-    decodeRequest: decodeWatchRequest,
-    encodeResponse: encodeWatchResponse,
-    sizeResponse: sizeWatchResponse,
-    writeResponse: writeWatchResponse,
-    decodeResponse: decodeWatchResponse,
-  },
-};
-
 /** Which field of `WatchRequest.requestUnion` is set. */
 export type WatchRequestRequestUnion =
   | { readonly kind: "createRequest"; readonly value: WatchCreateRequest }
@@ -71,7 +52,7 @@ export function sizeWatchRequest(x: WatchRequest): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeWatchRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeWatchRequest` bytes. */
 export function writeWatchRequest(w: Writer, x: WatchRequest): void {
   if (x.requestUnion !== undefined) {
     const one = x.requestUnion;
@@ -98,7 +79,7 @@ export function writeWatchRequest(w: Writer, x: WatchRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readWatchRequest(r: Reader): WatchRequest {
   let requestUnion: WatchRequestRequestUnion | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -130,7 +111,7 @@ export function readWatchRequest(r: Reader): WatchRequest {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeWatchRequest(x: WatchRequest): Uint8Array {
   const bytes = new Uint8Array(sizeWatchRequest(x));
   writeWatchRequest(new Writer(bytes), x);
@@ -208,7 +189,7 @@ export function sizeWatchCreateRequest(x: WatchCreateRequest): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeWatchCreateRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeWatchCreateRequest` bytes. */
 export function writeWatchCreateRequest(w: Writer, x: WatchCreateRequest): void {
   if (x.key.length !== 0) {
     w.number(10);
@@ -247,7 +228,7 @@ export function writeWatchCreateRequest(w: Writer, x: WatchCreateRequest): void 
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readWatchCreateRequest(r: Reader): WatchCreateRequest {
   let key: Uint8Array = EMPTY_BYTES;
   let rangeEnd: Uint8Array = EMPTY_BYTES;
@@ -305,7 +286,7 @@ export function readWatchCreateRequest(r: Reader): WatchCreateRequest {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeWatchCreateRequest(x: WatchCreateRequest): Uint8Array {
   const bytes = new Uint8Array(sizeWatchCreateRequest(x));
   writeWatchCreateRequest(new Writer(bytes), x);
@@ -335,7 +316,7 @@ export function sizeWatchCancelRequest(x: WatchCancelRequest): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeWatchCancelRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeWatchCancelRequest` bytes. */
 export function writeWatchCancelRequest(w: Writer, x: WatchCancelRequest): void {
   if (x.watchId !== 0) {
     w.number(8);
@@ -343,7 +324,7 @@ export function writeWatchCancelRequest(w: Writer, x: WatchCancelRequest): void 
   }
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readWatchCancelRequest(r: Reader): WatchCancelRequest {
   let watchId = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -360,7 +341,7 @@ export function readWatchCancelRequest(r: Reader): WatchCancelRequest {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeWatchCancelRequest(x: WatchCancelRequest): Uint8Array {
   const bytes = new Uint8Array(sizeWatchCancelRequest(x));
   writeWatchCancelRequest(new Writer(bytes), x);
@@ -384,11 +365,11 @@ export function sizeWatchProgressRequest(_x: WatchProgressRequest): number {
   return 0;
 }
 
-/** Writes the fields; the writer's array has room for `sizeWatchProgressRequest` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeWatchProgressRequest` bytes. */
 export function writeWatchProgressRequest(_w: Writer, _x: WatchProgressRequest): void {
 }
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readWatchProgressRequest(r: Reader): WatchProgressRequest {
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     r.skip(tag, 0);
@@ -396,7 +377,7 @@ export function readWatchProgressRequest(r: Reader): WatchProgressRequest {
   return {};
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeWatchProgressRequest(x: WatchProgressRequest): Uint8Array {
   const bytes = new Uint8Array(sizeWatchProgressRequest(x));
   writeWatchProgressRequest(new Writer(bytes), x);
@@ -456,7 +437,7 @@ export function sizeWatchResponse(x: WatchResponse): number {
   return size;
 }
 
-/** Writes the fields; the writer's array has room for `sizeWatchResponse` bytes. */
+/** Writes the fields; the writer's array must have space for `sizeWatchResponse` bytes. */
 export function writeWatchResponse(w: Writer, x: WatchResponse): void {
   if (x.header !== undefined) {
     w.number(10);
@@ -496,7 +477,7 @@ export function writeWatchResponse(w: Writer, x: WatchResponse): void {
 
 const watchResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 11];
 
-/** Reads fields up to the reader's end. Of a field that comes twice the last value counts. @throws ProtoError. */
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readWatchResponse(r: Reader): WatchResponse {
   let header: ResponseHeader | undefined;
   let watchId = 0;
@@ -554,7 +535,7 @@ export function readWatchResponse(r: Reader): WatchResponse {
   };
 }
 
-/** The bytes of a message, in an array of their own: size and write into shared room cost a fraction of it. */
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
 export function encodeWatchResponse(x: WatchResponse): Uint8Array {
   const bytes = new Uint8Array(sizeWatchResponse(x));
   writeWatchResponse(new Writer(bytes), x);
@@ -565,3 +546,22 @@ export function encodeWatchResponse(x: WatchResponse): Uint8Array {
 export function decodeWatchResponse(bytes: Uint8Array): WatchResponse {
   return readWatchResponse(new Reader(bytes));
 }
+
+/** The methods of Watch. */
+export const WatchService: {
+  readonly watch: Method<WatchRequest, WatchResponse>;
+} = {
+  watch: {
+    path: "/etcdserverpb.Watch/Watch",
+    isClientStreaming: true,
+    isServerStreaming: true,
+    encodeRequest: encodeWatchRequest,
+    sizeRequest: sizeWatchRequest,
+    writeRequest: writeWatchRequest,
+    decodeRequest: decodeWatchRequest,
+    encodeResponse: encodeWatchResponse,
+    sizeResponse: sizeWatchResponse,
+    writeResponse: writeWatchResponse,
+    decodeResponse: decodeWatchResponse,
+  },
+};
