@@ -10,8 +10,6 @@
  *
  * The way to the leaf that was looked at last is kept, as a finger: a key that is looked up and then set, and keys that come in order, need no
  * further walk down.
- *
- * Where entries have weights, every node knows the sum of those below it, so that the weight of an interval costs two walks down.
  */
 import { assert } from "./assert.ts";
 
@@ -28,19 +26,14 @@ type Node<V> = {
   readonly children: Node<V>[] | undefined;
   /** Leaves only: the next leaf in key order. */
   next: Node<V> | undefined;
-  /** Of all entries below. */
-  weight: number;
 };
 
-/** What an entry counts in `OrderedMap.weight`: a whole number. */
-export type Weigh<V> = (value: V) => number;
-
-function newLeaf<V>(keys: string[], values: V[], next: Node<V> | undefined, weight: number): Node<V> {
-  return { keys, values, children: undefined, next, weight };
+function newLeaf<V>(keys: string[], values: V[], next: Node<V> | undefined): Node<V> {
+  return { keys, values, children: undefined, next };
 }
 
-function newInner<V>(keys: string[], children: Node<V>[], weight: number): Node<V> {
-  return { keys, values: undefined, children, next: undefined, weight };
+function newInner<V>(keys: string[], children: Node<V>[]): Node<V> {
+  return { keys, values: undefined, children, next: undefined };
 }
 
 /** The first place whose key is not below `key`. */
@@ -73,27 +66,13 @@ function childAt(keys: readonly string[], key: string): number {
 }
 
 export class OrderedMap<V> {
-  readonly #weigh: Weigh<V>;
-  #root: Node<V> = newLeaf<V>([], [], undefined, 0);
+  #root: Node<V> = newLeaf<V>([], [], undefined);
   #size = 0;
-  /** By how much the change under way alters the weight of the nodes on its path. */
-  #gain = 0;
   /** The leaf that was looked at last; undefined where nodes may have been split or merged since. */
   #finger: Node<V> | undefined = undefined;
-  /** The inner nodes above the finger, and the interval of the keys that belong there. */
-  readonly #above: Node<V>[] = [];
+  /** The interval of the keys that belong in the finger. */
   #from = "";
   #to: string | undefined = undefined;
-
-  /** @param weigh where `weight` is asked for; a value that comes to weigh something else is told to `reweigh`. */
-  constructor(weigh: Weigh<V> = weightless) {
-    this.#weigh = weigh;
-  }
-
-  /** The weight of all entries. */
-  get totalWeight(): number {
-    return this.#root.weight;
-  }
 
   /** Keys in the map. */
   get size(): number {
@@ -109,10 +88,7 @@ export class OrderedMap<V> {
   /** Sets the value of a key and gives back what it was. */
   set(key: string, value: V): V | undefined {
     const leaf = this.#leafOf(key);
-    if (leaf.keys.length >= MAX_KEYS) return this.#setFromRoot(key, value);
-    const before = this.#insert(leaf, key, value);
-    for (const node of this.#above) node.weight += this.#gain;
-    return before;
+    return leaf.keys.length >= MAX_KEYS ? this.#setFromRoot(key, value) : this.#insert(leaf, key, value);
   }
 
   /** `set` where nodes may have to be split. */
@@ -122,9 +98,8 @@ export class OrderedMap<V> {
     const sizeBefore = this.#size;
     const before = this.#insert(root, key, value);
     if (this.#size !== sizeBefore && root.keys.length > MAX_KEYS) {
-      const { weight } = root;
-      const right = split(root, this.#weigh);
-      this.#root = newInner([right.separator], [root, right.node], weight);
+      const right = split(root);
+      this.#root = newInner([right.separator], [root, right.node]);
     }
     return before;
   }
@@ -140,21 +115,8 @@ export class OrderedMap<V> {
 
   clear(): void {
     this.#finger = undefined;
-    this.#root = newLeaf<V>([], [], undefined, 0);
+    this.#root = newLeaf<V>([], [], undefined);
     this.#size = 0;
-  }
-
-  /** The weight of all entries in [from, to). @param to undefined for no upper end; not below `from`. */
-  weight(from: string, to: string | undefined): number {
-    return (to === undefined ? this.#root.weight : this.#weightBelow(to)) - this.#weightBelow(from);
-  }
-
-  /** The value at `key`, which must be there, weighs `gain` more than it did. To be told before any other change. */
-  reweigh(key: string, gain: number): void {
-    const node = this.#leafOf(key);
-    node.weight += gain;
-    for (const above of this.#above) above.weight += gain;
-    assert(node.keys[lowerBound(node.keys, key)] === key, "what weighs something else is in the map");
   }
 
   /**
@@ -185,20 +147,6 @@ export class OrderedMap<V> {
     return node.keys[node.keys.length - 1];
   }
 
-  #weightBelow(key: string): number {
-    let node = this.#root;
-    let sum = 0;
-    while (node.children !== undefined) {
-      const at = childAt(node.keys, key);
-      for (let i = 0; i < at; i++) sum += node.children[i]!.weight;
-      node = node.children[at]!;
-    }
-    const at = lowerBound(node.keys, key);
-    const weigh = this.#weigh;
-    for (let i = 0; i < at; i++) sum += weigh(node.values![i]!);
-    return sum;
-  }
-
   /** Leaves the finger there. */
   #leafOf(key: string): Node<V> {
     if (this.#finger !== undefined && key >= this.#from && (this.#to === undefined || key < this.#to))
@@ -206,16 +154,13 @@ export class OrderedMap<V> {
     this.#from = "";
     this.#to = undefined;
     let node = this.#root;
-    let depth = 0;
     while (node.children !== undefined) {
       const { keys } = node;
       const at = childAt(keys, key);
       if (at > 0) this.#from = keys[at - 1]!;
       if (at < keys.length) this.#to = keys[at];
-      this.#above[depth++] = node;
       node = node.children[at]!;
     }
-    if (this.#above.length > depth) this.#above.length = depth;
     this.#finger = node;
     return node;
   }
@@ -227,13 +172,9 @@ export class OrderedMap<V> {
       if (at < keys.length && keys[at] === key) {
         const before = values[at]!;
         values[at] = value;
-        this.#gain = this.#weigh(value) - this.#weigh(before);
-        node.weight += this.#gain;
         return before;
       }
       this.#size++;
-      this.#gain = this.#weigh(value);
-      node.weight += this.#gain;
       insertAt(keys, at, key);
       insertAt(values, at, value);
       return undefined;
@@ -241,9 +182,8 @@ export class OrderedMap<V> {
     const at = childAt(keys, key);
     const child = children![at]!;
     const before = this.#insert(child, key, value);
-    node.weight += this.#gain;
     if (child.keys.length > MAX_KEYS) {
-      const right = split(child, this.#weigh);
+      const right = split(child);
       insertAt(keys, at, right.separator);
       insertAt(children!, at + 1, right.node);
     }
@@ -254,11 +194,8 @@ export class OrderedMap<V> {
     const { keys, values, children } = node;
     if (values !== undefined) {
       const at = lowerBound(keys, key);
-      this.#gain = 0;
       if (keys[at] !== key) return undefined;
       const before = values[at]!;
-      this.#gain = -this.#weigh(before);
-      node.weight += this.#gain;
       keys.splice(at, 1);
       values.splice(at, 1);
       this.#size--;
@@ -266,7 +203,6 @@ export class OrderedMap<V> {
     }
     const at = childAt(keys, key);
     const before = this.#remove(children![at]!, key);
-    node.weight += this.#gain;
     if (children![at]!.keys.length < MIN_KEYS && !mergeAt(node, at)) mergeAt(node, at - 1);
     return before;
   }
@@ -280,37 +216,19 @@ function insertAt<T>(items: T[], at: number, item: T): void {
   items[at] = item;
 }
 
-function weightless(): number {
-  return 0;
-}
-
-function weightOf(node: { readonly weight: number }): number {
-  return node.weight;
-}
-
-function sumOf<T>(items: readonly T[], weigh: (item: T) => number): number {
-  let sum = 0;
-  for (let i = 0; i < items.length; i++) sum += weigh(items[i]!);
-  return sum;
-}
-
 /** Moves the upper half of an overfull node into a new right neighbour. */
-function split<V>(node: Node<V>, weigh: Weigh<V>): { readonly separator: string; readonly node: Node<V> } {
+function split<V>(node: Node<V>): { readonly separator: string; readonly node: Node<V> } {
   const { keys, values, children } = node;
   const middle = keys.length >>> 1;
   if (values !== undefined) {
-    const moved = values.slice(middle);
-    const right = newLeaf(keys.slice(middle), moved, node.next, sumOf(moved, weigh));
-    node.weight -= right.weight;
+    const right = newLeaf(keys.slice(middle), values.slice(middle), node.next);
     keys.length = middle;
     values.length = middle;
     node.next = right;
     return { separator: right.keys[0]!, node: right };
   }
   const separator = keys[middle]!;
-  const moved = children!.slice(middle + 1);
-  const right = newInner(keys.slice(middle + 1), moved, sumOf(moved, weightOf));
-  node.weight -= right.weight;
+  const right = newInner(keys.slice(middle + 1), children!.slice(middle + 1));
   keys.length = middle;
   children!.length = middle + 1;
   return { separator, node: right };
@@ -335,7 +253,6 @@ function mergeAt<V>(parent: Node<V>, at: number): boolean {
     left.keys.push(separator, ...right.keys);
     left.children!.push(...right.children!);
   }
-  left.weight += right.weight;
   parent.keys.splice(at, 1);
   children.splice(at + 1, 1);
   assert(children.length === parent.keys.length + 1, "an inner node has one child more than keys");
