@@ -6,8 +6,6 @@ export type {
   HttpBody,
   HttpHead,
   HttpResponseStream,
-  /** @deprecated Use `HttpResponseStream`. */
-  HttpResponseStream as HttpAnswer,
   HttpStreams,
   SharedConnection,
 } from "./http-stream.ts";

@@ -4,7 +4,7 @@
  * time. A false alarm would stop the writes of a healthy cluster, so it uses only hashes that all versions compute
  * alike: fresh ones, at a revision above every compaction. A mismatch counts only when it is found twice.
  */
-import { type HashKvAnswer, hashKv } from "@quorate/api";
+import { type HashKvResult, hashKv } from "@quorate/api";
 import { type Cancel, messageOf } from "@quorate/base";
 import { AlarmType } from "@quorate/proto";
 import { type CheckerDeps, compareHashes, describeMismatch, type Mismatch, raiseAlarms } from "./comparison.ts";
@@ -146,7 +146,7 @@ export class MixedChecker {
     );
   }
 
-  #compareWith(own: HashKvAnswer, ownMs: number, done: (found: Mismatch | undefined) => void): void {
+  #compareWith(own: HashKvResult, ownMs: number, done: (found: Mismatch | undefined) => void): void {
     // If no key is left, the hash depends on how far a member has compacted.
     if (own.kind === "failed" || !own.isComparable) return done(undefined);
     const { server, logger } = this.#deps;
