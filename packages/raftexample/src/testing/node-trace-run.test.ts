@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { before, describe, it } from "node:test";
+import { WRITE_PATH } from "../write-path.ts";
 import { type SeenStep, traceOneWrite } from "./node-trace-run.ts";
-import { WRITE_PATH } from "./write-path.ts";
 
 const range = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, i) => from + i);
 

@@ -2,15 +2,17 @@
  * Follows one write through three members in this process: starts them in a folder of their own, sends one PUT to the leader, and sorts
  * what the trace points report into the 28 steps. What `npm run trace` prints and what the test of the order checks.
  */
+
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { mkdtempSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { silentLogger } from "@quorate/base";
-import { type Member, startMember } from "./node-member.ts";
-import { createTracePoints, type TraceRecord, WRITE_PATH_CHANNEL } from "./node-trace-channel.ts";
-import { type Step, WRITE_PATH } from "./write-path.ts";
+import { freePort } from "@quorate/testkit";
+import { type Member, startMember } from "../node-member.ts";
+import { createTracePoints, type TraceRecord, WRITE_PATH_CHANNEL } from "../node-trace-channel.ts";
+import { type Step, WRITE_PATH } from "../write-path.ts";
 
 /** One step as it happened. `atMs` counts from step 1. */
 export type SeenStep = {
@@ -63,7 +65,7 @@ async function startMembers(root: string): Promise<Member[]> {
 
 /** The leader, once all members hold everything: nothing but the traced write moves from then on. */
 async function leaderOf(members: readonly Member[]): Promise<{ readonly member: Member; readonly id: bigint }> {
-  for (const deadline = performance.now() + WITHIN_MS; performance.now() < deadline; await pause()) {
+  for (const deadline = performance.now() + WITHIN_MS; performance.now() < deadline; await pause(POLL_MS)) {
     const statuses = members.map(
       (member) => JSON.parse(member.status()) as { id: string; commit: number; applied: number; leader: string },
     );
@@ -85,7 +87,7 @@ async function record({ member, id }: { readonly member: Member; readonly id: bi
     const response = await fetch(`http://127.0.0.1:${member.apiPort}/${KEY}`, { method: "PUT", body: "28 steps" });
     if (response.status !== 204) throw new Error(`the PUT was answered ${response.status}`);
     // The answer leaves before the last trace points of its turn.
-    for (const deadline = performance.now() + WITHIN_MS; performance.now() < deadline; await pause()) {
+    for (const deadline = performance.now() + WITHIN_MS; performance.now() < deadline; await pause(POLL_MS)) {
       const steps = sortIntoSteps(records, id);
       if (steps.length === WRITE_PATH.length) return steps;
     }
@@ -142,17 +144,4 @@ function sortIntoSteps(records: readonly TraceRecord[], leader: bigint): SeenSte
 
 function range(from: number, to: number): number[] {
   return Array.from({ length: to - from + 1 }, (_, i) => from + i);
-}
-
-/** A port of loopback that was free a moment ago. */
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
-  const address = server.address();
-  await new Promise((done) => server.close(done));
-  return typeof address === "object" && address !== null ? address.port : 0;
-}
-
-function pause(): Promise<void> {
-  return new Promise((next) => setTimeout(next, POLL_MS));
 }
