@@ -30,7 +30,7 @@ import {
 } from "@quorate/proto";
 import { createMsgAppV2Decoder, createMsgAppV2Encoder, OutputBuffer } from "@quorate/rafthttp";
 import { encodeBatch, WalEncoder } from "@quorate/storage";
-import { atLeast, atMost, medianSeconds, type Result } from "./measure.ts";
+import { atLeast, atMost, medianSeconds, nanoseconds, type Result } from "./measure.ts";
 
 const ENTRIES = 64;
 const VALUE_BYTES = 256;
@@ -40,7 +40,6 @@ const REPEAT = 2_000;
 /** For operations below a microsecond: enough calls for the JIT compiler to finish. */
 const REPEAT_SHORT = 100_000;
 const MEGA = 1e6;
-const NANO = 1e9;
 
 function appendOf64(): Message {
   const entries = Array.from({ length: ENTRIES }, (_, i) =>
@@ -55,13 +54,6 @@ function perSecond(bytes: number, run: () => void): number {
     for (let i = 0; i < REPEAT; i++) run();
   });
   return (bytes * REPEAT) / seconds / MEGA;
-}
-
-function nanoseconds(repeat: number, run: () => void): number {
-  const seconds = medianSeconds(() => {
-    for (let i = 0; i < repeat; i++) run();
-  });
-  return (seconds / repeat) * NANO;
 }
 
 function putOf256(): PutRequest {

@@ -23,6 +23,14 @@ export function medianSeconds(round: () => void): number {
   return percentile(seconds, 0.5);
 }
 
+/** Median nanoseconds of one call of `run`, which each round calls `repeat` times. */
+export function nanoseconds(repeat: number, run: () => unknown): number {
+  const seconds = medianSeconds(() => {
+    for (let i = 0; i < repeat; i++) run();
+  });
+  return (seconds * 1e9) / repeat;
+}
+
 /** The value below which a share of the sample lies. */
 export function percentile(sample: readonly number[], share: number): number {
   const sorted = [...sample].sort((a, b) => a - b);

@@ -3,14 +3,13 @@
 import { type HeaderSource, KvEncoder } from "@quorate/api";
 import { type PutOutcome, type RangeOutcome, toPutResponse, toRangeResponse } from "@quorate/machine";
 import { encodeKeyValue, encodePutResponse, encodeRangeResponse, newKeyValue, newResponseHeader } from "@quorate/proto";
-import { atLeast, atMost, medianSeconds, type Result } from "./measure.ts";
+import { atLeast, atMost, medianSeconds, nanoseconds, type Result } from "./measure.ts";
 
 const VALUE_BYTES = 256;
 const KEY_BYTES = 32;
 const MANY_ROWS = 10_000;
 const REPEAT = 200_000;
 const REPEAT_MANY = 20;
-const NANO = 1e9;
 const MEGA = 1e6;
 const LIMIT_PUT_NS = 400;
 const LIMIT_RANGE_NS = 600;
@@ -33,13 +32,13 @@ export function benchServices(): Result[] {
   return [
     atMost(
       "services/put-answer",
-      nanoseconds(() => encoder.put(put)),
+      nanoseconds(REPEAT, () => encoder.put(put)),
       "ns",
       LIMIT_PUT_NS,
     ),
     atMost(
       "services/range-answer-1-key",
-      nanoseconds(() => encoder.range(get)),
+      nanoseconds(REPEAT, () => encoder.range(get)),
       "ns",
       LIMIT_RANGE_NS,
     ),
@@ -51,14 +50,7 @@ export function benchServices(): Result[] {
 }
 
 function informative(name: string, run: () => unknown): Result {
-  return atMost(name, nanoseconds(run), "ns", Number.POSITIVE_INFINITY);
-}
-
-function nanoseconds(run: () => unknown): number {
-  const seconds = medianSeconds(() => {
-    for (let i = 0; i < REPEAT; i++) run();
-  });
-  return (seconds * NANO) / REPEAT;
+  return atMost(name, nanoseconds(REPEAT, run), "ns", Number.POSITIVE_INFINITY);
 }
 
 function rowOf(i: number): Uint8Array {

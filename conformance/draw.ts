@@ -6,7 +6,7 @@
  * right response: an unknown sort_order (3.5 accepts it, later versions do not), and leases that expire during the
  * test.
  */
-import { Prng } from "@quorate/base";
+import { Prng, prefixEnd } from "@quorate/base";
 import {
   type Compare,
   type CompareTargetUnion,
@@ -234,13 +234,4 @@ function* opsOf({ success, failure }: TxnRequest): Generator<RequestOp> {
     yield op;
     if (op.request?.kind === "requestTxn") yield* opsOf(op.request.value);
   }
-}
-
-/** The end of the range of all keys that begin with `prefix`. */
-function prefixEnd(prefix: Uint8Array): Uint8Array {
-  const last = prefix.findLastIndex((byte) => byte < 0xff);
-  if (last < 0) return ZERO;
-  const end = prefix.slice(0, last + 1);
-  end[last] = (end[last] ?? 0) + 1;
-  return end;
 }

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer } from "node:net";
+import { connect, createServer } from "node:net";
 import { it } from "node:test";
+import { listenOnLoopback } from "@quorate/testkit";
 import { readDirectly } from "./direct-read.ts";
 
 it("base/direct-read gives all of a socket in order, nothing while it is paused, and then its end", async (t) => {
   const sent = Buffer.from(Uint32Array.from({ length: 1 << 20 }, (_, i) => i).buffer);
-  const server = createServer((peer) => peer.end(sent)).listen(0, "127.0.0.1");
+  const server = createServer((peer) => peer.end(sent));
   t.after(() => server.close());
-  await once(server, "listening");
-  const socket = connect((server.address() as AddressInfo).port, "127.0.0.1");
+  const socket = connect(await listenOnLoopback(server), "127.0.0.1");
   const chunks: Buffer[] = [];
   let throughStream = 0;
   socket.on("data", () => throughStream++);

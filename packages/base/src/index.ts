@@ -1,7 +1,7 @@
 /** Public surface of base: the vocabulary that every other package shares. Nothing here knows about consensus. */
 export { assert, fail, InvariantViolation, unreachable } from "./assert.ts";
 export { base64Decode, base64Encode } from "./base64.ts";
-export { compareBytes, concatBytes, EMPTY_BYTES, equalBytes, freeBytes, fromHex, prefixEnd, toHex } from "./bytes.ts";
+export * from "./bytes.ts";
 export { accelerateCrc32c, type Crc32c, crc32c, crc32cOfView } from "./crc32c.ts";
 export { readDirectly } from "./direct-read.ts";
 export { CodedError, hasCode, messageOf } from "./errors.ts";

@@ -91,15 +91,4 @@ describe("base/memory-backend", () => {
       }
     });
   });
-
-  it("is of no use after a failed commit", () => {
-    const b = new MemoryBackend();
-    b.commit({ index: 1, term: 1 });
-    b.put("key", bytes(1), bytes(1));
-    b.startCommit({ index: 2, term: 1 });
-    b.failCommit();
-    assert.throws(() => b.put("key", bytes(1), bytes(1)), { code: "BackendGone" });
-    assert.throws(() => b.finishCommit(), { code: "BackendGone" });
-    assert.equal(b.crash(false).committed.index, 1);
-  });
 });

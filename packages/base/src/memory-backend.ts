@@ -23,7 +23,7 @@ const TERM_KEY = Uint8Array.from("term", (c) => c.charCodeAt(0));
 
 const SLAB_BYTES = 64 * 1024;
 
-/** Use after a crash or a failed commit: the process that does so should have ended. */
+/** Thrown on use after a crash: the process should have exited. */
 export class BackendGoneError extends CodedError<{ readonly code: "BackendGone" }> {
   override readonly name = "BackendGoneError";
 
@@ -110,11 +110,6 @@ export class MemoryBackend implements HostBackend {
     if (this.#sealed === undefined) return;
     this.#committed = this.#sealed.applied;
     this.#sealed = undefined;
-  }
-
-  /** The commit under way failed: from now on everything throws, and only `crash` is left. */
-  failCommit(): void {
-    this.#gone = "a commit failed";
   }
 
   /** Both halves of a commit at once. */

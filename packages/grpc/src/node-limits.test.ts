@@ -6,19 +6,13 @@ import { describe, it, type TestContext } from "node:test";
 import { createCertificateAuthority, until } from "@quorate/testkit";
 import { HpackEncoder } from "./hpack/encoder.ts";
 import { HeaderField } from "./hpack/header-field.ts";
-import { Flag, FrameType, PREFACE, writeFrameHeader } from "./http2/frame.ts";
+import { Flag, FrameType, PREFACE } from "./http2/frame.ts";
 import { bytesMethod, GrpcClient, GrpcServer, type GrpcServerOptions, Router, type ServerCall } from "./index.ts";
+import { frame } from "./testing/raw-client.ts";
 
 const HOST = "127.0.0.1";
 const ECHO = bytesMethod("/test.T/Echo", { isClientStreaming: false, isServerStreaming: false });
 const FLOOD = bytesMethod("/test.T/Flood", { isClientStreaming: false, isServerStreaming: true });
-
-function frame(type: number, flags: number, id: number, payload: Uint8Array | readonly number[] = []): Uint8Array {
-  const out = new Uint8Array(9 + payload.length);
-  writeFrameHeader(out, 0, payload.length, type, flags, id);
-  out.set(payload, 9);
-  return out;
-}
 
 const HELLO = [PREFACE, frame(FrameType.Settings, 0, 0), frame(FrameType.Settings, Flag.Ack, 0)];
 

@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { describe, it } from "node:test";
-import { request } from "@quorate/testkit";
+import { listenOnLoopback, request } from "@quorate/testkit";
 import { textLine } from "./handler.ts";
 import { createPeerListener } from "./node-exchange.ts";
 
@@ -15,10 +13,9 @@ describe("http/node-peer-handlers", () => {
     const server = createServer((incoming, outgoing) => {
       if (incoming.url === "/raft") outgoing.end("raft");
       else handlers(incoming, outgoing);
-    }).listen(0, "127.0.0.1");
+    });
     t.after(() => server.close());
-    await once(server, "listening");
-    const { port } = server.address() as AddressInfo;
+    const port = await listenOnLoopback(server);
     assert.equal((await request(port, "POST", "/raft")).body, "raft");
     const reply = await request(port, "GET", "/members/hashkv?x", { body: "{}", headers: { "Content-Length": "2" } });
     assert.equal(reply.body, "GET /members/hashkv 2 true\n");

@@ -7,7 +7,7 @@
  * Leaves are copied in key order while writes continue. So a checkpoint has every change up to the revision at which it began, and some
  * later ones. Replaying the rows after that revision completes it, provided that no compaction has removed any of them.
  */
-import { type BackendReader, crc32c } from "@quorate/base";
+import { type BackendReader, crc32c, viewOf } from "@quorate/base";
 import { MvccError } from "./errors.ts";
 import type { Indexes } from "./indexes.ts";
 import { LeaseIndex } from "./lease-index.ts";
@@ -145,10 +145,6 @@ function readFrame(source: CheckpointSource, previous: Pick<Frame, "checksum" | 
   if (crc32c(payload, crc32c(header, previous.checksum, CHECKSUM_BYTES)) !== checksum)
     throw rejected("its checksum does not match");
   return { kind, payload: viewOf(payload), checksum, end: start + length };
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 function rejected(reason: string): MvccError {

@@ -20,7 +20,6 @@ export type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 export { RangeRun, type RowSink, readableRevision } from "./range-run.ts";
 export { openStore, Restore } from "./restore.ts";
 export { decodeRevision, encodeRevision, isTombstone, type Revision } from "./revision.ts";
-export type { PlainPut } from "./row.ts";
 export { RowCheck } from "./row-check.ts";
 export { META_SCHEDULED_COMPACT } from "./schema.ts";
 export { Selection } from "./selection.ts";

@@ -64,9 +64,6 @@ export type PutSpans = {
   readonly lease: bigint;
 };
 
-/** A put without a lease, and the bytes that hold it. */
-export type PlainPut = Omit<PutSpans, "lease"> & { readonly bytes: Uint8Array };
-
 /**
  * Encodes the row of a put straight from the entry's bytes.
  * @param slab memory for a row that is kept. Without it, the result is valid only until the next row is encoded.

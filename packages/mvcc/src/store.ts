@@ -13,7 +13,6 @@ import { evaluateRange } from "./range.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 import { RangeRun, type RowSink } from "./range-run.ts";
 import { encodeRevision } from "./revision.ts";
-import type { PlainPut } from "./row.ts";
 import type { RowReader } from "./row-reader.ts";
 import { META_SCHEDULED_COMPACT } from "./schema.ts";
 import type { CommitListener, StoreState } from "./store-state.ts";
@@ -90,14 +89,6 @@ export class Store implements ReadView {
   /** Begins the one write transaction; `end` it before the next. */
   write(): WriteTxn {
     return new WriteTxn(this.#state, this.#filter);
-  }
-
-  /** A transaction of one put without a lease. It accepts every put, and so returns true. */
-  putPlain({ bytes, keyStart, keyEnd, valueStart, valueEnd }: PlainPut): boolean {
-    const txn = this.write();
-    txn.putBytes(bytes, { keyStart, keyEnd, valueStart, valueEnd, lease: 0n }, false);
-    txn.end();
-    return true;
   }
 
   /**

@@ -19,13 +19,6 @@ function outcomes(): {
   return { log, done: (name) => (error) => void log.push(`${name} ${error?.code ?? "ok"}`) };
 }
 
-function leader(init: ConstructorParameters<typeof TurnHost>[0] = {}): TurnHost {
-  const host = new TurnHost(init);
-  host.node.campaign();
-  host.settle();
-  return host;
-}
-
 /** A leader of 1 and 2 that nobody answers. */
 function partitionedLeader(maxUncommittedEntriesSize: number): TurnHost {
   const host = new TurnHost({ voters: [1n, 2n], maxUncommittedEntriesSize });
@@ -66,7 +59,7 @@ describe("raft/node-queues", () => {
   });
 
   it("steps the proposals of a turn as one append", () => {
-    const host = leader();
+    const host = TurnHost.leader();
     const before = host.readys.length;
     for (const text of ["a", "b", "c"]) host.node.propose(bytes(text));
     host.settle();
@@ -223,7 +216,7 @@ describe("raft/node-queues", () => {
   });
 
   it("does nothing more once it ended", () => {
-    const host = leader();
+    const host = TurnHost.leader();
     const before = host.readys.length;
     host.node.propose(bytes("x"));
     host.node.stop();

@@ -19,13 +19,6 @@ import { LOCAL_APPEND_THREAD, StateType } from "./types.ts";
 const T = MessageType;
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-function leader(init: ConstructorParameters<typeof TurnHost>[0] = {}): TurnHost {
-  const host = new TurnHost(init);
-  host.node.campaign();
-  host.settle();
-  return host;
-}
-
 describe("raft/node", () => {
   it("starts a new cluster with this sequence of Readys", () => {
     const host = new TurnHost({ storage: new MemoryStorage(), peers: [{ id: 1n }] });
@@ -92,7 +85,7 @@ describe("raft/node", () => {
   });
 
   it("schedules one turn, however much is asked of it", () => {
-    const host = leader();
+    const host = TurnHost.leader();
     for (let i = 0; i < 10; i++) {
       host.node.tick();
       host.node.propose(bytes("x"));
@@ -111,7 +104,7 @@ describe("raft/node", () => {
   });
 
   it("puts a proposed change in force and gives the configuration back", () => {
-    const host = leader();
+    const host = TurnHost.leader();
     host.node.proposeConfChange({ kind: "v1", change: newConfChange({ type: 3, nodeId: 2n }) });
     host.settle();
     assert.deepEqual([...(host.node.status()?.config.learners ?? [])], [2n]);
@@ -122,7 +115,7 @@ describe("raft/node", () => {
   });
 
   it("tells who proposed it why a change is refused, and takes the proposals around it", () => {
-    const host = leader();
+    const host = TurnHost.leader();
     const outcomes: string[] = [];
     const done =
       (name: string) =>
@@ -137,7 +130,7 @@ describe("raft/node", () => {
   });
 
   it("answers reads through Ready", () => {
-    const host = leader();
+    const host = TurnHost.leader();
     host.node.readIndex(bytes("ctx"));
     host.settle();
     assert.deepEqual(
@@ -147,7 +140,7 @@ describe("raft/node", () => {
   });
 
   it("passes a read on that came to a former leader, under its sender's id and without a term", () => {
-    const host = leader();
+    const host = TurnHost.leader();
     host.node.step(newMessage({ type: T.MsgHeartbeat, from: 3n, to: 1n, term: 5 }));
     for (const term of [0, 5]) {
       const entries = [newEntry({ data: bytes("ctx") })];
@@ -186,7 +179,7 @@ describe("raft/node", () => {
   });
 
   it("refuses local messages, but takes the answers of storage threads", () => {
-    const host = leader({ asyncStorageWrites: true, manual: true });
+    const host = TurnHost.leader({ asyncStorageWrites: true, manual: true });
     for (const type of [
       T.MsgHup,
       T.MsgBeat,
@@ -237,7 +230,7 @@ describe("raft/node", () => {
   });
 
   it("hands out page after page of committed entries without being woken", () => {
-    const host = leader({ maxCommittedSizePerReady: 1 });
+    const host = TurnHost.leader({ maxCommittedSizePerReady: 1 });
     for (let i = 0; i < 10; i++) host.node.propose(bytes(`${i}`));
     host.settle();
     assert.deepEqual(host.appliedTexts(), ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9"]);

@@ -6,7 +6,7 @@
  *
  * All numbers are big endian. `origin` names one run of one process, so that a replayed entry never answers a new request.
  */
-import { assert, CodedError, type Slab } from "@quorate/base";
+import { assert, CodedError, type Slab, viewOf } from "@quorate/base";
 
 /** One write, as proposed by the process `origin`. */
 export type Put = {
@@ -53,7 +53,7 @@ export function encodePut({ origin, sequence, key, value }: Put, slab: Slab): Ui
 
 /** The proposal in an entry; its value shares the entry's memory. @throws KvCodecError. */
 export function decodePut(data: Uint8Array): CommittedPut {
-  const view = new DataView(data.buffer, data.byteOffset, data.byteLength);
+  const view = viewOf(data);
   if (data.length < PUT_HEADER_BYTES) throw malformed("a proposal is too short");
   const keyBytes = view.getUint32(ORIGIN_BYTES + 4);
   const keyEnd = PUT_HEADER_BYTES + keyBytes;
@@ -109,7 +109,7 @@ export class DumpWriter {
 
 /** The pairs of a dump, and the sum of their `pairSize`. Values are copies. @throws KvCodecError. */
 export function decodeDump(data: Uint8Array): Dump {
-  const view = new DataView(data.buffer, data.byteOffset, data.byteLength);
+  const view = viewOf(data);
   let at = 0;
   const next = (): Uint8Array => {
     if (at + 4 > data.length) throw malformed("a dump is cut short");

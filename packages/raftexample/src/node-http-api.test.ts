@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { Agent, type Server } from "node:http";
-import { type AddressInfo, connect } from "node:net";
+import { connect } from "node:net";
 import { after, before, describe, it } from "node:test";
 import { type Logger, silentLogger, type TracePoints } from "@quorate/base";
-import { type Reply, request, waitUntil } from "@quorate/testkit";
+import { listenOnLoopback, type Reply, request, waitUntil } from "@quorate/testkit";
 import { MAX_BODY_BYTES } from "./api.ts";
 import { createHttpApi } from "./node-http-api.ts";
 
@@ -32,8 +32,7 @@ describe("raftexample/node-http-api", () => {
       status: () => "{}\n",
     };
     server = createHttpApi({ service, memberId: 7n, trace, logger });
-    await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
-    port = (server.address() as AddressInfo).port;
+    port = await listenOnLoopback(server);
   });
 
   after(async () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import * as http from "node:http";
 import * as https from "node:https";
-import { type AddressInfo, connect, type Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 import { after, afterEach, before, describe, it } from "node:test";
 import * as tls from "node:tls";
 import { MessageType, newMessage } from "@quorate/proto";
@@ -183,10 +183,8 @@ describe("rafthttp/node-peer-server", () => {
       () => {},
       (remote, why) => refused.push(`${remote}: ${why}`),
     );
-    server.listen(0, "127.0.0.1");
     t.after(() => server.close());
-    await once(server, "listening");
-    const socket = tls.connect((server.address() as AddressInfo).port, "127.0.0.1");
+    const socket = tls.connect(await listenOnLoopback(server), "127.0.0.1");
     await assert.rejects(once(socket, "secureConnect"));
     assert.deepEqual(refused, ["127.0.0.1: a TLS handshake on a peer URL with the scheme http"]);
   });

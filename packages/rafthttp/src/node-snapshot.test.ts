@@ -5,6 +5,7 @@ import { afterEach, describe, it } from "node:test";
 import { encodeMessage, type Message, MessageType, newMessage, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
 import {
   collectWarnings,
+  listenOnLoopback,
   type MemberOptions,
   PeerMember,
   peerHeaders,
@@ -409,11 +410,9 @@ describe("rafthttp/node-snapshot-sender", () => {
       response.writeHead(403);
       response.end();
     });
-    server.listen(0, "127.0.0.1");
-    await once(server, "listening");
-    const address = server.address();
+    const port = await listenOnLoopback(server);
     const from = await start({ id: 2n });
-    from.transport.addRemote(1n, [`http://127.0.0.1:${typeof address === "object" ? address?.port : 0}`]);
+    from.transport.addRemote(1n, [`http://127.0.0.1:${port}`]);
     from.transport.sendSnapshot(snapshot());
     await until(() => from.removals.length > 0, "word of the removal");
     assert.equal(from.removals[0]?.code, "MemberRemoved");

@@ -49,11 +49,6 @@ export class LogWork {
     return this.#isClosed;
   }
 
-  /** Snapshots that are not durable yet. */
-  get openSnapshots(): number {
-    return this.#snapshots.length;
-  }
-
   /** The next step; undefined where there is nothing to do. @param take gives all requests that wait. */
   next(take: () => readonly StorageRequest[]): DiskStep | undefined {
     if (this.#steps.length > 0) return this.#steps.shift();

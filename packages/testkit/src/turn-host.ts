@@ -40,6 +40,14 @@ export class TurnHost {
   /** How many turns are due; never more than one. */
   turns: (() => void)[] = [];
 
+  /** A host whose node has campaigned and settled. */
+  static leader(init: TurnHostInit = {}): TurnHost {
+    const host = new TurnHost(init);
+    host.node.campaign();
+    host.settle();
+    return host;
+  }
+
   constructor({ voters = [1n], storage = storageWith(voters), peers, manual = false, ...config }: TurnHostInit = {}) {
     this.storage = storage;
     const full: Config = {

@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { symlinkSync, writeFileSync } from "node:fs";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import * as tls from "node:tls";
-import { createCertificateAuthority, tempFolder } from "@quorate/testkit";
+import { createCertificateAuthority, listenOnLoopback, tempFolder } from "@quorate/testkit";
 import { certificatesIn, clientOptions } from "./index.ts";
 import { systemCas } from "./node-system-cas.ts";
 
@@ -21,10 +19,8 @@ async function refusal(
 ): Promise<string | undefined> {
   const server = tls.createServer(issuer.issue(subject, names), (socket) => socket.destroy());
   server.on("tlsClientError", () => {});
-  server.listen(0, HOST);
   t.after(() => server.close());
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
+  const port = await listenOnLoopback(server);
   const socket = tls.connect({ port, host: HOST, ...clientOptions({ ca }), servername: host === HOST ? "" : host });
   t.after(() => socket.destroy());
   return new Promise((resolve) => {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import type { AddressInfo } from "node:net";
 import { describe, it } from "node:test";
 import { connect, createServer } from "node:tls";
+import { listenOnLoopback } from "@quorate/testkit";
 import { selfSignedPair } from "./index.ts";
 
 const DAY_MS = 86_400_000;
@@ -30,10 +30,9 @@ describe("tls/node-self-signed", () => {
 
   it("admits only clients that trust this very certificate", async (t) => {
     const pair = selfSignedPair("ours", ["127.0.0.1"], Date.now() + DAY_MS);
-    const server = createServer(pair, (socket) => void socket.end("hello")).listen(0, "127.0.0.1");
+    const server = createServer(pair, (socket) => void socket.end("hello"));
     t.after(() => server.close());
-    await once(server, "listening");
-    const { port } = server.address() as AddressInfo;
+    const port = await listenOnLoopback(server);
     const trusting = connect({ port, host: "127.0.0.1", ca: pair.cert });
     assert.equal(String((await once(trusting, "data"))[0]), "hello");
     const other = connect({ port, host: "127.0.0.1", ca: selfSignedPair("ours", [], Date.now() + DAY_MS).cert });

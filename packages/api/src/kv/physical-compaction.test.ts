@@ -11,8 +11,11 @@ const REVISION = 3;
 function compacting(): SingleMember {
   const member = new SingleMember();
   const { store } = member.machine.parts;
-  while (store.currentRev < REVISION)
-    store.putPlain({ bytes: Uint8Array.of(1, 2), keyStart: 0, keyEnd: 1, valueStart: 1, valueEnd: 2 });
+  while (store.currentRev < REVISION) {
+    const txn = store.write();
+    txn.putBytes(Uint8Array.of(1, 2), { keyStart: 0, keyEnd: 1, valueStart: 1, valueEnd: 2, lease: 0n }, false);
+    txn.end();
+  }
   store.compact(REVISION);
   member.backend.startCommit(APPLIED);
   return member;

@@ -1,5 +1,7 @@
 /** The row that counts the changes of users and roles. Every etcd writes it when it first starts, whether it ever has users or not. */
+
 import type { Backend } from "@quorate/base";
+import { viewOf } from "@quorate/base";
 import { AUTH_REVISION_KEY } from "../schema.ts";
 
 const FIRST_REVISION = 1;
@@ -8,7 +10,7 @@ const FIRST_REVISION = 1;
 export function openAuthRevision(backend: Backend): number {
   const stored = backend.get("auth", AUTH_REVISION_KEY);
   if (stored?.length === 8) {
-    return Number(new DataView(stored.buffer, stored.byteOffset, stored.byteLength).getBigUint64(0));
+    return Number(viewOf(stored).getBigUint64(0));
   }
   saveAuthRevision(backend, FIRST_REVISION);
   return FIRST_REVISION;

@@ -5,7 +5,7 @@ import type { DeleteRangeRequest, PutRequest } from "@quorate/proto";
 import { MachineError } from "../errors.ts";
 import type { DeleteRangeOutcome, PutOutcome } from "./outcome.ts";
 import { type ApplyContext, executePut, executingDeleteRange } from "./txn.ts";
-import { finish, type Work } from "./work.ts";
+import type { Work } from "./work.ts";
 
 /** @throws MachineError `LeaseNotFound`, `KeyNotFound`. */
 export function applyPut(context: ApplyContext, request: PutRequest): PutOutcome {
@@ -21,11 +21,7 @@ export function applyPut(context: ApplyContext, request: PutRequest): PutOutcome
   return outcome;
 }
 
-export function applyDeleteRange(context: ApplyContext, request: DeleteRangeRequest): DeleteRangeOutcome {
-  return finish(applyingDeleteRange(context, request));
-}
-
-/** `applyDeleteRange` in slices. */
+/** Deletes in slices. */
 export function* applyingDeleteRange(context: ApplyContext, request: DeleteRangeRequest): Work<DeleteRangeOutcome> {
   const txn = context.store.write();
   const outcome = yield* executingDeleteRange(txn, request, context);

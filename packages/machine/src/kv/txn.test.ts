@@ -19,10 +19,11 @@ import {
 } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
 import { checkTxn } from "./check.ts";
-import { applyDeleteRange, applyPut } from "./kv.ts";
+import { applyingDeleteRange, applyPut } from "./kv.ts";
 import { type TxnOutcome, toDeleteRangeResponse, toPutResponse, toRangeResponse, toTxnResponse } from "./outcome.ts";
 import { readRange, readTxn } from "./reading.ts";
 import { applyTxn, isReadOnlyTxn, isSerializableTxn } from "./txn.ts";
+import { finish } from "./work.ts";
 
 const LEASE = 7n;
 const leases = { has: (id: bigint): boolean => id === LEASE };
@@ -477,14 +478,14 @@ describe("machine/kv/kv", () => {
     const bench = new Bench();
     for (const key of ["a", "b", "c"]) bench.put(key, key);
     const request = newDeleteRangeRequest({ key: ascii("a"), rangeEnd: ascii("c"), prevKv: true });
-    const response = toDeleteRangeResponse(applyDeleteRange(bench.context, request), newResponseHeader());
+    const response = toDeleteRangeResponse(finish(applyingDeleteRange(bench.context, request)), newResponseHeader());
     assert.equal(response.deleted, 2);
     assert.deepEqual(
       response.prevKvs.map(({ key }) => latin1FromBytes(key)),
       ["a", "b"],
     );
     assert.equal(bench.store.currentRev, 5);
-    assert.deepEqual(applyDeleteRange(bench.context, request), {
+    assert.deepEqual(finish(applyingDeleteRange(bench.context, request)), {
       kind: "deleteRange",
       revision: 5,
       deleted: 0,

@@ -3,6 +3,7 @@
  *
  *     transaction (8) -> count (8) | entries (8 each)        an entry is 0, a page, or minus a number of pages and then the first of them
  */
+import { viewOf } from "@quorate/base";
 import { HEADER_PAGES, shapeOf } from "./lmdb-layout.ts";
 import type { LmdbPages } from "./lmdb-pages.ts";
 import { LmdbWalk } from "./lmdb-walk.ts";
@@ -63,8 +64,4 @@ function claimEntries(record: DataView, claims: PageClaims): boolean {
 
 function wordAt(view: DataView, at: number): number {
   return view.getInt32(at * WORD_BYTES + 4, true) * 2 ** 32 + view.getUint32(at * WORD_BYTES, true);
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }

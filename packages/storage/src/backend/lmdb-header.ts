@@ -5,7 +5,7 @@
  *     page header (24) | magic (4) | version (4) | address (8) | map size (8) | free tree (48, its first 4: page size) | main tree (48)
  *     | last page (8) | transaction (8) | ...          little-endian; the second header follows one page later
  */
-import { equalBytes } from "@quorate/base";
+import { equalBytes, viewOf } from "@quorate/base";
 import { PAGE_KIND_AT, PageKind, TREE_DEPTH_AT, TREE_FLAGS_AT, TREE_ROOT_AT } from "./lmdb-layout.ts";
 
 const META_AT = 24;
@@ -44,7 +44,7 @@ export type LmdbHeader = {
 
 /** The newest header, or what is wrong, as the end of a sentence. */
 export function parseLmdbHeader(start: Uint8Array): LmdbHeader | string {
-  const view = new DataView(start.buffer, start.byteOffset, start.byteLength);
+  const view = viewOf(start);
   const first = parseMeta(view, 0);
   if (typeof first === "string") return first;
   const second = parseMeta(view, first.pageBytes);

@@ -3,7 +3,7 @@
  * before their parent, so the root is last and the header can be written first. The reader uses the result as it is, so pages, rows, key
  * order and counts are all validated here.
  */
-import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
+import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES, latin1FromBytes, viewOf } from "@quorate/base";
 import { PageRun, TreeFill } from "./lmdb-fill.ts";
 import { type LmdbHeader, packedHeaderPages } from "./lmdb-header.ts";
 import {
@@ -166,8 +166,4 @@ function setChild({ view }: Page, node: number, child: number): void {
 
 function sliceOf({ bytes, buffer }: Page, start: number, length: number): Uint8Array {
   return new Uint8Array(buffer, bytes.byteOffset + start, length);
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }

@@ -1,5 +1,5 @@
 /** The rows of bucket `meta` that the backend itself reads, and the two it writes: how far it is applied. */
-import { type AppliedPosition, type BackendReader, bytesFromLatin1 } from "@quorate/base";
+import { type AppliedPosition, type BackendReader, bytesFromLatin1, viewOf } from "@quorate/base";
 
 export const CONSISTENT_INDEX_KEY: Uint8Array = bytesFromLatin1("consistent_index");
 export const TERM_KEY: Uint8Array = bytesFromLatin1("term");
@@ -22,6 +22,6 @@ export function uint64Bytes(value: number): Uint8Array {
 function uint64Of(bytes: Uint8Array | undefined): number | undefined {
   if (bytes === undefined) return 0;
   if (bytes.length !== 8) return undefined;
-  const value = Number(new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getBigUint64(0));
+  const value = Number(viewOf(bytes).getBigUint64(0));
   return Number.isSafeInteger(value) ? value : undefined;
 }

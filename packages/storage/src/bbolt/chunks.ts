@@ -1,5 +1,6 @@
 /** The image as a stream: pages are written into chunks of many, each handed out once it is full and never touched again. */
-import { MAX_PAGE_BYTES, viewOf } from "./format.ts";
+import { viewOf } from "@quorate/base";
+import { MAX_PAGE_BYTES } from "./format.ts";
 
 /** Bytes of a chunk, unless one run of pages takes more. A multiple of every page size. */
 export const CHUNK_BYTES: number = MAX_PAGE_BYTES;

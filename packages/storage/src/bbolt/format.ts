@@ -39,11 +39,6 @@ export function inlineLimit(pageSize: number): number {
   return pageSize / 4;
 }
 
-/** A view of exactly these bytes for reading and writing numbers. */
-export function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
-
 const TWO_32 = 2 ** 32;
 
 export function putU64(view: DataView, at: number, value: number): void {

@@ -2,8 +2,9 @@
  * The two meta pages: where the root bucket is, how many pages there are, and a checksum over that. A transaction writes the older of the
  * two, so that one of them is whole whatever happens; a reader takes the whole one with the higher txid.
  */
+import { viewOf } from "@quorate/base";
 import { BboltError, type BboltErrorCode } from "./errors.ts";
-import { getU64, isPageSize, PAGE_HEADER_BYTES, PageFlag, putPageHeader, putU64, viewOf } from "./format.ts";
+import { getU64, isPageSize, PAGE_HEADER_BYTES, PageFlag, putPageHeader, putU64 } from "./format.ts";
 
 const MAGIC = 0xed0c_daed;
 const VERSION = 2;

@@ -2,9 +2,9 @@
  * Reads the elements of one leaf or branch, from first to last, and believes none of its lengths before they are checked against what
  * there is. Every bbolt lays keys and values right behind the table, in order and without gaps; anything else is damage.
  */
-import { EMPTY_BYTES } from "@quorate/base";
+import { EMPTY_BYTES, viewOf } from "@quorate/base";
 import { BboltError } from "./errors.ts";
-import { BUCKET_ELEMENT, ELEMENT_BYTES, getU64, MAX_KEY_BYTES, PAGE_HEADER_BYTES, PageFlag, viewOf } from "./format.ts";
+import { BUCKET_ELEMENT, ELEMENT_BYTES, getU64, MAX_KEY_BYTES, PAGE_HEADER_BYTES, PageFlag } from "./format.ts";
 import type { PageSet } from "./page-set.ts";
 import { type ImageSource, readExactly } from "./source.ts";
 

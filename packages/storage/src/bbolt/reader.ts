@@ -3,9 +3,9 @@
  * to where it is, one bit per page, and one value. Damage throws a BboltError, whatever it is; what has no checksum (keys and values
  * themselves) is covered by the SHA-256 of a snapshot file (snapshot-save.ts) alone.
  */
-import { assert, compareBytes } from "@quorate/base";
+import { assert, compareBytes, viewOf } from "@quorate/base";
 import { BboltError } from "./errors.ts";
-import { BUCKET_HEADER_BYTES, FIRST_TREE_PAGE, getU64, MAX_PAGE_BYTES, MIN_PAGE_BYTES, viewOf } from "./format.ts";
+import { BUCKET_HEADER_BYTES, FIRST_TREE_PAGE, getU64, MAX_PAGE_BYTES, MIN_PAGE_BYTES } from "./format.ts";
 import { chooseMeta, META_PAGE_BYTES, type Meta, type MetaRead, readMetaPage } from "./meta.ts";
 import { type PageReader, type PageSpace, takeFreelist } from "./page-reader.ts";
 import { PageSet } from "./page-set.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { concatBytes, equalBytes, InvariantViolation, toHex } from "@quorate/base";
+import { concatBytes, equalBytes, InvariantViolation, toHex, viewOf } from "@quorate/base";
 import { type SampleBucket, sampleBuckets, samplePairs, sizesOf, textBytes, withSeed } from "@quorate/testkit";
 import { planImage } from "./plan.ts";
 import { BboltImage } from "./reader.ts";
@@ -49,7 +49,7 @@ type PageSummary = { readonly id: number; readonly flags: number; readonly count
 
 /** Every run of pages of an image, by its headers alone. */
 function pagesOf(bytes: Uint8Array, pageSize: number): PageSummary[] {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const view = viewOf(bytes);
   const pages: PageSummary[] = [];
   for (let at = 0; at < bytes.length; ) {
     const overflow = view.getUint32(at + 12, true);

@@ -4,9 +4,9 @@
  *
  *     | meta 0 | meta 1 | pages of bucket 1 | pages of bucket 2 | ... pages of the root bucket, its leaves wherever they got full |
  */
-import { assert } from "@quorate/base";
+import { assert, viewOf } from "@quorate/base";
 import { CHUNK_BYTES, Chunks } from "./chunks.ts";
-import { BUCKET_HEADER_BYTES, putU64, viewOf } from "./format.ts";
+import { BUCKET_HEADER_BYTES, putU64 } from "./format.ts";
 import { PageIds, TreeLayout } from "./layout.ts";
 import { putMetaPage } from "./meta.ts";
 import { assertKeySize, assertValueSize, type ImagePlan } from "./plan.ts";
