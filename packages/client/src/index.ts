@@ -16,4 +16,5 @@ export type {
 } from "./core/ports.ts";
 export { realHost } from "./host.ts";
 export * from "./library.ts";
+export { resolveSrv } from "./node-connect.ts";
 export { GrpcChannel, grpcDial } from "./node-grpc.ts";

@@ -1,15 +1,18 @@
 /** `connect` for Node, Bun and Deno. */
-import type { ConnectionOptions } from "node:tls";
-import { certificatesFault, readKeyPair } from "@quorate/tls";
+import { readFileSync } from "node:fs";
+import { isIP } from "node:net";
+import { type ConnectionOptions, checkServerIdentity, rootCertificates } from "node:tls";
+import { certificatesFault, readKeyPair, systemCas } from "@quorate/tls";
 import { type Bytes, bytesOf, checkOptions, textOf } from "./bytes.ts";
 import { Client } from "./client.ts";
 import { invalidArgument } from "./core/errors.ts";
 import { grpcDial } from "./node-grpc.ts";
+import { discover, type SrvOptions } from "./node-srv.ts";
 import { type ClientOptions, coreOptionsOf } from "./options.ts";
 
 /** Certificates and keys are PEM text, not file names. */
 export type TlsOptions = {
-  /** The CAs to trust. Default: the system's. */
+  /** The CAs to trust. Default: the system's, or Node's if it has none, and those of `NODE_EXTRA_CA_CERTS`. */
   readonly ca?: Bytes | undefined;
   /** A client certificate, with `key`. With auth enabled, its common name is the user. */
   readonly cert?: Bytes | undefined;
@@ -25,22 +28,60 @@ export type ConnectOptions = ClientOptions & {
    * Makes endpoints without a scheme use TLS. A function is called for each connection, so it can read renewed files.
    */
   readonly tls?: TlsOptions | (() => TlsOptions) | undefined;
+  /** Instead of `endpoints`: a domain whose SRV records list them. Only for `connect`, which looks them up once. */
+  readonly srv?: string | SrvOptions | undefined;
 };
 
 /** Resolves when an endpoint is ready and the user is logged in. */
 export async function connect(options: ConnectOptions = {}): Promise<Client> {
-  return Client.connected(createClient(options), options);
+  return Client.connected(createClient(options?.srv === undefined ? options : await resolveSrv(options)), options);
 }
 
 /** Returns at once. Each call waits for a connection within its own timeout. */
 export function createClient(options: ConnectOptions = {}): Client {
-  const core = coreOptionsOf(options, options?.tls !== undefined, ["tls"]);
-  const { tls, namespace } = options;
-  if (tls !== undefined && core.endpoints.every((url) => /^(http|unix):/.test(url)))
+  const core = coreOptionsOf(options, options?.tls !== undefined, ["tls", "srv"]);
+  const { tls, namespace, srv } = options;
+  if (srv !== undefined) throw invalidArgument("createClient cannot wait for SRV records: use connect");
+  if (tls !== undefined && core.endpoints.every(isPlain))
     throw invalidArgument("TLS options were given, but no endpoint uses TLS: write https:// or leave the scheme out");
   const fixed = typeof tls === "function" ? undefined : connectionOptionsOf(tls ?? {});
-  const dial = grpcDial({ tls: () => fixed ?? connectionOptionsOf((tls as () => TlsOptions)()) });
-  return new Client({ core, dial, namespace });
+  const current = (): ConnectionOptions => {
+    const given = fixed ?? connectionOptionsOf((tls as () => TlsOptions)());
+    return { ...given, ca: given.ca ?? (given.rejectUnauthorized === false ? [] : defaultCas()) };
+  };
+  return new Client({ core, dial: grpcDial({ tls: current }), namespace });
+}
+
+/** @internal Replaces `srv`, if it is given, with the endpoints and the server name that it stands for. */
+export async function resolveSrv({ srv, ...options }: ConnectOptions): Promise<ConnectOptions> {
+  if (srv === undefined) return options;
+  if (options.endpoints !== undefined) throw invalidArgument("give either endpoints or srv");
+  const { endpoints, serverName } = await discover(srv, options);
+  if (endpoints.every(isPlain)) return { ...options, endpoints, tls: undefined };
+  if (serverName === undefined) return { ...options, endpoints };
+  const { tls = {} } = options;
+  const named = (given: TlsOptions): TlsOptions => ({ ...given, serverName: given.serverName ?? serverName });
+  return { ...options, endpoints, tls: typeof tls === "function" ? () => named(tls()) : named(tls) };
+}
+
+function isPlain(url: string): boolean {
+  return /^(http|unix):/.test(url);
+}
+
+/** Windows and slim container images have no CA files. */
+function defaultCas(): string[] {
+  const system = systemCas();
+  const extra = process.env["NODE_EXTRA_CA_CERTS"];
+  return [...(system.length > 0 ? system : rootCertificates), ...(extra ? [readIfPossible(extra)] : [])];
+}
+
+/** Node has warned at its start if the file is unreadable. */
+function readIfPossible(path: string): string {
+  try {
+    return readFileSync(path, "latin1");
+  } catch {
+    return "";
+  }
 }
 
 function connectionOptionsOf(tls: TlsOptions): ConnectionOptions {
@@ -55,9 +96,16 @@ function connectionOptionsOf(tls: TlsOptions): ConnectionOptions {
   return {
     ...pair,
     ...(ca === undefined ? {} : { ca }),
-    ...(serverName === undefined ? {} : { servername: serverName }),
+    ...(serverName === undefined ? {} : nameCheckOf(serverName)),
     rejectUnauthorized: insecureSkipVerify !== true,
   };
+}
+
+/** An address must not be sent as SNI. */
+function nameCheckOf(name: string): ConnectionOptions {
+  if (typeof name !== "string" || name === "") throw invalidArgument("tls.serverName must be a host name");
+  if (isIP(name) === 0) return { servername: name };
+  return { checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate) };
 }
 
 function pemOf(given: Bytes | undefined, name: string): string | undefined {

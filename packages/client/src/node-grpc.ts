@@ -15,6 +15,7 @@ const MAX_WAITING_CALLS = 200_000;
 const CAUSES: readonly (readonly [pattern: RegExp, explanation: string])[] = [
   [/^frame of /, "not an etcd endpoint: it does not speak gRPC"],
   [/wrong version number|packet length too long/, "it does not use TLS: use http"],
+  [/alert certificate expired/, "the client certificate has expired"],
   [/alert certificate required|alert bad certificate|alert unknown ca/, "it requires a trusted client certificate"],
   [/issuer certificate|self-signed|verify the first/, "its certificate is not signed by a trusted CA"],
 ];
@@ -24,7 +25,10 @@ const metadataOfHeaders = new WeakMap<CallHeaders, Metadata>();
 export function grpcDial({ tls, turn = new Turn(), ...options }: GrpcDialOptions = {}): Dial<GrpcChannel> {
   return (url, onClosed) => {
     const { host, port, socket, secure } = parseEndpoint(url);
-    const address = socket === undefined ? { host, port } : { host: "localhost", port: 0, path: socket };
+    const address =
+      socket === undefined
+        ? { host, port, authority: `${host.includes(":") ? `[${host.replace(/%.*/, "")}]` : host}:${port}` }
+        : { host: "localhost", port: 0, path: socket, authority: "localhost" };
     const security = secure ? { tls: tls?.() ?? {} } : {};
     return new GrpcChannel({ ...options, ...address, ...security, turn }, onClosed);
   };
@@ -94,7 +98,8 @@ export class GrpcChannel implements Channel {
   #explain(message: string): string {
     if (this.#hasConnected) return message;
     const bare = message.replace(/^connection lost: /, "");
-    if (!this.#isTls && /^the other end closed|ECONNRESET/.test(bare)) return `${bare} (does it need https?)`;
+    if (/^the other end closed|ECONNRESET|socket disconnected/.test(bare))
+      return `${bare} (${this.#isTls ? "does it use TLS?" : "does it need https?"})`;
     return CAUSES.find(([pattern]) => pattern.test(bare))?.[1] ?? bare;
   }
 }

@@ -39,8 +39,16 @@ export type { HandshakeOptions } from "./node-handshake.ts";
 export { certificatesFault, type KeyPair, readKeyPair } from "./node-key-pair.ts";
 export { RenewedFiles } from "./node-renewed-files.ts";
 export { selfSignedPair } from "./node-self-signed.ts";
+export { systemCas } from "./node-system-cas.ts";
 export { certificatesIn } from "./pem.ts";
 export { lookup, newSrvLookup, systemResolver } from "./resolver/node-lookup.ts";
 export { NameResolver } from "./resolver/node-resolver.ts";
-export { type SrvDomain, type SrvLookup, type SrvRecord, srvName } from "./resolver/srv.ts";
+export {
+  type ClientRecord,
+  findClientRecords,
+  type SrvDomain,
+  type SrvLookup,
+  type SrvRecord,
+  srvName,
+} from "./resolver/srv.ts";
 export { type RevokedSerials, revokedSerials } from "./revocation-list.ts";

@@ -8,7 +8,7 @@ import type { Socket } from "node:net";
 import { connect } from "node:tls";
 import { messageOf } from "@quorate/base";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { clientOptions, type SrvLookup, type SrvRecord, srvName } from "@quorate/tls";
+import { clientOptions, findClientRecords, type SrvLookup } from "@quorate/tls";
 import type { Discovery } from "../start-command.ts";
 import { type Endpoint, formatEndpoint } from "./endpoint-list.ts";
 import { dial } from "./node-dial.ts";
@@ -26,13 +26,9 @@ export async function discoverEndpoints(
   discovery: Discovery,
   { lookup, logger }: DiscoveryHost,
 ): Promise<DiscoveredEndpoint[]> {
-  const ask = (isSecure: boolean): Promise<readonly SrvRecord[]> => lookup(srvName("etcd-client", discovery, isSecure));
-  const [secure, plain] = await Promise.allSettled([ask(true), ask(false)]);
-  if (secure.status === "rejected" && plain.status === "rejected") {
-    throw new Error(`dns lookup errors: ${messageOf(secure.reason)} and ${messageOf(plain.reason)}`);
-  }
-  const [withTls, without] = [endpointsOf(secure, true), endpointsOf(plain, false)];
-  const all = [...withTls, ...without];
+  const records = await findClientRecords(discovery, lookup);
+  const all = records.map(({ name, ...record }): DiscoveredEndpoint => ({ host: name, ...record }));
+  const [withTls, without] = [all.filter(({ isSecure }) => isSecure), all.filter(({ isSecure }) => !isSecure)];
   logger.info("discovered cluster from SRV", { "srv-server": discovery.domain, endpoints: all.map(formatEndpoint) });
   if (discovery.isInsecure) return all;
   for (const endpoint of without) logRejected(endpoint, "it does not use TLS", logger);
@@ -47,11 +43,6 @@ export async function discoverEndpoints(
     }),
   );
   return checked.flat();
-}
-
-function endpointsOf(answer: PromiseSettledResult<readonly SrvRecord[]>, isSecure: boolean): DiscoveredEndpoint[] {
-  if (answer.status === "rejected") return [];
-  return answer.value.map(({ name, port, priority, weight }) => ({ host: name, port, priority, weight, isSecure }));
 }
 
 function logRejected(endpoint: Endpoint, error: string, logger: StructuredLogger): void {

@@ -39,6 +39,7 @@ export class NameResolver {
   /** Look-ups in progress, by name: callers share them, so redialling adds no queries. */
   readonly #inDns = new Map<string, Promise<string[]>>();
   readonly #inLibc = new Map<string, Promise<string[]>>();
+  #isClosed = false;
 
   constructor({ directory = "/etc", servers = [] }: NameResolverOptions = {}) {
     this.#hosts = parsedFile(`${directory}/hosts`, (text) => parseHosts(text, (word) => isIP(word) !== 0));
@@ -70,6 +71,12 @@ export class NameResolver {
     return this.#search(service, (client, name) => [client.resolveSrv(name)]);
   }
 
+  /** Fails all DNS queries, so that none keeps the process alive. */
+  close(): void {
+    this.#isClosed = true;
+    this.#dns().client.cancel();
+  }
+
   async #find(host: string): Promise<readonly string[]> {
     // Other systems do not keep their configuration in these files.
     if (process.platform !== "linux") return this.#askLibc(host);
@@ -94,6 +101,7 @@ export class NameResolver {
     const { client, rules } = this.#dns();
     let trouble: string | undefined;
     for (const name of searchNames(wanted, rules)) {
+      if (this.#isClosed) break;
       const answers = await Promise.allSettled(query(client, name));
       const records = answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
       if (records.length > 0) return records;

@@ -25,3 +25,15 @@ export function srvName(service: SrvService, { domain, serviceName }: SrvDomain,
   const suffix = serviceName === "" ? "" : `-${serviceName}`;
   return `_${service}${isSecure ? "-ssl" : ""}${suffix}._tcp.${domain}`;
 }
+
+export type ClientRecord = SrvRecord & { readonly isSecure: boolean };
+
+/** The client endpoints of a domain, those with TLS first. @throws if both lookups fail. */
+export async function findClientRecords(domain: SrvDomain, lookup: SrvLookup): Promise<ClientRecord[]> {
+  const ask = async (isSecure: boolean): Promise<ClientRecord[]> =>
+    (await lookup(srvName("etcd-client", domain, isSecure))).map((record) => ({ ...record, isSecure }));
+  const answers = await Promise.allSettled([ask(true), ask(false)]);
+  const errors = answers.flatMap((answer) => (answer.status === "rejected" ? [(answer.reason as Error).message] : []));
+  if (errors.length === answers.length) throw new Error(`dns lookup errors: ${errors.join(" and ")}`);
+  return answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
+}

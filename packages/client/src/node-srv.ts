@@ -1,0 +1,82 @@
+/** Finds a cluster's endpoints in DNS SRV records, by etcd's rules. */
+import { isIP } from "node:net";
+import { messageOf } from "@quorate/base";
+import { type ClientRecord, findClientRecords, NameResolver } from "@quorate/tls";
+import { checkOptions } from "./bytes.ts";
+import { ClientError, invalidArgument } from "./core/errors.ts";
+import { delay, type Operation, race } from "./core/task.ts";
+import { realHost } from "./host.ts";
+import { DEFAULT_CONNECT_TIMEOUT_MS } from "./options.ts";
+import { checkTimeout, promiseOf } from "./scope.ts";
+
+/** The records are `_etcd-client-ssl._tcp.DOMAIN` for TLS, and `_etcd-client._tcp.DOMAIN` for plain text. */
+export type SrvOptions = {
+  readonly domain: string;
+  /** For several clusters in one domain: the records are `_etcd-client-ssl-NAME` and `_etcd-client-NAME`. */
+  readonly serviceName?: string | undefined;
+  /**
+   * Trusts DNS: plain-text records are accepted, and a certificate only has to name its own host. Otherwise only TLS
+   * records count, and every certificate must name `domain`. Default: true without the option `tls`, false with it.
+   */
+  readonly insecure?: boolean | undefined;
+  /** `address:port` of the name servers to ask for the SRV records. Default: the system's. */
+  readonly nameServers?: readonly string[] | undefined;
+};
+
+type Discovery = {
+  readonly endpoints: readonly string[];
+  /** The name that the certificates must have, if it is not that of their host. */
+  readonly serverName: string | undefined;
+};
+
+type Circumstances = {
+  readonly tls?: unknown;
+  readonly connectTimeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+};
+
+/** @internal */
+export async function discover(given: string | SrvOptions, options: Circumstances): Promise<Discovery> {
+  const srv = typeof given === "string" ? { domain: given } : given;
+  checkOptions(srv, ["domain", "serviceName", "insecure", "nameServers"]);
+  const { domain, insecure = options.tls === undefined } = srv;
+  const timeoutMs = checkTimeout(options.connectTimeoutMs, "connectTimeoutMs") ?? DEFAULT_CONNECT_TIMEOUT_MS;
+  const deadline: Operation<never> = (done) =>
+    delay(realHost, timeoutMs)(() => done({ error: notFound(domain, `no response within ${timeoutMs} ms`) }));
+  const records = await promiseOf(race(recordsOf(srv), deadline), options.signal);
+  const usable = records.filter(({ name, isSecure }) => name !== "" && (isSecure || insecure === true));
+  if (usable.length === 0) {
+    const isPlain = records.some(({ name }) => name !== "");
+    throw notFound(domain, isPlain ? "none uses TLS, and insecure discovery is off" : "the records name no host");
+  }
+  return {
+    endpoints: usable.map(({ name, port, isSecure }) => `${isSecure ? "https" : "http"}://${name}:${port}`),
+    // A host name from DNS proves nothing, because DNS is not authenticated.
+    serverName: insecure === true ? undefined : domain.replace(/\.$/, ""),
+  };
+}
+
+function recordsOf({ domain, serviceName = "", nameServers = [] }: SrvOptions): Operation<readonly ClientRecord[]> {
+  if (typeof domain !== "string" || !/^[\w.-]+$/.test(domain))
+    throw invalidArgument('srv must be a domain name, such as "example.com"');
+  if (typeof serviceName !== "string" || !/^[\w-]*$/.test(serviceName))
+    throw invalidArgument("srv.serviceName must consist of letters, digits and dashes");
+  if (!Array.isArray(nameServers) || !nameServers.every(isNameServer))
+    throw invalidArgument('srv.nameServers must be a list of IP addresses, such as ["127.0.0.1:8600"]');
+  return (done) => {
+    const resolver = new NameResolver({ servers: nameServers });
+    findClientRecords({ domain, serviceName }, (name) => resolver.srvOf(name)).then(
+      (value) => done({ value }),
+      (error: unknown) => done({ error: notFound(domain, messageOf(error)) }),
+    );
+    return () => resolver.close();
+  };
+}
+
+function isNameServer(text: unknown): boolean {
+  return typeof text === "string" && (isIP(text) !== 0 || isIP(text.replace(/^\[?(.*?)\]?:[1-9]\d*$/, "$1")) !== 0);
+}
+
+function notFound(domain: string, why: string): ClientError {
+  return new ClientError("Unavailable", `found no endpoint in the SRV records of ${domain}: ${why}`);
+}
