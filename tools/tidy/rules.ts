@@ -19,6 +19,7 @@ const WIDTH_CHECKED: readonly string[] = [
   "control",
   "flags",
   "telemetry",
+  "protojson",
   "http",
   "fronts",
   "server",

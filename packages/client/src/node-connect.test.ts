@@ -178,7 +178,9 @@ describe("client/node-connect", () => {
     ] as const) {
       names.length = 0;
       const db = createClient({ endpoints: `${host}:${port}`, tls: { ca, serverName } });
-      await until(() => names.includes(sent), `SNI ${sent}`).finally(() => db.close());
+      t.after(() => db.close());
+      await until(() => names.includes(sent), `SNI ${sent}`);
+      await db.close();
     }
     assert.deepEqual(warnings, []);
   });

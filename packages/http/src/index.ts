@@ -33,7 +33,7 @@ export {
 } from "./listen/node-listen.ts";
 export { renewedTls } from "./listen/node-renewed-tls.ts";
 export { type RejectionLog, rejectionLog } from "./listen/rejection-log.ts";
-export { decodeBase64, decodedSize, encodeBase64, encodedSize } from "./node-base64.ts";
+export { NODE_BASE64 } from "./node-base64.ts";
 export {
   createHandlerPort,
   createHandlerServer,

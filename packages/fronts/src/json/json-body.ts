@@ -5,9 +5,8 @@
 import { StatusCode } from "@quorate/api";
 import { type Cancel, EMPTY_BYTES, hasCode, type Timers } from "@quorate/base";
 import type { ResponseStream, StreamListener } from "@quorate/http";
+import { JsonError, JsonValues } from "@quorate/protojson";
 import type { HttpCall } from "../calls/http-call.ts";
-import { JsonError } from "./json-error.ts";
-import { JsonValues } from "./json-values.ts";
 
 /** Requests of a stream that are served in one turn. */
 const TURN_REQUESTS = 64;

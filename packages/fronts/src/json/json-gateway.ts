@@ -13,15 +13,14 @@ import {
   type StreamListener,
   textLine,
 } from "@quorate/http";
+import { JSON_PATHS, type JsonMessage, messagesOf } from "@quorate/protojson";
 import { CallQueue } from "../calls/call-queue.ts";
 import { HttpCall, type HttpMethods } from "../calls/http-call.ts";
 import type { ResponseBudget } from "../calls/response-budget.ts";
 import type { HttpFront } from "../endpoints/client-handlers.ts";
 import { StreamBodyReader, UnaryBodyReader } from "./json-body.ts";
 import { jsonClientOf, jsonTimeoutOf } from "./json-client.ts";
-import { JSON_PATHS } from "./json-paths.ts";
 import { withJsonRequests } from "./json-request.ts";
-import { type JsonMessage, messagesOf } from "./json-schema.ts";
 import { GATEWAY_V1, GATEWAY_V2, type GatewayStyle } from "./json-status.ts";
 import { JsonWriter } from "./json-writer.ts";
 

@@ -4,11 +4,11 @@
  */
 import { concatBytes, type Timers } from "@quorate/base";
 import { type MethodObserver, StatusCode } from "@quorate/grpc";
-import { type HandlerResponse, type Header, type ResponseStream, respondTo } from "@quorate/http";
+import { type HandlerResponse, type Header, NODE_BASE64, type ResponseStream, respondTo } from "@quorate/http";
 import { encodeUtf8 } from "@quorate/proto";
+import type { JsonMessage } from "@quorate/protojson";
+import { JsonPrinter } from "@quorate/protojson";
 import { CallReport, MAX_QUEUED_BYTES, type ResponseWriter } from "../calls/http-call.ts";
-import { JsonResponse } from "./json-response.ts";
-import type { JsonMessage } from "./json-schema.ts";
 import { errorJson } from "./json-status.ts";
 
 /** Bytes of JSON per write, and per turn. */
@@ -51,7 +51,7 @@ export class JsonWriter implements ResponseWriter {
   /** Called when the queued output has been sent, never in the middle of a write. */
   onDrain: () => void = () => {};
   readonly #options: JsonWriterOptions;
-  #responses: JsonResponse[] = [];
+  #responses: JsonPrinter[] = [];
   /** Bytes of queued responses that are not yet encoded. */
   #unreadBytes = 0;
   /** The pieces of a stream's next line, and their size. */
@@ -97,7 +97,9 @@ export class JsonWriter implements ResponseWriter {
   begin(byteLength: number): void {
     const { message, isStream, style } = this.#options;
     this.#report.sent(byteLength);
-    this.#responses.push(new JsonResponse(message, byteLength, { isLine: isStream, hasText: style.hasText }));
+    this.#responses.push(
+      new JsonPrinter(message, byteLength, { isLine: isStream, hasText: style.hasText, base64: NODE_BASE64 }),
+    );
   }
 
   /** Appends bytes to the message begun last. The caller must not modify them afterwards. */

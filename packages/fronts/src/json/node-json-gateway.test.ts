@@ -10,10 +10,10 @@ import { describe, it, type TestContext } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { LabImage } from "@quorate/api/testing";
 import { startEtcd } from "@quorate/harness";
+import { JSON_PATHS } from "@quorate/protojson";
 import { newSha256 } from "@quorate/storage";
 import { createCertificateAuthority, endWithTest, type Reply, request, skipWithoutEtcd, until } from "@quorate/testkit";
 import { HOST, HttpLab, type HttpLabOptions, MAX_REQUEST_BYTES, openHttpLab } from "../testing/node-http-lab.ts";
-import { JSON_PATHS } from "./json-paths.ts";
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 /** All services of one member behind the client port. */

@@ -18,8 +18,8 @@ import {
   type RequestOpRequest,
   WatchService,
 } from "@quorate/proto";
+import { messagesOf } from "@quorate/protojson";
 import type { ResponseWriter } from "../calls/http-call.ts";
-import { messagesOf } from "../json/json-schema.ts";
 import { type JsonStyle, JsonWriter } from "../json/json-writer.ts";
 import { ResponseCollector } from "./response-collector.ts";
 import type { RestOperation, Write } from "./rest-operation.ts";

@@ -2,10 +2,11 @@
  * Formats watch responses as server-sent events. A reconnecting client resumes after the last event id, so only the
  * last event of a revision has one: a client that received half a revision receives all of it again.
  */
+
 import { concatBytes } from "@quorate/base";
+import { NODE_BASE64 } from "@quorate/http";
 import { type Event, EventType, encodeKeyValue, encodeUtf8, type WatchResponse } from "@quorate/proto";
-import { JsonResponse } from "../json/json-response.ts";
-import { jsonMessage } from "../json/json-schema.ts";
+import { JsonPrinter, jsonMessage } from "@quorate/protojson";
 
 const EVENT_END: Uint8Array = encodeUtf8("\n\n");
 
@@ -38,7 +39,7 @@ export function compactedEvent(compactRevision: number): Uint8Array {
 function jsonOf({ kv }: Event): Uint8Array {
   if (kv === undefined) return encodeUtf8("{}");
   const wire = encodeKeyValue(kv);
-  const response = new JsonResponse(jsonMessage("KeyValue"), wire.length, { hasText: true });
+  const response = new JsonPrinter(jsonMessage("KeyValue"), wire.length, { hasText: true, base64: NODE_BASE64 });
   response.push(wire);
   return response.next(Number.POSITIVE_INFINITY);
 }

@@ -4,8 +4,8 @@ import { EMPTY_BYTES, toHex } from "@quorate/base";
 import * as proto from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
 import fc from "fast-check";
+import { wireOf } from "./from-json.ts";
 import { JsonError } from "./json-error.ts";
-import { wireOf } from "./json-request.ts";
 import { jsonMessage } from "./json-schema.ts";
 import { JsonTokens } from "./json-tokens.ts";
 
@@ -14,7 +14,7 @@ const bytes = (text: string): Uint8Array => encoder.encode(text);
 const encode = (type: string, json: string | Uint8Array): Uint8Array =>
   wireOf(typeof json === "string" ? bytes(json) : json, jsonMessage(type));
 
-describe("fronts/json/json-request", () => {
+describe("protojson/from-json", () => {
   const put = (init: Partial<proto.PutRequest>): Uint8Array => proto.encodePutRequest(proto.newPutRequest(init));
   const range = (init: Partial<proto.RangeRequest>): Uint8Array =>
     proto.encodeRangeRequest(proto.newRangeRequest(init));

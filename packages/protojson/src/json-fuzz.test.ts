@@ -1,8 +1,8 @@
 import { describe, it } from "node:test";
 import { decodeTxnRequest, ProtoError } from "@quorate/proto";
 import { fuzz, textBytes } from "@quorate/testkit";
+import { wireOf } from "./from-json.ts";
 import { JsonError } from "./json-error.ts";
-import { wireOf } from "./json-request.ts";
 import { jsonMessage } from "./json-schema.ts";
 import { JsonValues } from "./json-values.ts";
 
@@ -16,7 +16,7 @@ const filled = (before: string, part: string, after: string) => (size: number) =
   textBytes(before + part.repeat(size / part.length) + after);
 const value = (part: string) => filled('{"success":[{"request_put":{"value":"', part, '"}}]}');
 
-describe("fronts/json/json-fuzz", () => {
+describe("protojson/json-fuzz", () => {
   for (const chunkBytes of [7, 2 ** 30]) {
     it(`reads or refuses any JSON, in chunks of up to ${chunkBytes} bytes`, () => {
       fuzz("json-fuzz", {

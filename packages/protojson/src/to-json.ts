@@ -1,10 +1,11 @@
 /**
- * Converts a response from the wire format to JSON incrementally, in bounded pieces, so that a response of any length
+ * Converts a message from the wire format to JSON incrementally, in bounded pieces, so that a response of any length
  * is encoded as fast as its client reads. Relies on the codec keeping the elements of a repeated field together and
  * omitting zero values.
  */
 import { assert, concatBytes, EMPTY_BYTES } from "@quorate/base";
-import { encodeUtf8, Reader } from "@quorate/proto";
+import { encodeUtf8, Reader, WireType } from "@quorate/proto";
+import { type Base64, WEB_BASE64 } from "./base64.ts";
 import { JsonBuffer } from "./json-buffer.ts";
 import { Char } from "./json-extent.ts";
 import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from "./json-schema.ts";
@@ -23,12 +24,13 @@ export type JsonForm = {
   readonly isLine?: boolean;
   /** Bytes that are UTF-8 are written as text. */
   readonly hasText?: boolean;
+  readonly base64?: Base64;
 };
 
 /** An open message. */
 type Frame = {
   readonly message: JsonMessage;
-  /** Where it ends, counted from the beginning of the response. */
+  /** Where it ends, counted from the beginning of the message. */
   readonly end: number;
   /** The last field that was written. */
   last: JsonField | undefined;
@@ -36,26 +38,39 @@ type Frame = {
 
 type ScalarType = Exclude<FieldType, { readonly kind: "message" }>;
 
-export class JsonResponse {
+/** Converts a whole message. */
+export function jsonOf(wire: Uint8Array, message: JsonMessage): Uint8Array {
+  const printer = new JsonPrinter(message, wire.length);
+  printer.push(wire);
+  return printer.next(Number.POSITIVE_INFINITY);
+}
+
+export class JsonPrinter {
   readonly #byteLength: number;
   readonly #isLine: boolean;
   readonly #hasText: boolean;
+  readonly #base64: Base64;
   readonly #text = new JsonBuffer();
   readonly #frames: Frame[] = [];
   #r = new Reader(EMPTY_BYTES);
-  /** Bytes of the response that precede the reader's buffer. */
+  /** Bytes of the message that precede the reader's buffer. */
   #before = 0;
 
-  /** @param byteLength the length of the whole response. */
-  constructor(message: JsonMessage, byteLength: number, { isLine = false, hasText = false }: JsonForm = {}) {
+  /** @param byteLength the length of the whole message. */
+  constructor(
+    message: JsonMessage,
+    byteLength: number,
+    { isLine = false, hasText = false, base64 = WEB_BASE64 }: JsonForm = {},
+  ) {
     this.#byteLength = byteLength;
     this.#isLine = isLine;
     this.#hasText = hasText;
+    this.#base64 = base64;
     if (isLine) this.#text.word(LINE_START);
     this.#begin(message, byteLength);
   }
 
-  /** The whole response has been converted and returned by `next`. */
+  /** The whole message has been converted and returned by `next`. */
   get isComplete(): boolean {
     return this.#frames.length === 0 && this.#text.length === 0;
   }
@@ -65,7 +80,7 @@ export class JsonResponse {
     return this.#r.bytes.length - this.#r.pos;
   }
 
-  /** Appends bytes of the response. The caller must not modify them afterwards. */
+  /** Appends bytes of the message. The caller must not modify them afterwards. */
   push(bytes: Uint8Array): void {
     const { bytes: read, pos } = this.#r;
     this.#before += pos;
@@ -92,8 +107,9 @@ export class JsonResponse {
       return true;
     }
     if (this.unreadBytes < Math.min(MAX_HEAD_BYTES, this.#byteLength - at)) return false;
-    const field = frame.message.byNumber.get(r.tag() >>> 3);
-    assert(field !== undefined, "a response has fields of its message only");
+    const tag = r.tag();
+    const field = frame.message.byNumber.get(tag >>> 3);
+    assert(field !== undefined, "a message has only the fields of its type");
     const { type } = field;
     if (type.kind === "message") {
       const length = r.uint32();
@@ -101,8 +117,10 @@ export class JsonResponse {
       this.#begin(jsonMessage(type.type), this.#before + r.pos + length);
       return true;
     }
-    if ((type.kind === "bytes" || type.kind === "string") && !this.#hasArrived(start)) return false;
+    const hasLength = (tag & 7) === WireType.Bytes;
+    if (hasLength && !this.#hasArrived(start)) return false;
     if (type.kind === "bytes" && this.#hasText) this.#textOrBase64(frame, field);
+    else if (hasLength && type.kind !== "bytes" && type.kind !== "string") this.#packed(frame, field, type);
     else {
       this.#label(frame, field);
       this.#scalar(type);
@@ -138,12 +156,22 @@ export class JsonResponse {
     if (field.isRepeated) this.#text.character(Char.OpenArray);
   }
 
+  /** The numbers of a repeated field, which share one tag. */
+  #packed(frame: Frame, field: JsonField, type: ScalarType): void {
+    const r = this.#r;
+    const length = r.uint32();
+    for (const end = r.pos + length; r.pos < end; ) {
+      this.#label(frame, field);
+      this.#scalar(type);
+    }
+  }
+
   /** Writes bytes as text if they are UTF-8, else as base64 under another name, so that the two cannot be confused. */
   #textOrBase64(frame: Frame, field: JsonField): void {
     const bytes = this.#r.view();
     const text = textOf(bytes);
     this.#label(frame, field, text === undefined ? encodeUtf8(`"${field.name}_base64":`) : field.label);
-    if (text === undefined) this.#text.base64(bytes);
+    if (text === undefined) this.#text.base64(bytes, this.#base64);
     else this.#text.string(text);
   }
 
@@ -156,7 +184,7 @@ export class JsonResponse {
       case "string":
         return text.string(utf8.decode(r.view()));
       case "bytes":
-        return text.base64(r.view());
+        return text.base64(r.view(), this.#base64);
       case "enum": {
         const value = r.int32();
         return text.word(type.names[value] === undefined ? String(value) : `"${type.names[value]}"`);

@@ -1,4 +1,4 @@
-/** Splits a request body into JSON values while it arrives. */
+/** Splits an HTTP body into JSON values while it arrives. */
 import { EMPTY_BYTES } from "@quorate/base";
 import { tooLarge } from "./json-error.ts";
 import { isWhitespace, JsonExtent } from "./json-extent.ts";

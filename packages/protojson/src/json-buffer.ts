@@ -1,6 +1,6 @@
 /** A growable output buffer for JSON, which is handed out piece by piece. */
 import { EMPTY_BYTES } from "@quorate/base";
-import { encodeBase64, encodedSize } from "@quorate/http";
+import { type Base64, encodedSize } from "./base64.ts";
 import { bytesOf } from "./long-text.ts";
 
 const FIRST_BYTES = 512;
@@ -39,11 +39,11 @@ export class JsonBuffer {
   }
 
   /** Appends bytes as a base64 string. */
-  base64(bytes: Uint8Array): void {
+  base64(bytes: Uint8Array, codec: Base64): void {
     const size = encodedSize(bytes.length);
     this.#reserve(size + 2);
     this.#bytes[this.#length++] = QUOTE;
-    encodeBase64(bytes, this.#bytes, this.#length);
+    codec.encode(bytes, this.#bytes, this.#length);
     this.#length += size;
     this.#bytes[this.#length++] = QUOTE;
   }

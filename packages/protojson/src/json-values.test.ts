@@ -22,7 +22,7 @@ function valuesOf(pieces: readonly Uint8Array[], maxBytes = 1_000): string[] {
   return found;
 }
 
-describe("fronts/json/json-values", () => {
+describe("protojson/json-values", () => {
   for (const { name, body, values } of [
     { name: "nothing", body: " \r\n\t ", values: [] },
     { name: "values side by side", body: '{"a":1}{"b":[2]}', values: ['{"a":1}', '{"b":[2]}'] },

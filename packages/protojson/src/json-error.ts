@@ -1,4 +1,4 @@
-/** Errors in a client's JSON. The message says what is wrong, and where. */
+/** Errors in received JSON. The message says what is wrong, and where. */
 import { CodedError } from "@quorate/base";
 
 export type JsonErrorCode = "BadJson" | "TooLarge" | "UnknownEnum";

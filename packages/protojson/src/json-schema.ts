@@ -36,6 +36,17 @@ export function jsonMessage(type: string): JsonMessage {
   if (known !== undefined) return known;
   const fields = MESSAGE_FIELDS[type];
   assert(fields !== undefined, `${type} is in the table of fields`);
+  const message = schemaOf(fields);
+  messages.set(type, message);
+  return message;
+}
+
+/** The schema of `{"result": ...}`, the form of each response in a stream. On the wire the response is field 1. */
+export function streamedMessage(path: string): JsonMessage {
+  return schemaOf(`1 ${typesOf(path)[1]} result`);
+}
+
+function schemaOf(fields: string): JsonMessage {
   const byName = new Map<string, JsonField>();
   const byNumber = new Map<number, JsonField>();
   for (const line of fields === "" ? [] : fields.split(", ")) {
@@ -53,16 +64,19 @@ export function jsonMessage(type: string): JsonMessage {
     byName.set(name, field).set(jsonName, field);
     byNumber.set(field.number, field);
   }
-  const message = { byName, byNumber };
-  messages.set(type, message);
-  return message;
+  return { byName, byNumber };
 }
 
 /** The request and response schemas of a method, by its gRPC path. */
 export function messagesOf(path: string): { readonly request: JsonMessage; readonly response: JsonMessage } {
+  const [request, response] = typesOf(path);
+  return { request: jsonMessage(request), response: jsonMessage(response) };
+}
+
+function typesOf(path: string): readonly [request: string, response: string] {
   const pair = METHOD_MESSAGES[path];
   assert(pair !== undefined, `${path} is in the table of methods`);
-  return { request: jsonMessage(pair[0]), response: jsonMessage(pair[1]) };
+  return pair;
 }
 
 function typeOf(name: string): FieldType {

@@ -4,16 +4,16 @@ import { concatBytes } from "@quorate/base";
 import * as proto from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
 import fc from "fast-check";
-import { wireOf } from "./json-request.ts";
-import { JsonResponse } from "./json-response.ts";
+import { wireOf } from "./from-json.ts";
 import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from "./json-schema.ts";
+import { JsonPrinter } from "./to-json.ts";
 
 const decoder = new TextDecoder();
 const encoder = new TextEncoder();
 
 /** The JSON of a message that arrives in pieces of `cut` bytes, produced in pieces of about `maxBytes`. */
 function jsonOf(type: string, wire: Uint8Array, cut: number = wire.length, maxBytes = 1_000): string {
-  const response = new JsonResponse(jsonMessage(type), wire.length);
+  const response = new JsonPrinter(jsonMessage(type), wire.length);
   const pieces: Uint8Array[] = [];
   const take = (): void => {
     for (let piece = response.next(maxBytes); piece.length > 0; piece = response.next(maxBytes)) pieces.push(piece);
@@ -76,7 +76,12 @@ function anyValue(type: FieldType, depth: number, mayBeZero: boolean): fc.Arbitr
   }
 }
 
-describe("fronts/json/json-response", () => {
+describe("protojson/to-json", () => {
+  it("writes packed numbers as a list", () => {
+    const wire = proto.encodeWatchCreateRequest(proto.newWatchCreateRequest({ filters: [0, 1], prevKv: true }));
+    assert.equal(jsonOf("WatchCreateRequest", wire, 1), '{"filters":["NOPUT","NODELETE"],"prev_kv":true}');
+  });
+
   const header = proto.newResponseHeader({ clusterId: 2n ** 64n - 1n, memberId: 1n, revision: 3, raftTerm: 4 });
   const kv = proto.newKeyValue({ key: Uint8Array.of(0xfb, 0xff), modRevision: 7, lease: -1n });
 
@@ -97,7 +102,7 @@ describe("fronts/json/json-response", () => {
 
   it("writes each response of a stream as one line", () => {
     const wire = proto.encodeLeaseKeepAliveResponse(proto.newLeaseKeepAliveResponse({ ID: 5n }));
-    const response = new JsonResponse(jsonMessage("LeaseKeepAliveResponse"), wire.length, { isLine: true });
+    const response = new JsonPrinter(jsonMessage("LeaseKeepAliveResponse"), wire.length, { isLine: true });
     response.push(wire);
     assert.equal(decoder.decode(response.next(1_000)), '{"result":{"ID":"5"}}\n');
     assert.ok(response.isComplete);
@@ -106,7 +111,7 @@ describe("fronts/json/json-response", () => {
   it("returns pieces of about the requested length", () => {
     const kvs = Array.from({ length: 1_000 }, () => kv);
     const wire = proto.encodeRangeResponse(proto.newRangeResponse({ kvs }));
-    const response = new JsonResponse(jsonMessage("RangeResponse"), wire.length);
+    const response = new JsonPrinter(jsonMessage("RangeResponse"), wire.length);
     response.push(wire);
     const lengths: number[] = [];
     while (!response.isComplete) lengths.push(response.next(500).length);

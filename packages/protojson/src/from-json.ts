@@ -1,0 +1,207 @@
+/**
+ * Converts a JSON message to the wire format by the proto3 JSON mapping: both spellings of names, 64-bit numbers also
+ * as strings, bytes in base64, enums by name or number, unknown fields ignored. Zero values are omitted, except in a
+ * oneof.
+ */
+import { MAX_DEPTH, sizeNumber, sizeString, Writer } from "@quorate/proto";
+import { type Base64, decodedSize, WEB_BASE64 } from "./base64.ts";
+import { unknownEnum } from "./json-error.ts";
+import { Char } from "./json-extent.ts";
+import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from "./json-schema.ts";
+import { JsonTokens } from "./json-tokens.ts";
+
+const VARINT = 0;
+const BYTES = 2;
+/** The longest tag plus number or length. */
+const MAX_HEAD_BYTES = 16;
+/** Stands for a message's oneof in the set of field numbers. No message has more than one. */
+const ONEOF = 0;
+const MAX_VARINT_BYTES = 10;
+
+type ScalarType = Exclude<FieldType, { readonly kind: "message" }>;
+
+/** Converts a message to the wire format. @throws JsonError */
+export function wireOf(json: Uint8Array, message: JsonMessage, base64: Base64 = WEB_BASE64): Uint8Array {
+  const encoder = new Encoder(json, base64);
+  encoder.message(message);
+  return encoder.finish();
+}
+
+/** The result of writing a value. "unknown" is a name that its enum does not have. */
+type Written = "value" | "zero" | "unknown" | "invalid";
+
+class Encoder {
+  readonly #tokens: JsonTokens;
+  readonly #codec: Base64;
+  #w: Writer;
+  #depth = 0;
+  /** The length prefixes of nested messages, which `finish` inserts. */
+  readonly #lengths: { readonly at: number; length: number }[] = [];
+  /** The total size of those prefixes. */
+  #lengthBytes = 0;
+
+  constructor(json: Uint8Array, base64: Base64) {
+    this.#codec = base64;
+    this.#tokens = new JsonTokens(json);
+    // JSON is nearly always longer than its wire format.
+    this.#w = new Writer(new Uint8Array(json.length + MAX_HEAD_BYTES));
+  }
+
+  message(message: JsonMessage): void {
+    const tokens = this.#tokens;
+    if (++this.#depth > MAX_DEPTH) tokens.failAt(tokens.next(), `messages are nested more than ${MAX_DEPTH} deep`);
+    tokens.expect(Char.OpenObject);
+    if (!tokens.consume(Char.CloseObject)) {
+      const seen = new Set<number>();
+      do this.#member(message, seen);
+      while (tokens.consume(Char.Comma));
+      tokens.expect(Char.CloseObject);
+    }
+    this.#depth--;
+  }
+
+  /** Returns the output with the length prefixes inserted. */
+  finish(): Uint8Array {
+    const { bytes, pos } = this.#w;
+    if (this.#lengths.length === 0) return bytes.subarray(0, pos);
+    const w = new Writer(new Uint8Array(pos + this.#lengthBytes));
+    let from = 0;
+    for (const { at, length } of this.#lengths) {
+      w.bytes.set(bytes.subarray(from, at), w.pos);
+      w.pos += at - from;
+      w.number(length);
+      from = at;
+    }
+    w.bytes.set(bytes.subarray(from, pos), w.pos);
+    return w.bytes;
+  }
+
+  /** @param seen numbers of the fields that came before. */
+  #member(message: JsonMessage, seen: Set<number>): void {
+    const tokens = this.#tokens;
+    const start = tokens.next();
+    const name = tokens.text() ?? tokens.unexpected();
+    const field = message.byName.get(name);
+    tokens.expect(Char.Colon);
+    if (field === undefined) return tokens.skip(this.#depth);
+    if (seen.has(field.number)) tokens.failAt(start, `duplicate field ${JSON.stringify(name)}`);
+    seen.add(field.number);
+    if (tokens.consumeWord("null")) return;
+    if (field.isOneof) {
+      if (seen.has(ONEOF)) tokens.failAt(start, `error parsing ${JSON.stringify(name)}, its oneof is already set`);
+      seen.add(ONEOF);
+    }
+    if (field.isRepeated) this.#list(field);
+    else this.#value(field, field.isOneof);
+  }
+
+  #list(field: JsonField): void {
+    const tokens = this.#tokens;
+    tokens.expect(Char.OpenArray);
+    if (tokens.consume(Char.CloseArray)) return;
+    do this.#value(field, true);
+    while (tokens.consume(Char.Comma));
+    tokens.expect(Char.CloseArray);
+  }
+
+  /** @param isPresent write the value even if it is zero. */
+  #value({ number, type, jsonName }: JsonField, isPresent: boolean): void {
+    this.#reserve(MAX_HEAD_BYTES);
+    const start = this.#w.pos;
+    if (type.kind === "message") {
+      this.#w.number(number * 8 + BYTES);
+      this.#nested(jsonMessage(type.type));
+      return;
+    }
+    const tokens = this.#tokens;
+    const at = tokens.next();
+    this.#w.number(number * 8 + (type.kind === "string" || type.kind === "bytes" ? BYTES : VARINT));
+    const written = this.#scalar(type);
+    if (written === "invalid") {
+      tokens.failAt(at, `invalid value for ${type.kind} field ${jsonName}: ${tokens.tokenAt(at)}`);
+    }
+    if (written === "unknown" && type.kind === "enum") throw unknownEnum(tokens.tokenAt(at), jsonName, type.names);
+    if (written === "zero" && !isPresent) this.#w.pos = start;
+  }
+
+  #nested(message: JsonMessage): void {
+    const missing = { at: this.#w.pos, length: 0 };
+    const before = this.#lengthBytes;
+    this.#lengths.push(missing);
+    this.message(message);
+    missing.length = this.#w.pos - missing.at + this.#lengthBytes - before;
+    this.#lengthBytes += sizeNumber(missing.length);
+  }
+
+  #scalar(type: ScalarType): Written {
+    switch (type.kind) {
+      case "bool":
+        return this.#bool();
+      case "string":
+        return this.#string();
+      case "bytes":
+        return this.#base64();
+      case "enum":
+        return this.#enum(type.names);
+      case "int64":
+        return this.#integer(-(2n ** 63n), 2n ** 63n - 1n);
+      case "uint64":
+        return this.#integer(0n, 2n ** 64n - 1n);
+      case "uint32":
+        return this.#integer(0n, 2n ** 32n - 1n);
+    }
+  }
+
+  #bool(): Written {
+    const isTrue = this.#tokens.consumeWord("true");
+    if (!isTrue && !this.#tokens.consumeWord("false")) return "invalid";
+    this.#w.bool(isTrue);
+    return isTrue ? "value" : "zero";
+  }
+
+  #string(): Written {
+    const text = this.#tokens.text();
+    if (text === undefined) return "invalid";
+    this.#reserve(sizeString(text));
+    this.#w.string(text);
+    return text.length > 0 ? "value" : "zero";
+  }
+
+  #base64(): Written {
+    const text = this.#tokens.unwrappedBytes();
+    const size = text === undefined ? -1 : decodedSize(text);
+    if (text === undefined || size < 0) return "invalid";
+    this.#reserve(size + MAX_VARINT_BYTES);
+    const w = this.#w;
+    w.number(size);
+    if (!this.#codec.decode(text, size, w.bytes, w.pos)) return "invalid";
+    w.pos += size;
+    return size > 0 ? "value" : "zero";
+  }
+
+  /** Enums are open: any number is passed on to the service. */
+  #enum(names: readonly string[]): Written {
+    const name = this.#tokens.text();
+    if (name === undefined) return this.#integer(-(2n ** 31n), 2n ** 31n - 1n);
+    const value = names.indexOf(name);
+    if (value < 0) return "unknown";
+    this.#w.number(value);
+    return value === 0 ? "zero" : "value";
+  }
+
+  #integer(least: bigint, most: bigint): Written {
+    const value = this.#tokens.integer();
+    if (value === undefined || value < least || value > most) return "invalid";
+    this.#w.id(BigInt.asUintN(64, value));
+    return value === 0n ? "zero" : "value";
+  }
+
+  /** Ensures capacity for `count` more bytes. */
+  #reserve(count: number): void {
+    const { bytes, pos } = this.#w;
+    if (pos + count <= bytes.length) return;
+    const larger = new Uint8Array(Math.max(pos + count, bytes.length * 2));
+    larger.set(bytes.subarray(0, pos));
+    this.#w = new Writer(larger, pos);
+  }
+}
