@@ -15,6 +15,8 @@ export type Dispatch = { readonly program: string; readonly words: readonly stri
 /** `program` is `server` for a member, `ctl` for a client command, or one of `PROGRAMS`. */
 export function dispatch(words: readonly string[]): Dispatch {
   if (words.length === 1 && words[0] === "-v") return { program: "ctl", words: ["version"] };
+  const [first, topic = "", ...below] = words;
+  if (first === "help" && PROGRAMS.includes(topic)) return dispatch([topic, ...below, "--help"]);
   const at = skipClientFlags(words, 0);
   const word = words[at];
   if (word === undefined || word.startsWith("-")) {

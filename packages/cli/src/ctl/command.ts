@@ -7,7 +7,7 @@ export type Parse<T> = (text: string, name: string) => T;
 
 export type Flag<T = unknown> = {
   readonly about: string;
-  /** The placeholder of its value, such as `N`. A switch has none. `FILE` and `DIR` are completed as paths. */
+  /** The placeholder of its value, such as `N`. A switch has none. */
   readonly value: string | undefined;
   readonly parse: Parse<T>;
   readonly initial: T;
@@ -56,7 +56,7 @@ type Named = {
 };
 
 type Runnable<F extends Flags> = Named & {
-  /** In commander's syntax: `<key> [end]`, `[command...]`. `<file>` and `[file]` are completed as paths. */
+  /** In commander's syntax: `<key> [end]`, `[command...]`. */
   readonly args?: string;
   readonly flags?: F;
   /** An argument may be a password, so `ps` must not show any. */

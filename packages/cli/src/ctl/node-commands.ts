@@ -2,11 +2,20 @@
 import { PROGRAMS } from "../dispatch.ts";
 import { VERSION } from "../version.ts";
 import { type Command, command, findCommand } from "./command.ts";
+import { completionCommand } from "./completion.ts";
+import { dump } from "./data/dump.ts";
+import { history } from "./data/history.ts";
+import { lease } from "./data/lease.ts";
+import { load } from "./data/node-load.ts";
+import { elect, lock } from "./data/node-lock.ts";
+import { watch } from "./data/node-watch.ts";
+import { get, ls } from "./data/read.ts";
+import { txn } from "./data/txn.ts";
 import { del, put } from "./data/write.ts";
 import { globalFlagsHelp, overview, type Sections } from "./help.ts";
 import { parseCommandLine } from "./node-parse.ts";
 
-const DATA_COMMANDS: readonly Command[] = [put, del];
+const DATA_COMMANDS: readonly Command[] = [get, put, del, ls, watch, history, txn, dump, load, lease, lock, elect];
 
 const SECTIONS: Sections = [["Data", DATA_COMMANDS]];
 const LISTED = SECTIONS.flatMap(([, commands]) => commands);
@@ -40,5 +49,5 @@ const programs = PROGRAMS.filter((name) => findCommand(LISTED, name) === undefin
   }),
 );
 
-const OTHERS: readonly Command[] = [...programs, version];
+const OTHERS: readonly Command[] = [...programs, completionCommand(() => COMMANDS), version];
 export const COMMANDS: readonly Command[] = [...LISTED, ...OTHERS, help];

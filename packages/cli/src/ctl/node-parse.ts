@@ -47,7 +47,9 @@ export function parseCommandLine(commands: readonly Command[], words: readonly s
   });
   try {
     const flags = { ...GLOBAL_FLAGS, ...(last !== undefined && "run" in last ? last.flags : {}) };
-    root.parse(withPlainSwitches(words, flags), { from: "user" });
+    // A mistyped command gets a suggestion, not the help of all.
+    const meant = last === undefined ? words.filter((word) => word !== "--help" && word !== "-h") : words;
+    root.parse(withPlainSwitches(meant, flags), { from: "user" });
   } catch (error) {
     if (!(error instanceof commander.CommanderError)) throw error;
     if (!error.code.startsWith("commander.help")) throw usageError(explain(error, namesOf(path)));

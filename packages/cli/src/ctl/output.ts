@@ -101,6 +101,11 @@ export class Output {
     this.#stderr.write(`${printableLines(message)}\n`);
   }
 
+  /** A `note` that only a terminal gets. */
+  hint(message: string): void {
+    if (this.#stderr.isTerminal) this.note(message);
+  }
+
   /** Call it often during long work. A terminal gets one updated line, and a log a line every few seconds. */
   progress(message: string): void {
     const { isTerminal, columns } = this.#stderr;

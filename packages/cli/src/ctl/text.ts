@@ -33,12 +33,17 @@ export function columnsOf(text: string): number {
   return /^[ -~]*$/.test(text) ? text.length : [...text.replaceAll(WIDE, "  ")].length;
 }
 
-/** Bytes become a string if they are UTF-8, and otherwise `{"base64": "..."}`. Ids become hexadecimal strings. */
+/** A string if the bytes are UTF-8. */
+export function jsonBytes(bytes: Uint8Array): string | { readonly base64: string } {
+  return utf8Of(bytes) ?? { base64: base64Encode(bytes).padEnd(Math.ceil(bytes.length / 3) * 4, "=") };
+}
+
+/** Bytes are written as `jsonBytes`, and ids as hexadecimal strings. */
 export function jsonOf(value: unknown): string {
   // The holder has the value as it was before its own `toJSON`.
   return JSON.stringify(value, function (this: Record<string, unknown>, name: string, converted: unknown) {
     const field = this[name];
-    if (field instanceof Uint8Array) return utf8Of(field) ?? { base64: base64Encode(field) };
+    if (field instanceof Uint8Array) return jsonBytes(field);
     return typeof field === "bigint" ? idToHex(BigInt.asUintN(64, field)) : converted;
   });
 }

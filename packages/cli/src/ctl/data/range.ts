@@ -1,5 +1,5 @@
 /** The keys that a command works on, named as in etcdctl: `KEY`, `KEY END`, `--prefix KEY` or `--from-key KEY`. */
-import type { Entry, KeyRange } from "@quorate/client";
+import type { KeyRange } from "@quorate/client";
 import type { Flag, ValuesOf } from "../command.ts";
 import { usageError } from "../failure.ts";
 import { toggle } from "../values.ts";
@@ -11,8 +11,11 @@ export const RANGE_FLAGS: RangeFlags = {
   fromKey: toggle("all keys from the key on"),
 };
 
-export function rangeOf<Key extends string | Uint8Array>(
-  [key, end]: readonly Key[],
+/** For a command whose argument is a prefix anyway. */
+export const ALWAYS_PREFIX: Flag<boolean> = toggle("has no effect", { isHidden: true });
+
+export function rangeOf(
+  [key, end]: readonly (string | Uint8Array)[],
   { prefix, fromKey }: ValuesOf<RangeFlags>,
 ): KeyRange {
   if (key === undefined) throw usageError("the key is missing");
@@ -20,10 +23,4 @@ export function rangeOf<Key extends string | Uint8Array>(
     throw usageError("give only one of --prefix, --from-key and the end of a range");
   if (prefix) return { prefix: key };
   return fromKey || end !== undefined ? { from: key, to: end } : { key };
-}
-
-/** An entry as --json prints it. */
-export function entryJson(entry: Entry, hasValue = true): object {
-  const { keyBytes: key, value, createRevision, modRevision, version, lease } = entry;
-  return { key, value: hasValue ? value : undefined, createRevision, modRevision, version, lease };
 }

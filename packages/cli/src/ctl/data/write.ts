@@ -1,31 +1,44 @@
 /** `put` and `del`. */
 import { concatBytes } from "@quorate/base";
-import type { DeleteResult, Entry, KeyRange, PutResult } from "@quorate/client";
+import type { DeleteResult, KeyRange, PutOptions, PutResult } from "@quorate/client";
 import { quote } from "@quorate/flags";
-import { type Command, type Context, command } from "../command.ts";
+import { type Command, type Context, command, type Flag, type ValuesOf } from "../command.ts";
 import { usageError } from "../failure.ts";
 import type { Output } from "../output.ts";
 import { counted } from "../text.ts";
 import { leaseId, option, seconds, toggle } from "../values.ts";
-import { entryJson, RANGE_FLAGS, rangeOf } from "./range.ts";
+import { entryJson, printKeys, printPair } from "./entries.ts";
+import { RANGE_FLAGS, rangeOf } from "./range.ts";
 
 /** Far above any member's request limit. It stops `put KEY < /dev/zero`. */
 const MAX_INPUT_BYTES = 128 * 1024 * 1024;
+
+type PutFlags = Record<"prevKv" | "ignoreValue" | "ignoreLease", Flag<boolean>> & {
+  readonly lease: Flag<bigint | undefined>;
+};
+
+export const PUT_FLAGS: PutFlags = {
+  lease: option("ID", "attach the key to this lease", leaseId),
+  prevKv: toggle("also print the key and value that were replaced"),
+  ignoreValue: toggle("keep the current value"),
+  ignoreLease: toggle("keep the current lease"),
+};
+
+export const DELETE_FLAGS: typeof RANGE_FLAGS & Record<"range" | "prevKv", Flag<boolean>> = {
+  ...RANGE_FLAGS,
+  range: toggle("accepted for compatibility with etcdctl", { isHidden: true }),
+  prevKv: toggle("also print the deleted keys and values"),
+};
 
 export const put: Command = command({
   name: "put",
   summary: "set a key",
   about: "Sets a key. Without a value, stores standard input byte for byte.",
   args: "<key> [value]",
-  flags: {
-    ttl: option("SECONDS", "delete the key after this time", seconds),
-    lease: option("ID", "attach the key to this lease", leaseId),
-    prevKv: toggle("also print the key and value that were replaced"),
-    ignoreValue: toggle("keep the current value"),
-    ignoreLease: toggle("keep the current lease"),
-  },
+  flags: { ttl: option("SECONDS", "delete the key after this time", seconds), ...PUT_FLAGS },
   examples: ["quorate put config/mode fast", "quorate put config/logo < logo.png", "quorate put flags -- --verbose"],
-  async run(context, args, { ttl, lease, prevKv, ignoreValue, ignoreLease }) {
+  async run(context, args, flags) {
+    const { ttl, lease, ignoreValue, ignoreLease } = flags;
     const [key = "", given] = args;
     if (Number(ttl !== undefined) + Number(Boolean(lease)) + Number(ignoreLease) > 1)
       throw usageError("give only one of --ttl, --lease and --ignore-lease");
@@ -34,15 +47,8 @@ export const put: Command = command({
     if (args.some((arg) => arg.includes("\ufffd")))
       throw usageError("an argument is not UTF-8: give a binary value on standard input, and a binary key to `load`");
     const db = await context.connect();
-    const value = given ?? (ignoreValue ? "" : await readInput(context, "the value"));
-    const options = {
-      ttl,
-      lease: lease || undefined,
-      previous: prevKv,
-      keepValue: ignoreValue,
-      keepLease: ignoreLease,
-    };
-    const result = await db.put(key, value, options);
+    const value = given ?? (ignoreValue ? "" : await readValue(context));
+    const result = await db.put(key, value, { ...putOptionsOf(flags), ttl });
     if (context.out.isJson) context.out.json(putJson(result));
     else printPut(context.out, result);
   },
@@ -55,9 +61,8 @@ export const del: Command = command({
   about: "Deletes a key or a range, and prints the number of deleted keys. For a range it asks first on a terminal.",
   args: "<key> [end]",
   flags: {
-    ...RANGE_FLAGS,
-    range: toggle("accepted for compatibility with etcdctl", { isHidden: true }),
-    prevKv: toggle("also print the deleted keys and values"),
+    ...DELETE_FLAGS,
+    dryRun: toggle("only list the keys that would be deleted"),
     yes: toggle("do not ask", { short: "y" }),
   },
   examples: ["quorate del config/mode", "quorate del --prefix jobs/ --dry-run"],
@@ -65,9 +70,14 @@ export const del: Command = command({
     const { out } = context;
     const range = rangeOf(args, flags);
     const db = await context.connect();
+    if (flags.dryRun) {
+      const count = await printKeys(out, db.list({ ...range, keysOnly: true }));
+      await out.flush();
+      return out.note(`Would delete ${counted(count, "key")}.`);
+    }
     if (range.key === undefined && !flags.yes && context.isInteractive) {
       const count = await db.count(range);
-      // Keys that appear after this count have not been confirmed.
+      // Without a question there must be no deletion, even of keys that appear meanwhile.
       if (count === 0) return out.result({ deleted: 0 }, 0);
       await context.confirm(`Delete ${counted(count, "key")} ${describe(range)}?`);
     }
@@ -77,9 +87,12 @@ export const del: Command = command({
   },
 });
 
-/** All of standard input. `what` tells a person at a terminal what to type. */
-export async function readInput(context: Context, what: string): Promise<Uint8Array> {
-  if (context.isInteractive) context.out.note(`Type ${what}, then Ctrl-D.`);
+export function putOptionsOf({ lease, prevKv, ignoreValue, ignoreLease }: ValuesOf<PutFlags>): PutOptions {
+  return { lease: lease || undefined, previous: prevKv, keepValue: ignoreValue, keepLease: ignoreLease };
+}
+
+async function readValue(context: Context): Promise<Uint8Array> {
+  if (context.isInteractive) context.out.note("Type the value, then Ctrl-D.");
   const chunks: Uint8Array[] = [];
   let size = 0;
   for await (const chunk of context.input()) {
@@ -106,12 +119,6 @@ export function printPut(out: Output, { previous }: PutResult): void {
 export function printDelete(out: Output, { deleted, previous }: DeleteResult): void {
   out.line(deleted);
   for (const entry of previous) printPair(out, entry);
-}
-
-/** As etcdctl prints an entry. */
-export function printPair(out: Output, { keyBytes, value }: Entry): void {
-  out.line(keyBytes);
-  out.value(value);
 }
 
 function describe({ prefix, from, to }: KeyRange): string {

@@ -1,0 +1,91 @@
+/** Reads lines of text as editors and shells save them: UTF-8 or UTF-16, with or without a BOM, any line ending. */
+import { concatBytes } from "@quorate/base";
+import { Failure, failureOf, usageError } from "../failure.ts";
+import { utf8Of } from "../text.ts";
+
+/** `text` has no white space or byte order mark at either end. */
+export type Line = { readonly number: number; readonly text: string };
+
+/** JSON needs up to six characters for a byte, and etcd recommends requests of at most 10 MiB. */
+const MAX_LINE_BYTES = 64 * 1024 * 1024;
+const CR = 13;
+const LF = 10;
+
+/** The chunks must not be changed afterwards. */
+export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Line, void> {
+  let parts: Uint8Array[] = [];
+  let size = 0;
+  let number = 1;
+  let previous = 0;
+  const finish = (): Line => {
+    const text = utf8Of(parts.length === 1 ? parts[0]! : concatBytes(parts));
+    if (text === undefined) throw usageError(`line ${number}: it is not UTF-8; save the file as UTF-8`);
+    parts = [];
+    size = 0;
+    return { number: number++, text: text.trim() };
+  };
+  for await (const chunk of asUtf8(chunks)) {
+    let start = 0;
+    for (let end = lineEnd(chunk, 0); end < chunk.length; end = lineEnd(chunk, start)) {
+      const isSecondHalf = chunk[end] === LF && (end === 0 ? previous : chunk[end - 1]) === CR;
+      if (!isSecondHalf) {
+        parts.push(chunk.subarray(start, end));
+        yield finish();
+      }
+      start = end + 1;
+    }
+    previous = chunk.at(-1) ?? previous;
+    if (start < chunk.length) parts.push(chunk.subarray(start));
+    size += chunk.length - start;
+    if (size > MAX_LINE_BYTES) throw usageError(`line ${number}: it is longer than 64 MiB`);
+  }
+  if (size > 0) yield finish();
+}
+
+/** Runs `read`, and names the line in its error. */
+export function atLine<T>({ number, text }: Line, read: (text: string) => T): T {
+  try {
+    return read(text);
+  } catch (error) {
+    const { message, exitCode } = failureOf(error);
+    throw new Failure(`line ${number}: ${message}`, exitCode);
+  }
+}
+
+function lineEnd(chunk: Uint8Array, start: number): number {
+  let at = start;
+  while (at < chunk.length && chunk[at] !== LF && chunk[at] !== CR) at++;
+  return at;
+}
+
+async function* asUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+  let head: Uint8Array = new Uint8Array(0);
+  let convert: ((chunk?: Uint8Array) => Uint8Array) | undefined;
+  for await (const chunk of chunks) {
+    if (convert !== undefined) yield convert(chunk);
+    else {
+      head = concatBytes([head, chunk]);
+      // One byte of UTF-16 is never a complete line, but an empty line that a person types is.
+      if (head.length < 2 && head[0] !== LF) continue;
+      convert = converterFor(head);
+      yield convert(head);
+    }
+  }
+  yield convert === undefined ? head : convert();
+}
+
+/** The result is called without a chunk at the end. Without a BOM, the first character is taken to be ASCII. */
+function converterFor([first, second]: Uint8Array): (chunk?: Uint8Array) => Uint8Array {
+  const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
+  const isBig = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0);
+  if (!isLittle && !isBig) return (chunk = new Uint8Array(0)) => chunk;
+  const decoder = new TextDecoder(isLittle ? "utf-16le" : "utf-16be", { fatal: true });
+  const encoder = new TextEncoder();
+  return (chunk) => {
+    try {
+      return encoder.encode(decoder.decode(chunk, { stream: chunk !== undefined }));
+    } catch {
+      throw usageError("the input starts like UTF-16, but is not valid UTF-16; save the file as UTF-8");
+    }
+  };
+}

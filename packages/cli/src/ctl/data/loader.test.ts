@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { rowsOf } from "./loader.ts";
+
+const LINES = ['{"key":"é","value":"😀\\n"}', "", ' {"value":{"base64":"/wA="},"key":"b","ttl":5} '];
+const ROWS = [
+  [1, "c3a9", "f09f98800a", undefined],
+  [3, "62", "ff00", 5],
+];
+
+async function read(file: Buffer, chunkBytes = file.length): Promise<unknown[]> {
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for (let at = 0; at < file.length; at += chunkBytes) yield file.subarray(at, at + chunkBytes);
+  }
+  const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
+  const rows = [];
+  for await (const { line, key, value, ttl } of rowsOf(chunks(), new Uint8Array(0)))
+    rows.push([line, hex(key), hex(value), ttl]);
+  return rows;
+}
+
+describe("cli/ctl/data/loader", () => {
+  it("reads a file in every encoding and line ending, however it is split", async () => {
+    for (const ending of ["\n", "\r\n", "\r"])
+      for (const text of ["", "\ufeff"].flatMap((bom) => ["", ending].map((last) => bom + LINES.join(ending) + last)))
+        for (const file of [Buffer.from(text), Buffer.from(text, "utf16le"), Buffer.from(text, "utf16le").swap16()])
+          for (const size of [1, 2, 3, 1_000]) assert.deepEqual(await read(file, size), ROWS, file.toString("hex"));
+  });
+
+  it("names the line and the cause of an error, but not its content", async () => {
+    for (const [line, cause] of [
+      ['{"key":"a","value":"secret"', /not valid JSON/],
+      ['[{"key":"a","value":"secret"}]', /not an array/],
+      ["null", /expected an object/],
+      ['{"key":"a"}', /"value" is missing/],
+      ['{"key":"","value":"secret"}', /the key is empty/],
+      ['{"key":"a","value":1}', /must be a string/],
+      ['{"key":"a","value":{"base64":"secret!"}}', /not valid base64/],
+      ['{"key":"a","value":"\\ud800"}', /surrogate/],
+      ['{"key":"a","value":"secret","tll":1}', /unknown field "tll"/],
+      ['{"key":"a","value":"secret","ttl":0.5}', /"ttl" must be/],
+      ['{"key":"a","value":"secr\xe9t"}', /not UTF-8/],
+    ] as const) {
+      await assert.rejects(read(Buffer.from(`{"key":"a","value":""}\r\n\r\n${line}\r\n`, "latin1")), (error: Error) => {
+        assert.match(error.message, /^line 3: /);
+        assert.match(error.message, cause);
+        return !error.message.includes("secret");
+      });
+    }
+  });
+});

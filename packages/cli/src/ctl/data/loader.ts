@@ -1,0 +1,112 @@
+/** Checks the lines of a dump, and writes them in transactions that fit the cluster's limits. */
+import { compareBytes, concatBytes, latin1FromBytes } from "@quorate/base";
+import { type Client, op } from "@quorate/client";
+import { Failure, failureOf, hasCode, usageError } from "../failure.ts";
+import { type DumpedKey, parseDumpedKey } from "./dump.ts";
+import { atLine, linesOf } from "./lines.ts";
+
+export type Row = DumpedKey & { readonly line: number };
+
+export type Survey = {
+  readonly count: number;
+  /** The rows that the cluster is most likely to refuse: the largest, and those with the first and the last key. */
+  readonly extremes: readonly Row[];
+};
+
+/** The default of --max-txn-ops, and a third of that of --max-request-bytes. */
+const BATCH_ROWS = 128;
+const BATCH_BYTES = 512 * 1024;
+
+export async function* rowsOf(chunks: AsyncIterable<Uint8Array>, prefix: Uint8Array): AsyncGenerator<Row, void> {
+  for await (const line of linesOf(chunks)) {
+    // Some Windows tools end a file with Ctrl-Z.
+    if (line.text === "" || line.text === "\x1a") continue;
+    const { key, value, ttl } = atLine(line, parseDumpedKey);
+    if (key.length + prefix.length === 0) throw usageError(`line ${line.number}: the key is empty`);
+    yield { key: prefix.length === 0 ? key : concatBytes([prefix, key]), value, ttl, line: line.number };
+  }
+}
+
+export async function survey(rows: AsyncIterable<Row>, onProgress: (count: number) => void): Promise<Survey> {
+  let count = 0;
+  let [largest, first, last]: (Row | undefined)[] = [];
+  for await (const row of rows) {
+    if (largest === undefined || sizeOf(row) > sizeOf(largest)) largest = row;
+    if (first === undefined || compareBytes(row.key, first.key) < 0) first = row;
+    if (last === undefined || compareBytes(row.key, last.key) > 0) last = row;
+    if (++count % BATCH_ROWS === 0) onProgress(count);
+  }
+  return { count, extremes: [...new Set([largest, first, last])].flatMap((row) => row ?? []) };
+}
+
+/** Lets the cluster check a row's size and permission, in the branch of a transaction that is never taken. */
+export async function probe(db: Client, { key, value, line }: Row): Promise<void> {
+  try {
+    await db.txn({ failure: [op.put(key, value)] });
+  } catch (error) {
+    if (!hasCode(error, "RequestTooLarge") && !hasCode(error, "PermissionDenied")) throw error;
+    throw new Failure(`line ${line}: ${failureOf(error).message}`);
+  }
+}
+
+/** Writes rows in order, so the last line of a key wins. */
+export class Loader {
+  readonly #db: Client;
+  #maxRows = BATCH_ROWS;
+  /** The rows that are written, and the last line of them. */
+  count = 0;
+  line = 0;
+
+  constructor(db: Client) {
+    this.#db = db;
+  }
+
+  async load(rows: AsyncIterable<Row>, onProgress: () => void): Promise<void> {
+    // A transaction must not put a key twice.
+    const batch = new Map<string, Row>();
+    let bytes = 0;
+    for await (const row of rows) {
+      const name = latin1FromBytes(row.key);
+      if (batch.size >= this.#maxRows || bytes + sizeOf(row) > BATCH_BYTES || batch.has(name)) {
+        await this.#write([...batch.values()]);
+        onProgress();
+        batch.clear();
+        bytes = 0;
+      }
+      batch.set(name, row);
+      bytes += sizeOf(row);
+    }
+    await this.#write([...batch.values()]);
+  }
+
+  /** Halves a batch that exceeds a limit, which the cluster does not tell in advance. */
+  async #write(rows: readonly Row[]): Promise<void> {
+    if (rows.length === 0) return;
+    try {
+      const leases = await this.#grantLeases(rows);
+      await this.#db.txn({
+        success: rows.map(({ key, value, ttl }) => op.put(key, value, { lease: leases.get(ttl) })),
+      });
+      this.count += rows.length;
+      this.line = rows.at(-1)!.line;
+    } catch (error) {
+      const isTooMany = hasCode(error, "InvalidArgument") && error.message.includes("too many operations");
+      if (rows.length === 1 || !(isTooMany || hasCode(error, "RequestTooLarge"))) throw error;
+      const half = Math.ceil(rows.length / 2);
+      if (isTooMany) this.#maxRows = Math.min(this.#maxRows, half);
+      await this.#write(rows.slice(0, half));
+      await this.#write(rows.slice(half));
+    }
+  }
+
+  /** Each batch gets new leases, so that none expires during a long load. */
+  async #grantLeases(rows: readonly Row[]): Promise<Map<number | undefined, bigint>> {
+    const ttls = [...new Set(rows.flatMap(({ ttl }) => ttl ?? []))];
+    const granted = await Promise.all(ttls.map((ttl) => this.#db.leases.grant(ttl)));
+    return new Map(granted.map(({ lease }, i) => [ttls[i], lease]));
+  }
+}
+
+function sizeOf({ key, value }: Row): number {
+  return key.length + value.length;
+}

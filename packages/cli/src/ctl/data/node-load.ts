@@ -1,0 +1,110 @@
+/** `load`. It reads its input twice, first to check it and then to write it, so a pipe is copied to a file. */
+import { closeSync, fstatSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } from "node:fs";
+import { messageOf } from "@quorate/base";
+import { encodeUtf8 } from "@quorate/proto";
+import { type Command, type Context, command } from "../command.ts";
+import { EXIT, Failure, failureOf, usageError } from "../failure.ts";
+import { counted } from "../text.ts";
+import { option, text, toggle } from "../values.ts";
+import { Loader, probe, rowsOf, survey } from "./loader.ts";
+
+const CHUNK_BYTES = 256 * 1024;
+
+/** `first` must be read to its end before `again`. */
+type Input = { readonly first: AsyncIterable<Uint8Array>; readonly again: () => AsyncIterable<Uint8Array> };
+
+export const load: Command = command({
+  name: "load",
+  summary: "put keys from JSON Lines",
+  about:
+    "Puts the keys of a file that `dump` wrote, or of standard input. Every line is checked before anything " +
+    "changes. Existing keys are overwritten, and others are kept. A long file takes several transactions.",
+  args: "[file]",
+  flags: {
+    addPrefix: option("PREFIX", "put this in front of every key", text),
+    dryRun: toggle("only check the file"),
+  },
+  examples: ["quorate load config.jsonl", "quorate dump old/ --strip-prefix | quorate load --add-prefix new/"],
+  async run(context, [file = "-"], { addPrefix = "", dryRun }) {
+    const { out } = context;
+    const prefix = encodeUtf8(addPrefix);
+    const db = dryRun ? undefined : await context.connect({ follow: true });
+    const input = openInput(context, file);
+    const onChecked = (done: number): void => out.progress(`checked ${counted(done, "key")}`);
+    let total = 0;
+    try {
+      const { count, extremes } = await survey(rowsOf(input.first, prefix), onChecked);
+      if (db === undefined) return out.result({ checked: count }, `Would load ${counted(count, "key")}.`);
+      for (const row of extremes) await probe(db, row);
+      total = count;
+    } catch (error) {
+      const { message, exitCode } = failureOf(error);
+      throw new Failure(`${message}\nNothing was changed.`, exitCode);
+    }
+    const loader = new Loader(db);
+    const signal = context.interruption();
+    try {
+      await loader.load(rowsOf(input.again(), prefix), () => {
+        signal.throwIfAborted();
+        out.progress(`loaded ${loader.count} of ${counted(total, "key")}`);
+      });
+    } catch (error) {
+      const { message, exitCode } = failureOf(error);
+      const state = `${loader.count} of ${counted(total, "key")} are loaded, up to line ${loader.line}`;
+      const advice = `${state}. Loading the file again completes it.`;
+      throw new Failure(`${message || "interrupted"}\n${advice}`, exitCode === EXIT.usage ? EXIT.failed : exitCode);
+    }
+    out.result({ loaded: loader.count }, `Loaded ${counted(loader.count, "key")}.`);
+  },
+});
+
+/** The files stay open until the process exits. */
+function openInput(context: Context, file: string): Input {
+  if (file === "-") {
+    if (context.isInteractive) throw usageError("name a file, or pipe one to standard input");
+    return copied(context.input());
+  }
+  let fd: number;
+  try {
+    fd = openSync(file, "r");
+  } catch (error) {
+    throw usageError(`cannot read the file: ${messageOf(error)}`);
+  }
+  const stats = fstatSync(fd);
+  if (stats.isDirectory()) throw usageError(`${file} is a directory`);
+  if (stats.isFile()) return { first: chunksOf(fd), again: () => chunksOf(fd) };
+  return copied(process.getBuiltinModule("node:fs").createReadStream(file, { fd }));
+}
+
+function copied(source: AsyncIterable<Uint8Array>): Input {
+  const folder = mkdtempSync(`${process.getBuiltinModule("node:os").tmpdir()}/quorate-load-`);
+  const fd = openSync(`${folder}/input`, "wx+", 0o600);
+  // Deleted while it is open, so that not even a crash leaves the values behind.
+  rmSync(folder, { recursive: true });
+  async function* first(): AsyncGenerator<Uint8Array, void> {
+    for await (const chunk of source) {
+      try {
+        writeFileSync(fd, chunk);
+      } catch (error) {
+        closeSync(fd);
+        throw new Failure(
+          `cannot copy the input to a temporary file: ${messageOf(error)}\nSet TMPDIR, or name a file.`,
+        );
+      }
+      yield chunk;
+    }
+  }
+  return { first: first(), again: () => chunksOf(fd) };
+}
+
+async function* chunksOf(fd: number): AsyncGenerator<Uint8Array, void> {
+  for (let position = 0; ; ) {
+    const chunk = new Uint8Array(CHUNK_BYTES);
+    const length = readSync(fd, chunk, 0, CHUNK_BYTES, position);
+    if (length === 0) return;
+    position += length;
+    yield chunk.subarray(0, length);
+    // Lets the connection answer its probes.
+    await new Promise(setImmediate);
+  }
+}

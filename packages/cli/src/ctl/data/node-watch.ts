@@ -1,0 +1,95 @@
+/** `watch`. */
+import type { ClientError, WatchEvent } from "@quorate/client";
+import { type Command, command } from "../command.ts";
+import { usageError } from "../failure.ts";
+import type { Output } from "../output.ts";
+import { option, toggle, whole } from "../values.ts";
+import { type Change, changeJson, changeOf, changeTable, printPair } from "./entries.ts";
+import { goQuote } from "./go-string.ts";
+import { runProgram } from "./node-program.ts";
+import { RANGE_FLAGS, rangeOf } from "./range.ts";
+
+/** Linux limits one variable to 128 KiB, and quoting can make four characters of a byte. */
+const MAX_VARIABLE_BYTES = 30_000;
+
+export const watch: Command = command({
+  name: "watch",
+  summary: "follow changes",
+  about:
+    "Prints every change of a key or a range once and in order, also when members fail. A program after -- runs for " +
+    "each change, with the value on standard input and etcdctl's ETCD_WATCH_* variables.",
+  args: "<key> [end] [program...]",
+  flags: {
+    ...RANGE_FLAGS,
+    rev: option("N", "start at this revision", whole),
+    prevKv: toggle("also print the previous value"),
+    progressNotify: toggle("print the current revision while idle"),
+  },
+  examples: ["quorate watch --prefix config/ --json", "quorate watch config/nginx -- nginx -s reload"],
+  async run(context, args, flags) {
+    const { out } = context;
+    // `watch -- -key` has no program.
+    const keys = args.slice(0, Math.max(1, args.length - context.argsAfterDashes));
+    const program = args.slice(keys.length);
+    if (keys.length > 2) throw usageError("too many arguments: put -- before a program");
+    const range = rangeOf(keys, flags);
+    const db = await context.connect({ follow: true });
+    const signal = program.length > 0 ? context.interruption() : undefined;
+    const options = { fromRevision: flags.rev, previous: flags.prevKv, signal, onStatus: statusReporter(out) };
+    const print = changePrinter(out, flags.prevKv);
+    for await (const { events, revision } of db.watch({ ...range, ...options }).batches()) {
+      if (events.length === 0 && flags.progressNotify)
+        out.result({ type: "progress", revision }, `progress notify: ${revision}`);
+      if (program.length === 0) print(events.map(changeOf));
+      else
+        for (const event of events) {
+          signal?.throwIfAborted();
+          print([changeOf(event)]);
+          await out.flush();
+          const exitCode = await runProgram(program, { env: variablesOf(event), input: event.value });
+          if (exitCode === 0) continue;
+          out.note(`The watch ends at revision ${event.modRevision}, because the program exited with ${exitCode}.`);
+          return exitCode;
+        }
+      await out.flush();
+    }
+    throw signal?.reason;
+  },
+});
+
+function statusReporter(out: Output): (interruption: ClientError | undefined) => void {
+  let state: "new" | "watching" | "interrupted" = "new";
+  return (interruption) => {
+    if (interruption !== undefined) {
+      if (state !== "interrupted") out.note(`The watch is interrupted, and will resume: ${interruption.message}`);
+    } else if (state === "interrupted") out.note("The watch has resumed.");
+    else if (state === "new" && out.isTerminal) out.note("Watching; Ctrl-C stops.");
+    state = interruption === undefined ? "watching" : "interrupted";
+  };
+}
+
+function changePrinter(out: Output, hasPrevious: boolean): (changes: readonly Change[]) => void {
+  if (out.isTable) return changeTable(out, hasPrevious);
+  return (changes) => {
+    for (const change of changes) {
+      if (out.isJson) out.json(changeJson(change));
+      else {
+        out.line(change.type.toUpperCase());
+        if (change.previous !== undefined) printPair(out, change.previous);
+        printPair(out, change.entry);
+      }
+    }
+  };
+}
+
+/** Quoted, as etcdctl sets them. A long key or value is left out. */
+function variablesOf({ type, keyBytes, value, modRevision }: WatchEvent): Record<string, string | undefined> {
+  const quoted = (bytes: Uint8Array): string | undefined =>
+    bytes.length > MAX_VARIABLE_BYTES ? undefined : goQuote(bytes);
+  return {
+    ETCD_WATCH_REVISION: String(modRevision),
+    ETCD_WATCH_EVENT_TYPE: `"${type.toUpperCase()}"`,
+    ETCD_WATCH_KEY: quoted(keyBytes),
+    ETCD_WATCH_VALUE: quoted(value),
+  };
+}

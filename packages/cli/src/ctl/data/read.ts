@@ -1,0 +1,123 @@
+/** `get` and `ls`. */
+import type { Client, Entry, KeyRange, RangeOptions } from "@quorate/client";
+import { quote } from "@quorate/flags";
+import { type Command, command, type Flag, type ValuesOf } from "../command.ts";
+import { EXIT, usageError } from "../failure.ts";
+import type { Output } from "../output.ts";
+import { choice, option, toggle, whole } from "../values.ts";
+import { entryJson, inPages, printKeys, printPair } from "./entries.ts";
+import { ALWAYS_PREFIX, RANGE_FLAGS, rangeOf } from "./range.ts";
+
+const SORT_TARGETS = {
+  key: "key",
+  create: "createRevision",
+  modify: "modRevision",
+  version: "version",
+  value: "value",
+} as const;
+
+type Numbers = "rev" | "limit" | "minModRev" | "maxModRev" | "minCreateRev" | "maxCreateRev";
+type GetFlags = typeof RANGE_FLAGS &
+  Record<Numbers, Flag<number | undefined>> &
+  Record<"keysOnly" | "printValueOnly" | "countOnly", Flag<boolean>> &
+  Record<"order" | "consistency", Flag<string | undefined>> & {
+    readonly sortBy: Flag<"key" | "create" | "modify" | "version" | "value" | undefined>;
+  };
+
+const FILTER = option("N", "a bound on the keys' revisions, as in etcdctl", whole, { isHidden: true });
+
+export const GET_FLAGS: GetFlags = {
+  ...RANGE_FLAGS,
+  rev: option("N", "read at this revision", whole),
+  limit: option("N", "at most this many keys", whole),
+  keysOnly: toggle("print only keys"),
+  printValueOnly: toggle("print only values, each with a line break"),
+  countOnly: toggle("print only the number of keys"),
+  sortBy: choice(["key", "create", "modify", "version", "value"], "sort by"),
+  order: choice(["ascend", "descend"], "direction"),
+  consistency: choice(["l", "s"], "linearizable or serializable"),
+  minModRev: FILTER,
+  maxModRev: FILTER,
+  minCreateRev: FILTER,
+  maxCreateRev: FILTER,
+};
+
+export const get: Command = command({
+  name: "get",
+  summary: "print a value or a range",
+  about: "Prints the value of a key, and exits 1 if there is none. For a range, prints keys and values.",
+  args: "<key> [end]",
+  flags: GET_FLAGS,
+  examples: ["quorate get config/logo > logo.png", "quorate get --prefix config/ --json"],
+  async run({ connect, out }, args, flags) {
+    const range = rangeOf(args, flags);
+    const options = { ...range, ...readOptionsOf(flags) };
+    const db = await connect();
+    if (flags.countOnly) await printCount(out, db, range, options);
+    else if (range.key === undefined) {
+      const print = entryPrinter(out, flags);
+      for await (const page of inPages(db.list(options))) {
+        print(page);
+        await out.flush();
+      }
+    } else {
+      const [entry] = (await db.range(options)).entries;
+      if (entry === undefined) {
+        if (out.isTerminal) out.note(`There is no key ${quote(args[0]!)}. To read all that start so, add --prefix.`);
+        return EXIT.no;
+      }
+      if (out.isJson || flags.keysOnly || flags.printValueOnly) entryPrinter(out, flags)([entry]);
+      else out.value(entry.value, true);
+    }
+    return 0;
+  },
+});
+
+export const ls: Command = command({
+  name: "ls",
+  aliases: ["list"],
+  summary: "list keys",
+  about: "Lists all keys, or those with a prefix.",
+  args: "[prefix]",
+  flags: { prefix: ALWAYS_PREFIX, rev: GET_FLAGS.rev, limit: GET_FLAGS.limit },
+  examples: ["quorate ls config/"],
+  async run({ connect, out }, [prefix = ""], { rev, limit }) {
+    const db = await connect();
+    const count = await printKeys(out, db.list({ prefix, revision: rev, limit: limit || undefined, keysOnly: true }));
+    if (count === 0 && out.isTerminal) out.note("There are no keys.");
+  },
+});
+
+export function readOptionsOf(flags: ValuesOf<GetFlags>): RangeOptions {
+  if (Number(flags.keysOnly) + Number(flags.printValueOnly) + Number(flags.countOnly) > 1)
+    throw usageError("give only one of --keys-only, --print-value-only and --count-only");
+  return {
+    revision: flags.rev,
+    serializable: flags.consistency === "s",
+    limit: flags.limit || undefined,
+    keysOnly: flags.keysOnly || flags.countOnly,
+    sortBy: SORT_TARGETS[flags.sortBy ?? "key"],
+    descending: flags.order === "descend",
+    minModRevision: flags.minModRev,
+    maxModRevision: flags.maxModRev,
+    minCreateRevision: flags.minCreateRev,
+    maxCreateRevision: flags.maxCreateRev,
+  };
+}
+
+/** Returns a function that prints more entries of one result. */
+export function entryPrinter(out: Output, flags: ValuesOf<GetFlags>): (entries: readonly Entry[]) => void {
+  const addRows = out.pagedTable(["KEY", "VALUE"]);
+  return (entries) => {
+    if (out.isJson) for (const entry of entries) out.json(entryJson(entry, !flags.keysOnly));
+    else if (flags.keysOnly) for (const { keyBytes } of entries) out.line(keyBytes);
+    else if (flags.printValueOnly) for (const { value } of entries) out.value(value);
+    else if (out.isTable) addRows(entries.map(({ keyBytes, value }) => [keyBytes, value]));
+    else for (const entry of entries) printPair(out, entry);
+  };
+}
+
+async function printCount(out: Output, db: Client, range: KeyRange, options: RangeOptions): Promise<void> {
+  const count = await db.count({ ...range, revision: options.revision, serializable: options.serializable });
+  out.result({ count }, count);
+}

@@ -1,0 +1,48 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { flagName } from "./ctl/command.ts";
+import { GLOBAL_FLAGS } from "./ctl/global-flags.ts";
+import { dispatch } from "./dispatch.ts";
+
+const programOf = (line: string): string => dispatch(line.split(" ").filter(Boolean)).program;
+
+describe("cli/dispatch", () => {
+  it("starts a member for a member's flags, also for those that a client has too", () => {
+    const lines = ["", "--help", "-h", "--version", "-v --name a", "--name get", "-data-dir get", "-wal-dir=x"];
+    for (const line of [
+      ...lines,
+      "--discovery-srv get --name a",
+      "--discovery-srv=x",
+      "--key-file get",
+      "--cert-file=x",
+    ])
+      assert.equal(programOf(line), "server", line);
+  });
+
+  it("finds a client command after every global flag", () => {
+    for (const [key, { value, short }] of Object.entries(GLOBAL_FLAGS)) {
+      const spellings = [`--${flagName(key)}`, ...(short === undefined ? [] : [`-${short}`])];
+      for (const flag of spellings)
+        for (const given of [`${flag}=x`, value === undefined ? flag : `${flag} export`])
+          assert.equal(programOf(`${given} get a`), "ctl", given);
+    }
+    for (const line of ["-v", "gte a", "--endpoints x", "-wjson get a", "snapshot save f", "snapshot --user a save f"])
+      assert.equal(programOf(line), "ctl", line);
+  });
+
+  it("leaves the other programs their arguments", () => {
+    for (const line of ["snapshot", "snapshot restore save", "migrate check --endpoints x", "gateway start", "export"])
+      assert.deepEqual(dispatch(line.split(" ")), { program: line.split(" ")[0], words: line.split(" ") });
+    assert.deepEqual(dispatch(["-w", "table", "snapshot", "status", "f"]).words, [
+      "snapshot",
+      "status",
+      "f",
+      "-w",
+      "table",
+    ]);
+    assert.deepEqual(dispatch(["help", "migrate", "check"]), {
+      program: "migrate",
+      words: ["migrate", "check", "--help"],
+    });
+  });
+});
