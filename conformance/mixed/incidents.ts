@@ -113,8 +113,8 @@ async function alarm(scene: Scene, side: Side): Promise<void> {
   await set(AlarmAction.ACTIVATE);
   const put = async (): Promise<boolean> => {
     const request = newPutRequest({ key: encodeUtf8("alarm"), value: operator.values.next() });
-    const { answer } = await operator.ask({ kind: "put", request });
-    return answer.kind === "put";
+    const answer = await operator.ask({ kind: "put", request });
+    return answer !== undefined;
   };
   await cluster.wait("writes are refused", async () => ((await put()) ? undefined : true));
   // etcd 3.5 applies this anyway; later versions do not.

@@ -2,9 +2,17 @@
  * A simulated client's connection to a real member: dialled on first use, and again after it is lost. It reports a
  * request as unsent only if that is certain. It refuses requests that would harm etcd.
  */
-import { type ClientCall, GrpcClient, type MethodDescriptor, type Status, StatusCode } from "@quorate/grpc";
+import {
+  type CallHeaders,
+  GrpcChannel,
+  type RpcMethod,
+  type Status,
+  type Stream,
+  type UnaryEnd,
+} from "@quorate/client";
+import { StatusCode } from "@quorate/grpc";
 import { type WatchRequest, type WatchResponse, WatchService } from "@quorate/proto";
-import { type CallEnd, type Connection, NEVER_SENT, type SimStream, type StreamHandlers } from "@quorate/sim";
+import type { Connection, SimStream, StreamHandlers, UnaryCall } from "@quorate/sim";
 import { CancelledWatches } from "./cancelled-watches.ts";
 import { harmIn } from "./harmful.ts";
 import type { Side } from "./lines.ts";
@@ -12,86 +20,95 @@ import type { Side } from "./lines.ts";
 /** A member that clients may connect to. */
 export type Endpoint = { readonly id: bigint; readonly clientPort: number; readonly side: Side };
 
+export type RealConnectionDeps = {
+  /** Undefined if the member is gone. */
+  readonly find: () => Endpoint | undefined;
+  readonly isHeld: () => boolean;
+  readonly onLost: ((why: string) => void) | undefined;
+  readonly onClosed: () => void;
+};
+
+const NO_HEADERS: CallHeaders = { token: undefined, requiresLeader: false };
+const NO_CONNECTION: Status = { code: StatusCode.Unavailable, message: "there is no connection available" };
+
 export class RealConnection implements Connection {
   readonly member: bigint;
-  readonly #find: () => Endpoint | undefined;
-  #client: GrpcClient | undefined;
+  readonly #deps: RealConnectionDeps;
+  #channel: GrpcChannel | undefined;
 
-  /** @param find undefined where the member is gone. */
-  constructor(member: bigint, find: () => Endpoint | undefined) {
+  constructor(member: bigint, deps: RealConnectionDeps) {
     this.member = member;
-    this.#find = find;
+    this.#deps = deps;
   }
 
   unary<Req, Res>(
-    method: MethodDescriptor<Req, Res>,
+    method: RpcMethod<Req, Res>,
     request: Req,
     timeoutMs: number,
-    done: (end: CallEnd<Res>) => void,
-  ): { readonly proposals: readonly bigint[] } {
+    done: (end: UnaryEnd<Res>) => void,
+    headers: CallHeaders = NO_HEADERS,
+  ): UnaryCall {
+    let isCancelled = false;
     /** In a later turn, so that no callback runs inside the call. */
-    const later = (end: CallEnd<Res>): void => void setImmediate(() => done(end));
-    const fail = (code: StatusCode, message: string): void => later({ kind: "failed", code, message });
+    const later = (end: UnaryEnd<Res>): void => void setImmediate(() => isCancelled || done(end));
     const harm = harmIn(method.path, request);
-    const client = harm === undefined ? this.#dial() : undefined;
-    if (harm !== undefined) fail(StatusCode.InvalidArgument, `not sent to etcd: ${harm}`);
-    else if (client === undefined) fail(StatusCode.Unavailable, NEVER_SENT);
-    else {
-      let call: ClientCall<Req, Res> | undefined;
-      call = client.unary(method, request, { timeoutMs }, ({ code, message }, response) => {
-        if (response !== undefined) return later({ kind: "ok", response });
-        const isUnsent = code === StatusCode.Unavailable && call?.isUnseen !== false;
-        fail(code, isUnsent ? NEVER_SENT : message);
-      });
-    }
+    const refusal = harm && { code: StatusCode.InvalidArgument, message: `not sent to etcd: ${harm}` };
+    const cancelCall = refusal ? undefined : this.#dial()?.unary(method, request, { headers, timeoutMs }, later);
+    if (cancelCall === undefined) later({ kind: "failed", status: refusal || NO_CONNECTION, isUnsent: true });
+    const cancel = (): void => {
+      isCancelled = true;
+      cancelCall?.();
+    };
     // Which ids it was proposed under follows from the log.
-    return { proposals: [] };
+    return { proposals: [], cancel };
   }
 
-  stream<Req, Res>(method: MethodDescriptor<Req, Res>, { onMessage, onEnd }: StreamHandlers<Res>): SimStream<Req> {
-    const client = this.#dial();
+  stream<Req, Res>(
+    method: RpcMethod<Req, Res>,
+    handlers: StreamHandlers<Res>,
+    headers: CallHeaders = NO_HEADERS,
+  ): SimStream<Req> {
+    const channel = this.#dial();
     let isOver = false;
-    const end = ({ code, message }: Status): void =>
+    const onEnd = ({ code, message }: Status): void =>
       void setImmediate(() => {
         if (isOver) return;
         isOver = true;
-        onEnd(code, message);
+        handlers.onEnd(code, message);
       });
-    if (client === undefined) {
-      end({ code: StatusCode.Unavailable, message: NEVER_SENT });
-      return { send() {}, cancel() {} };
-    }
-    const isWatchOfEtcd = method.path === WatchService.watch.path && this.#find()?.side === "etcd";
+    if (channel === undefined) onEnd(NO_CONNECTION);
+    const isWatchOfEtcd = method.path === WatchService.watch.path && this.#deps.find()?.side === "etcd";
     const cancelled = isWatchOfEtcd ? new CancelledWatches() : undefined;
-    const take = (message: Res): void => {
-      if (!isOver && (cancelled?.passes(message as WatchResponse) ?? true)) onMessage(message);
+    const onMessage = (message: Res): void => {
+      if (!isOver && (cancelled?.passes(message as WatchResponse) ?? true)) handlers.onMessage(message);
     };
-    const call = client.stream(method, {}, { onMessage: take, onStatus: end });
+    /** Opened with its first request. */
+    let stream: Stream<Req> | undefined;
     return {
       send: (request) => {
         cancelled?.sent(request as WatchRequest);
-        call.write(request);
+        if (stream !== undefined) stream.write(request);
+        else stream = channel?.stream(method, request, headers, { onMessage, onEnd });
       },
       cancel: () => {
         isOver = true;
-        call.cancel();
+        stream?.cancel();
       },
     };
   }
 
   close(): void {
-    this.#client?.close();
-    this.#client = undefined;
+    this.#channel?.close();
+    this.#channel = undefined;
+    this.#deps.onClosed();
   }
 
-  #dial(): GrpcClient | undefined {
-    const port = this.#find()?.clientPort;
-    if (port === undefined) {
-      this.close();
-      return undefined;
-    }
-    if (this.#client === undefined || this.#client.isClosing)
-      this.#client = new GrpcClient({ host: "127.0.0.1", port });
-    return this.#client;
+  #dial(): GrpcChannel | undefined {
+    const { find, isHeld, onLost } = this.#deps;
+    const port = find()?.clientPort;
+    if (port === undefined || isHeld()) return undefined;
+    if (this.#channel === undefined || this.#channel.isClosing)
+      this.#channel = new GrpcChannel({ host: "127.0.0.1", port }, (why) => onLost?.(why));
+    return this.#channel;
   }
 }

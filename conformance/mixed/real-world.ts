@@ -1,6 +1,13 @@
 /** The world of the simulator's clients with real time and real sockets, so that they can run against real members. */
 import type { Cancel, Prng } from "@quorate/base";
-import { type ClientWorld, type Connection, type Recorder, silentTraceSink, type Timeline } from "@quorate/sim";
+import {
+  type ClientWorld,
+  type Connection,
+  type ConnectOptions,
+  type Recorder,
+  silentTraceSink,
+  type Timeline,
+} from "@quorate/sim";
 import { type Endpoint, RealConnection } from "./real-connection.ts";
 
 /** The clock of this process. Timers that are pending when it stops never fire. */
@@ -44,7 +51,7 @@ export class RealWorld implements ClientWorld {
   readonly history: Recorder;
   readonly trace: ClientWorld["trace"] = silentTraceSink;
   readonly #deps: RealWorldDeps;
-  readonly #connections: RealConnection[] = [];
+  readonly #connections = new Set<RealConnection>();
   #isHeld = false;
 
   constructor(deps: RealWorldDeps) {
@@ -68,13 +75,26 @@ export class RealWorld implements ClientWorld {
     return this.#isHeld ? [] : this.#deps.endpoints().map(({ id }) => id);
   }
 
-  connect(member: bigint): Connection {
-    const connection = new RealConnection(member, () => this.#deps.endpoints().find(({ id }) => id === member));
-    this.#connections.push(connection);
+  endpoints(): readonly string[] {
+    return this.#deps.endpoints().map(urlOf);
+  }
+
+  memberAt(url: string): bigint | undefined {
+    return this.#deps.endpoints().find((endpoint) => urlOf(endpoint) === url)?.id;
+  }
+
+  connect(member: bigint, { onLost }: ConnectOptions = {}): Connection {
+    const connection: RealConnection = new RealConnection(member, {
+      find: () => this.#deps.endpoints().find(({ id }) => id === member),
+      isHeld: () => this.#isHeld,
+      onLost,
+      onClosed: () => void this.#connections.delete(connection),
+    });
+    this.#connections.add(connection);
     return connection;
   }
 
-  /** Clients get no endpoints, and start no new requests. */
+  /** New requests fail without being sent. */
   hold(): void {
     this.#isHeld = true;
   }
@@ -86,4 +106,8 @@ export class RealWorld implements ClientWorld {
   close(): void {
     for (const connection of this.#connections) connection.close();
   }
+}
+
+function urlOf({ clientPort }: Endpoint): string {
+  return `http://127.0.0.1:${clientPort}`;
 }

@@ -1,7 +1,11 @@
 /** Public surface of client: the API of `quorate/client`, and the core for the proxy and the simulator. */
 export { ClientCore } from "./core/client-core.ts";
 export { classify } from "./core/failures.ts";
+export { acquireLock, type Hold, tryLock } from "./core/lock.ts";
+export type { Credentials } from "./core/login.ts";
+export { Mirror } from "./core/mirror.ts";
 export { type Translation, translationsInto } from "./core/namespace.ts";
+export { Pages } from "./core/pages.ts";
 export { EndpointPool } from "./core/pool.ts";
 export type {
   CallHeaders,
@@ -14,6 +18,22 @@ export type {
   StreamListener,
   UnaryEnd,
 } from "./core/ports.ts";
+export { persist, persistentCall } from "./core/rpc.ts";
+export { grantLease, LeaseSession } from "./core/session.ts";
+export {
+  attempt,
+  DONE,
+  delay,
+  ignore,
+  type Operation,
+  operationOf,
+  perform,
+  type Result,
+  race,
+  type Task,
+  Waiters,
+} from "./core/task.ts";
+export type { StreamControl } from "./core/watch.ts";
 export { realHost } from "./host.ts";
 export * from "./library.ts";
 export { resolveSrv } from "./node-connect.ts";

@@ -3,13 +3,20 @@
  * clusters too: `createWorkload` on a ClientWorld that is real, `explain` for what its members do not tell, `judgeHistory`.
  */
 export { LogBook } from "./check/raft-log-book.ts";
-export { NEVER_SENT } from "./client/answers.ts";
-export type { CallEnd, ClientWorld, Connection, SimStream, StreamHandlers } from "./client/client-world.ts";
+export type {
+  ClientWorld,
+  Connection,
+  ConnectOptions,
+  SimStream,
+  StreamHandlers,
+  UnaryCall,
+} from "./client/client-world.ts";
 export { EtcdClient } from "./client/etcd-client.ts";
 export { Values } from "./client/requests/values.ts";
+export { ask, run } from "./client/script.ts";
 export { createWorkload } from "./client/workload.ts";
 export { describeAnswer, describeCall, isWrite } from "./history/describe-call.ts";
-export type { Call, History, LogEntry, Operation, Violation } from "./history/history.ts";
+export type { Call, History, LogEntry, Operation, Success, Violation } from "./history/history.ts";
 export { explain } from "./live/explain.ts";
 export { judgeHistory } from "./run/judge-history.ts";
 export type { Fault, Plan, Profile, SimOptions } from "./run/plan.ts";

@@ -118,7 +118,8 @@ class AuthCheck {
     const [low, high] = [committedBefore(this.#replay, called), committedBefore(this.#replay, returned)];
     if (call.kind === "authenticate") this.#logIn(call, this.#states(low, high), report);
     else if (call.kind === "watch") this.#watch(call, report);
-    else if (call.kind === "roleList" && login !== undefined) {
+    else if (call.kind === "roleList") {
+      if (login === undefined) return;
       const revision = call.responses[0]?.response.header?.revision;
       this.attempt({ login, needs: ["root"], called, returned, revision, error }, report);
     } else if (call.kind === "authStatus" || call.kind === "userGet" || call.kind === "roleGet") {

@@ -218,6 +218,10 @@ describe("sim/check/lease-check", () => {
     });
   }
 
+  it("accepts the time to live of a lease whose id is granted again during the call", () => {
+    assert.deepEqual(check([timeToLive(3_000, 3_500, 8, 9)], [grant(100), revoke(2_200), grant(3_100, 9)]), []);
+  });
+
   it("refuses a lease that is not found by its status too", () => {
     const { call } = keepAlive(500);
     const answer: Answer = { kind: "refused", code: 5, message: "etcdserver: requested lease not found" };

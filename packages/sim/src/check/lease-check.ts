@@ -185,7 +185,8 @@ class LeaseCheck {
     const { maxClockRate, toleranceMs, extendMs } = this.#options;
     const { called, returned } = this.#history.operations[at]!;
     const life = this.lives.begunBefore(ID, called);
-    if (life === undefined) return;
+    // If the id was granted again during the call, the response may be about either lease.
+    if (life === undefined || life !== this.lives.begunBefore(ID, returned!)) return;
     const ttlMs = this.#ttlMs(life);
     const ranMs = returned!.ms - startMs(life, this.#renewalAnsweredBefore(ID, called));
     const leastMs = ttlMs - ranMs * maxClockRate - toleranceMs;

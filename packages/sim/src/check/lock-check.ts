@@ -4,12 +4,13 @@
  */
 import type { History, LockHold, Violation } from "../history/history.ts";
 import { Findings } from "./findings.ts";
+import { withoutEvicted } from "./holder-check.ts";
 import { LeaseLives } from "./lease-lives.ts";
 import type { Replay } from "./replay.ts";
 
 export function checkLocks(history: History, replay: Replay): Violation[] {
   const lives = new LeaseLives(replay);
-  const inOrder = [...history.holds].sort((a, b) => a.acquired.order - b.acquired.order);
+  const inOrder = withoutEvicted(history).sort((a, b) => a.acquired.order - b.acquired.order);
   const findings = new Findings("C8", history);
   for (const name of new Set(inOrder.map(({ lock }) => lock))) {
     const holds = inOrder.filter(({ lock }) => lock === name);

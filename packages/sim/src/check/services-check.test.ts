@@ -78,7 +78,8 @@ describe("sim/check/services", () => {
     });
 
     it(`finds a ${kind} that succeeds with a withdrawn login`, () => {
-      const first = ({ client }: Operation) => history.operations.find((one) => one.client % 1000 === client % 1000);
+      const first = ({ client }: Operation) =>
+        history.operations.find((one) => one.client === client && one.login !== undefined);
       const rules = rulesOfUsers(kind, (one) => ({ login: first(one)?.login }));
       assert.ok(rules.includes("auth withdrawn login"), `${rules}`);
     });

@@ -2,7 +2,7 @@
  * What watches promise (C4): every change of their keys once, in order, whole revisions at a time and without a gap, or the news that
  * history is missing. Each watch is compared with the log, so watches that pass have seen the same, on whatever members.
  */
-import type { History, Moment, Violation, WatchRecord } from "../history/history.ts";
+import { ANY_MEMBER, type History, type Moment, type Violation, type WatchRecord } from "../history/history.ts";
 import { Findings } from "./findings.ts";
 import type { Replay } from "./replay.ts";
 import { problem, type WatchProblem } from "./watch-events.ts";
@@ -20,7 +20,8 @@ export function checkWatches(history: History, replay: Replay, { finished }: Wat
   const findings = new Findings("C4", history);
   const tell = (number: number, { rule, sentence, at }: WatchProblem): void => {
     const { client, member } = watches[number]!;
-    const who = `watch ${number} of client ${client} at member ${member.toString(16)}`;
+    const where = member === ANY_MEMBER ? "across members" : `at member ${member.toString(16)}`;
+    const who = `watch ${number} of client ${client} ${where}`;
     findings.add(rule, `${who}: ${sentence}`, [], at);
   };
   const truth = new WatchHistory(replay);

@@ -1,20 +1,15 @@
 /**
  * What simulated clients see of the world: time, members to talk to, and a place to record what happened. Clients never touch a member.
  */
-import type { Prng } from "@quorate/base";
-import type { MethodDescriptor, StatusCode } from "@quorate/grpc";
-import type { LockHold, Moment, Operation, WatchRecord } from "../history/history.ts";
+import type { Cancel, Prng } from "@quorate/base";
+import type { CallHeaders, RpcMethod, UnaryEnd } from "@quorate/client";
+import type { Listing, LockHold, Moment, Operation, UserCall, WatchRecord } from "../history/history.ts";
 import type { ServiceCall } from "../history/service-call.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
 import type { Timeline } from "../world/event-queue.ts";
 
-/** How a call ended. A connection that was lost, or that could not be made, ends calls with Unavailable and a text of the transport. */
-export type CallEnd<Res> =
-  | { readonly kind: "ok"; readonly response: Res }
-  | { readonly kind: "failed"; readonly code: StatusCode; readonly message: string };
-
 /** A call under way. The world fills `proposals` with the request ids under which the member proposed it. */
-export type UnaryCall = { readonly proposals: readonly bigint[] };
+export type UnaryCall = { readonly proposals: readonly bigint[]; readonly cancel: Cancel };
 
 export interface SimStream<Req> {
   send(request: Req): void;
@@ -25,22 +20,43 @@ export interface SimStream<Req> {
 export type StreamHandlers<Res> = {
   readonly onMessage: (response: Res) => void;
   /** Called once, unless the client cancelled: the server ended the stream, or the connection was lost. */
-  readonly onEnd: (code: StatusCode, message: string) => void;
+  readonly onEnd: (code: number, message: string) => void;
 };
 
-/** A connection to one member, dialled when first used and again after it was lost. A call without a token is root's. */
+/**
+ * A connection to one member, dialled when first used and again after it was lost. A call without a token is root's.
+ * Losing the connection, or failing to make it, ends its calls with Unavailable.
+ */
 export interface Connection {
   readonly member: bigint;
-  /** `done` is called exactly once, never before `unary` has returned; after the timeout with DeadlineExceeded. */
+  /**
+   * `done` is called once unless the call is cancelled, and never synchronously; after the timeout with
+   * DeadlineExceeded. A streaming method ends with its first response.
+   */
   unary<Req, Res>(
-    method: MethodDescriptor<Req, Res>,
+    method: RpcMethod<Req, Res>,
     request: Req,
     timeoutMs: number,
-    done: (end: CallEnd<Res>) => void,
-    token?: string,
+    done: (end: UnaryEnd<Res>) => void,
+    headers?: CallHeaders,
   ): UnaryCall;
-  stream<Req, Res>(method: MethodDescriptor<Req, Res>, handlers: StreamHandlers<Res>, token?: string): SimStream<Req>;
+  stream<Req, Res>(method: RpcMethod<Req, Res>, handlers: StreamHandlers<Res>, headers?: CallHeaders): SimStream<Req>;
+  close(): void;
 }
+
+/** Faults of a client's own network, on all its connections. The client sets them; real networks ignore them. */
+export type ClientLink = {
+  /** Responses take this much longer. */
+  lagMs: number;
+  /** Messages that are sent before this time do not arrive before it. */
+  stalledUntilMs: number;
+};
+
+export type ConnectOptions = {
+  readonly link?: ClientLink;
+  /** The client has noticed that the connection was lost, or could not be made. */
+  readonly onLost?: (why: string) => void;
+};
 
 /** Where clients record what they saw. */
 export interface HistoryRecorder {
@@ -50,14 +66,19 @@ export interface HistoryRecorder {
   watch(record: WatchRecord): number;
   hold(hold: LockHold): number;
   serviceCall(call: ServiceCall): void;
+  userCall(call: UserCall): void;
+  listing(listing: Listing): void;
 }
 
 export interface ClientWorld extends Timeline {
   /** A stream of its own for one client. */
   random(client: number): Prng;
-  /** Ids of members that clients may be told of now, in a fixed order: an operator keeps their list up to date. */
+  /** The members that the protocol-level watchers use, in a fixed order. While healing, only the healthy ones. */
   members(): readonly bigint[];
-  connect(member: bigint): Connection;
+  /** The client URLs of all members, healthy or not, as an operator would configure them now. */
+  endpoints(): readonly string[];
+  memberAt(url: string): bigint | undefined;
+  connect(member: bigint, options?: ConnectOptions): Connection;
   readonly history: HistoryRecorder;
   readonly trace: TraceSink;
 }
@@ -68,10 +89,15 @@ export interface Workload {
   start(): void;
   /** Takes no new work: what is pending goes on. */
   stop(): void;
-  /** From now on every operation should end: retries go on until they have an answer. True once nothing is pending. */
+  /** True once nothing is pending. */
   readonly isIdle: boolean;
   /** Whether who watches everything on this member has not come to `revision`. */
   isWatchBehind(member: bigint, revision: number): boolean;
+  /**
+   * Names a client that has not made progress since the first call of this: each must get a response to a new
+   * linearizable read, and its watches and views must reach `revision`.
+   */
+  findStuck(revision: number): string | undefined;
   /** Operations that were begun and answered, for the ledger and for the liveness phase. */
   readonly counts: { readonly called: number; readonly answered: number; readonly unknown: number };
 }

@@ -1,196 +1,116 @@
 /**
- * One simulated client of etcd: one operation at a time, each sent to one member and recorded. It owns its place among the endpoints, its
- * number, and what it has seen. It never asks again on its own where asking twice could do something twice.
- *
- *     read, unavailable or unknown  -> another member after a pause, as a new operation; a deadline ends it, but not while draining
- *     refused, worth another member -> the same, a write with fresh values
- *     write, unknown                -> the operation is over, and the client goes on under a new number: what it asked
- *                                      may still happen, so nothing that comes after it is after it for sure
+ * One client of the workload: the product's `ClientCore` on the world's time and network. Endpoints, retries and the
+ * login are the core's. This file connects it, and records the outcome of each call as its user sees it.
  */
-import { assert, type Prng } from "@quorate/base";
-import { StatusCode } from "@quorate/grpc";
-import { describeAnswer, describeCall } from "../history/describe-call.ts";
-import type { Answer, Call, Operation } from "../history/history.ts";
-import type { Login } from "../history/service-call.ts";
-import { answerOfFailure, isRead, isWorthAnother } from "./answers.ts";
-import { type SentEnd, sendCall } from "./calls.ts";
-import type { ClientWorld, Connection } from "./client-world.ts";
-import { Endpoints } from "./endpoints.ts";
-import { KeepAliveStream } from "./keep-alive-stream.ts";
-import { type Values, withFreshValues } from "./requests/values.ts";
+import { type Cancel, fail, type Prng } from "@quorate/base";
+import {
+  attempt,
+  ClientCore,
+  type Credentials,
+  type Host,
+  ignore,
+  operationOf,
+  type Result,
+  type RpcMethod,
+  type Task,
+} from "@quorate/client";
+import type { Call, Success } from "../history/history.ts";
+import { AttemptLog, CALL_METHODS, type Counts } from "./attempts.ts";
+import { RecordingChannel } from "./channel.ts";
+import type { ClientLink, ClientWorld } from "./client-world.ts";
+import { rethrowBug } from "./script.ts";
 import { Seen } from "./seen.ts";
 
-/** Numbers of one client are so far apart, and homes are smaller: 3, 1003, 2003 are all client 3. */
-const GENERATION_STRIDE = 1000;
-/** A request is sent so often at most, unless the client drains. */
-const MAX_TRIES = 5;
-
-/** Operations of all clients. */
-export type Counts = { called: number; answered: number; unknown: number };
+/** How often the operator brings the configured endpoints up to date. */
+const RECONFIGURE_MS = 1_000;
+/** Every so many clients, one also syncs its endpoints with the member list, and one sends no `hasleader`. */
+const SYNCING_EVERY = 4;
+const LEADERLESS_EVERY = 3;
+const SYNC = { intervalMs: 4_000, mode: "replace" } as const;
 
 export type EtcdClientOptions = {
-  /** Its first number, below 1000; the trace has it as its lane. */
+  /** Its number in the history, and its lane in the trace. */
   readonly home: number;
   readonly timeoutMs: number;
-  /** Asks another member each time. */
-  readonly roams: boolean;
   readonly random: Prng;
-  readonly values: Values;
   readonly counts: Counts;
 };
 
-/** An operation that is over. */
-export type Done = { readonly operation: Operation; readonly answer: Answer };
-
-/** An operation with its place in the history. */
-type Sent = { readonly operation: Operation; id: number };
-
-type Asked = { readonly call: Call; readonly tries: number; readonly done: (done: Done) => void };
-
 export class EtcdClient {
+  readonly home: number;
+  readonly host: Host;
   readonly seen: Seen = new Seen();
-  /** The token that it sends. Without one it has root's certificate. */
-  login: Login | undefined = undefined;
+  readonly link: ClientLink = { lagMs: 0, stalledUntilMs: 0 };
+  /** Calls of its user so far. They pace its turns. */
+  calls = 0;
   readonly #world: ClientWorld;
-  readonly #options: EtcdClientOptions;
-  readonly #endpoints: Endpoints;
-  readonly #keepAlives: KeepAliveStream;
-  /** One to each member that it has asked; dialled anew by itself. */
-  readonly #connections = new Map<bigint, Connection>();
-  #generation = 0;
-  #calls = 0;
-  #isBusy = false;
-  #isDraining = false;
+  readonly #timeoutMs: number;
+  readonly #attempts: AttemptLog;
+  /** Without credentials it has root's certificate. */
+  #credentials: Credentials = { kind: "none" };
+  #core: ClientCore | undefined;
+  #stopReconfiguring: Cancel = ignore;
 
-  constructor(world: ClientWorld, options: EtcdClientOptions) {
-    assert(options.home < GENERATION_STRIDE, "numbers of clients do not meet");
+  constructor(world: ClientWorld, { home, timeoutMs, random, counts }: EtcdClientOptions) {
+    this.home = home;
+    this.host = { now: () => world.nowMs, after: (ms, wake) => world.after(ms, wake), random };
     this.#world = world;
-    this.#options = options;
-    this.#endpoints = new Endpoints(world, options);
-    this.#keepAlives = new KeepAliveStream(world);
+    this.#timeoutMs = timeoutMs;
+    this.#attempts = new AttemptLog(world, home, counts);
   }
 
-  get home(): number {
-    return this.#options.home;
+  /** Connects when it is first used. */
+  get core(): ClientCore {
+    this.#core ??= this.#connect();
+    return this.#core;
   }
 
-  /** The number under which it is recorded now. */
-  get number(): number {
-    return this.#options.home + GENERATION_STRIDE * this.#generation;
+  /** Closes the core. The next one logs in with this password. */
+  reconnectAs(user: string, password: string): void {
+    this.#stopReconfiguring();
+    if (this.#core !== undefined) operationOf(this.#core.close())(ignore);
+    this.#core = undefined;
+    this.#credentials = { kind: "password", user, password };
   }
 
-  /** Operations that it has begun. */
-  get calls(): number {
-    return this.#calls;
-  }
-
-  get isBusy(): boolean {
-    return this.#isBusy;
-  }
-
-  #connection(member: bigint): Connection {
-    let connection = this.#connections.get(member);
-    if (connection === undefined) {
-      connection = this.#world.connect(member);
-      this.#connections.set(member, connection);
-    }
-    return connection;
-  }
-
-  /** From now on reads are asked until they are answered or refused. */
-  drain(): void {
-    this.#isDraining = true;
-  }
-
-  /** The member that it would ask now. */
-  endpoint(): bigint | undefined {
-    return this.#endpoints.next();
-  }
-
-  /** Asks; `done` comes once and later, with the last of the operations that it took. */
-  ask(call: Call, done: (done: Done) => void): void {
-    assert(!this.#isBusy, "a client never overlaps its own operations");
-    this.#isBusy = true;
-    this.#attempt({ call, tries: 0, done });
-  }
-
-  #attempt(asked: Asked): void {
-    const member = this.#endpoints.next();
-    if (member === undefined) return this.#later(asked);
-    const sent = this.#send(this.#connection(member), asked);
-    const { operation } = sent;
-    this.#options.counts.called++;
-    this.#calls++;
-    sent.id = this.#world.history.operation(operation);
-    const { trace } = this.#world;
-    if (!trace.active) return;
-    const { id } = sent;
-    const text = `${describeCall(asked.call)} to ${member.toString(16)}`;
-    trace.emit({ ms: operation.called.ms, lane: this.#lane, kind: "call", text, id, what: asked.call.kind });
-  }
-
-  #send(connection: Connection, asked: Asked): Sent {
-    const { call } = asked;
-    const { timeoutMs } = this.#options;
-    const { member } = connection;
-    const called = this.#world.history.now();
-    const begun = { client: this.number, member, call, called, returned: undefined, answer: undefined };
-    if (call.kind === "leaseKeepAlive") {
-      this.#keepAlives.send(connection, call.request, timeoutMs, (end) => {
-        if (end.kind === "failed") return this.#ended(sent, end, asked);
-        this.#ended(sent, { kind: "ok", answer: { kind: "leaseKeepAlive", response: end.response } }, asked);
-      });
-      const sent: Sent = { operation: { ...begun, proposals: [] }, id: 0 };
-      return sent;
-    }
-    const { login } = this;
-    const { proposals } = sendCall(connection, call, timeoutMs, (end) => this.#ended(sent, end, asked), login?.token);
-    const sent: Sent = { operation: { ...begun, login, proposals }, id: 0 };
-    return sent;
-  }
-
-  #ended(sent: Sent, end: SentEnd, asked: Asked): void {
-    const { operation } = sent;
-    const { call } = asked;
-    const answer = end.kind === "ok" ? end.answer : answerOfFailure(call, end);
-    operation.returned = this.#world.history.now();
-    operation.answer = answer;
-    this.#count(sent, answer);
+  /** Makes a call of the KV or Lease service. */
+  *ask(call: Call): Task<Result<Success>> {
+    const { kind, request } = call;
+    const attempts = this.#attempts.track(request);
+    const result = yield* this.call(CALL_METHODS[kind] as RpcMethod<object, unknown>, request);
+    this.#world.history.userCall({ attempts, error: result.error?.code });
+    if (result.error !== undefined) return result;
+    const answer = { kind, response: result.value } as Success;
     this.seen.learn(call, answer);
-    if (answer.kind === "unknown" && !isRead(call)) this.#generation++;
-    const isReached = answer.kind !== "unknown" && !isWorthAnother(answer);
-    if (isReached) this.#endpoints.succeeded();
-    else if (this.#mayRetry(end, answer, asked)) return this.#later(asked);
-    else this.#endpoints.failed();
-    this.#isBusy = false;
-    asked.done({ operation, answer });
+    return { value: answer };
   }
 
-  #mayRetry(end: SentEnd, answer: Answer, { call, tries }: Asked): boolean {
-    if (isRead(call)) {
-      if (this.#isDraining) return true;
-      const isDeadline = end.kind === "failed" && end.code === StatusCode.DeadlineExceeded;
-      return !isDeadline && tries + 1 < MAX_TRIES;
-    }
-    return isWorthAnother(answer) && tries + 1 < MAX_TRIES;
+  /** Makes a call of any service. */
+  *call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, timeoutMs?: number): Task<Result<Res>> {
+    this.calls++;
+    return rethrowBug(yield* attempt(this.core.call(method, request, { timeoutMs })));
   }
 
-  #later({ call, tries, done }: Asked): void {
-    const again = withFreshValues(call, this.#options.values);
-    this.#world.after(this.#endpoints.failed(), () => this.#attempt({ call: again, tries: tries + 1, done }));
+  #connect(): ClientCore {
+    const world = this.#world;
+    const { home, link } = this;
+    const deps = { world, link, attempts: this.#attempts, omitsLeaderHeader: home % LEADERLESS_EVERY === 0 };
+    const endpoints = world.endpoints();
+    const sync = home % SYNCING_EVERY === 0 ? SYNC : undefined;
+    const core = new ClientCore(
+      { endpoints, credentials: this.#credentials, timeoutMs: this.#timeoutMs, sync },
+      this.host,
+      (url, onClosed) => new RecordingChannel(deps, world.memberAt(url) ?? fail("no such host"), onClosed),
+    );
+    this.#reconfigure(core, endpoints);
+    return core;
   }
 
-  #count({ operation, id }: Sent, answer: Answer): void {
-    const { counts } = this.#options;
-    if (answer.kind === "unknown") counts.unknown++;
-    else counts.answered++;
-    const { trace } = this.#world;
-    if (!trace.active) return;
-    const text = `${operation.call.kind}: ${describeAnswer(answer)}`;
-    trace.emit({ ms: this.#world.nowMs, lane: this.#lane, kind: "return", text, id, what: answer.kind });
-  }
-
-  get #lane(): string {
-    return `c${this.#options.home}`;
+  #reconfigure(core: ClientCore, configured: readonly string[]): void {
+    this.#stopReconfiguring = this.#world.after(RECONFIGURE_MS, () => {
+      const endpoints = this.#world.endpoints();
+      if (endpoints.join() !== configured.join()) core.pool.use(endpoints);
+      this.#reconfigure(core, endpoints);
+    });
   }
 }

@@ -26,15 +26,11 @@ export class ProfileClient {
 
   /** True while it waits for nothing. */
   get isIdle(): boolean {
-    return !this.#isInTurn && !this.#me.client.isBusy && !this.#me.keeper.isBusy;
+    return !this.#isInTurn;
   }
 
   start(): void {
     this.#plan({ operations: 1, tookMs: 0 });
-  }
-
-  stop(): void {
-    this.#me.client.drain();
   }
 
   /** The next turn. After one that took many operations the pause is longer; the time that it took counts as pause. */
@@ -50,7 +46,7 @@ export class ProfileClient {
     if (isStopping() || client.calls >= this.#options.maxOperations) return;
     const before = { calls: client.calls, ms: world.nowMs };
     this.#isInTurn = true;
-    run(this.#turn(random), client, world, () => {
+    run(this.#turn(random), world, () => {
       this.#isInTurn = false;
       this.#plan({ operations: client.calls - before.calls, tookMs: world.nowMs - before.ms });
     });

@@ -1,8 +1,7 @@
 /** What one client knows of the store from its own answers: requests are made to fit it, so that many of them hit. It may be out of date. */
 import { latin1FromBytes } from "@quorate/base";
 import type { KeyValue, RangeResponse, ResponseOp } from "@quorate/proto";
-import type { Answer, Call } from "../history/history.ts";
-import { revisionOf } from "./answers.ts";
+import type { Call, Success } from "../history/history.ts";
 
 /** Keys of which the last state is kept. */
 const MAX_KEYS = 256;
@@ -19,8 +18,8 @@ export class Seen {
     return this.#pairs.get(latin1FromBytes(key));
   }
 
-  learn(call: Call, answer: Answer): void {
-    this.revision = Math.max(this.revision, revisionOf(answer));
+  learn(call: Call, answer: Success): void {
+    this.revision = Math.max(this.revision, answer.response.header?.revision ?? 0);
     if (call.kind === "compact" && answer.kind === "compact") {
       this.compacted = Math.max(this.compacted, call.request.revision);
     }

@@ -1,6 +1,7 @@
 /**
- * A client that watches: a few watches on one stream, opened again where they were lost. What it resumes goes on at the revision after the
- * last one that it was told of; what was compacted away begins anew. The restless kind also leaves, cancels and tries other watches.
+ * A protocol-level watcher, for what the product's client never does: several watches on one stream, chosen watch ids,
+ * cancellations, and streams without `hasleader`. It watches at the member that it is given. After a lost stream it
+ * continues at the next revision, and after a compaction at the oldest one.
  */
 import type { Prng } from "@quorate/base";
 import { newWatchCreateRequest, type WatchCreateRequest } from "@quorate/proto";
@@ -13,7 +14,7 @@ const LONGEST_PAUSE_MS = 1_000;
 /** A server that has not answered a create request by then is given up. */
 const PATIENCE_MS = 4_000;
 /** Streams of one client have numbers that begin with its own. */
-const STREAM_STRIDE = 100_000;
+export const STREAM_STRIDE = 100_000;
 
 /** One thing to watch, through all the watches that it takes. */
 export type Interest = {

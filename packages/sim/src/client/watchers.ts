@@ -8,6 +8,7 @@ import { drawExponential } from "../world/network-path.ts";
 import type { ClientWorld } from "./client-world.ts";
 import type { EtcdClient } from "./etcd-client.ts";
 import { anyInterval, type KeySpace, prefixed, ZERO } from "./requests/keys.ts";
+import { range, run } from "./script.ts";
 import { type Interest, newInterest, WatchClient } from "./watch-client.ts";
 
 const MAX_WATCHES = 3;
@@ -19,8 +20,9 @@ const FUTURE_REVISIONS = 8;
 const OWN_IDS = 5;
 
 export type RestlessOptions = {
-  /** For lists, and for where to watch. */
+  /** For lists. Other watchers share it. */
   readonly client: EtcdClient;
+  readonly home: number;
   readonly random: Prng;
   readonly keys: KeySpace;
   /** Chance of a list and a watch from its revision on, as API servers do, instead of a watch alone. */
@@ -35,13 +37,14 @@ export class RestlessWatcher {
   readonly #watch: WatchClient;
   #moods = 0;
   #isStopped = false;
+  #isListing = false;
 
   constructor(world: ClientWorld, options: RestlessOptions) {
     this.#world = world;
     this.#options = options;
-    const { client, random } = options;
+    const { home, random } = options;
     this.#watch = new WatchClient(world, {
-      home: client.home,
+      home,
       random: random.fork("watch"),
       pick: () => {
         const members = world.members();
@@ -52,7 +55,7 @@ export class RestlessWatcher {
   }
 
   get isBusy(): boolean {
-    return this.#options.client.isBusy;
+    return this.#isListing;
   }
 
   start(): void {
@@ -63,7 +66,6 @@ export class RestlessWatcher {
   /** Changes its mind no more: what it watches goes on. */
   stop(): void {
     this.#isStopped = true;
-    this.#options.client.drain();
   }
 
   #plan(): void {
@@ -86,13 +88,15 @@ export class RestlessWatcher {
   }
 
   #begin(random: Prng): void {
-    const { client, listChance, listPrefix } = this.#options;
-    if (!random.chance(listChance) || client.isBusy) return this.#watch.add(this.#randomInterest(random));
+    const { listChance, listPrefix } = this.#options;
+    if (!random.chance(listChance) || this.#isListing) return this.#watch.add(this.#randomInterest(random));
     const interval = prefixed(listPrefix);
     const request = newRangeRequest({ ...interval, serializable: random.chance(0.3) });
-    client.ask({ kind: "range", request }, ({ answer }) => {
-      if (answer.kind !== "range") return;
-      const startRevision = (answer.response.header?.revision ?? 0) + 1;
+    this.#isListing = true;
+    run(range(this.#options, request), this.#world, (response) => {
+      this.#isListing = false;
+      if (response === undefined) return;
+      const startRevision = (response.header?.revision ?? 0) + 1;
       const from = { ...interval, startRevision, prevKv: true, progressNotify: true };
       this.#watch.add(newInterest(newWatchCreateRequest(from)));
     });

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { checkPut, checkTxn, MachineError } from "@quorate/machine";
 import { decodeUtf8, EventType, KVService, LeaseService } from "@quorate/proto";
-import type { Call, History, Operation, WatchRecord } from "../history/history.ts";
+import { withoutEvicted } from "../check/holder-check.ts";
+import { ANY_MEMBER, type Call, type History, type Operation, type WatchRecord } from "../history/history.ts";
 import { drawPlan } from "../run/draw-plan.ts";
 import { type Fault, type MemberSettings, PROFILES, type Profile, type WorkloadOptions } from "../run/plan.ts";
 import type { RunResult } from "../run/run-result.ts";
@@ -86,12 +87,12 @@ describe("sim/client/workload", () => {
     });
 
     test(`${profile}: a history with lost connections is well formed, and it ends`, () => {
-      const { counts, history, asked } = runProfile(profile, true);
+      const { counts, history } = runProfile(profile, true);
       assert.deepEqual(faultsOfForm(history), []);
       assert.ok(counts.unknown > 0, "answers were lost");
       assert.ok(
-        asked.some(({ client }) => client > 1_000),
-        "a client took a new number",
+        history.userCalls?.some(({ attempts }) => attempts.length > 1),
+        "a call was retried",
       );
       assert.equal(counts.operations, counts.answered + counts.unknown);
     });
@@ -193,6 +194,18 @@ describe("sim/client/workload", () => {
     assert.ok(resumed > 10);
   });
 
+  test("followers see events across streams, and their views list again after a compaction", () => {
+    const { history } = runProfile("uniform", true, 20_000, RESTLESS);
+    const watches = history.watches.filter(({ member }) => member === ANY_MEMBER);
+    assert.ok(eventsOf(watches).length > 500);
+    assert.ok(history.listings!.filter(({ source }) => source === "view").length > 500);
+    const lists = history.operations.filter(
+      ({ client, call, answer }) =>
+        client > 500 && call.kind === "range" && call.request.limit > 0 && answer?.kind === "range",
+    );
+    assert.ok(lists.length > new Set(watches.map(({ client }) => client)).size);
+  });
+
   test("bank: every read of all accounts comes to the sum", () => {
     const { history } = runProfile("bank", true);
     const bank = bankOf(OPTIONS);
@@ -206,7 +219,7 @@ describe("sim/client/workload", () => {
     const { history } = runProfile("lock", true, 20_000);
     assert.ok(history.holds.length > 20, `${history.holds.length} holds`);
     for (const lock of new Set(history.holds.map((hold) => hold.lock))) {
-      const holds = history.holds.filter((hold) => hold.lock === lock);
+      const holds = withoutEvicted(history).filter((hold) => hold.lock === lock);
       assertIncreasing(holds.map(({ token }) => token));
       holds.slice(1).forEach((hold, i) => {
         assert.ok(holds[i]!.released!.order < hold.acquired.order, "one after the other");
@@ -265,8 +278,8 @@ describe("sim/client/workload", () => {
   });
 
   test("does nothing after its operations are used up", () => {
-    const { asked } = runOnce("uniform", false, 20_000, { maxOperations: 5, watchers: 0 });
-    assert.equal(asked.length, OPTIONS.clients * 5);
+    const { history } = runOnce("uniform", false, 20_000, { maxOperations: 5, watchers: 0 });
+    assert.equal(history.userCalls?.length, OPTIONS.clients * 5);
   });
 
   test("asks at the rate that was asked for", () => {

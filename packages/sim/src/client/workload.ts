@@ -1,15 +1,19 @@
 /**
- * All clients of one run: those of the profile, restless watchers, and one watcher on each member. It owns their numbers, which depend on their
- * place alone, so that a plan with fewer clients leaves the others as they were.
+ * All clients of one run. It owns their numbers, which depend on their place alone, so that a plan with fewer clients
+ * leaves the others as they were.
  *
- *     1..   clients of the profile      301..  restless watchers
- *     201.. clients of services         751..  watchers of everything, one on each member
- *     501.. the keepers of the leases of both
+ *     1..   clients of the profile      301..  restless watchers (protocol level)
+ *     201.. clients of services         751..  watchers of everything, one on each member (protocol level)
+ *     501.. followers
  */
 import { assert } from "@quorate/base";
+import { persistentCall } from "@quorate/client";
+import { encodeUtf8, KVService, newRangeRequest } from "@quorate/proto";
 import type { Profile, WorkloadOptions } from "../run/plan.ts";
+import type { Counts } from "./attempts.ts";
 import type { ClientWorld, Workload } from "./client-world.ts";
-import { type Counts, EtcdClient } from "./etcd-client.ts";
+import { EtcdClient } from "./etcd-client.ts";
+import { Follower } from "./follower.ts";
 import { ProfileClient } from "./profile-client.ts";
 import { bankOf, bankTurn } from "./profiles/bank.ts";
 import { hotKeyTurn } from "./profiles/hot-key.ts";
@@ -21,18 +25,18 @@ import { uniformTurn } from "./profiles/uniform.ts";
 import { newKeySpace } from "./requests/keys.ts";
 import { Leases } from "./requests/leases.ts";
 import { Values } from "./requests/values.ts";
+import { run, tolerate } from "./script.ts";
 import { adminTurn, userTurn } from "./services/auth-clients.ts";
 import { candidateTurn, lockerTurn, observerTurn } from "./services/queue-clients.ts";
 import { MemberWatchers, RestlessWatcher } from "./watchers.ts";
 
 const MAX_CLIENTS = 200;
 const FIRST_WATCHER = 301;
-const FIRST_KEEPER = 501;
+const FIRST_FOLLOWER = 501;
+/** So many restless watchers come with one follower, and list through its client. */
+const WATCHERS_PER_FOLLOWER = 3;
 const MEMBER_WATCHERS = { first: 751, count: 200 };
-/** Every so many clients one asks another member each time. */
-const ROAMING_EVERY = 4;
 const FOLLOW_MS = 1_000;
-const STREAM_STRIDE = 100_000;
 /** Keys of random requests. */
 const PREFIX = "k/";
 
@@ -46,7 +50,7 @@ const TURNS: Readonly<Record<Profile, CreateTurn>> = {
 };
 
 /** A kind of client. `meanGapMs` is the pause between its turns, for each operation of the last turn. */
-type Role = { readonly createTurn: CreateTurn; readonly meanGapMs: number; readonly roams: boolean };
+type Role = { readonly createTurn: CreateTurn; readonly meanGapMs: number };
 
 const MAX_OF_A_SERVICE = 9;
 
@@ -54,7 +58,7 @@ const MAX_OF_A_SERVICE = 9;
 function serviceClients({ users = 0, lockers = 0, candidates = 0 }: WorkloadOptions): (readonly [number, Role])[] {
   const group = (first: number, count: number, createTurn: CreateTurn, meanGapMs: number) => {
     assert(count <= MAX_OF_A_SERVICE, "clients have distinct numbers");
-    return Array.from({ length: count }, (_, i) => [first + i, { createTurn, meanGapMs, roams: true }] as const);
+    return Array.from({ length: count }, (_, i) => [first + i, { createTurn, meanGapMs }] as const);
   };
   return [
     ...group(201, Math.min(1, users), adminTurn, 600),
@@ -85,8 +89,12 @@ class Clients implements Workload {
   readonly #world: ClientWorld;
   readonly #options: WorkloadOptions;
   readonly #clients: readonly ProfileClient[];
+  readonly #followers: readonly Follower[];
   readonly #watchers: readonly RestlessWatcher[];
   readonly #memberWatchers: MemberWatchers;
+  readonly #etcdClients: EtcdClient[] = [];
+  /** The clients whose last read is pending; undefined before it is sent. */
+  #stuck: Set<EtcdClient> | undefined;
   #isStopping = false;
 
   constructor(world: ClientWorld, options: WorkloadOptions) {
@@ -96,12 +104,14 @@ class Clients implements Workload {
     this.#options = options;
     const ofProfile = { createTurn: TURNS[options.profile], meanGapMs: (1_000 * options.clients) / options.rate };
     this.#clients = [
-      ...Array.from({ length: options.clients }, (_, i) =>
-        this.#newClient(1 + i, { ...ofProfile, roams: (1 + i) % ROAMING_EVERY === 0 }),
-      ),
+      ...Array.from({ length: options.clients }, (_, i) => this.#newClient(1 + i, ofProfile)),
       ...serviceClients(options).map(([home, role]) => this.#newClient(home, role)),
     ];
-    this.#watchers = Array.from({ length: options.watchers }, (_, i) => this.#newWatcher(FIRST_WATCHER + i));
+    const followers = Math.ceil(options.watchers / WATCHERS_PER_FOLLOWER);
+    this.#followers = Array.from({ length: followers }, (_, i) => this.#newFollower(FIRST_FOLLOWER + i));
+    this.#watchers = Array.from({ length: options.watchers }, (_, i) =>
+      this.#newWatcher(FIRST_WATCHER + i, this.#followers[Math.floor(i / WATCHERS_PER_FOLLOWER)]!.client),
+    );
     this.#memberWatchers = new MemberWatchers(world, MEMBER_WATCHERS);
   }
 
@@ -113,7 +123,15 @@ class Clients implements Workload {
     return this.#memberWatchers.isBehind(member, revision);
   }
 
+  findStuck(revision: number): string | undefined {
+    this.#stuck ??= this.#readEverywhere();
+    const [stuck] = this.#stuck;
+    if (stuck !== undefined) return `client ${stuck.home} gets no response`;
+    return this.#followers.map((follower) => follower.findBehind(revision)).find((behind) => behind !== undefined);
+  }
+
   start(): void {
+    for (const follower of this.#followers) follower.start();
     for (const client of this.#clients) client.start();
     for (const watcher of this.#watchers) watcher.start();
     this.#follow();
@@ -121,8 +139,17 @@ class Clients implements Workload {
 
   stop(): void {
     this.#isStopping = true;
-    for (const client of this.#clients) client.stop();
+    for (const follower of this.#followers) follower.stop();
     for (const watcher of this.#watchers) watcher.stop();
+  }
+
+  #readEverywhere(): Set<EtcdClient> {
+    const pending = new Set(this.#etcdClients);
+    for (const client of this.#etcdClients) {
+      const read = persistentCall(client.core, KVService.range, newRangeRequest({ key: encodeUtf8(PREFIX) }));
+      run(tolerate(read), this.#world, () => pending.delete(client));
+    }
+    return pending;
   }
 
   /** Goes on after `stop`: members may still come, and watches still have to be complete. */
@@ -132,15 +159,13 @@ class Clients implements Workload {
     this.#world.after(FOLLOW_MS, () => this.#follow());
   }
 
-  #newClient(home: number, { createTurn, meanGapMs, roams }: Role): ProfileClient {
+  #newClient(home: number, { createTurn, meanGapMs }: Role): ProfileClient {
     const { profile, keys, maxOperations } = this.#options;
     const values = new Values(home);
-    const client = this.#newEtcdClient(home, values, roams);
-    let streams = 0;
+    const client = this.#newEtcdClient(home);
     const me: Me = {
       world: this.#world,
       client,
-      keeper: this.#newEtcdClient(FIRST_KEEPER + home, values, false),
       alphabet: {
         keys: newKeySpace(PREFIX, keys),
         values,
@@ -148,17 +173,22 @@ class Clients implements Workload {
         seen: client.seen,
         hasOpenDeletes: profile === "uniform",
       },
-      nextStream: () => home * STREAM_STRIDE + streams++,
       isStopping: () => this.#isStopping,
     };
     const turn = createTurn(me, this.#options);
     return new ProfileClient(me, turn, { random: this.#world.random(home), meanGapMs, maxOperations });
   }
 
-  #newWatcher(home: number): RestlessWatcher {
+  #newFollower(home: number): Follower {
+    const prefix = WATCHED[this.#options.profile](this.#options);
+    return new Follower(this.#world, { client: this.#newEtcdClient(home), random: this.#world.random(home), prefix });
+  }
+
+  #newWatcher(home: number, client: EtcdClient): RestlessWatcher {
     const { profile, keys } = this.#options;
     return new RestlessWatcher(this.#world, {
-      client: this.#newEtcdClient(home, new Values(home), true),
+      client,
+      home,
       random: this.#world.random(home),
       keys: newKeySpace(PREFIX, keys),
       listChance: profile === "kubernetes" ? 0.7 : 0.15,
@@ -166,9 +196,11 @@ class Clients implements Workload {
     });
   }
 
-  #newEtcdClient(home: number, values: Values, roams: boolean): EtcdClient {
+  #newEtcdClient(home: number): EtcdClient {
     const { timeoutMs } = this.#options;
-    const random = this.#world.random(home).fork("endpoints");
-    return new EtcdClient(this.#world, { home, timeoutMs, roams, random, values, counts: this.counts });
+    const random = this.#world.random(home).fork("core");
+    const client = new EtcdClient(this.#world, { home, timeoutMs, random, counts: this.counts });
+    this.#etcdClients.push(client);
+    return client;
   }
 }

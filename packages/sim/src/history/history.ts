@@ -2,6 +2,7 @@
  * What clients saw, as plain data: the one input of every checker. It is recorded at the clients, on the world's clock, which no member
  * has. Checkers never look into a member; what they need of the log comes as `LogEntry`, merged from what members committed.
  */
+import type { ClientErrorCode } from "@quorate/client";
 import type {
   CompactionRequest,
   CompactionResponse,
@@ -9,6 +10,7 @@ import type {
   DeleteRangeResponse,
   Event,
   InternalRaftRequestBody,
+  KeyValue,
   LeaseGrantRequest,
   LeaseGrantResponse,
   LeaseKeepAliveRequest,
@@ -73,6 +75,29 @@ export type Operation = {
   readonly proposals: readonly bigint[];
 };
 
+/** A call as the client's user saw it, once it has ended. */
+export type UserCall = {
+  /** Indexes into History.operations. */
+  readonly attempts: readonly number[];
+  /** Undefined if it succeeded. */
+  readonly error: ClientErrorCode | undefined;
+};
+
+/** The keys that a view, or a list in pages, showed its user for one revision. */
+export type Listing = {
+  readonly client: number;
+  /** `changes`: a copy that the user builds from the changes that a view reports. */
+  readonly source: "view" | "changes" | "pages";
+  readonly key: Uint8Array;
+  readonly rangeEnd: Uint8Array;
+  readonly revision: number;
+  readonly rows: readonly KeyValue[];
+  readonly at: Moment;
+};
+
+/** The member of a watch that is recorded as the client's user saw it, across all its streams. */
+export const ANY_MEMBER = 0n;
+
 /** One response of a watch, or its end, in the order in which the client got them. */
 export type WatchDelivery =
   | { readonly kind: "created"; readonly at: Moment; readonly revision: number }
@@ -84,7 +109,7 @@ export type WatchDelivery =
   /** The stream broke, or the client left. */
   | { readonly kind: "lost"; readonly at: Moment };
 
-/** One watch on one stream of one member. A client that resumes makes another one. */
+/** One watch on one stream of one member, or of ANY_MEMBER. A protocol-level watcher that resumes makes another one. */
 export type WatchRecord = {
   readonly client: number;
   readonly member: bigint;
@@ -106,7 +131,7 @@ export type LockHold = {
   readonly token: number;
   /** When the call that took it returned. */
   readonly acquired: Moment;
-  /** When it was let go of, or its holder stopped to believe in it; undefined where it still does at the end. */
+  /** When its session ended; undefined if it is still held at the end. */
   released: Moment | undefined;
 };
 
@@ -115,6 +140,8 @@ export type History = {
   readonly watches: readonly WatchRecord[];
   readonly holds: readonly LockHold[];
   readonly serviceCalls?: readonly ServiceCall[];
+  readonly userCalls?: readonly UserCall[];
+  readonly listings?: readonly Listing[];
 };
 
 /** One committed entry that reached the state machine, in log order without gaps in what it changes. Ids of the members are no matter. */

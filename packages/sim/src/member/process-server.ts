@@ -14,6 +14,7 @@ import {
   StatusCode,
 } from "@quorate/api";
 import { fail, type Prng, type Timers } from "@quorate/base";
+import type { CallHeaders } from "@quorate/client";
 import { type Controller, clusterPortOf, type PeerProgressReport, STATUS_PATH } from "@quorate/control";
 import { leaseHandlersOf, peerHandlers } from "@quorate/fronts";
 import { type Caller, ServedMember } from "@quorate/host";
@@ -127,13 +128,13 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   }
 
   /** Begins a call; undefined where the path is nobody's. @param proposals gets the ids of what is proposed for it. */
-  open(path: string, sink: CallSink, proposals: bigint[], token: string | undefined): SimCall | undefined {
+  open(path: string, sink: CallSink, proposals: bigint[], headers: CallHeaders): SimCall | undefined {
     const method = this.#registry.find(path);
     if (method === undefined) {
       sink.end(StatusCode.Unimplemented, `unknown method ${path}`);
       return undefined;
     }
-    const call = new SimCall(method, sink, proposals, token);
+    const call = new SimCall(method, sink, proposals, headers);
     call.open();
     return call;
   }

@@ -1,5 +1,6 @@
 /** A call that the simulated network carries to a process. */
 import { type CallSink, type Client, MessageCall, type ServedMethod } from "@quorate/api";
+import type { CallHeaders } from "@quorate/client";
 import { type Caller, NOBODY } from "@quorate/host";
 import type { Requester } from "@quorate/machine";
 
@@ -17,11 +18,11 @@ export class SimCall extends MessageCall {
   readonly #proposals: bigint[];
 
   /** A client without a token has root's certificate. */
-  constructor(method: ServedMethod, sink: CallSink, proposals: bigint[], token: string | undefined) {
+  constructor(method: ServedMethod, sink: CallSink, proposals: bigint[], { token, requiresLeader }: CallHeaders) {
     const credentials = { token, commonName: token === undefined ? "root" : undefined };
     const caller: SimCaller = { ...NOBODY, proposals };
     super(method, sink, {
-      client: { caller, credentials, apiVersion: "unknown", wantsLeader: false },
+      client: { caller, credentials, apiVersion: "unknown", wantsLeader: requiresLeader },
       maxQueuedBytes: MAX_QUEUED_BYTES,
     });
     this.#proposals = proposals;

@@ -214,7 +214,7 @@ export class SimMember {
       id: this.id,
       name: this.lane,
       version: this.version,
-      clientUrls: [`http://m${slot + 1}:2379`],
+      clientUrls: [clientUrlOf(slot)],
       tickMs: settings.tickMs,
       electionTicks: settings.electionTicks,
       preVote: settings.preVote,
@@ -254,4 +254,9 @@ export class SimMember {
       onPowerLoss: () => world.powerLost(),
     });
   }
+}
+
+/** A replacement member has the client URL of its predecessor. */
+export function clientUrlOf(slot: number): string {
+  return `http://m${slot + 1}:2379`;
 }

@@ -1,6 +1,7 @@
 /** The closed list of mutants. To add one: a patch in the subject's file, and a look at whether the hunt finds it. */
 
 import { BACKEND_MUTANTS } from "./catalogue/backend.ts";
+import { CLIENT_MUTANTS } from "./catalogue/client.ts";
 import { CONSENSUS_MUTANTS } from "./catalogue/consensus.ts";
 import { CORRUPTION_AND_FULL_DISK_MUTANTS } from "./catalogue/corruption-and-full-disk.ts";
 import { DISK_MUTANTS } from "./catalogue/disk.ts";
@@ -24,6 +25,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LEASE_MUTANTS,
   ...WATCH_MUTANTS,
   ...SERVICE_MUTANTS,
+  ...CLIENT_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
   ...START_MUTANTS,
   ...CONSENSUS_MUTANTS,

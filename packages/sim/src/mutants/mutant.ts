@@ -29,6 +29,8 @@ export type Mutant = Patch & {
   readonly also?: readonly Patch[];
   /** What a plan should have so that the bug can show; the rest is drawn as ever. */
   readonly hint?: PlanHint;
+  /** Where its hunt begins: a seed that has found it, if the first ones do not. Only saves time. */
+  readonly firstSeed?: number;
 };
 
 export function patchesOf(mutant: Mutant): readonly Patch[] {

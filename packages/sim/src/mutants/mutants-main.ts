@@ -43,7 +43,7 @@ function readArguments() {
         arena: { type: "string" },
         jobs: { type: "string", default: `${availableParallelism()}` },
         seeds: { type: "string", default: "2000" },
-        from: { type: "string", default: "1" },
+        from: { type: "string" },
         /** Seconds for one mutant. */
         patience: { type: "string", default: "3600" },
         list: { type: "boolean", default: false },
@@ -68,8 +68,8 @@ function choose(): readonly Mutant[] {
 
 /** So many at once, each in a process of its own. True where all were found. */
 async function huntAll(): Promise<boolean> {
+  const from = values.from === undefined ? undefined : wholeNumber("from", values.from);
   const options = {
-    from: wholeNumber("from", values.from),
     seeds: wholeNumber("seeds", values.seeds),
     patienceSeconds: wholeNumber("patience", values.patience),
   };
@@ -77,7 +77,7 @@ async function huntAll(): Promise<boolean> {
   let found = 0;
   const work = async (): Promise<void> => {
     for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
-      const hunted = await hunt(mutant, options);
+      const hunted = await hunt(mutant, { ...options, from: from ?? mutant.firstSeed ?? 1 });
       if (hunted.verdict.kind === "found") found++;
       print(describe(mutant, hunted));
     }

@@ -3,8 +3,9 @@
  * to the process that runs, and never while that stands still: what comes meanwhile waits in its sockets.
  */
 import type { Cancel, Prng } from "@quorate/base";
-import type { ClientWorld, Connection, HistoryRecorder } from "../client/client-world.ts";
+import type { ClientWorld, Connection, ConnectOptions, HistoryRecorder } from "../client/client-world.ts";
 import type { SimCall } from "../member/sim-call.ts";
+import { clientUrlOf } from "../member/sim-member.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
 import { ClientNetwork } from "../world/client-network.ts";
 import type { CallHost } from "../world/client-session.ts";
@@ -58,8 +59,16 @@ export class ClientSide implements ClientWorld {
     return offered.map(({ id }) => id);
   }
 
-  connect(member: bigint): Connection {
-    return this.#network.connect(member);
+  endpoints(): readonly string[] {
+    return this.#deps.cluster.current.map(({ slot }) => clientUrlOf(slot));
+  }
+
+  memberAt(url: string): bigint | undefined {
+    return this.#deps.cluster.current.find(({ slot }) => clientUrlOf(slot) === url)?.id;
+  }
+
+  connect(member: bigint, options?: ConnectOptions): Connection {
+    return this.#network.connect(member, options);
   }
 
   /** A connection that is shared by those who watch over the run. */
@@ -72,7 +81,7 @@ export class ClientSide implements ClientWorld {
     return own;
   }
 
-  /** Clients are told of these members only. */
+  /** The protocol-level watchers use only these members. Clients must find them by themselves. */
   restrictTo(members: ReadonlySet<bigint>): void {
     this.#only = members;
   }
@@ -96,10 +105,10 @@ export class ClientSide implements ClientWorld {
     /** In a turn of the process, in the order in which it was asked for. */
     const soon = (run: () => void): unknown => clock.after(0, () => cluster.guard(id, run));
     return {
-      open: (path, sink, proposals, token) => {
+      open: (path, sink, proposals, headers) => {
         let call: SimCall | undefined;
         soon(() => {
-          call = server.open(path, sink, proposals, token);
+          call = server.open(path, sink, proposals, headers);
         });
         return {
           receive: (bytes) => void soon(() => call?.take(bytes)),

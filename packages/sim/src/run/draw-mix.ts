@@ -33,6 +33,7 @@ const SCENARIO_NEEDS: { readonly [S in ScenarioName]: { readonly voters: number;
   pauseLeader: { voters: 1, spares: 0 },
   crashLoop: { voters: 1, spares: 0 },
   flappingLeader: { voters: 3, spares: 0 },
+  briefLeader: { voters: 3, spares: 0 },
   replaceMember: { voters: 3, spares: 1 },
   growAndShrink: { voters: 1, spares: 1 },
 };

@@ -170,6 +170,7 @@ describe("sim/draw-plan", () => {
       pauseLeader: "pause",
       crashLoop: "crash",
       flappingLeader: "isolate",
+      briefLeader: "transfer",
       replaceMember: "removeMember",
       growAndShrink: "addMember",
     } as const;

@@ -26,6 +26,7 @@ const DRAWS: Readonly<Record<ScenarioName, Draw>> = {
   pauseLeader,
   crashLoop,
   flappingLeader,
+  briefLeader,
   replaceMember,
   growAndShrink,
 };
@@ -142,6 +143,19 @@ function flappingLeader(prng: Prng, atMs: number, options: SimOptions): Fault[] 
     oneWay,
     ms: Math.round(election * prng.pick([0.7, 1.2, 2])),
   }));
+}
+
+/** A follower restarts and leads for a moment, without what it had only in memory and the others still have. */
+function briefLeader(prng: Prng, atMs: number, options: SimOptions): Fault[] {
+  const periodMs = between(prng, 2_500, 3_500);
+  return Array.from({ length: between(prng, 2, 5) }, (_, i): Fault[] => {
+    const [startMs, nth] = [atMs + i * periodMs, prng.below(options.voters)];
+    return [
+      { atMs: startMs, kind: "crash", target: { who: "follower", nth }, loss: "kill", downMs: 20 },
+      { atMs: startMs + 250, kind: "transfer", nth },
+      { atMs: startMs + between(prng, 600, 1_200), kind: "transfer", nth },
+    ];
+  }).flat();
 }
 
 /** A disk is lost: the member is removed, and another one comes as a learner and is promoted. */

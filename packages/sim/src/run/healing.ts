@@ -3,8 +3,9 @@
  * pending operation of that core has ended and its members are the same. What does not come to that is a violation of liveness.
  */
 import { assert } from "@quorate/base";
+import type { UnaryEnd } from "@quorate/client";
 import { encodeUtf8, KVService, newPutRequest, type PutResponse } from "@quorate/proto";
-import type { CallEnd, Connection, HistoryRecorder, Workload } from "../client/client-world.ts";
+import type { Connection, HistoryRecorder, Workload } from "../client/client-world.ts";
 import type { Answer, Operation } from "../history/history.ts";
 import type { SimMember } from "../member/sim-member.ts";
 import type { Cluster } from "./cluster.ts";
@@ -176,7 +177,8 @@ export class Healing {
     const isBehind = (member: SimMember): boolean =>
       this.#isVoter(member) && this.#deps.workload.isWatchBehind(member.id, revision);
     const late = this.core.find(isBehind);
-    return late && `a watch at ${late.lane} has not come to revision ${revision}`;
+    if (late === undefined) return this.#deps.workload.findStuck(revision);
+    return `a watch at ${late.lane} has not come to revision ${revision}`;
   }
 
   #differs(leader: SimMember): string | undefined {
@@ -196,6 +198,6 @@ function leads({ running }: SimMember): boolean {
   return running?.host.member.isLeader === true && !running.clock.isPaused;
 }
 
-function answerOf(end: CallEnd<PutResponse>): Answer {
-  return end.kind === "ok" ? { kind: "put", response: end.response } : { kind: "unknown", message: end.message };
+function answerOf(end: UnaryEnd<PutResponse>): Answer {
+  return end.kind === "ok" ? { kind: "put", response: end.response } : { kind: "unknown", message: end.status.message };
 }

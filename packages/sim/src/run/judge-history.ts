@@ -1,5 +1,7 @@
 /** All checkers of what clients saw, for simulated clusters and for real ones. */
 import { checkAuth } from "../check/auth-check.ts";
+import { checkClient } from "../check/client-check.ts";
+import { checkHolders } from "../check/holder-check.ts";
 import { checkKeyspace } from "../check/keyspace-check.ts";
 import { checkLeases, type LeaseCheckOptions } from "../check/lease-check.ts";
 import { checkLocks } from "../check/lock-check.ts";
@@ -24,6 +26,8 @@ export function judgeHistory(
     ...checkWatches(history, replay),
     ...checkLeases(history, replay, leases),
     ...checkLocks(history, replay),
+    ...checkClient(history, replay),
+    ...checkHolders(history, replay, leases.toleranceMs),
     ...(workload.profile === "bank" ? checkBank(history, bankOf(workload)) : []),
   ];
 }

@@ -29,6 +29,7 @@ export const SCENARIOS = [
   "pauseLeader",
   "crashLoop",
   "flappingLeader",
+  "briefLeader",
   "replaceMember",
   "growAndShrink",
 ] as const;

@@ -1,7 +1,7 @@
 /** Records what clients saw. It owns the order of moments: no two are the same. */
 import { assert } from "@quorate/base";
 import type { HistoryRecorder } from "../client/client-world.ts";
-import type { History, LockHold, Moment, Operation, WatchRecord } from "../history/history.ts";
+import type { History, Listing, LockHold, Moment, Operation, UserCall, WatchRecord } from "../history/history.ts";
 import type { ServiceCall } from "../history/service-call.ts";
 import type { Timeline } from "../world/event-queue.ts";
 
@@ -13,6 +13,8 @@ export class Recorder implements HistoryRecorder, History {
   readonly watches: WatchRecord[] = [];
   readonly holds: LockHold[] = [];
   readonly serviceCalls: ServiceCall[] = [];
+  readonly userCalls: UserCall[] = [];
+  readonly listings: Listing[] = [];
   readonly #timeline: Timeline;
   #order = 0;
 
@@ -38,6 +40,14 @@ export class Recorder implements HistoryRecorder, History {
 
   serviceCall(call: ServiceCall): void {
     keep(this.serviceCalls, call);
+  }
+
+  userCall(call: UserCall): void {
+    keep(this.userCalls, call);
+  }
+
+  listing(listing: Listing): void {
+    keep(this.listings, listing);
   }
 }
 

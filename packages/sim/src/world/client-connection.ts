@@ -3,62 +3,80 @@
  * calls that wait for one; deadlines are kept here, where the client is.
  */
 import { assert } from "@quorate/base";
-import { type MethodDescriptor, StatusCode } from "@quorate/grpc";
-import type { CallEnd, Connection, SimStream, StreamHandlers, UnaryCall } from "../client/client-world.ts";
+import type { CallHeaders, RpcMethod, UnaryEnd } from "@quorate/client";
+import { StatusCode } from "@quorate/grpc";
+import type { Connection, SimStream, StreamHandlers, UnaryCall } from "../client/client-world.ts";
 import { type CallHost, type ClientCall, type Route, Session } from "./client-session.ts";
 import type { Timeline } from "./event-queue.ts";
 
 /** Calls, and messages of a stream, that wait for one connection: more is a client without a bound. */
 const MAX_WAITING = 10_000;
 
+const NO_HEADERS: CallHeaders = { token: undefined, requiresLeader: false };
+const NOBODY_LISTENS = "no connection: nobody listens at the member";
+const CLOSED = "the client closed the connection";
+
+export type ConnectionDeps = {
+  readonly timeline: Timeline;
+  readonly route: Route;
+  /** The process that accepts connections now. */
+  readonly process: () => CallHost | undefined;
+  readonly onLost: ((why: string) => void) | undefined;
+  readonly onClosed: () => void;
+};
+
 type Waiting = { readonly call: ClientCall; readonly messages: Uint8Array[] };
 
 export class ClientConnection implements Connection {
   readonly member: bigint;
-  readonly #timeline: Timeline;
-  readonly #route: Route;
-  readonly #process: () => CallHost | undefined;
+  readonly #deps: ConnectionDeps;
   #session: Session | undefined;
   #isDialling = false;
+  #isClosed = false;
   #waiting: Waiting[] = [];
 
-  constructor(member: bigint, timeline: Timeline, route: Route, process: () => CallHost | undefined) {
+  constructor(member: bigint, deps: ConnectionDeps) {
     this.member = member;
-    this.#timeline = timeline;
-    this.#route = route;
-    this.#process = process;
+    this.#deps = deps;
   }
 
   unary<Req, Res>(
-    method: MethodDescriptor<Req, Res>,
+    method: RpcMethod<Req, Res>,
     request: Req,
     timeoutMs: number,
-    done: (end: CallEnd<Res>) => void,
-    token?: string,
+    done: (end: UnaryEnd<Res>) => void,
+    headers: CallHeaders = NO_HEADERS,
   ): UnaryCall {
     let response: Uint8Array | undefined;
     const finish = (code: StatusCode, message: string): void => {
-      stopTimer();
+      cancel();
       if (code === StatusCode.OK && response !== undefined)
         done({ kind: "ok", response: method.decodeResponse(response) });
-      else done({ kind: "failed", code, message });
+      else done({ kind: "failed", status: { code, message }, isUnsent: !call.isSent });
     };
     const onMessage = (bytes: Uint8Array): void => {
       response = bytes;
+      if (method.isServerStreaming) finish(StatusCode.OK, "");
     };
-    const call: ClientCall = { path: method.path, token, proposals: [], isOver: false, onMessage, onEnd: finish };
-    const stopTimer = this.#timeline.after(timeoutMs, () => {
+    const call = newCall(method.path, headers, { onMessage, onEnd: finish });
+    const stopTimer = this.#deps.timeline.after(timeoutMs, () =>
+      finish(StatusCode.DeadlineExceeded, "the deadline of the call has passed"),
+    );
+    const cancel = (): void => {
+      stopTimer();
       this.#giveUp(call);
-      finish(StatusCode.DeadlineExceeded, "the deadline of the call has passed");
-    });
+    };
     this.#start({ call, messages: [method.encodeRequest(request)] });
-    return { proposals: call.proposals };
+    return { proposals: call.proposals, cancel };
   }
 
-  stream<Req, Res>(method: MethodDescriptor<Req, Res>, handlers: StreamHandlers<Res>, token?: string): SimStream<Req> {
+  stream<Req, Res>(
+    method: RpcMethod<Req, Res>,
+    handlers: StreamHandlers<Res>,
+    headers: CallHeaders = NO_HEADERS,
+  ): SimStream<Req> {
     const onMessage = (bytes: Uint8Array): void => handlers.onMessage(method.decodeResponse(bytes));
-    const { onEnd } = handlers;
-    const call: ClientCall = { path: method.path, token, proposals: [], isOver: false, onMessage, onEnd };
+    const call = newCall(method.path, headers, { onMessage, onEnd: handlers.onEnd });
     const waiting: Waiting = { call, messages: [] };
     this.#start(waiting);
     return {
@@ -69,6 +87,12 @@ export class ClientConnection implements Connection {
       },
       cancel: () => this.#giveUp(call),
     };
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#session?.lose(CLOSED);
+    this.#deps.onClosed();
   }
 
   /** Loses the connection; without effect where there is none. */
@@ -98,19 +122,27 @@ export class ClientConnection implements Connection {
   #dial(): void {
     if (this.#isDialling) return;
     this.#isDialling = true;
-    const { up, down } = this.#route;
-    this.#timeline.after(up.drawDelay() + down.drawDelay() + up.drawDelay(), () => {
+    const { timeline, route, onLost } = this.#deps;
+    timeline.after(route.up.drawDelay() + route.down.drawDelay() + route.up.drawDelay(), () => {
       this.#isDialling = false;
-      const [waiting, process] = [this.#waiting, this.#process()];
-      this.#waiting = [];
-      if (process !== undefined) this.#session = new Session(this.#timeline, this.#route, process);
-      for (const { call, messages } of waiting) {
-        if (process !== undefined) this.#session?.open(call, messages);
-        else {
-          call.isOver = true;
-          call.onEnd(StatusCode.Unavailable, "no connection: nobody listens at the member");
-        }
+      const waiting = this.#waiting.splice(0);
+      const process = this.#isClosed ? undefined : this.#deps.process();
+      if (process !== undefined) {
+        this.#session = new Session(timeline, route, process, onLost);
+        for (const { call, messages } of waiting) this.#session.open(call, messages);
+        return;
+      }
+      const why = this.#isClosed ? CLOSED : NOBODY_LISTENS;
+      onLost?.(why);
+      for (const { call } of waiting) {
+        if (call.isOver) continue;
+        call.isOver = true;
+        call.onEnd(StatusCode.Unavailable, why);
       }
     });
   }
+}
+
+function newCall(path: string, headers: CallHeaders, handlers: Pick<ClientCall, "onMessage" | "onEnd">): ClientCall {
+  return { path, headers, proposals: [], isSent: false, isOver: false, ...handlers };
 }

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { CallSink } from "@quorate/api";
 import { Prng } from "@quorate/base";
+import type { UnaryEnd } from "@quorate/client";
 import { bytesMethod, StatusCode } from "@quorate/grpc";
 import { withSeed } from "@quorate/testkit";
-import type { CallEnd, Connection } from "../client/client-world.ts";
+import type { Connection } from "../client/client-world.ts";
 import { ClientNetwork } from "./client-network.ts";
 import type { CallHost, ServedCall } from "./client-session.ts";
 import { EventQueue } from "./event-queue.ts";
@@ -85,8 +86,8 @@ class Lab {
   }
 }
 
-function textOf(end: CallEnd<Uint8Array>): string {
-  return end.kind === "ok" ? `ok ${end.response[0]}` : `failed ${end.code}`;
+function textOf(end: UnaryEnd<Uint8Array>): string {
+  return end.kind === "ok" ? `ok ${end.response[0]}` : `failed ${end.status.code}`;
 }
 
 const UNAVAILABLE = `failed ${StatusCode.Unavailable}`;
@@ -152,7 +153,7 @@ describe("sim/world/client-network", () => {
     const lab = new Lab();
     const connection = lab.connected();
     lab.process!.answersAtOnce = false;
-    const ends: CallEnd<Uint8Array>[] = [];
+    const ends: UnaryEnd<Uint8Array>[] = [];
     connection.unary(ECHO, bytes(1), 1_000, (end) => ends.push(end));
     lab.run(100);
     const { sink } = lab.process!.asked[0]!;
@@ -160,7 +161,9 @@ describe("sim/world/client-network", () => {
     respond(sink, 1);
     sink.end(StatusCode.Unavailable, "again");
     lab.run(2_000);
-    assert.deepEqual(ends, [{ kind: "failed", code: StatusCode.OutOfRange, message: "compacted" }]);
+    assert.deepEqual(ends, [
+      { kind: "failed", status: { code: StatusCode.OutOfRange, message: "compacted" }, isUnsent: false },
+    ]);
   });
 
   it("fails after a delay where nobody listens, and dials again for the next call", () => {
@@ -290,6 +293,23 @@ describe("sim/world/client-network", () => {
     for (let i = 0; i < 70; i++) sink.message(large);
     lab.run(100);
     assert.deepEqual(ends, [StatusCode.ResourceExhausted]);
+  });
+
+  it("holds messages while a client's link stalls, and delays responses by its lag", () => {
+    const lab = new Lab();
+    const link = { lagMs: 0, stalledUntilMs: 0 };
+    const connection = lab.network.connect(MEMBER, { link });
+    const ends: string[] = [];
+    lab.ask(connection, 1, ends);
+    lab.run(1_000);
+    Object.assign(link, { lagMs: 1_000, stalledUntilMs: 2_000 });
+    lab.ask(connection, 2, ends, 5_000);
+    lab.run(1_000);
+    assert.equal(lab.process!.asked.length, 1);
+    lab.run(1_000);
+    assert.deepEqual([lab.process!.asked.length, ends], [2, ["1 ok 1"]]);
+    lab.run(1_000);
+    assert.deepEqual(ends, ["1 ok 1", "2 ok 2"]);
   });
 
   it("shares no object between a client and a member", () => {

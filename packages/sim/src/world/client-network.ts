@@ -3,20 +3,23 @@
  * never loses or reorders anything on a connection that stands, as no byte stream does.
  */
 import { assert, idToHex, type Prng } from "@quorate/base";
+import type { ClientLink, ConnectOptions } from "../client/client-world.ts";
 import { ClientConnection } from "./client-connection.ts";
 import type { CallHost } from "./client-session.ts";
 import type { Timeline } from "./event-queue.ts";
 import { Path, type PathDelays } from "./network-path.ts";
 
-/** Clients are few and keep their connections. */
+/** Open connections to one member. */
 const MAX_CONNECTIONS = 10_000;
+
+type Way = "up" | "down";
 
 export class ClientNetwork {
   readonly #timeline: Timeline;
   readonly #random: Prng;
   readonly #delays: PathDelays;
   readonly #processOf: (member: bigint) => CallHost | undefined;
-  readonly #connections: ClientConnection[] = [];
+  readonly #members = new Map<bigint, { readonly open: Set<ClientConnection>; made: number }>();
 
   /** @param processOf the process that takes connections of a member now; undefined where none does. */
   constructor(
@@ -32,15 +35,21 @@ export class ClientNetwork {
   }
 
   /** A connection to a member, not dialled yet. */
-  connect(member: bigint): ClientConnection {
-    assert(this.#connections.length < MAX_CONNECTIONS, "clients keep their connections");
-    const random = this.#random.fork(`${idToHex(member)}#${this.#to(member).length}`);
-    const route = {
-      up: new Path(this.#timeline, random.fork("up"), this.#delays),
-      down: new Path(this.#timeline, random.fork("down"), this.#delays),
-    };
-    const connection = new ClientConnection(member, this.#timeline, route, () => this.#processOf(member));
-    this.#connections.push(connection);
+  connect(member: bigint, { link, onLost }: ConnectOptions = {}): ClientConnection {
+    const connections = this.#members.get(member) ?? { open: new Set(), made: 0 };
+    this.#members.set(member, connections);
+    assert(connections.open.size < MAX_CONNECTIONS, "clients close their connections");
+    const random = this.#random.fork(`${idToHex(member)}#${connections.made++}`);
+    const timeline = this.#timeline;
+    const path = (way: Way): Path => new Path(timeline, random.fork(way), this.#delaysOf(link, way));
+    const connection: ClientConnection = new ClientConnection(member, {
+      timeline,
+      route: { up: path("up"), down: path("down") },
+      process: () => this.#processOf(member),
+      onLost,
+      onClosed: () => void connections.open.delete(connection),
+    });
+    connections.open.add(connection);
     return connection;
   }
 
@@ -54,7 +63,19 @@ export class ClientNetwork {
     for (const connection of this.#to(member)) connection.reset();
   }
 
-  #to(member: bigint): ClientConnection[] {
-    return this.#connections.filter((connection) => connection.member === member);
+  #to(member: bigint): Iterable<ClientConnection> {
+    return this.#members.get(member)?.open ?? [];
+  }
+
+  #delaysOf(link: ClientLink | undefined, way: Way): PathDelays {
+    if (link === undefined) return this.#delays;
+    const { minDelayMs, meanDelayMs } = this.#delays;
+    const timeline = this.#timeline;
+    return {
+      meanDelayMs,
+      get minDelayMs() {
+        return minDelayMs + Math.max(link.stalledUntilMs - timeline.nowMs, way === "down" ? link.lagMs : 0);
+      },
+    };
   }
 }

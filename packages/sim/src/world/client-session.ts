@@ -5,6 +5,7 @@
  */
 
 import type { CallSink } from "@quorate/api";
+import type { CallHeaders } from "@quorate/client";
 import { StatusCode } from "@quorate/grpc";
 import type { Timeline } from "./event-queue.ts";
 import { OrderedPath, type Path } from "./network-path.ts";
@@ -21,14 +22,16 @@ export interface ServedCall {
 /** A process that takes calls. It may answer at once; what it says after the end of a call, or after its own, goes nowhere. */
 export interface CallHost {
   /** @param proposals is filled with the request ids under which the member proposes it. */
-  open(path: string, sink: CallSink, proposals: bigint[], token: string | undefined): ServedCall;
+  open(path: string, sink: CallSink, proposals: bigint[], headers: CallHeaders): ServedCall;
 }
 
 /** A call as its client sees it. */
 export type ClientCall = {
   readonly path: string;
-  readonly token: string | undefined;
+  readonly headers: CallHeaders;
   readonly proposals: bigint[];
+  /** It has left the client. */
+  isSent: boolean;
   /** It has ended, or the client gave it up. */
   isOver: boolean;
   readonly onMessage: (response: Uint8Array) => void;
@@ -53,12 +56,14 @@ export class Session {
   readonly #up: OrderedPath;
   readonly #down: OrderedPath;
   readonly #calls = new Map<ClientCall, Served>();
+  readonly #onLost: ((why: string) => void) | undefined;
   #isLost = false;
   #hasProcess = true;
   /** What the process sent last died with it. */
   #isMuted = false;
 
-  constructor(timeline: Timeline, route: Route, process: CallHost) {
+  constructor(timeline: Timeline, route: Route, process: CallHost, onLost: ((why: string) => void) | undefined) {
+    this.#onLost = onLost;
     this.#timeline = timeline;
     this.#route = route;
     this.#process = process;
@@ -74,9 +79,10 @@ export class Session {
   /** Opens a call; its first messages go with it. */
   open(call: ClientCall, first: readonly Uint8Array[]): void {
     const served: Served = { call: undefined, queuedBytes: 0, hasEnded: false };
+    call.isSent = true;
     this.#calls.set(call, served);
     this.#toProcess(() => {
-      served.call = this.#process.open(call.path, this.#sinkOf(call, served), call.proposals, call.token);
+      served.call = this.#process.open(call.path, this.#sinkOf(call, served), call.proposals, call.headers);
       for (const bytes of first) served.call.receive(bytes);
     });
   }
@@ -102,6 +108,7 @@ export class Session {
     const calls = [...this.#calls];
     const { up, down } = this.#route;
     this.#timeline.after(down.drawDelay(), () => {
+      this.#onLost?.(message);
       for (const [call] of calls) this.#end(call, StatusCode.Unavailable, message);
     });
     this.#timeline.after(up.drawDelay(), () => {

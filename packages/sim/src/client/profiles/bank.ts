@@ -41,7 +41,7 @@ export function bankTurn(me: Me, options: WorkloadOptions): Turn {
     if (random.chance(ASIDE_CHANCE)) return yield* aside(me, random);
     const isPast = random.chance(0.1);
     const revision = isPast ? randomRevision(random, me.alphabet) : 0;
-    const read = yield* range(newRangeRequest({ ...all, revision, serializable: random.chance(0.3) }));
+    const read = yield* range(me, newRangeRequest({ ...all, revision, serializable: random.chance(0.3) }));
     if (read === undefined || isPast || random.chance(0.25)) return;
     if (read.kvs.length === 0) yield* openAccounts(me, bank);
     else yield* transfer(me, random, rangeOp(all), read.kvs);
@@ -53,7 +53,7 @@ function* openAccounts(me: Me, { prefix, accounts }: Bank): Script {
   const all = rangeOp(prefixed(prefix));
   const keys = Array.from({ length: accounts }, (_, i) => encodeUtf8(`${prefix}${i}`));
   const puts = keys.map((key) => putOp(key, me.alphabet.values.next(`${FIRST_BALANCE}`)));
-  yield* txn(ifThenElse([ifCreated(keys[0]!, 0)], [...puts, all], [all]));
+  yield* txn(me, ifThenElse([ifCreated(keys[0]!, 0)], [...puts, all], [all]));
 }
 
 function transfer(me: Me, random: Prng, all: RequestOp, found: readonly KeyValue[]): Script {

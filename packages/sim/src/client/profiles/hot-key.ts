@@ -14,7 +14,7 @@ const HOT = encodeUtf8(HOT_KEY);
 export function hotKeyTurn(me: Me): Turn {
   return function* (random) {
     if (random.chance(ASIDE_CHANCE)) return yield* aside(me, random);
-    const read = yield* range(newRangeRequest({ key: HOT, serializable: random.chance(0.2) }));
+    const read = yield* range(me, newRangeRequest({ key: HOT, serializable: random.chance(0.2) }));
     if (read === undefined || random.chance(0.1)) return;
     yield* swap(me, read.kvs, ([pair]) =>
       ifThenElse([conditionOn(random, pair)], [changeOf(me, random, pair)], [rangeOp({ key: HOT })]),

@@ -4,12 +4,13 @@
  * seconds, at what was the present the last time.
  */
 import type { Prng } from "@quorate/base";
-import { encodeUtf8, newCompactionRequest, newRangeRequest, type RangeRequest } from "@quorate/proto";
+import { Pages } from "@quorate/client";
+import { encodeUtf8, type KeyValue, newCompactionRequest, newRangeRequest } from "@quorate/proto";
 import type { WorkloadOptions } from "../../run/plan.ts";
 import { deleteOp, ifModified, ifThenElse, ifVersion, putOp, rangeOp } from "../requests/build.ts";
-import { prefixed, ZERO } from "../requests/keys.ts";
+import { prefixed } from "../requests/keys.ts";
 import { randomValue } from "../requests/random-ops.ts";
-import { ask, range, type Script, txn } from "../script.ts";
+import { ask, range, type Script, tolerate, txn } from "../script.ts";
 import { aside, type Me, perform, swap, type Turn } from "./me.ts";
 
 export const REGISTRY = "registry/";
@@ -21,7 +22,6 @@ const EVENT_TTL_SECONDS = 5;
 /** A lease takes events for this long, and lives longer than they do. */
 const EVENT_LEASE_REUSE_MS = 2_000;
 const EVENTS = 20;
-const MAX_PAGES = 8;
 const ASIDE_CHANCE = 0.08;
 
 export function kubernetesTurn(me: Me, { keys }: WorkloadOptions): Turn {
@@ -31,7 +31,7 @@ export function kubernetesTurn(me: Me, { keys }: WorkloadOptions): Turn {
     if (compactor?.isDue) return yield* compactor.compact();
     if (random.chance(ASIDE_CHANCE)) return yield* aside(me, random);
     const dice = random.below(100);
-    if (dice < 20) yield* list(random);
+    if (dice < 20) yield* tolerate(list(me, random));
     else if (dice < 32) yield* events.write(random);
     else yield* changeObject(me, random, objectKey(random, keys));
   };
@@ -44,7 +44,7 @@ function objectKey(random: Prng, keys: number): Uint8Array {
 
 /** Gets an object and changes it if nobody has done so since, or tries again with what is there now. */
 function* changeObject(me: Me, random: Prng, key: Uint8Array): Script {
-  const read = yield* range(newRangeRequest({ key, serializable: random.chance(0.2) }));
+  const read = yield* range(me, newRangeRequest({ key, serializable: random.chance(0.2) }));
   if (read === undefined) return;
   yield* swap(me, read.kvs, ([pair]) => {
     const isDelete = pair !== undefined && random.chance(0.2);
@@ -56,24 +56,24 @@ function* changeObject(me: Me, random: Prng, key: Uint8Array): Script {
 }
 
 /** A list in pages: all of them at the revision of the first. */
-function* list(random: Prng): Script {
+function* list({ client, world }: Me, random: Prng): Script {
   const whole = prefixed(random.chance(0.5) ? `${REGISTRY}pods/` : `${REGISTRY}pods/ns${random.below(NAMESPACES)}/`);
-  const limit = random.chance(0.3) ? 0 : 1 + random.below(4);
-  let request: RangeRequest = newRangeRequest({ ...whole, limit, serializable: random.chance(0.3) });
-  for (let page = 0; page < MAX_PAGES; page++) {
-    const response = yield* range(request);
-    const last = response?.kvs.at(-1);
-    if (response?.more !== true || last === undefined) return;
-    const revision: number = request.revision === 0 ? (response.header?.revision ?? 0) : request.revision;
-    request = { ...request, key: after(last.key), revision };
+  const pageSize = random.chance(0.3) ? undefined : 1 + random.below(4);
+  const pages = new Pages(client.core, newRangeRequest({ ...whole, serializable: random.chance(0.3) }), { pageSize });
+  const rows: KeyValue[] = [];
+  while (!pages.isDone) {
+    client.calls++;
+    rows.push(...(yield* pages.next()));
   }
-}
-
-/** The first key behind another. */
-function after(key: Uint8Array): Uint8Array {
-  const next = new Uint8Array(key.length + ZERO.length);
-  next.set(key);
-  return next;
+  const { history } = world;
+  history.listing({
+    client: client.home,
+    source: "pages",
+    ...whole,
+    revision: pages.revision,
+    rows,
+    at: history.now(),
+  });
 }
 
 class EventWriter {
@@ -89,7 +89,7 @@ class EventWriter {
     if (id === undefined) return;
     const key = encodeUtf8(`${REGISTRY}events/e${random.below(EVENTS)}`);
     const put = putOp(key, this.#me.alphabet.values.next("event"), { lease: id });
-    const response = yield* txn(ifThenElse([ifModified(key, 0)], [put], [rangeOp({ key })]));
+    const response = yield* txn(this.#me, ifThenElse([ifModified(key, 0)], [put], [rangeOp({ key })]));
     // It may have ended while its answer was on the way.
     if (response === undefined) this.#lease = undefined;
   }
@@ -98,8 +98,8 @@ class EventWriter {
     const { world, alphabet } = this.#me;
     if (this.#lease !== undefined && this.#lease.untilMs > world.nowMs) return this.#lease.id;
     const request = { ID: alphabet.leases.nextId(), TTL: EVENT_TTL_SECONDS };
-    const { answer } = yield* perform(this.#me, { kind: "leaseGrant", request });
-    if (answer.kind !== "leaseGrant") return undefined;
+    const answer = yield* perform(this.#me, { kind: "leaseGrant", request });
+    if (answer?.kind !== "leaseGrant") return undefined;
     this.#lease = { id: answer.response.ID, untilMs: world.nowMs + EVENT_LEASE_REUSE_MS };
     return this.#lease.id;
   }
@@ -125,7 +125,7 @@ class Compactor {
     this.#dueMs = world.nowMs + COMPACT_INTERVAL_MS;
     const put = putOp(COMPACT_KEY, alphabet.values.next(`${this.#revision}`));
     const condition = ifVersion(COMPACT_KEY, this.#version);
-    const response = yield* txn(ifThenElse([condition], [put], [rangeOp({ key: COMPACT_KEY })]));
+    const response = yield* txn(this.#me, ifThenElse([condition], [put], [rangeOp({ key: COMPACT_KEY })]));
     if (response === undefined) return;
     const found = response.responses[0]?.response;
     const revision = this.#revision;
@@ -135,6 +135,6 @@ class Compactor {
       return;
     }
     this.#version++;
-    if (revision > 0) yield* ask({ kind: "compact", request: newCompactionRequest({ revision }) });
+    if (revision > 0) yield* ask(this.#me, { kind: "compact", request: newCompactionRequest({ revision }) });
   }
 }

@@ -4,7 +4,7 @@ import { encodeUtf8, newPutRequest, newRangeRequest, type RequestOp } from "@quo
 import { ifThenElse, putOp } from "../requests/build.ts";
 import { anyKey, prefixed } from "../requests/keys.ts";
 import { ask, type Script, sleep, txn } from "../script.ts";
-import { aside, type Me, openSession, perform, type Turn } from "./me.ts";
+import { aside, FINISHED, type Me, openSession, perform, type Turn } from "./me.ts";
 
 const TTL_SECONDS = { min: 1, max: 5 };
 const MAX_ATTACHED = 3;
@@ -30,8 +30,8 @@ export function leaseStormTurn(me: Me): Turn {
 
 function* grantAndAttach(me: Me, random: Prng): Script {
   const request = me.alphabet.leases.randomGrant(random, TTL_SECONDS);
-  const { answer } = yield* perform(me, { kind: "leaseGrant", request });
-  if (answer.kind === "leaseGrant") yield* attach(me, random, answer.response.ID);
+  const answer = yield* perform(me, { kind: "leaseGrant", request });
+  if (answer?.kind === "leaseGrant") yield* attach(me, random, answer.response.ID);
 }
 
 /** Hangs keys on a lease, one by one or in one transaction; some of them leave another lease for it. */
@@ -45,11 +45,11 @@ function* attach(me: Me, random: Prng, lease: bigint): Script {
       lease,
       prevKv: random.chance(0.3),
     });
-    yield* ask({ kind: "put", request });
+    yield* ask(me, { kind: "put", request });
     return;
   }
   const ops: RequestOp[] = [...names].map((name) => putOp(encodeUtf8(name), values.next(), { lease }));
-  yield* txn(ifThenElse([], ops, []));
+  yield* txn(me, ifThenElse([], ops, []));
 }
 
 function* keepForAWhile(me: Me, random: Prng): Script {
@@ -57,15 +57,15 @@ function* keepForAWhile(me: Me, random: Prng): Script {
   if (session === undefined) return;
   yield* attach(me, random, session.id);
   for (let i = random.below(MAX_STEPS) + 1; i > 0 && session.isAlive && !me.isStopping(); i--) {
-    yield* sleep(random.below(STEP_MS));
+    yield* sleep(me, random.below(STEP_MS));
     yield* perform(me, { kind: "leaseTimeToLive", request: { ID: session.id, keys: random.chance(0.5) } });
   }
-  session.close();
+  session.stop(FINISHED);
   if (random.chance(0.4)) yield* perform(me, { kind: "leaseRevoke", request: { ID: session.id } });
 }
 
 function* readAll(me: Me, random: Prng): Script {
   const { prefix } = me.alphabet.keys;
   const request = newRangeRequest({ ...prefixed(prefix), serializable: random.chance(0.4) });
-  yield* ask({ kind: "range", request });
+  yield* ask(me, { kind: "range", request });
 }

@@ -1,25 +1,24 @@
 /** What one client of a profile works with. A profile is a function from it to turns: each arrival is one turn, of one or several operations. */
 import type { Prng } from "@quorate/base";
+import { ClientError, grantLease, LeaseSession } from "@quorate/client";
 import type { KeyValue, TxnRequest } from "@quorate/proto";
-import type { Call } from "../../history/history.ts";
+import type { Call, Success } from "../../history/history.ts";
 import type { WorkloadOptions } from "../../run/plan.ts";
 import type { ClientWorld } from "../client-world.ts";
-import type { Done, EtcdClient } from "../etcd-client.ts";
-import { LeaseSession } from "../lease-session.ts";
+import type { EtcdClient } from "../etcd-client.ts";
 import type { Alphabet } from "../requests/alphabet.ts";
 import { randomCall, SIDE_KINDS } from "../requests/random-call.ts";
-import { ask, type Script, txn } from "../script.ts";
+import { ask, type Script, tolerate, txn } from "../script.ts";
 
 const MAX_SWAPS = 3;
+
+/** Why a script ends a session. */
+export const FINISHED: ClientError = new ClientError("Closed", "the script has finished");
 
 export type Me = {
   readonly world: ClientWorld;
   readonly client: EtcdClient;
-  /** Asks for renewals beside the client, under a number of its own. */
-  readonly keeper: EtcdClient;
   readonly alphabet: Alphabet;
-  /** A number for a watch stream of this client. */
-  readonly nextStream: () => number;
   /** No new work: scripts come to their end soon. */
   readonly isStopping: () => boolean;
 };
@@ -31,10 +30,10 @@ export type Turn = (random: Prng) => Script;
 export type CreateTurn = (me: Me, options: WorkloadOptions) => Turn;
 
 /** Asks, and remembers leases that come of it. */
-export function* perform(me: Me, call: Call): Script<Done> {
-  const done = yield* ask(call);
-  me.alphabet.leases.learn(done.answer);
-  return done;
+export function* perform(me: Me, call: Call): Script<Success | undefined> {
+  const answer = yield* ask(me, call);
+  if (answer !== undefined) me.alphabet.leases.learn(answer);
+  return answer;
 }
 
 /**
@@ -49,7 +48,7 @@ export function* swap(
   let found = read;
   for (let i = 0; i < MAX_SWAPS && !me.isStopping(); i++) {
     const request = change(found);
-    const response = request && (yield* txn(request));
+    const response = request && (yield* txn(me, request));
     if (response === undefined || response.succeeded) return;
     const now = response.responses[0]?.response;
     found = now?.kind === "responseRange" ? now.value.kvs : [];
@@ -62,13 +61,10 @@ export function* aside(me: Me, random: Prng): Script {
 }
 
 /** A lease that is kept alive until it is closed; undefined where it was not granted for sure. */
-export function* openSession(me: Me, ttlSeconds: number): Script<LeaseSession | undefined> {
-  const request = { ID: me.alphabet.leases.nextId(), TTL: ttlSeconds };
-  const { answer, operation } = yield* perform(me, { kind: "leaseGrant", request });
-  if (answer.kind !== "leaseGrant") return undefined;
-  const { ID: id, TTL } = answer.response;
-  return new LeaseSession(
-    { client: me.keeper, timeline: me.world },
-    { id, ttlSeconds: TTL, fromMs: operation.called.ms },
-  );
+export function* openSession({ client, alphabet }: Me, ttlSeconds: number): Script<LeaseSession | undefined> {
+  client.calls++;
+  const term = yield* tolerate(grantLease(client.core, ttlSeconds));
+  if (term === undefined) return undefined;
+  alphabet.leases.add(term.id);
+  return new LeaseSession(client.core, term);
 }

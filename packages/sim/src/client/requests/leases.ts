@@ -40,8 +40,11 @@ export class Leases {
   }
 
   learn(answer: Answer): void {
-    if (answer.kind !== "leaseGrant") return;
-    this.#granted.push(answer.response.ID);
+    if (answer.kind === "leaseGrant") this.add(answer.response.ID);
+  }
+
+  add(id: bigint): void {
+    this.#granted.push(id);
     if (this.#granted.length > MAX_KEPT) this.#granted.shift();
   }
 

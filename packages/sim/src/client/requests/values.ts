@@ -1,6 +1,5 @@
 /**
- * Values that tell who wrote them: no two requests write the same, so a checker can find each one again. A retry of a write is another
- * request and writes another value.
+ * Values that tell who wrote them: no two requests write the same, so a checker can find each one again.
  *
  *     c3.17|payload
  */

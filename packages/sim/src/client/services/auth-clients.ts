@@ -1,9 +1,11 @@
 /**
  * The clients of a run with auth. An administrator with root's certificate creates users and roles, enables auth, and
- * then keeps granting and withdrawing. Users log in and try everything, also with tokens that no longer work.
+ * then keeps granting and withdrawing. Users try everything, with each token until a member rejects it.
  */
 import { EMPTY_BYTES, type Prng } from "@quorate/base";
+import { attempt, DONE, delay, type Operation, type Result, type RpcMethod, race } from "@quorate/client";
 import {
+  AuthService,
   encodeUtf8,
   newAuthUserAddRequest,
   newAuthUserChangePasswordRequest,
@@ -14,14 +16,12 @@ import {
   PermissionType,
 } from "@quorate/proto";
 import type { Call } from "../../history/history.ts";
-import type { RequestOf, ServiceKind } from "../../history/service-call.ts";
-import { AUTH_REFUSALS } from "../../model/model-result.ts";
+import { type RequestOf, SERVICE_METHODS, type ServiceKind } from "../../history/service-call.ts";
 import { weighted } from "../../run/draw.ts";
 import type { WorkloadOptions } from "../../run/plan.ts";
 import type { Me, Turn } from "../profiles/me.ts";
 import { ifModified, ifThenElse, putOp, rangeOp } from "../requests/build.ts";
-import { ask, type Script, sleep } from "../script.ts";
-import { ServiceClient } from "./service-client.ts";
+import { type Script, sleep } from "../script.ts";
 
 const USERS = ["alice", "bob"];
 const ROLES = ["dev", "ops"];
@@ -37,22 +37,20 @@ const GRANTS = [
 ];
 const { READ, WRITE, READWRITE } = PermissionType;
 const SETUP_RETRY_MS = 200;
-/** Errors after which etcd's client logs in again. */
-const STALE_LOGIN: ReadonlySet<string> = new Set([AUTH_REFUSALS.oldRevision, "etcdserver: invalid auth token"]);
 
 type Request = { [K in ServiceKind]: readonly [K, RequestOf<K>] }[ServiceKind];
 
-export function adminTurn(me: Me, { timeoutMs }: WorkloadOptions): Turn {
-  const services = new ServiceClient(me.world, me.client);
+export function adminTurn(me: Me): Turn {
   const setup = setupRequests();
+  const send = ([kind, request]: Request): Script<Result<unknown>> =>
+    me.client.call(SERVICE_METHODS[kind] as RpcMethod<object, unknown>, request);
   return function* (random) {
     while (setup.length > 0 && !me.isStopping()) {
-      const [kind, request] = setup[0]!;
-      const { failure } = yield* services.unary(kind, request, { timeoutMs });
-      if (failure === undefined || failure.message.endsWith("already exists")) setup.shift();
-      else yield* sleep(SETUP_RETRY_MS);
+      const { error } = yield* send(setup[0]!);
+      if (error === undefined || error.code === "AlreadyExists") setup.shift();
+      else yield* sleep(me, SETUP_RETRY_MS);
     }
-    for (const [kind, request] of randomRequests(random)) yield* services.unary(kind, request, { timeoutMs });
+    for (const request of randomRequests(random)) yield* send(request);
   };
 }
 
@@ -111,32 +109,36 @@ function randomRequests(random: Prng): Request[] {
 
 export function userTurn(me: Me, { timeoutMs }: WorkloadOptions): Turn {
   const { client } = me;
-  const services = new ServiceClient(me.world, client);
   const name = USERS[client.home % USERS.length]!;
   let guess = 0;
-  let wantsLogin = true;
-  function* logIn(): Script {
-    const request = { name, password: PASSWORDS[guess % PASSWORDS.length]! };
-    const { responses, failure, proposals } = yield* services.unary("authenticate", request, { timeoutMs });
-    if (failure?.message === AUTH_REFUSALS.failed) guess++;
-    const token = responses[0]?.response.token;
-    if (token === undefined) return;
-    client.login = { user: name, token, proposals };
-    wantsLogin = false;
+  const reconnect = (): void => client.reconnectAs(name, PASSWORDS[guess % PASSWORDS.length]!);
+  reconnect();
+  function act(random: Prng): Script<Result<unknown>> {
+    const dice = random.below(100);
+    if (dice < 6) return client.call(AuthService.roleList, {});
+    if (dice < 16) return attempt(race(createWatch(me, random), delay(client.host, timeoutMs)));
+    return client.ask(randomUserCall(random, me));
   }
   return function* (random) {
-    if (client.login === undefined || random.chance(wantsLogin ? 0.7 : 0.02)) yield* logIn();
-    if (client.login === undefined) return;
-    const dice = random.below(100);
-    if (dice < 6) yield* services.unary("roleList", {}, { timeoutMs });
-    else if (dice < 16) {
-      const { key, rangeEnd = EMPTY_BYTES } = randomInterval(random);
-      const requestUnion = { kind: "createRequest", value: newWatchCreateRequest({ key, rangeEnd }) } as const;
-      yield* services.stream("watch", { requestUnion }, { ms: timeoutMs, responses: 1 });
-    } else {
-      const { answer } = yield* ask(randomUserCall(random, me));
-      wantsLogin ||= answer.kind === "refused" && STALE_LOGIN.has(answer.message);
-    }
+    const { error } = yield* act(random);
+    if (error?.code === "AuthFailed") guess++;
+    // A client that has logged in while auth was disabled has no token. No member would reject that: it passes as root.
+    const { headers } = client.core.login;
+    const isRoot = headers !== undefined && headers.local.token === undefined;
+    if (error?.code === "AuthFailed" || random.chance(isRoot ? 0.5 : 0.02)) reconnect();
+  };
+}
+
+/** Ends when the watch is established or refused. */
+function createWatch({ client }: Me, random: Prng): Operation<undefined> {
+  const { key, rangeEnd = EMPTY_BYTES } = randomInterval(random);
+  return (done) => {
+    const watch = client.core.watch(newWatchCreateRequest({ key, rangeEnd }), {
+      onConnected: () => done(DONE),
+      onEvents: () => {},
+      onError: (error) => done({ error }),
+    });
+    return () => watch.close();
   };
 }
 

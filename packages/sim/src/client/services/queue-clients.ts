@@ -3,14 +3,12 @@
  * lease, or revoke it while its call is open. Most wait without a deadline, so a lost wake-up keeps the run from ending.
  */
 import type { Prng } from "@quorate/base";
-import { encodeUtf8, type LeaderKey } from "@quorate/proto";
-import { QUEUE_PREFIX, type RequestOf, type ResponseOf } from "../../history/service-call.ts";
+import { attempt, delay, type LeaseSession, type Operation, operationOf, type RpcMethod, race } from "@quorate/client";
+import { ElectionService, encodeUtf8, type LeaderKey, LockService } from "@quorate/proto";
+import { QUEUE_PREFIX, type RequestOf } from "../../history/service-call.ts";
 import { between } from "../../run/draw.ts";
-import type { WorkloadOptions } from "../../run/plan.ts";
-import type { LeaseSession } from "../lease-session.ts";
-import { type Me, openSession, perform, type Turn } from "../profiles/me.ts";
+import { FINISHED, type Me, openSession, perform, type Turn } from "../profiles/me.ts";
 import { type Script, sleep } from "../script.ts";
-import { type Patience, ServiceClient } from "./service-client.ts";
 
 const LOCK = encodeUtf8(`${QUEUE_PREFIX}lock`);
 const ELECTION = encodeUtf8(`${QUEUE_PREFIX}election`);
@@ -23,99 +21,101 @@ const NO_DEADLINE_MS = 3_600_000;
 const CRASH_CHANCE = 0.07;
 
 /** One turn of a client that queues for a lock or an election. */
-type Contender = {
-  readonly me: Me;
-  readonly services: ServiceClient;
-  readonly session: LeaseSession;
-  readonly random: Prng;
-  /** Of the calls that do not wait in the queue. */
-  readonly patience: Patience;
-};
+type Contender = { readonly me: Me; readonly session: LeaseSession; readonly random: Prng };
 
-export function lockerTurn(me: Me, options: WorkloadOptions): Turn {
-  return contenderTurn(me, options, function* (contender) {
-    const { services, session, random, patience } = contender;
+export function lockerTurn(me: Me): Turn {
+  return contenderTurn(me, function* (contender) {
+    const { session, random } = contender;
     const request = (): RequestOf<"lock"> => ({ name: LOCK, lease: session.id });
-    const held = yield* acquire(contender, "lock", request);
+    const held = yield* acquire(contender, LockService.lock, request);
     if (held === undefined) return false;
-    yield* sleep(random.below(MAX_HOLD_MS));
+    yield* sleep(me, random.below(MAX_HOLD_MS));
     // The holder gets the lock again at once.
-    if (random.chance(0.15)) yield* acquire(contender, "lock", request);
+    if (random.chance(0.15)) yield* acquire(contender, LockService.lock, request);
     if (random.chance(CRASH_CHANCE)) return true;
-    if (random.chance(0.8)) yield* services.unary("unlock", { key: held.key }, patience);
+    if (random.chance(0.8)) yield* me.client.call(LockService.unlock, { key: held.key });
     return false;
   });
 }
 
-export function candidateTurn(me: Me, options: WorkloadOptions): Turn {
-  return contenderTurn(me, options, function* (contender) {
-    const { services, session, random, patience } = contender;
+export function candidateTurn(me: Me): Turn {
+  return contenderTurn(me, function* (contender) {
+    const { session, random } = contender;
     const value = (): Uint8Array => me.alphabet.values.next();
     let deposed: LeaderKey | undefined;
     do {
-      const won = yield* acquire(contender, "campaign", () => ({ name: ELECTION, lease: session.id, value: value() }));
+      const won = yield* acquire(contender, ElectionService.campaign, () => ({
+        name: ELECTION,
+        lease: session.id,
+        value: value(),
+      }));
       if (won === undefined) return false;
       const { leader } = won;
       // The key has the same name as in the last term; only its revision differs.
       if (deposed !== undefined) {
-        yield* services.unary("proclaim", { leader: deposed, value: value() }, patience);
-        yield* services.unary("resign", { leader: deposed }, patience);
+        yield* me.client.call(ElectionService.proclaim, { leader: deposed, value: value() });
+        yield* me.client.call(ElectionService.resign, { leader: deposed });
       }
       for (let i = between(random, 1, 2); i > 0; i--) {
-        yield* sleep(random.below(MAX_HOLD_MS));
-        yield* services.unary("proclaim", { leader, value: value() }, patience);
+        yield* sleep(me, random.below(MAX_HOLD_MS));
+        yield* me.client.call(ElectionService.proclaim, { leader, value: value() });
       }
       if (random.chance(CRASH_CHANCE)) return true;
-      yield* services.unary("resign", { leader }, patience);
-      if (random.chance(0.3)) yield* services.unary("proclaim", { leader, value: value() }, patience);
+      yield* me.client.call(ElectionService.resign, { leader });
+      if (random.chance(0.3)) yield* me.client.call(ElectionService.proclaim, { leader, value: value() });
       deposed = leader;
     } while (random.chance(0.3) && !me.isStopping());
     return false;
   });
 }
 
-export function observerTurn(me: Me, { timeoutMs }: WorkloadOptions): Turn {
-  const services = new ServiceClient(me.world, me.client);
+export function observerTurn({ client }: Me): Turn {
+  const request = { name: ELECTION };
+  const observe: Operation<void> = (onEnd) =>
+    client.core.download(ElectionService.observe, request, { onMessage: () => {}, onEnd }).close;
   return function* (random) {
-    yield* services.unary("leader", { name: ELECTION }, { timeoutMs });
-    yield* services.stream("observe", { name: ELECTION }, { ms: random.below(MAX_OBSERVE_MS), responses: Infinity });
+    yield* client.call(ElectionService.leader, request);
+    yield* attempt(race(observe, delay(client.host, random.below(MAX_OBSERVE_MS))));
   };
 }
 
 /** `contend` returns true if the client crashes. */
-function contenderTurn(me: Me, { timeoutMs }: WorkloadOptions, contend: (one: Contender) => Script<boolean>): Turn {
-  const services = new ServiceClient(me.world, me.client);
+function contenderTurn(me: Me, contend: (one: Contender) => Script<boolean>): Turn {
   return function* (random) {
     const session = yield* openSession(me, between(random, 2, 4));
     if (session === undefined) return;
-    const hasCrashed = yield* contend({ me, services, session, random, patience: { timeoutMs } });
-    session.close();
+    const hasCrashed = yield* contend({ me, session, random });
+    session.stop(FINISHED);
     if (!hasCrashed) yield* perform(me, { kind: "leaseRevoke", request: { ID: session.id } });
   };
 }
 
-/** Waits in the queue. Returns undefined if the client gave up. */
-function* acquire<K extends "lock" | "campaign">(
-  contender: Contender,
-  kind: K,
-  request: () => RequestOf<K>,
-): Script<ResponseOf<K> | undefined> {
-  const { services, session, random } = contender;
+/** Waits in the queue. Returns undefined if the client gave up; its call may then still be open. */
+function* acquire<Req, Res>(
+  { me: { client }, session, random }: Contender,
+  method: RpcMethod<Req, Res>,
+  request: () => Req,
+): Script<Res | undefined> {
   for (let tries = 0; tries < MAX_TRIES && session.isAlive; tries++) {
-    const { responses, failure } = yield* services.unary(kind, request(), randomPatience(contender));
-    if (failure === undefined) return responses[0]?.response;
+    const dice = random.below(100);
+    const shortMs = between(random, 1, MAX_HOLD_MS);
+    const call = operationOf(client.call(method, request(), dice < 15 ? shortMs : NO_DEADLINE_MS));
+    const patience = delay(client.host, dice >= 15 && dice < 25 ? shortMs : Number.POSITIVE_INFINITY);
+    const end = yield* attempt(race(leftOpen(call), patience, session.ended));
+    if (end.error !== undefined || end.value === undefined) break;
+    if (end.value.error === undefined) return end.value.value;
     if (random.chance(0.3)) break;
   }
   return undefined;
 }
 
-function randomPatience({ me: { world }, session, random }: Contender): Patience {
-  const dice = random.below(100);
-  const shortMs = between(random, 1, MAX_HOLD_MS);
-  if (dice < 15) return { timeoutMs: shortMs };
-  const untilMs = dice < 25 ? world.nowMs + shortMs : Infinity;
-  // A member that is no longer offered may be cut off for good, and would never respond.
-  const isWanted = (member: bigint): boolean =>
-    world.nowMs < untilMs && session.isAlive && world.members().includes(member);
-  return { timeoutMs: NO_DEADLINE_MS, isWanted };
+/** The operation continues when it is cancelled, and its result is dropped. */
+function leftOpen<T>(operation: Operation<T>): Operation<T> {
+  return (done) => {
+    let isWanted = true;
+    operation((result) => isWanted && done(result));
+    return () => {
+      isWanted = false;
+    };
+  };
 }

@@ -1,31 +1,21 @@
-/** Whether a history is one at all, whatever was answered: moments in order, one operation of a client at a time, no value written twice. */
+/** Whether a history is one at all, whatever was answered: moments in order, no value written twice. */
 import { toHex } from "@quorate/base";
 import type { RequestOp } from "@quorate/proto";
 import type { Call, History, Moment, Operation, WatchRecord } from "../../history/history.ts";
-import { isRead } from "../answers.ts";
 
 /** What is wrong with the form of a history, as sentences. */
 export function faultsOfForm({ operations, watches, holds }: History): string[] {
   const moments = [
     ...operations.flatMap(({ called, returned }) => [called, returned]),
     ...watches.flatMap(({ created, deliveries }) => [created, ...deliveries.map(({ at }) => at)]),
-    ...holds.flatMap(({ acquired, released }) => [
-      released,
-      ...(acquiredByAnswer(operations, acquired) ? [] : [acquired]),
-    ]),
+    ...holds.flatMap(({ acquired, released }) => [acquired, released]),
   ].filter((moment) => moment !== undefined);
   return [
     ...faultsOfMoments(moments),
     ...operations.flatMap((operation, i) => faultsOfOperation(operation, i)),
-    ...faultsOfClients(operations),
     ...faultsOfValues(operations),
     ...watches.flatMap((watch, i) => faultsOfWatch(watch, i)),
   ];
-}
-
-/** A lock is taken when a call returns, so the two share a moment. */
-function acquiredByAnswer(operations: readonly Operation[], acquired: Moment): boolean {
-  return operations.some(({ returned }) => returned?.order === acquired.order);
 }
 
 function faultsOfMoments(moments: readonly Moment[]): string[] {
@@ -45,23 +35,11 @@ function faultsOfOperation({ called, returned, answer, call }: Operation, index:
   return answer.kind === call.kind ? [] : [`operation ${index}, a ${call.kind}, was answered as a ${answer.kind}`];
 }
 
-function faultsOfClients(operations: readonly Operation[]): string[] {
-  const last = new Map<number, Operation>();
-  return operations.flatMap((operation, i) => {
-    const before = last.get(operation.client);
-    last.set(operation.client, operation);
-    if (before === undefined) return [];
-    if (before.returned === undefined || before.returned.order >= operation.called.order) {
-      return [`operation ${i} overlaps another of client ${operation.client}`];
-    }
-    const isLost = before.answer?.kind === "unknown" && !isRead(before.call);
-    return isLost ? [`client ${operation.client} goes on after a write of which it knows nothing`] : [];
-  });
-}
-
 function faultsOfValues(operations: readonly Operation[]): string[] {
   const seen = new Set<string>();
-  return operations.flatMap(({ call }, i) => {
+  return operations.flatMap(({ call, answer }, i) => {
+    // The client repeats a write that was refused.
+    if (answer?.kind === "refused") return [];
     // A spoiled transaction puts one key twice, and with it a value.
     const values = new Set(valuesOf(call).map(toHex));
     return [...values].flatMap((value) => {

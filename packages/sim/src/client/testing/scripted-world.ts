@@ -1,18 +1,9 @@
-/** A world in which nothing happens but what a test says: calls and streams wait until the test answers them. */
-import { Prng } from "@quorate/base";
-import type { StatusCode } from "@quorate/grpc";
+/** A world in which nothing happens but what a test says: streams wait until the test answers them. */
+import { fail, Prng } from "@quorate/base";
 import { Recorder } from "../../run/recorder.ts";
 import { silentTraceSink, type TraceSink } from "../../trace/trace-event.ts";
 import { EventQueue } from "../../world/event-queue.ts";
-import type { CallEnd, ClientWorld, Connection, StreamHandlers } from "../client-world.ts";
-
-export type ScriptedCall = {
-  readonly member: bigint;
-  readonly path: string;
-  readonly request: unknown;
-  readonly succeed: (response: unknown) => void;
-  readonly fail: (code: StatusCode, message: string) => void;
-};
+import type { ClientWorld, Connection, StreamHandlers } from "../client-world.ts";
 
 export type ScriptedStream = {
   readonly member: bigint;
@@ -24,7 +15,6 @@ export type ScriptedStream = {
 export class ScriptedWorld implements ClientWorld {
   readonly queue: EventQueue = new EventQueue();
   readonly history: Recorder = new Recorder(this.queue);
-  readonly calls: ScriptedCall[] = [];
   readonly streams: ScriptedStream[] = [];
   readonly trace: TraceSink = silentTraceSink;
   ids: readonly bigint[] = [1n, 2n, 3n];
@@ -45,31 +35,24 @@ export class ScriptedWorld implements ClientWorld {
     return this.ids;
   }
 
+  endpoints(): readonly string[] {
+    return [];
+  }
+
+  memberAt(): undefined {
+    return undefined;
+  }
+
   pass(ms: number): void {
     const untilMs = this.nowMs + ms;
     while (this.queue.step(untilMs));
   }
 
-  /** The call that came last. */
-  get last(): ScriptedCall {
-    return this.calls.at(-1)!;
-  }
-
   connect(member: bigint): Connection {
     return {
       member,
-      unary: (method, request, _timeoutMs, done) => {
-        const proposals: bigint[] = [];
-        const end = done as (end: CallEnd<unknown>) => void;
-        this.calls.push({
-          member,
-          path: method.path,
-          request,
-          succeed: (response) => end({ kind: "ok", response }),
-          fail: (code, message) => end({ kind: "failed", code, message }),
-        });
-        return { proposals };
-      },
+      unary: () => fail("only streams are scripted"),
+      close: () => {},
       stream: (_method, handlers) => {
         const stream: ScriptedStream = {
           member,

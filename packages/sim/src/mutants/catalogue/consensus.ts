@@ -9,6 +9,7 @@ const MUTANTS: readonly Mutant[] = [
     module: "raft/dist/log.js",
     find: "if (id.term === 0 || id.index <= this.committed || !this.matchTerm(id)) return false;",
     replace: "if (id.term === 0 || id.index <= this.committed) return false;",
+    firstSeed: 364,
   },
   {
     name: "vote-twice-in-a-term",
@@ -49,6 +50,7 @@ const MUTANTS: readonly Mutant[] = [
     module: "raft/dist/log.js",
     find: "return other.term > last.term || (other.term === last.term && other.index >= last.index);",
     replace: "return other.index >= last.index;",
+    firstSeed: 95,
   },
   {
     name: "stale-entries-kept",
@@ -98,6 +100,7 @@ const MUTANTS: readonly Mutant[] = [
     find: "if (m.term < r.term) { handleLowerTerm(r, m); return false; }",
     replace:
       "if (m.term < r.term) { if (m.type === MessageType.MsgAppResp && !m.reject && m.index <= r.log.lastIndex()) return true; handleLowerTerm(r, m); return false; }",
+    firstSeed: 463,
   },
   {
     name: "quorum-one-short",
@@ -114,6 +117,7 @@ const MUTANTS: readonly Mutant[] = [
     module: "raft/dist/snapshot.js",
     find: "if (r.log.matchTerm({ term, index })) {",
     replace: "if (r.term < 0 && r.log.matchTerm({ term, index })) {",
+    firstSeed: 363,
   },
 ];
 

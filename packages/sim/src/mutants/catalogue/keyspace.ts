@@ -50,7 +50,13 @@ export const KEYSPACE_MUTANTS: readonly Mutant[] = [
     module: "mvcc/dist/key-index.js",
     find: "if (this.tombstoneAt(newest) && this.mainAt(newest) < rev)",
     replace: "if (this.tombstoneAt(newest) && this.mainAt(newest) <= rev)",
-    hint: { workload: { profile: "kubernetes", watchers: 8 } },
+    // Half of all revisions are deletions, and watchers often start again at the compacted one.
+    hint: {
+      voters: 1,
+      spares: 0,
+      member: { autoCompactionMs: 500, compactionBatchRows: 1_000 },
+      workload: { profile: "lock", rate: 60, keys: 12, watchers: 12 },
+    },
   },
   {
     name: "compaction-removes-visible-version",

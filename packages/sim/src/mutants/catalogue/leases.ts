@@ -22,6 +22,28 @@ const TWO_LEADERS = {
   disk: { meanSyncMs: 1, maxSyncMs: 4 },
 } as const;
 
+/** A restarted member leads for less than a checkpoint interval, and many leases are renewed meanwhile. */
+const CHECKPOINTS = {
+  only: [],
+  scenarios: ["briefLeader"],
+  voters: 3,
+  spares: 0,
+  durationMs: 15_000,
+  member: { tickMs: 50, electionTicks: 5, checkpointIntervalMs: 1_000, backendBatchMs: 5, snapshotCount: 50 },
+  workload: {
+    profile: "leaseStorm",
+    rate: 150,
+    clients: 10,
+    watchers: 0,
+    lockers: 0,
+    candidates: 0,
+    users: 0,
+    timeoutMs: 200,
+  },
+  network: { minDelayMs: 0.25, meanDelayMs: 0.5, loss: 0, level: "messages" },
+  disk: { meanSyncMs: 1, maxSyncMs: 4 },
+} as const;
+
 const IS_CONFIRMED = "if (this.#confirmed.round > arrivedAfter && this.#confirmed.term === term) return go();";
 
 export const LEASE_MUTANTS: readonly Mutant[] = [
@@ -69,7 +91,15 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     module: "api/dist/lease/keeper.js",
     find: "lessor.advance(this.#server.now()); const renewal",
     replace: "const renewal",
-    hint: LEASES,
+    // Today a renewal follows the step that confirms leadership, so the clock is old only if that step leaves it alone.
+    also: [
+      {
+        module: "member/dist/member.js",
+        find: "lessor.advance(nowMs);",
+        replace: 'if (events.some(({ kind }) => kind === "tick" || kind === "propose")) lessor.advance(nowMs);',
+      },
+    ],
+    hint: { voters: 1, spares: 0, only: [], workload: { profile: "leaseStorm", rate: 30, watchers: 0 } },
   },
   {
     name: "checkpoint-lost-at-restart",
@@ -78,7 +108,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     module: "machine/dist/lease/lessor.js",
     find: "for (const lease of long) lease.mayBeCheckpointed = true;",
     replace: "",
-    hint: { ...LEASES, member: { checkpointIntervalMs: 1_000 }, favour: ["crash", "isolate", "transfer"] },
+    hint: CHECKPOINTS,
   },
   {
     name: "expired-lease-renewed",
@@ -114,7 +144,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     module: "machine/dist/lease/lessor.js",
     find: "const clearsCheckpoint = lease.remainingSeconds > 0 || lease.mayBeCheckpointed;",
     replace: "const clearsCheckpoint = false;",
-    hint: { ...LEASES, favour: ["transfer", "isolate", "crash"], member: { checkpointIntervalMs: 300 } },
+    hint: CHECKPOINTS,
   },
   {
     name: "grant-not-saved",

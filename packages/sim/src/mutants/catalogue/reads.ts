@@ -70,5 +70,6 @@ export const READ_MUTANTS: readonly Mutant[] = [
     module: "raft/dist/read-only.js",
     find: "this.#acks.set(from, Math.max(this.#acks.get(from) ?? 0, number));",
     replace: "this.#acks.set(from, this.#confirmed + this.#unconfirmed.length);",
+    firstSeed: 196,
   },
 ];

@@ -126,7 +126,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     expects: "C4 atomic, unique",
     module: "mvcc/dist/watch-history.js",
     find: "if (rowMain !== main || revisions === 0) {",
-    replace: "if (rowMain >= 0) {",
+    replace: "if (rowMain > from || revisions === 0) {",
     also: SMALL_SLICES,
     hint: WATCHED,
   },

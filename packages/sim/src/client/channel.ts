@@ -1,0 +1,133 @@
+/** The client core's `Channel` on a connection of the world. It records every attempt. */
+import type { Cancel } from "@quorate/base";
+import type { CallHeaders, Channel, RpcMethod, Stream, StreamListener, UnaryEnd } from "@quorate/client";
+import { StatusCode } from "@quorate/grpc";
+import type { AttemptLog, Outcomes } from "./attempts.ts";
+import type { ClientLink, ClientWorld, Connection } from "./client-world.ts";
+
+export type ChannelDeps = {
+  readonly world: ClientWorld;
+  readonly attempts: AttemptLog;
+  readonly link: ClientLink;
+  /** Sends KV requests without `hasleader`, as most other clients do, so that members without a leader serve them. */
+  readonly omitsLeaderHeader: boolean;
+};
+
+const KV_SERVICE = "/etcdserverpb.KV/";
+const CANCELLED: UnaryEnd<never> = {
+  kind: "failed",
+  status: { code: StatusCode.Canceled, message: "the client cancelled the call" },
+  isUnsent: false,
+};
+
+export class RecordingChannel implements Channel {
+  readonly #deps: ChannelDeps;
+  readonly #connection: Connection;
+  readonly #onClosed: (why: string) => void;
+  #state: "open" | "draining" | "closed" = "open";
+  /** One token for each open call or stream. */
+  readonly #open = new Set<object>();
+
+  constructor(deps: ChannelDeps, member: bigint, onClosed: (why: string) => void) {
+    this.#deps = deps;
+    this.#onClosed = onClosed;
+    this.#connection = deps.world.connect(member, { link: deps.link, onLost: (why) => this.#close(why) });
+  }
+
+  get isClosing(): boolean {
+    return this.#state !== "open";
+  }
+
+  unary<Req, Res>(
+    method: RpcMethod<Req, Res>,
+    request: Req,
+    { headers, timeoutMs }: { readonly headers: CallHeaders; readonly timeoutMs: number },
+    done: (end: UnaryEnd<Res>) => void,
+  ): Cancel {
+    const isOmitted = this.#deps.omitsLeaderHeader && method.path.startsWith(KV_SERVICE);
+    const onEnd = (end: UnaryEnd<Res>): void => {
+      record?.(end);
+      this.#release(call);
+      done(end);
+    };
+    const sent = isOmitted ? { ...headers, requiresLeader: false } : headers;
+    const call = this.#connection.unary(method, request, timeoutMs, onEnd, sent);
+    const record = this.#begin(method.path, request as object, headers, call.proposals);
+    this.#open.add(call);
+    return () => {
+      if (!this.#open.has(call)) return;
+      call.cancel();
+      record?.(CANCELLED);
+      this.#release(call);
+    };
+  }
+
+  stream<Req, Res>(
+    method: RpcMethod<Req, Res>,
+    request: Req,
+    headers: CallHeaders,
+    listener: StreamListener<Res>,
+  ): Stream<Req> {
+    const record = this.#begin(method.path, request as object, headers, []);
+    /** What has arrived during a pause, which is bounded by the length of the run. */
+    const held: (() => void)[] = [];
+    let isPaused = false;
+    const deliver = (): void => {
+      while (!isPaused && held.length > 0) held.shift()?.();
+    };
+    const onMessage = (response: Res): void => {
+      record?.({ kind: "ok", response });
+      held.push(() => listener.onMessage(response));
+      deliver();
+    };
+    const onEnd = (code: number, message: string): void => {
+      const status = { code, message };
+      record?.({ kind: "failed", status, isUnsent: false });
+      this.#release(stream);
+      // A stream that fails loses what its consumer has not read.
+      held.length = 0;
+      listener.onEnd(status);
+    };
+    const stream = this.#connection.stream(method, { onMessage, onEnd }, headers);
+    this.#open.add(stream);
+    stream.send(request);
+    return {
+      write: (next) => stream.send(next),
+      pause: () => {
+        isPaused = true;
+      },
+      resume: () => {
+        isPaused = false;
+        deliver();
+      },
+      cancel: () => {
+        stream.cancel();
+        this.#release(stream);
+      },
+    };
+  }
+
+  drain(): void {
+    if (this.#state === "open") this.#state = "draining";
+    if (this.#open.size === 0) this.close();
+  }
+
+  close(): void {
+    this.#close("the connection was closed");
+  }
+
+  #begin(path: string, request: object, { token }: CallHeaders, proposals: readonly bigint[]): Outcomes | undefined {
+    return this.#deps.attempts.begin({ member: this.#connection.member, path, request, token, proposals });
+  }
+
+  #release(call: object): void {
+    if (this.#open.delete(call) && this.#state === "draining") this.drain();
+  }
+
+  #close(why: string): void {
+    if (this.#state === "closed") return;
+    this.#state = "closed";
+    this.#connection.close();
+    this.#deps.world.after(0, () => this.#onClosed(why));
+  }
+}

@@ -1,0 +1,118 @@
+/** Bugs in the client's core, which is the client of every run. */
+import type { Mutant } from "../mutant.ts";
+
+const SHORT = { voters: 3, spares: 0, durationMs: 12_000 } as const;
+const CRASHES = {
+  ...SHORT,
+  favour: ["crash", "resetClients", "pause"],
+  workload: { profile: "uniform", rate: 80, watchers: 6, timeoutMs: 200 },
+} as const;
+const LOCKS = {
+  voters: 1,
+  spares: 0,
+  only: [],
+  durationMs: 40_000,
+  workload: { profile: "lock", clients: 8, rate: 100, keys: 12, watchers: 0 },
+} as const;
+
+export const CLIENT_MUTANTS: readonly Mutant[] = [
+  {
+    name: "client-repeats-unknown-write",
+    bug: "The client sent a write again after a timeout or a lost connection.",
+    expects: "client write repeated",
+    module: "client/dist/core/call.js",
+    find: "(mayHaveApplied && !isRepeatable)",
+    replace: "false",
+    hint: CRASHES,
+  },
+  {
+    name: "client-hides-unknown-outcome",
+    bug: "The Node client etcd3 reported a connection error for a put that had committed.",
+    expects: "client failed write applied",
+    module: "client/dist/core/call.js",
+    find: "outcomeUnknown(error)",
+    replace: "error",
+    hint: CRASHES,
+  },
+  {
+    name: "client-takes-lost-call-for-refused",
+    bug: "The client classified a lost connection as a failure without an effect.",
+    expects: "C1 refused write took effect",
+    module: "client/dist/core/failures.js",
+    find: "const LOST = uncertain(",
+    replace: "const LOST = refused(",
+    hint: CRASHES,
+  },
+  {
+    name: "client-keeps-rejected-token",
+    bug: "The client retried with a token that a member had rejected.",
+    expects: "client token not renewed",
+    module: "client/dist/core/login.js",
+    find: "this.#headers = undefined;",
+    replace: ";",
+    hint: { ...SHORT, workload: { users: 4 } },
+  },
+  {
+    name: "client-resumes-watch-late",
+    bug: "A watch was resumed one revision late.",
+    expects: "C4 reliable",
+    module: "client/dist/core/watch.js",
+    find: "startRevision: this.#nextRevision,",
+    replace: "startRevision: this.#nextRevision + (this.#clusterId ? 1 : 0),",
+    hint: CRASHES,
+  },
+  {
+    name: "client-resumes-watch-early",
+    bug: "A watch was resumed at the revision of its last event.",
+    expects: "C4 unique",
+    module: "client/dist/core/watch.js",
+    find: "this.#nextRevision = revision + 1; this.#listener.onEvents(",
+    replace: "this.#nextRevision = revision; this.#listener.onEvents(",
+    hint: CRASHES,
+  },
+  {
+    name: "client-watches-without-leader",
+    bug: "A watch did not require a leader, and stayed on a member that was cut off.",
+    expects: "C11 liveness",
+    module: "client/dist/core/watch.js",
+    find: "isLocal: false,",
+    replace: "isLocal: true,",
+    hint: { ...SHORT, only: [], durationMs: 2_000, workload: { profile: "leaseStorm", watchers: 9 } },
+  },
+  {
+    name: "client-view-misses-deletions",
+    bug: "A view that was listed again after a compaction did not report the keys that were deleted meanwhile.",
+    expects: "client wrong changes",
+    module: "client/dist/core/mirror.js",
+    find: "if (!rows.has(key))",
+    replace: "if (false)",
+    hint: { voters: 1, spares: 0, only: [], workload: { profile: "uniform", rate: 80, keys: 20, watchers: 6 } },
+  },
+  {
+    name: "client-pages-of-many-revisions",
+    bug: "Each page of a list was read at the current revision.",
+    expects: "client wrong pages",
+    module: "client/dist/core/pages.js",
+    find: "revision: this.#revision,",
+    replace: "revision: 0,",
+    hint: { ...SHORT, workload: { profile: "kubernetes", clients: 8, rate: 100, keys: 20 } },
+  },
+  {
+    name: "client-counts-ttl-from-response",
+    bug: "A session counted its TTL from the response to a renewal, so it could outlive its lease.",
+    expects: "client session too long",
+    module: "client/dist/core/session.js",
+    find: "return { id, ttl: TTL, sentMs };",
+    replace: "return { id, ttl: TTL, sentMs: rpc.host.now() };",
+    hint: LOCKS,
+  },
+  {
+    name: "client-skips-own-key-check",
+    bug: "etcd #11408: a waiter took the lock although its own key had been deleted.",
+    expects: "client lock out of turn",
+    module: "client/dist/core/lock.js",
+    find: "if (firstKey(read, 0)?.createRevision !== token) return undefined;",
+    replace: "",
+    hint: LOCKS,
+  },
+];
