@@ -8,7 +8,7 @@ import { newCompactionRequest, newHashKVRequest, newPutRequest } from "@quorate/
 import { Draw, LEASES } from "./draw.ts";
 import { Pair, Parted } from "./pair.ts";
 import type { Judgement, Part } from "./part.ts";
-import { judgeScenes } from "./scenes.ts";
+import { judgeScenes } from "./scenarios.ts";
 import { type System, startPair } from "./system.ts";
 import { WatchPairs } from "./watch-pairs.ts";
 import { type Operation, operation } from "./wire.ts";
