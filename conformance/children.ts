@@ -81,10 +81,7 @@ export class Running {
     return Buffer.concat(this.#stderr).toString("utf8");
   }
 
-  /**
-   * Resolves with true once stdout contains `text` `times` times; with false if the process exits or the deadline
-   * passes first.
-   */
+  /** Resolves with true once stdout contains `text` `times` times; with false on exit or at the deadline. */
   until(text: string, times: number, deadlineMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const done = (isThere: boolean): void => {

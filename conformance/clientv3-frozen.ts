@@ -68,6 +68,6 @@ class EventCount {
         this.#wake = resolve;
       });
     clearTimeout(timer);
-    if (this.#events < count) throw new Error(`etcdctl watch told of ${this.#events} events, not of ${count}`);
+    if (this.#events < count) throw new Error(`etcdctl watch printed ${this.#events} events, not of ${count}`);
   }
 }

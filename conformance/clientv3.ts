@@ -49,7 +49,7 @@ export async function judgeClientv3(part: Part): Promise<Judgement> {
     const perform = (stage: Stage): Promise<Pair[]> => runStage(part, program, stage);
     const busy = async (): Promise<Pair[]> => [...(await perform(LOADS)), ...(await perform(CLUSTER))];
     const ends = await Promise.allSettled([busy(), perform(QUIET)]);
-    return judgementOf(ends.flatMap(unwrap));
+    return resultOf(ends.flatMap(unwrap));
   } finally {
     removeFolder(folder);
   }
@@ -99,7 +99,7 @@ async function runStage(part: Part, program: string, { groups, members, args, is
   }
 }
 
-function judgementOf(pairs: readonly Pair[]): Judgement {
+function resultOf(pairs: readonly Pair[]): Judgement {
   const failures: Difference[] = [];
   for (const { expected, actual } of pairs) {
     const [a, b] = [textOf(expected), textOf(actual)];
@@ -122,5 +122,5 @@ async function change(part: Part, system: System, asked: Asked): Promise<void> {
   else if (verb === "restart") await system.restart(member);
   else if (verb === "pause") system.signal(member, "SIGSTOP");
   else if (verb === "resume") system.signal(member, "SIGCONT");
-  else throw new Error(`nobody can ${asked.what}`);
+  else throw new Error(`unknown action: ${asked.what}`);
 }

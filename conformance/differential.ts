@@ -6,9 +6,9 @@
 import { messageOf } from "@quorate/base";
 import { newCompactionRequest, newHashKVRequest, newPutRequest } from "@quorate/proto";
 import { Draw, LEASES } from "./draw.ts";
-import { Pair, Parted } from "./pair.ts";
+import { DivergedError, Pair } from "./pair.ts";
 import type { Judgement, Part } from "./part.ts";
-import { judgeScenes } from "./scenarios.ts";
+import { runScenarios } from "./scenarios.ts";
 import { type System, startPair } from "./system.ts";
 import { WatchPairs } from "./watch-pairs.ts";
 import { type Operation, operation } from "./wire.ts";
@@ -31,9 +31,9 @@ export async function judgeDifferential({ recipes, seed, bite }: Part): Promise<
   try {
     while (pair.count < OPERATIONS) await playRound(pair, draw, watches);
     perSecond = (pair.count * 1_000) / (performance.now() - start);
-    if (bite === undefined) await judgeScenes(pair);
+    if (bite === undefined) await runScenarios(pair);
   } catch (error) {
-    if (!(error instanceof Parted)) pair.differences.push(broken(systems, error));
+    if (!(error instanceof DivergedError)) pair.differences.push(broken(systems, error));
   } finally {
     pair.close();
     await Promise.all(systems.map((system) => system.stop()));

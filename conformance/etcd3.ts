@@ -177,7 +177,7 @@ const LEASE: Checks<Etcd3> = {
     const [error] = (await lost) as [Error];
     assert(error instanceof EtcdLeaseInvalidError);
   },
-  "a key of a lease that nobody keeps goes": async (client) => {
+  "a key of a lease that is not renewed is deleted": async (client) => {
     const watcher = await client.watch().key("lease/short").create();
     const deleted = once(watcher, "delete");
     await client.lease(1, { autoKeepAlive: false }).put("lease/short").value("1");

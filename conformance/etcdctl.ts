@@ -11,7 +11,7 @@ import { type System, startPair } from "./system.ts";
 
 type Script = { readonly name: string; readonly text: string; readonly members: number };
 
-type Judged = { readonly commands: number; readonly failures: readonly Difference[] };
+type ScriptResult = { readonly commands: number; readonly failures: readonly Difference[] };
 
 const KV: Script = { name: "kv", text: KV_SCRIPT, members: 1 };
 const SERVER: Script = { name: "server", text: SERVER_SCRIPT, members: 1 };
@@ -20,19 +20,22 @@ const CLUSTER: Script = { name: "cluster", text: CLUSTER_SCRIPT, members: 3 };
 
 /** Runs every script on new systems; two at a time, because they mostly wait. */
 export async function judgeEtcdctl(part: Part): Promise<Judgement> {
-  const [lone, cluster] = await Promise.all([judgeInTurn(part, [KV, SERVER, USERS]), judgeScript(part, CLUSTER)]);
+  const [lone, cluster] = await Promise.all([compareInTurn(part, [KV, SERVER, USERS]), compareScript(part, CLUSTER)]);
   const all = [...lone, cluster];
   const count = all.reduce((sum, { commands }) => sum + commands, 0);
   return { count, unit: "commands", failures: all.flatMap(({ failures }) => failures) };
 }
 
-async function judgeInTurn(part: Part, scripts: readonly Script[]): Promise<Judged[]> {
-  const judged: Judged[] = [];
-  for (const script of scripts) judged.push(await judgeScript(part, script));
-  return judged;
+async function compareInTurn(part: Part, scripts: readonly Script[]): Promise<ScriptResult[]> {
+  const results: ScriptResult[] = [];
+  for (const script of scripts) results.push(await compareScript(part, script));
+  return results;
 }
 
-async function judgeScript({ recipes, reference, bite }: Part, { name, text, members }: Script): Promise<Judged> {
+async function compareScript(
+  { recipes, reference, bite }: Part,
+  { name, text, members }: Script,
+): Promise<ScriptResult> {
   const failures: Difference[] = [];
   const steps = parseScript(text);
   const systems = await startPair(recipes, members);
@@ -42,7 +45,7 @@ async function judgeScript({ recipes, reference, bite }: Part, { name, text, mem
     );
     for (const step of steps) {
       const where = `${name} script, line ${step.line}: ${step.text}`;
-      failures.push(...(await judgeStep(where, step, sessions)));
+      failures.push(...(await compareStep(where, step, sessions)));
       const deaths = deathsOf(systems);
       if (deaths === "") continue;
       failures.push({ short: `a member ended after ${where}`, whole: deaths });
@@ -54,7 +57,7 @@ async function judgeScript({ recipes, reference, bite }: Part, { name, text, mem
   return { commands: steps.filter(isCommand).length, failures };
 }
 
-async function judgeStep(where: string, step: Step, sessions: readonly Session[]): Promise<Difference[]> {
+async function compareStep(where: string, step: Step, sessions: readonly Session[]): Promise<Difference[]> {
   const broken: Difference[] = [];
   const [expected, actual] = await Promise.all(
     sessions.map(async (session) => {

@@ -58,7 +58,7 @@ export const STREAMS: Checks<GrpcJs> = {
     watch.cancel();
     return [...compacted, empty, negative, ...twice].map(withoutIdentities);
   },
-  "a watch whose client has no more to say goes on": async (client) => {
+  "a watch whose client has closed its side continues": async (client) => {
     const watch = new Reader(client.bidi("Watch/Watch"));
     watch.write({ create_request: { key: bytes("half") } });
     await watch.next();

@@ -1,4 +1,4 @@
-/** A kube-apiserver on loopback, with its state in a cluster under test, and the few requests that the part "kubernetes" sends to it. */
+/** A kube-apiserver on loopback that stores its state in the cluster under test, and the requests sent to it. */
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";

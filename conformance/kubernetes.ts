@@ -1,6 +1,7 @@
 /**
- * The part "kubernetes": the leader of three members is killed six times and stopped six times under a real kube-apiserver. That must log no
- * watch error, and a watch of one of its clients must stay open and deliver every object once. Only the subject is run.
+ * The part "kubernetes": the leader of three members is killed six times and stopped six times under a real
+ * kube-apiserver. That must log no watch error, and a watch of one of its clients must stay open and deliver every
+ * object once. Only the subject is run.
  */
 import { createInterface } from "node:readline";
 import { request, waitUntil } from "@quorate/testkit";

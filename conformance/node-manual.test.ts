@@ -1,4 +1,4 @@
-/** The manual does what it says: the commands of its pages run, in order, where etcdctl is there; but for those that need other tools. */
+/** Runs the commands of the manual's pages in order, if etcdctl is available. Skips those that need other tools. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { delimiter, join, relative } from "node:path";

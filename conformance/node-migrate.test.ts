@@ -1,4 +1,4 @@
-/** The way from etcd to Quorate and back, as its page has it, while clients write. */
+/** Migrates from etcd to Quorate and back, as the manual describes it, while clients write. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { judgeMigration } from "./node-migrate.ts";

@@ -10,11 +10,11 @@ import type { System } from "./system.ts";
 import { describe, type Operation } from "./wire.ts";
 
 /** The systems have diverged, so later comparisons are meaningless. */
-export class Parted extends CodedError<{ readonly code: "Parted"; readonly difference: Difference }> {
-  override readonly name = "Parted";
+export class DivergedError extends CodedError<{ readonly code: "DivergedError"; readonly difference: Difference }> {
+  override readonly name = "DivergedError";
 
   constructor(difference: Difference) {
-    super(difference.short, { code: "Parted", difference });
+    super(difference.short, { code: "DivergedError", difference });
   }
 }
 
@@ -39,7 +39,7 @@ export class Pair {
     this.#keepAlives = [new KeepAlive(this.clients[0]), new KeepAlive(this.clients[1])];
   }
 
-  /** Runs the operation on both sides. @returns the reference's response; undefined for an error. @throws Parted */
+  /** Runs the operation on both sides. @returns the reference's response; undefined for an error. @throws DivergedError */
   async run(operation: Operation): Promise<object | undefined> {
     const { name, request, oddity } = operation;
     const number = this.#remember(`${name} ${describe(request)}${oddity === "none" ? "" : ` with ${oddity}`}`);
@@ -47,14 +47,14 @@ export class Pair {
     return this.#compare(number, name, request, expected!, actual!);
   }
 
-  /** One keep-alive of a lease, on streams that stay open. @throws Parted */
+  /** One keep-alive of a lease, on streams that stay open. @throws DivergedError */
   async keepAlive(request: LeaseKeepAliveRequest): Promise<void> {
     const number = this.#remember(`keepAlive ${describe(request)}`);
     const [expected, actual] = await Promise.all(this.#keepAlives.map((stream) => stream.ask(request)));
     this.#compare(number, "keepAlive", request, expected!, actual!);
   }
 
-  /** Compares anything else. @throws Parted */
+  /** Compares anything else. @throws DivergedError */
   same(what: string, expected: string, actual: string): void {
     if (expected !== actual) this.#part(what, expected, actual);
   }
@@ -93,7 +93,7 @@ export class Pair {
     const told = { ...difference, whole: `${difference.whole}\n  the last operations:\n${history}` };
     this.differences.push(told);
     // A falsified response does not change the subject's state, so the test can continue.
-    if (this.#bite === undefined) throw new Parted(told);
+    if (this.#bite === undefined) throw new DivergedError(told);
   }
 }
 

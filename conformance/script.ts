@@ -6,16 +6,16 @@
  *     etcdutl snapshot status FILE     another program of the reference
  *     http GET /version                a request to the first member's client port
  *     ~took,table endpoint health      what may differ besides ids (normalise.ts)
- *     lease grant 60 => LEASE1         $LEASE1 is from now on what the output says the id is
+ *     lease grant 60 => LEASE1         stores the id from the output in $LEASE1
  *     put a < 'a line\nanother\n'      with standard input; \n is a line's end
  *     revision NEXT                    $NEXT is the revision that the next write will have; no command
- *     bg W watch a --rev=$NEXT         runs beside the script
+ *     bg W watch a --rev=$NEXT         runs in the background
  *     until W "a" 2                    waits until its stdout holds the text twice; no command
  *     stop W                           interrupts it; its whole output is compared
- *     retry "text" member add ...      runs again while stderr holds the text, up to a deadline; only the last run counts
- *     system lead m1                   what is done to the system (session.ts); no command
+ *     retry "text" member add ...      retries while stderr holds the text, up to a deadline; the last run counts
+ *     system lead m1                   an action on the system (session.ts); no command
  *
- * Words are separated by spaces; '...' is taken as it is, "..." with JSON's escapes; $NAME stands for a value of the system.
+ * Words are separated by spaces; '...' is taken as it is, "..." with JSON's escapes; $NAME is a value of the system.
  */
 import type { RuleName } from "./normalise.ts";
 import { isRuleName } from "./normalise.ts";

@@ -135,7 +135,7 @@ export class WatchLane {
         resolve();
         return;
       }
-      const timer = setTimeout(() => reject(new Error(`waited in vain for ${what}`)), ANSWER_MS);
+      const timer = setTimeout(() => reject(new Error(`timed out waiting for ${what}`)), ANSWER_MS);
       this.#waiters.push({
         isMet: () => isMet() || this.#ended !== undefined,
         resolve: () => {

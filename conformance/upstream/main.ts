@@ -8,7 +8,7 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { Suite } from "./suite.ts";
-import { judge, PASSED_BY_UPSTREAM, readBaseline, readExplained } from "./verdict.ts";
+import { evaluate, PASSED_BY_UPSTREAM, readBaseline, readExplained } from "./verdict.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const SHARED = join(ROOT, "../shared");
@@ -55,9 +55,9 @@ async function main(): Promise<boolean> {
     const wanted = new Set([...readBaseline(readFileSync(BASELINE, "utf8")), ...PASSED_BY_UPSTREAM]);
     const names = suite.list(positionals[0] ?? ".").filter((name) => wanted.has(name));
     const page = readFileSync(join(ROOT, "docs/divergence.md"), "utf8");
-    const { isRight, lines } = judge(await runAll(suite, names), readExplained(page));
+    const { hasPassed, lines } = evaluate(await runAll(suite, names), readExplained(page));
     for (const line of lines) say(line);
-    return isRight;
+    return hasPassed;
   } finally {
     suite.close();
   }

@@ -1,7 +1,7 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { judge, readBaseline, readExplained } from "./verdict.ts";
+import { evaluate, readBaseline, readExplained } from "./verdict.ts";
 
 describe("conformance/upstream/verdict", () => {
   const explained = readExplained("| `TestWatchA`, `TestWatchB` | no reason |");
@@ -15,16 +15,16 @@ describe("conformance/upstream/verdict", () => {
   it("wants every test of the commands, and nearly all others", () => {
     const others = Array.from({ length: 40 }, (_, i) => [`TestOther${i}`, true]);
     const all = (...more) => new Map([["TestCtlV3Put", true], ...others, ...more]);
-    assert.equal(judge(all(), explained).isRight, true);
-    assert.equal(judge(all(["TestWatchA", false], ["TestWatchB", false]), explained).isRight, true);
-    assert.equal(judge(all(["TestV3CurlPut", false]), new Set(["TestV3CurlPut"])).isRight, false);
+    assert.equal(evaluate(all(), explained).hasPassed, true);
+    assert.equal(evaluate(all(["TestWatchA", false], ["TestWatchB", false]), explained).hasPassed, true);
+    assert.equal(evaluate(all(["TestV3CurlPut", false]), new Set(["TestV3CurlPut"])).hasPassed, false);
     const three = ["TestWatchA", "TestWatchB", "TestWatchC"].map((name) => [name, false]);
-    assert.equal(judge(all(...three), new Set(["TestWatchA", "TestWatchB", "TestWatchC"])).isRight, false);
+    assert.equal(evaluate(all(...three), new Set(["TestWatchA", "TestWatchB", "TestWatchC"])).hasPassed, false);
   });
 
   it("wants a reason for each that fails", () => {
-    const { isRight, lines } = judge(new Map([["TestCtlV3Put", true]]).set("TestWatchC", false), explained);
-    assert.equal(isRight, false);
+    const { hasPassed, lines } = evaluate(new Map([["TestCtlV3Put", true]]).set("TestWatchC", false), explained);
+    assert.equal(hasPassed, false);
     assert.match(lines.at(-1), /^TestWatchC fails, and docs\/divergence.md does not say why$/);
   });
 });

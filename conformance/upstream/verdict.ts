@@ -30,10 +30,10 @@ export function readExplained(page: string): ReadonlySet<string> {
   return new Set([...page.matchAll(/`(Test\w+)`/g)].map((match) => match[1]!));
 }
 
-export type Verdict = { readonly isRight: boolean; readonly lines: readonly string[] };
+export type Verdict = { readonly hasPassed: boolean; readonly lines: readonly string[] };
 
 /** @param results whether each test passed. */
-export function judge(results: ReadonlyMap<string, boolean>, explained: ReadonlySet<string>): Verdict {
+export function evaluate(results: ReadonlyMap<string, boolean>, explained: ReadonlySet<string>): Verdict {
   const names = [...results.keys()];
   const commands = groupOf(results, (name) => COMMANDS.test(name));
   const rest = groupOf(results, (name) => !COMMANDS.test(name));
@@ -43,9 +43,9 @@ export function judge(results: ReadonlyMap<string, boolean>, explained: Readonly
     `the rest: ${rest.passed} of ${rest.all} pass; wanted: ${WANTED_OF_THE_REST * 100} %`,
     ...unexplained.map((name) => `${name} fails, and docs/divergence.md does not say why`),
   ];
-  const isRight =
+  const hasPassed =
     commands.passed === commands.all && rest.passed >= rest.all * WANTED_OF_THE_REST && unexplained.length === 0;
-  return { isRight, lines };
+  return { hasPassed, lines };
 }
 
 function groupOf(
