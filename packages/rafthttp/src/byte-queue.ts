@@ -1,7 +1,7 @@
 /**
- * Bytes that arrived in pieces and leave in frames. A frame that arrived in one piece leaves as a view of it, others are copied
- * together. A piece is as long as what was read from the socket, no longer, and what is decoded from it lives and dies in order: a view
- * holds on to its neighbours in the log, and to nothing else.
+ * Bytes that arrive in chunks and leave in frames. A frame within one chunk is returned as a view; others are copied. A
+ * chunk is only as long as one read from the socket, and what is decoded from it is released in order, so a view
+ * retains only its neighbours in the log.
  */
 import { assert, EMPTY_BYTES } from "@quorate/base";
 import { Reader } from "@quorate/proto";
@@ -24,10 +24,7 @@ export class ByteQueue {
     return this.#length;
   }
 
-  /**
-   * Adds a chunk; it must not change afterwards. Sockets give Buffers, whose `slice` shares where that of a Uint8Array copies: from here on
-   * there are none.
-   */
+  /** Adds a chunk, which must not change afterwards. Converts a Buffer, whose `slice` would not copy. */
   push(chunk: Uint8Array): void {
     if (chunk.length === 0) return;
     const isPlain = chunk.constructor === Uint8Array;
@@ -47,7 +44,7 @@ export class ByteQueue {
     return taken;
   }
 
-  /** `take` for who decodes the bytes at once: the frames of one piece share a reader, and need no view. */
+  /** `take` for callers that decode at once: the frames of one chunk share a reader, and need no view. */
   takeReader(count: number): Reader {
     const first = this.#chunks[this.#head];
     if (first === undefined || this.#start + count > first.length) return new Reader(this.take(count));
@@ -66,7 +63,7 @@ export class ByteQueue {
     return byte;
   }
 
-  /** The next big-endian u64 as a number; Infinity where a number cannot hold it (no length may be that large). */
+  /** The next big-endian u64 as a number; Infinity if it is not a safe integer, which no valid length is. */
   takeUint64(): number {
     const first = this.#chunks[this.#head];
     const start = this.#start;
@@ -92,7 +89,7 @@ export class ByteQueue {
     return pieces;
   }
 
-  /** A frame that lies in several pieces. */
+  /** A frame that spans several chunks. */
   #gather(count: number): Uint8Array {
     const out = new Uint8Array(count);
     for (let done = 0; done < count; ) {
@@ -105,7 +102,7 @@ export class ByteQueue {
     return out;
   }
 
-  /** Moves on within the first piece. */
+  /** Advances within the first chunk. */
   #skip(count: number): void {
     this.#start += count;
     this.#length -= count;

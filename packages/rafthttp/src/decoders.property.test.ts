@@ -69,7 +69,7 @@ function encodeAll(codec: Codec, messages: readonly (Message | undefined)[]): Ui
   return out.take();
 }
 
-/** Feeds chunks until they end or the decoder gives up; anything thrown but a RafthttpError escapes. */
+/** Feeds chunks until they end or the decoder fails; anything thrown but a RafthttpError escapes. */
 function feed(decoder: StreamDecoder, chunks: Iterable<Uint8Array>): Message[] {
   const messages: Message[] = [];
   try {

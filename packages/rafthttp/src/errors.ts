@@ -1,4 +1,4 @@
-/** What may go wrong between peers, as one error class with a closed set of codes. */
+/** The errors of the peer transport: one class with a closed set of codes. */
 import { CodedError } from "@quorate/base";
 
 export type RafthttpErrorCode =
@@ -6,7 +6,7 @@ export type RafthttpErrorCode =
   | "FrameTooLarge"
   | "BadFrameType"
   | "Malformed"
-  /** A peer's answer ended the attempt. */
+  /** A peer's response ended the attempt. */
   | "Refused"
   | "Unreachable"
   /** This member is not part of the cluster any more: it must stop. */

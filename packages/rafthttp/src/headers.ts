@@ -1,7 +1,4 @@
-/**
- * The headers that peers identify themselves with, and the checks every request passes, in etcd's order. Pure: records in, a verdict
- * out.
- */
+/** The headers that identify peers, and the checks of every request, in etcd's order. Pure. */
 import { idFromHex, idToHex } from "@quorate/base";
 
 /** Header names as etcd writes them; compared without regard to case. */
@@ -15,21 +12,21 @@ export const Header = {
 } as const;
 
 /**
- * Ours: who dials a stream with it gets a body without chunks, which ends with the connection. Both ends then use the socket itself, and spare
- * each message the way through Node's HTTP. etcd neither sends it nor looks at it.
+ * Our extension: a stream dialled with it gets an unchunked body that ends with the connection. Both ends then use the
+ * socket directly, and messages bypass Node's HTTP. etcd neither sends nor reads it.
  */
 export const BARE_STREAM = "X-Quorate-Bare-Stream";
 
-/** The oldest cluster version that this code can live with; etcd's own value. */
+/** The oldest cluster version that this code supports; the same as etcd's. */
 export const MIN_CLUSTER_VERSION = "3.0.0";
-/** What a peer that names no version is taken for. */
+/** The version assumed for a peer that sends none. */
 const UNKNOWN_VERSION = "2.0.0";
 
-/** Who this member is, as its peers see it. */
+/** This member's identity, as its peers see it. */
 export type Identity = {
   readonly id: bigint;
   readonly clusterId: bigint;
-  /** Strictly MAJOR.MINOR.PATCH: anything else stops a Go peer. */
+  /** Strictly MAJOR.MINOR.PATCH: anything else crashes a Go peer. */
   readonly version: string;
   readonly urls: readonly string[];
 };
@@ -37,7 +34,7 @@ export type Identity = {
 /** Headers of an incoming request, names in lower case. */
 export type RequestHeaders = Readonly<Record<string, string | string[] | undefined>>;
 
-/** A refusal: status and body to answer with. */
+/** The status and body of a refusal. */
 export type Refusal = { readonly status: number; readonly body: string };
 
 /** Headers of every request to a peer. @param to set for streams only. */
@@ -64,7 +61,7 @@ export function checkRequest(identity: Identity, headers: RequestHeaders): Refus
   return undefined;
 }
 
-/** True if a peer of `version` that accepts clusters from `minCluster` on can talk to a member of version `local`. */
+/** True if a peer of `version`, with the minimum cluster version `minCluster`, is compatible with `local`. */
 export function isCompatible(local: string, version: string, minCluster: string): boolean {
   const peer = majorMinor(version);
   const peerMin = majorMinor(minCluster);
@@ -74,7 +71,7 @@ export function isCompatible(local: string, version: string, minCluster: string)
   return peer >= ownMin && peerMin <= own;
 }
 
-/** The sender and its URLs, where both are given: enough to answer a member that is not known yet. */
+/** The sender and its URLs, if both are given: enough to respond to a member that is not known yet. */
 export function remoteOf(
   headers: RequestHeaders,
 ): { readonly id: bigint; readonly urls: readonly string[] } | undefined {
@@ -89,7 +86,7 @@ export function one(headers: RequestHeaders, name: string): string | undefined {
   return Array.isArray(value) ? value[0] : value;
 }
 
-/** major * 1000 + minor, for order; undefined for text that is no version. */
+/** major * 1000 + minor, for comparisons; undefined for an invalid version. */
 function majorMinor(version: string): number | undefined {
   const match = /^(\d{1,3})\.(\d{1,3})\.\d{1,6}/.exec(version);
   return match === null ? undefined : Number(match[1]) * 1000 + Number(match[2]);

@@ -5,7 +5,7 @@ import { RafthttpError } from "./errors.ts";
 import { createMessageDecoder, createMessageEncoder, isLinkHeartbeat, MAX_MESSAGE_BYTES } from "./message-codec.ts";
 import { OutputBuffer } from "./output-buffer.ts";
 
-/** Link heartbeats as releases of etcd send them (the tables of the peer protocol), behind their length. */
+/** Link heartbeats as etcd's releases send them (see the peer protocol's tables), after their length. */
 const HEARTBEATS = [
   { release: "3.4 and 3.5", hex: "08081000180020002800300040004a0a12080a022800100018005000" + "5800" },
   { release: "3.6", hex: "0808100018002000280030004000500058006800" },

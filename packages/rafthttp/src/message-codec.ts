@@ -17,13 +17,13 @@ import { ByteQueue } from "./byte-queue.ts";
 import { RafthttpError } from "./errors.ts";
 import type { OutputBuffer } from "./output-buffer.ts";
 
-/** Largest message taken from a stream. etcd's readBytesLimit. */
+/** The largest message accepted from a stream. etcd's readBytesLimit. */
 export const MAX_MESSAGE_BYTES: number = 512 * 1024 * 1024;
 
 /** Encodes messages for one connection. `encode(undefined)` is the link heartbeat. */
 export type StreamEncoder = { readonly encode: (out: OutputBuffer, m: Message | undefined) => void };
 
-/** Decodes what arrives on one connection; chunks may be cut anywhere. @throws RafthttpError, after which the connection is of no use. */
+/** Decodes one connection; chunks may be split anywhere. @throws RafthttpError, after which it is unusable. */
 export type StreamDecoder = { readonly push: (chunk: Uint8Array) => Message[] };
 
 /** Two bytes, as etcd 3.7 sends it; every release reads it. */
@@ -79,7 +79,7 @@ export function parseMessage(bytes: Uint8Array): Message {
   return parse(() => decodeMessage(bytes));
 }
 
-/** Turns what the codec says of bad bytes into this package's error. */
+/** Converts the codec's errors into this package's. */
 export function parse<T>(decode: () => T): T {
   try {
     return decode();

@@ -1,12 +1,13 @@
 /**
- * The msgapp stream: appends, shortened to their entries while each continues the one before. etcd's msgAppV2Encoder and -Decoder.
+ * The msgapp stream: appends, shortened to their entries while each continues the one before. etcd's msgAppV2Encoder
+ * and -Decoder.
  *
  *   | 0 |                                                              link heartbeat
  *   | 1 | count u64 | (length u64 | raftpb.Entry)* | commit u64 |      append that continues the last one
  *   | 2 | length u64 | raftpb.Message |                                any append
  *
- * Both ends keep the term and index that the next append would continue. Example: after an append of entries 4 and 5 at term 2, one that
- * follows index 5 at term 2 needs neither: the receiver knows.
+ * Both ends keep the term and index that the next append would continue. Example: after an append of entries 4 and 5 at
+ * term 2, one that follows index 5 at term 2 needs neither field.
  */
 import {
   type Entry,
@@ -38,7 +39,7 @@ const MAX_ENTRIES = 1_000_000;
 /** What the next append would continue; (0, 0) at the start of a connection. */
 type Position = { term: number; index: number };
 
-/** @param shares long values leave as they are, in pieces of their own: for who takes the buffer's `pieces` */
+/** @param shares long values become separate pieces without a copy; the caller must use the buffer's `pieces`. */
 export function createMsgAppV2Encoder(shares = false): StreamEncoder {
   const position: Position = { term: 0, index: 0 };
   return {
@@ -77,7 +78,7 @@ function follow(position: Position, m: Message): void {
 }
 
 export type MsgAppV2DecoderOptions = {
-  /** The receiver of the messages, and the sender: shortened appends do not say. */
+  /** The receiver and the sender of the messages, which shortened appends omit. */
   readonly local: bigint;
   readonly remote: bigint;
   readonly limit?: number;
@@ -120,7 +121,7 @@ class MsgAppV2Decoder {
 
   #needed(): number {
     if (this.#stage === "type") return 1;
-    // A body of no bytes is there at once.
+    // An empty body is complete at once.
     return this.#stage === "app" || this.#stage === "entry" ? this.#length : 8;
   }
 

@@ -1,13 +1,13 @@
 /**
- * The body of a request as it arrives: all pieces that came since the last look, as the socket gave them. A long body read piece by piece
+ * Reads a request's body in batches of all chunks that arrived since the last read. Reading a long body chunk by chunk
  * costs the event loop more than its bytes do.
  */
 import type { IncomingMessage } from "node:http";
 
-/** What may wait for the reader before the sender has to. */
+/** The bytes that may be buffered before the sender is paused. */
 const MAX_WAITING_BYTES = 2 * 1024 * 1024;
 
-/** Can be left in the middle without loss of the connection, and so of the answer. @throws where the body ends early */
+/** May be abandoned without closing the connection, so a response is still possible. @throws if the body ends early. */
 export async function* arrivals(request: IncomingMessage): AsyncGenerator<readonly Uint8Array[], void, void> {
   let pieces: Uint8Array[] = [];
   let bytes = 0;

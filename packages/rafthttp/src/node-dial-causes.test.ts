@@ -17,7 +17,7 @@ async function listen(t: TestContext, server: Server, port = 0): Promise<number>
   return (server.address() as AddressInfo).port;
 }
 
-/** Asks once: the status, or the error's text. */
+/** Sends one request. Returns the status, or the error's text. */
 function ask(dialer: Dialer, url: string): Promise<number | string> {
   return new Promise((resolve) => {
     const request = dialer.open(url, { headers: { connection: "close" } }, false);

@@ -1,21 +1,21 @@
-/** Hears why peers do not answer, and passes each cause on once, not at every heartbeat. */
+/** Collects the reasons why peers do not respond, and reports each once instead of at every heartbeat. */
 import type { ClientRequest } from "node:http";
 import { LogDeduplicator, tlsReason } from "@quorate/tls";
 
 /** @param url a peer URL. */
 export type OnUnreachable = (url: string, why: string) => void;
 
-/** What is left of any cause where the other end closes without a word, or before its word is read. */
+/** The error if the peer closes the connection without a reason, or before its reason is read. */
 const UNCLEAR: ReadonlySet<string> = new Set(["ECONNRESET", "EPIPE"]);
-/** So many of these in a row are told: fewer come with every restart of a peer. */
+/** Reported after this many in a row; every restart of a peer causes a few. */
 const MAX_UNCLEAR = 10;
-/** How a request ends that we gave up ourselves. */
+/** The error of a request that we aborted. */
 const OURS: ReadonlySet<string> = new Set(["ECONNRESET", "ABORT_ERR"]);
 
 export class DialCauses {
   readonly #onUnreachable: OnUnreachable;
   readonly #memory = new LogDeduplicator();
-  /** Failures in a row that said nothing, by peer. */
+  /** Consecutive failures without a reason, by peer. */
   readonly #unclear = new Map<string, number>();
 
   constructor(onUnreachable: OnUnreachable) {
@@ -31,7 +31,7 @@ export class DialCauses {
       this.#unclear.delete(peer);
     });
     request.once("error", (error: NodeJS.ErrnoException) => {
-      // Whoever hears of it after us reads it in plain words as well.
+      // Later listeners get the readable message too.
       error.message = tlsReason(error);
       const isOurs = request.destroyed && OURS.has(error.code ?? "");
       if (!isAnswered && !isOurs) this.#failed(peer, error);

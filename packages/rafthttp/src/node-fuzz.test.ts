@@ -51,7 +51,7 @@ async function sendRaw(port: number, bytes: Uint8Array): Promise<void> {
   await new Promise<void>((resolve) => socket.once("close", () => resolve()));
 }
 
-/** Sends a request; whether there is an answer is not the point. */
+/** Sends a request, and ignores whether it gets a response. */
 async function sendRequest(url: string, options: http.RequestOptions, body: Uint8Array): Promise<number | undefined> {
   const request = http.request(url, { ...options, agent: false });
   request.on("error", () => undefined);
@@ -76,7 +76,7 @@ describe("rafthttp/fuzz", () => {
   before(async () => {
     [a, b] = (await startMembers(2, { limits: { readTimeoutMs: 1_000 } })) as [PeerMember, PeerMember];
     a.transport.addPeer(PEER, ["http://127.0.0.1:1"]);
-    // Once both streams carry beats nothing goes by the pipeline any more, which would keep its connections.
+    // Once both streams carry heartbeats the pipeline is unused; otherwise it would keep its connections.
     const bytes = (member: PeerMember, id: bigint): number => member.transport.stats(id)?.receivedBytes ?? 0;
     await until(() => bytes(a, 2n) > 30 && bytes(b, 1n) > 30, "beats on all streams");
   });
@@ -86,7 +86,7 @@ describe("rafthttp/fuzz", () => {
     watch.stop();
   });
 
-  /** Runs `body` with this run's randomness, then finds the good peer at work and nothing left over. */
+  /** Runs `body` with this run's randomness, then checks that the good peer works and nothing has leaked. */
   const fuzz = async (body: (prng: Prng) => Promise<void>): Promise<void> => {
     const seed = drawSeed();
     const failures = a.transport.stats(2n)?.failures;

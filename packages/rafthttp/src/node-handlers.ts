@@ -1,6 +1,6 @@
 /**
- * The peer paths of the HTTP server: who may open a stream, post a message or a snapshot, and with which status others are turned away.
- * Checks come in etcd's order.
+ * The peer paths of the HTTP server: who may open a stream or post a message or snapshot, and the status with which
+ * others are refused. The checks are in etcd's order.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { idFromHex, idToHex, type Logger, messageOf } from "@quorate/base";
@@ -31,7 +31,7 @@ export type HandlerDeps = {
   readonly process: (m: Message) => void;
 };
 
-/** Answers a request to one of the peer paths; false for any other path, which is left alone. */
+/** Handles a request to a peer path. Returns false, and does nothing, for any other path. */
 export function handlePeerRequest(deps: HandlerDeps, request: IncomingMessage, response: ServerResponse): boolean {
   const path = (request.url ?? "").split("?")[0] ?? "";
   response.on("error", () => response.destroy());
@@ -71,7 +71,7 @@ function handleSnapshotFormat(
 /** The checks that all raft paths share. */
 function admit(deps: HandlerDeps, method: string, request: IncomingMessage, response: ServerResponse): boolean {
   response.setHeader(Header.ClusterId, idToHex(deps.identity.clusterId));
-  // A stream's dialer takes an answer without a version for an ancient one.
+  // A stream's dialer treats a response without a version as one from an ancient release.
   if (method === "GET") response.setHeader(Header.ServerVersion, deps.identity.version);
   if (request.method !== method) {
     response.setHeader("Allow", method);
@@ -96,7 +96,7 @@ function handleStream(deps: HandlerDeps, path: string, request: IncomingMessage,
   if (deps.raft.isIdRemoved(from)) return refuse(response, 410, "removed member\n");
   const peer = deps.findPeer(from);
   if (peer === undefined) {
-    // It may be a member that joined before this one has learnt of it: remember how to answer it.
+    // It may be a new member that this one does not know yet: remember how to reach it.
     const remote = remoteOf(request.headers);
     if (remote?.id === from) deps.addRemote(from, remote.urls);
     return refuse(response, 404, "error sender not found\n");
@@ -132,14 +132,14 @@ async function handlePipeline(deps: HandlerDeps, request: IncomingMessage, respo
   response.end();
 }
 
-/** A body in pieces. Unlike the stream itself it can be left in the middle without loss of the connection, and so of the answer. */
+/** A body in chunks. Unlike the stream, it may be abandoned without closing the connection and losing the response. */
 function chunksOf(request: IncomingMessage): AsyncIterable<Uint8Array> {
   return request.iterator({ destroyOnReturn: false });
 }
 
 /**
- * Hands a message to raft. On refusal etcd means to answer 403, but what goes over the wire is a 500 and a closed connection: a peer must be
- * able to live with either, and gets the latter.
+ * Passes a message to raft. On refusal etcd intends a 403, but actually sends a 500 and closes the connection. A peer
+ * must handle both, and gets the latter.
  */
 function process(deps: HandlerDeps, m: Message, response: ServerResponse): boolean {
   try {
@@ -156,7 +156,7 @@ function process(deps: HandlerDeps, m: Message, response: ServerResponse): boole
 async function receiveSnapshot(deps: HandlerDeps, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { observer, findPeer } = deps;
   const from = idFromHex(one(request.headers, Header.ServerFrom) ?? "");
-  // What strangers say of themselves is not counted: it would make as many series as they like.
+  // Unknown senders are not counted: they could create any number of series.
   if (from === undefined || findPeer(from) === undefined) {
     await handleSnapshot(deps, request, response);
     return;
@@ -171,7 +171,7 @@ async function receiveSnapshot(deps: HandlerDeps, request: IncomingMessage, resp
   }
 }
 
-/** Takes the message, then streams the bytes behind it into the snapshot store, then steps the message. True if all went well. */
+/** Reads the message, streams the rest into the snapshot store, then steps the message. True on success. */
 async function handleSnapshot(deps: HandlerDeps, request: IncomingMessage, response: ServerResponse): Promise<boolean> {
   const body = new SnapshotBody(deps.limits.maxSnapshotMessageBytes);
   let sink: SnapshotSink | undefined;
@@ -206,7 +206,7 @@ async function handleSnapshot(deps: HandlerDeps, request: IncomingMessage, respo
   return true;
 }
 
-/** Cuts a snapshot body into its message and the rest. */
+/** Splits a snapshot body into its message and the rest. */
 class SnapshotBody {
   message: Message | undefined;
   readonly #limit: number;
@@ -217,7 +217,7 @@ class SnapshotBody {
     this.#limit = limit;
   }
 
-  /** Bytes of the backend that are known by now. @throws RafthttpError for a message that is none, or no MsgSnap. */
+  /** Returns the backend's bytes so far. @throws RafthttpError if the message is invalid or not a MsgSnap. */
   push(chunk: Uint8Array): readonly Uint8Array[] {
     if (this.message !== undefined) return [chunk];
     this.#queue.push(chunk);
@@ -225,7 +225,8 @@ class SnapshotBody {
       this.#length = checkLength(this.#queue.takeUint64(), this.#limit);
     if (this.#length === undefined || this.#queue.length < this.#length) return [];
     this.message = parseMessage(this.#queue.take(this.#length));
-    if (this.message.type !== MessageType.MsgSnap) throw new RafthttpError("Malformed", "the message is no snapshot");
+    if (this.message.type !== MessageType.MsgSnap)
+      throw new RafthttpError("Malformed", "the message is not a snapshot");
     return [this.#queue.take(this.#queue.length)];
   }
 }
@@ -240,8 +241,8 @@ function refuse(response: ServerResponse, status: number, body: string): void {
 }
 
 /**
- * Refuses a request whose body may still be coming. The rest is thrown away for as long as a reader may be silent: a connection that is
- * closed with unread bytes is reset, which takes the answer with it.
+ * Refuses a request whose body may still be arriving. The rest is discarded until the read timeout, because closing a
+ * connection with unread bytes resets it, and the response would be lost.
  */
 function refuseEarly(
   deps: HandlerDeps,

@@ -37,7 +37,7 @@ describe("rafthttp/node-peer-names", () => {
     return { port, seen, refused };
   };
 
-  /** The status of an answer, or "closed". */
+  /** The status of a response, or "closed". */
   const ask = (port: number, { cert, key }: Certificate): Promise<number | "closed"> =>
     new Promise((resolve) => {
       const options = { host: "127.0.0.1", port, path: "/raft", cert, key, ca: authority.ca, agent: false };

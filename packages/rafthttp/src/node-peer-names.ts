@@ -1,4 +1,4 @@
-/** Looks whether a client comes from where its certificate belongs, before any request of it is looked at. */
+/** Checks that a client's address matches its certificate, before any of its requests is handled. */
 import type { TLSSocket } from "node:tls";
 import { messageOf } from "@quorate/base";
 import { parseSubjectAltName, systemResolver } from "@quorate/tls";
@@ -9,9 +9,9 @@ const SYSTEM: NameLookup = {
   hostsOf: (address) => systemResolver.namesOf(address),
 };
 
-/** Why a client is refused that has shown a good certificate; undefined where it may stay. */
+/** Why a client with a valid certificate is refused; undefined if it is accepted. */
 export async function checkPeerNames(socket: TLSSocket): Promise<string | undefined> {
-  // A socket of this machine: whoever can open it is here.
+  // A Unix socket: the client is on this machine.
   if (socket.remoteAddress === undefined) return undefined;
   const names = parseSubjectAltName(socket.getPeerX509Certificate()?.subjectAltName);
   return refusePeerAddress(names, socket.remoteAddress, SYSTEM).catch(messageOf);

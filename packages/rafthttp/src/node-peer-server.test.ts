@@ -88,7 +88,7 @@ describe("rafthttp/node-peer-server with TLS", () => {
       const ended = once(socket, "close").then(() => Promise.reject(new Error("the connection was closed")));
       try {
         await Promise.race([once(socket, "secureConnect"), ended]);
-        // With TLS 1.3 the server's verdict on a certificate comes after the client's part is done: wait for an answer.
+        // With TLS 1.3 the server checks the certificate after the client's handshake is done: wait for a response.
         socket.write("GET /raft/probing HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
         const [data] = (await Promise.race([once(socket, "data"), ended])) as [Buffer];
         assert.match(data.toString(), /^HTTP\/1\.1 200 OK/);

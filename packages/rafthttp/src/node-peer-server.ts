@@ -9,16 +9,16 @@ import type { TlsOptions } from "./tls-options.ts";
 const MAX_CONNECTIONS = 1_024;
 const HEADERS_TIMEOUT_MS = 10_000;
 const KEEP_ALIVE_MS = 60_000;
-/** One less than the server takes: there is always room for who comes next. */
+/** One less than the server accepts, so that the next connection always fits. */
 const BOUNDS = { maxConnections: MAX_CONNECTIONS - 1, maxNewcomers: MAX_CONNECTIONS - 1, handshakeTimeoutMs: 10_000 };
 
-/** Told why a connection was refused, and whose it was. */
+/** Called with the reason and the origin of a refused connection. */
 export type OnRefusedPeer = (remoteAddress: string, why: string) => void;
 
 /** What tests lower. */
 export type PeerServerBounds = Partial<Pick<AcceptorOptions, "maxConnections" | "maxNewcomers" | "handshakeTimeoutMs">>;
 
-/** A server for the peer paths, not listening yet. Streams and snapshots last: there is no limit on a request's time as a whole. */
+/** A server for the peer paths, not listening yet. Requests have no overall timeout: streams and snapshots last. */
 export function createPeerServer(
   tls: TlsOptions | undefined,
   listener: http.RequestListener,
@@ -41,7 +41,7 @@ export function createPeerServer(
   return server;
 }
 
-/** The first octet of a TLS handshake. */
+/** The first byte of a TLS handshake. */
 const HANDSHAKE_RECORD = 22;
 
 function secured(tls: TlsOptions): HandshakeOptions {

@@ -1,6 +1,7 @@
 /**
- * One peer: both stream writers and readers, the pipeline, the snapshot sender, and the loop that hands received messages to raft (steps 24
- * and 27 of the path of a write). A remote is the same without streams: enough to answer a member that is not known yet.
+ * One peer: both stream writers and readers, the pipeline, the snapshot sender, and the loop that hands received
+ * messages to raft (steps 24 and 27 of the path of a write). A remote is a peer without streams: enough to respond to a
+ * member that is not known yet.
  */
 import type { ServerResponse } from "node:http";
 import { type Logger, messageOf, RingQueue, type TracePoints } from "@quorate/base";
@@ -49,7 +50,7 @@ export class Peer {
   readonly #readers: readonly StreamReader[];
   readonly #pipeline: Pipeline;
   readonly #prober: Prober | undefined;
-  /** Received and not processed: proposals apart, so that they never stand before anything else. */
+  /** Received but not processed. Proposals have their own queue, so that they never delay other messages. */
   readonly #recvc: RingQueue<Message>;
   readonly #propc: RingQueue<Message>;
   #recvScheduled = false;
@@ -69,7 +70,7 @@ export class Peer {
     this.#prober = withStreams ? this.#createProber() : undefined;
   }
 
-  /** Sends by the best channel there is. Never blocks: what finds no room is dropped, and raft is told. */
+  /** Sends on the best available channel. Never blocks: if the queue is full, drops the message and notifies raft. */
   send(m: Message): void {
     if (this.#paused || this.#closed) return;
     const channel = pickChannel(m, {
@@ -86,7 +87,7 @@ export class Peer {
     this.#deps.logger.debug(`dropped a message to ${this.#name} because the ${channel} queue is full`);
   }
 
-  /** Sends a snapshot with its backend, and tells raft what became of it. */
+  /** Sends a snapshot with its backend, and reports the result to raft. */
   sendSnapshot(m: Message, backend: SnapshotBackend): void {
     const { identity, dialer, raft, logger, observer } = this.#deps;
     if (this.#paused || this.#closed) {
@@ -134,7 +135,7 @@ export class Peer {
     });
   }
 
-  /** One message that did not come by a stream, at once. @throws what raft says against it. */
+  /** Processes a message that did not come on a stream, synchronously. @throws raft's error. */
   process(m: Message): void {
     if (this.#paused || this.#closed) return;
     this.stats.receivedMessages++;
@@ -151,7 +152,7 @@ export class Peer {
     return this.#status.activeSince;
   }
 
-  /** Cuts the peer off in both directions, or mends that: a partition for tests. */
+  /** Disconnects the peer in both directions, or reconnects it: a partition for tests. */
   setPaused(paused: boolean): void {
     this.#paused = paused;
   }
@@ -169,7 +170,7 @@ export class Peer {
     return this.id.toString(16);
   }
 
-  /** Hands what was received to raft, in order. A message that raft refuses costs nothing but itself. */
+  /** Passes received messages to raft, in order. A refused message does not affect the others. */
   #recvLoop(): void {
     for (const queue of [this.#recvc, this.#propc]) {
       for (let m = queue.shift(); m !== undefined; m = queue.shift()) {
@@ -268,7 +269,7 @@ export class Peer {
     this.#deps.logger.warn(`peer ${this.#name} became inactive: ${messageOf(error)}`);
   }
 
-  /** What a failed POST means, for a message or a snapshot. */
+  /** Handles a failed POST of a message or a snapshot. */
   #sendFailed(m: Message, error: unknown): void {
     const { raft, onRemoved } = this.#deps;
     this.#failed(error);

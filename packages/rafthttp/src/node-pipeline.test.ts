@@ -23,7 +23,7 @@ describe("rafthttp/node-pipeline", () => {
     readonly answer: (status: number) => void;
   };
 
-  /** Collects what is posted; answers at once with `status`, or leaves that to the test. */
+  /** Collects what is posted; responds at once with `status`, or leaves that to the test. */
   const serve = async (status?: number): Promise<{ readonly url: string; readonly posts: Post[] }> => {
     const posts: Post[] = [];
     const server = http.createServer((request, response) => {
@@ -76,7 +76,7 @@ describe("rafthttp/node-pipeline", () => {
     const peer = await serve();
     const member = await start([peer.url], { limits: { pipelineWorkers: 2, pipelineQueue: 3 } });
     member.transport.send([1, 2, 3, 4, 5, 6, 7].map(vote));
-    // Two are under way, three wait, two found no room.
+    // Two are in flight, three are queued, two were dropped.
     assert.deepEqual(member.raft.unreachable, [PEER, PEER]);
     await until(() => peer.posts.length === 2, "two requests");
     peer.posts[0]?.answer(204);

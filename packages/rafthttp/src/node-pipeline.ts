@@ -1,6 +1,6 @@
 /**
- * Single messages by POST /raft, for when no stream is up, and for snapshots without a body of their own. A bounded queue and a few
- * requests at a time. etcd's pipeline.
+ * Single messages by POST /raft, for when no stream is up, and for snapshots without a body of their own. A bounded
+ * queue and a few requests at a time. etcd's pipeline.
  */
 import { RingQueue } from "@quorate/base";
 import { encodeMessage, type Message } from "@quorate/proto";
@@ -39,7 +39,7 @@ export class Pipeline {
     return true;
   }
 
-  /** Drops what waits; requests under way end by themselves. */
+  /** Drops the queued messages; requests in flight finish by themselves. */
   close(): void {
     this.#closed = true;
     this.#queue.drain();

@@ -5,7 +5,7 @@ import { listenOnLoopback, PeerMember, until } from "@quorate/testkit";
 import { probingBody } from "./node-prober.ts";
 
 const PEER = 2n;
-/** The interval is also how long an answer may take: long enough for a busy machine. */
+/** The interval is also the timeout of a response: long enough for a busy machine. */
 const LIMITS = { probeMs: 100 };
 
 const UNHEALTHY = "warn: prober detected unhealthy status of peer 2: ";

@@ -6,9 +6,9 @@ import type { UrlPicker } from "./peer-state.ts";
 
 export const PROBING_PATH = "/raft/probing";
 
-/** A peer's clock that is off by more is worth a warning. */
+/** A larger clock drift causes a warning. */
 const MAX_DRIFT_MS = 1_000;
-/** A peer that does not answer is told of this often (etcd: statusMonitoringInterval). */
+/** How often an unresponsive peer is logged (etcd: statusMonitoringInterval). */
 const TELL_MS = 30_000;
 const MS = 1_000;
 
@@ -72,7 +72,7 @@ export class Prober {
   }
 }
 
-/** The body that answers a probe. etcd prints nanoseconds; ours ends in zeros. */
+/** The body of a probe's response. etcd prints nanoseconds; ours ends in zeros. */
 export function probingBody(now: Date): string {
   return `${JSON.stringify({ OK: true, Now: now.toISOString() })}\n`;
 }

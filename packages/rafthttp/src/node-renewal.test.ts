@@ -1,4 +1,4 @@
-/** Certificates that are exchanged while peers talk: each connection to come has the new ones, at both ends. */
+/** Renews certificates while peers communicate: new connections use the new ones, at both ends. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";

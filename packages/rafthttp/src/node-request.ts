@@ -1,4 +1,4 @@
-/** Requests to peers: one place that knows about agents, certificates, deadlines, and what an answer's status means. */
+/** Requests to peers: agents, certificates, deadlines, and the meaning of a response's status. */
 import * as http from "node:http";
 import * as https from "node:https";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
@@ -14,12 +14,14 @@ const MAX_ERROR_BODY_BYTES = 1024;
 
 /** Opens requests to peers, over HTTP/1.1 only, on connections that are reused for short requests. */
 export type Dialer = {
-  /** The agent for short requests, or a fresh connection for a stream. @param url of the peer; the options say what is asked for there. */
+  /**
+   * The agent for short requests, or a new connection for a stream. @param url the peer's; the options hold the path.
+   */
   readonly open: (url: string, options: http.RequestOptions, own: boolean) => http.ClientRequest;
   readonly close: () => void;
 };
 
-/** What a member says in a handshake that it begins, and whom it trusts. Without certificates of its own: the system's authorities. */
+/** The TLS options for dialling a peer. A member without certificates of its own trusts the system's CAs. */
 export function secureContextOf(tls: Partial<TlsOptions>): ConnectionOptions & { readonly ALPNProtocols: string[] } {
   const { cert, key, ca, minVersion, maxVersion, ciphers, rules, serverName, verifiesNobody = false } = tls;
   const options = { cert, key, ca: ca === undefined ? ca : certificatesIn(ca), minVersion, maxVersion, ciphers };
@@ -33,8 +35,8 @@ export function secureContextOf(tls: Partial<TlsOptions>): ConnectionOptions & {
 }
 
 /**
- * @param dialTimeoutMs a connection that is not up by then is given up.
- * @param onUnreachable told why a peer does not answer, once for each cause.
+ * @param dialTimeoutMs a connection that is not established by then is aborted.
+ * @param onUnreachable called once for each reason why a peer does not respond.
  */
 export function createDialer(
   tls: TlsOptions | undefined,
@@ -47,7 +49,7 @@ export function createDialer(
   return {
     open: (url, options, own) => {
       const isSecure = /^(https|unixs):/.test(url);
-      // The system's authorities are read only where something is https.
+      // The system's CAs are read only if a URL is https.
       if (isSecure) secure ??= new SecureDials(tls ?? {});
       const request =
         isSecure && secure !== undefined
@@ -64,7 +66,7 @@ export function createDialer(
   };
 }
 
-/** Where a peer is: behind a socket of this machine, whose path is all that the URL says, or at a host. */
+/** A peer's address: the path of a Unix socket, or a host. */
 function placeOf(url: string): http.RequestOptions {
   const parsed = parseMemberUrl(url);
   // MemberUpdate stores any text, and programs on this transport may leave out the port.
@@ -74,7 +76,7 @@ function placeOf(url: string): http.RequestOptions {
   return { hostname: domainToASCII(host) || host || "localhost", port, lookup };
 }
 
-/** Connections with TLS: each begins with the certificates of its time, and stays as long as it works. */
+/** TLS connections. Each uses the certificates that were current when it was opened, for as long as it works. */
 class SecureDials {
   readonly #tls: Partial<TlsOptions>;
   readonly #agent: https.Agent;
@@ -85,7 +87,7 @@ class SecureDials {
     this.#tls = tls;
     this.#credentials = tls.renewed?.dialling();
     this.#options = secureContextOf({ ...tls, ...this.#credentials });
-    // A session that is resumed would not look at the server's certificate again.
+    // A resumed session would not verify the server's certificate again.
     this.#agent = new https.Agent({ keepAlive: true, noDelay: true, maxCachedSessions: 0, ...this.#options });
   }
 
@@ -100,7 +102,7 @@ class SecureDials {
     const { rules } = this.#tls;
     if (rules === undefined) return request;
     return request.on("socket", (socket) => {
-      // One that is used again is watched already.
+      // A reused socket has its listeners already.
       if (!socket.connecting) return;
       const secured = socket as TLSSocket;
       secured.once("secureConnect", () => rules.watch(secured, secured.getPeerCertificate(true)));
@@ -116,12 +118,12 @@ class SecureDials {
     if (credentials === this.#credentials) return;
     this.#credentials = credentials;
     this.#options = secureContextOf({ ...this.#tls, ...credentials });
-    // An agent puts its own options before those of a request.
+    // An agent's options take precedence over those of a request.
     Object.assign(this.#agent.options, this.#options);
   }
 }
 
-/** Node's own timeout starts once a connection is up: this one covers a host that never answers. */
+/** Node's own timeout starts once a connection is up: this one covers a host that never responds. */
 function limitDial(request: http.ClientRequest, connected: "connect" | "secureConnect", dialTimeoutMs: number): void {
   request.on("socket", (socket) => {
     if (!socket.connecting) return;
@@ -133,7 +135,7 @@ function limitDial(request: http.ClientRequest, connected: "connect" | "secureCo
 
 export type Answer = { readonly status: number; readonly body: string };
 
-/** One short request with its whole answer. `deadlineMs` bounds the wait for the answer. @throws RafthttpError `Unreachable`. */
+/** One short request and its whole response, which must arrive in `deadlineMs`. @throws RafthttpError `Unreachable`. */
 export function exchange(
   dialer: Dialer,
   request: {
@@ -153,13 +155,13 @@ export function exchange(
     const outgoing = dialer.open(url, { method, path, headers }, false);
     outgoing.setTimeout(deadlineMs, () => outgoing.destroy(new Error("no answer in time")));
     outgoing.on("error", failed);
-    // The last word where no other event tells, as after a switch of protocols that nobody asked for.
+    // The fallback if no other event fires, as after an unrequested protocol upgrade.
     outgoing.on("close", () => failed(new Error("the connection ended without an answer")));
     outgoing.on("response", (incoming) => {
       incoming.on("error", failed);
       collectText(incoming, (text) => {
         resolve({ status: incoming.statusCode ?? 0, body: text });
-        // An answer that came early is a refusal: nobody wants the rest of the body.
+        // An early response is a refusal: the rest of the body is not needed.
         if (!outgoing.writableEnded) outgoing.destroy();
       });
     });
@@ -176,7 +178,7 @@ async function writeAll(outgoing: http.ClientRequest, chunks: AsyncIterable<Uint
   outgoing.end();
 }
 
-/** Resolves once there is room again, or nobody takes any more. */
+/** Resolves once the request has drained or closed. */
 function drained(outgoing: http.ClientRequest): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
@@ -198,7 +200,7 @@ export function collectText(incoming: http.IncomingMessage, done: (text: string)
   incoming.on("end", () => done(text));
 }
 
-/** What a POST's answer means: nothing if it was taken. @throws RafthttpError `MemberRemoved`, `Refused`. */
+/** Checks a POST's response. @throws RafthttpError `MemberRemoved`, `Refused`. */
 export function checkPostAnswer({ status, body }: Answer, url: string): void {
   if (status === 204) return;
   if (status === 403)

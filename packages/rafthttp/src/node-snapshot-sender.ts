@@ -1,10 +1,12 @@
 /**
- * A snapshot by POST /raft/snapshot: the message, then the bytes of the backend that belongs to it. etcd's snapshotSender.
+ * A snapshot by POST /raft/snapshot: the message, then the bytes of the backend that belongs to it. etcd's
+ * snapshotSender.
  *
  *   | length u64 | raftpb.Message (MsgSnap) | backend bytes ... to the end of the body |
  *
- * Another format than etcd's goes to /raft/snapshot/<format>, if a GET of that path answers 204. A program that does not know the format
- * does not know the path either, so it refuses the POST even if it has replaced the peer since the GET.
+ * Another format than etcd's goes to /raft/snapshot/<format>, if a GET of that path answers 204. A program that does
+ * not know the format does not know the path either, so it refuses the POST even if it has replaced the peer since the
+ * GET.
  */
 import type { Message } from "@quorate/proto";
 import { type Identity, requestHeaders } from "./headers.ts";
@@ -16,7 +18,7 @@ import type { UrlPicker } from "./peer-state.ts";
 
 export const SNAPSHOT_PATH = "/raft/snapshot";
 
-/** A receiver saves and applies before it answers; etcd waits without a limit, we wait this long. */
+/** A receiver saves and applies before it responds. etcd waits without a limit; we wait this long. */
 const ANSWER_WITHIN_MS = 5 * 60_000;
 const OFFER_WITHIN_MS = 10_000;
 
@@ -43,7 +45,7 @@ export type SnapshotSenderDeps = {
   readonly stats: PeerStats;
 };
 
-/** Sends one snapshot; resolves once the peer has taken it. @throws RafthttpError. */
+/** Sends one snapshot; resolves once the peer has accepted it. @throws RafthttpError. */
 export async function sendSnapshot(deps: SnapshotSenderDeps, m: Message, backend: SnapshotBackend): Promise<void> {
   const { identity, picker, dialer, stats } = deps;
   const url = picker.pick();

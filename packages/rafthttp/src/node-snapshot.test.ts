@@ -34,7 +34,7 @@ const framed = (message: Uint8Array, backend: Uint8Array = new Uint8Array(0), le
   return Buffer.concat([header, message, backend]);
 };
 
-/** Saves in memory, and tells what was asked of it. */
+/** Saves in memory, and records its calls. */
 class MemoryStore implements SnapshotStore {
   readonly calls: string[] = [];
   readonly chunks: Uint8Array[] = [];
@@ -219,7 +219,7 @@ describe("rafthttp/node-handlers POST /raft/snapshot", () => {
     const headers = peerHeaders(member, 2n);
     const request = http.request(`${member.url}/raft/snapshot`, { method: "POST", headers, agent: false });
     request.write(framed(good));
-    // Far more than sockets hold: it can only be taken once the store lets it.
+    // Far more than socket buffers hold, so it can only be sent while the store reads.
     const chunk = Buffer.alloc(1 << 20);
     for (let n = 0; n < 32; n++) request.write(chunk);
     request.end();

@@ -9,7 +9,7 @@ import { listenOnLoopback, type MemberOptions, PeerMember, requestOnce, until } 
 import { createMessageEncoder } from "./message-codec.ts";
 import { OutputBuffer } from "./output-buffer.ts";
 
-/** A server in a peer's place that answers as a test wants. */
+/** A stand-in for a peer, whose responses the test controls. */
 type FakePeer = { readonly url: string; readonly requests: http.IncomingMessage[] };
 
 const PEER = 2n;
@@ -200,7 +200,7 @@ describe("rafthttp/node-stream-reader", () => {
     const member = await start([peer.url], { limits: { readTimeoutMs: 50 } });
     await until(() => countOf(peer) >= 3, "it to dial again");
     assert.ok(
-      member.log.some((line) => line.includes("nothing was heard for too long")),
+      member.log.some((line) => line.includes("nothing was received for too long")),
       member.log.join("\n"),
     );
   });

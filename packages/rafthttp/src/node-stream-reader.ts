@@ -1,6 +1,6 @@
 /**
- * The reading end of one stream from one peer (step 26 of the path of a write): dials the peer, decodes what it writes, dials again when the
- * connection ends or stays silent. Each dial starts a new decoder.
+ * The reading end of one stream from one peer (step 26 of the path of a write): dials the peer, decodes what it writes,
+ * dials again when the connection ends or stays silent. Each dial starts a new decoder.
  */
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { hasCode, messageOf, readDirectly } from "@quorate/base";
@@ -33,7 +33,7 @@ export type StreamReaderDeps = {
   readonly deliver: (messages: readonly Message[]) => void;
   readonly onConnected: () => void;
   readonly onFailed: (error: unknown) => void;
-  /** Nobody listens at a URL. */
+  /** A URL refused the connection. */
   readonly onRefused: (url: string) => void;
   readonly onRemoved: (error: RafthttpError) => void;
 };
@@ -44,7 +44,7 @@ export class StreamReader {
   #redial: NodeJS.Timeout | undefined;
   #lastDialAt = Number.NEGATIVE_INFINITY;
   #connection: IncomingMessage | undefined;
-  /** Ends the dial or the connection of the moment; undefined between two dials. */
+  /** Aborts the current dial or connection; undefined between two dials. */
   #drop: ((error: Error) => void) | undefined;
 
   constructor(deps: StreamReaderDeps) {
@@ -52,7 +52,7 @@ export class StreamReader {
     this.#dial();
   }
 
-  /** Drops the connection, or the dial that is under way, so that the next dial may go to another URL. */
+  /** Drops the connection, or the dial in progress, so that the next dial may go to another URL. */
   reconnect(): void {
     this.#drop?.(new Error("the peer has new URLs"));
   }
@@ -77,7 +77,7 @@ export class StreamReader {
     try {
       request = dialer.open(url, options, true);
     } catch (error) {
-      // A member's URL is what somebody typed: one that is none must not end the process.
+      // A member's URL is user input: an invalid one must not crash the process.
       this.#ended(url, error);
       return;
     }
@@ -93,14 +93,14 @@ export class StreamReader {
     request.on("timeout", () => {
       const socket = this.#connection?.socket;
       if (socket === undefined) return end(new Error("no answer in time"));
-      // Who was paused finds every peer silent for long, and has yet to read what they said meanwhile: that comes first.
+      // After this process was paused every peer looks silent, so first read what has arrived meanwhile.
       const before = socket.bytesRead;
       setImmediate(() => {
-        if (socket.bytesRead === before) end(new Error("nothing was heard for too long"));
+        if (socket.bytesRead === before) end(new Error("nothing was received for too long"));
       });
     });
     request.on("error", end);
-    // The last word where no other event tells, as after a switch of protocols that nobody asked for.
+    // The fallback if no other event fires, as after an unrequested protocol upgrade.
     request.on("close", () => {
       const isConnected = this.#connection !== undefined;
       end(new Error(isConnected ? "the peer closed the stream" : "the connection ended without an answer"));
@@ -116,7 +116,7 @@ export class StreamReader {
     request.end();
   }
 
-  /** What an answer other than 200 means. */
+  /** Handles a response other than 200. */
   #refusal(status: number, body: string): RafthttpError {
     if (status !== 410)
       return new RafthttpError("Refused", `the peer refused the stream with ${status}: ${body.trim()}`);
@@ -166,7 +166,7 @@ export class StreamReader {
   }
 }
 
-/** A body that ends with its connection has nothing to parse: once the parser holds none of it, the rest is taken from the socket. */
+/** An unchunked body needs no parsing: once the HTTP parser holds none of it, the socket is read directly. */
 function readBody(response: IncomingMessage, take: (chunk: Uint8Array) => void): void {
   const { headers, socket } = response;
   const isBare = headers["transfer-encoding"] === undefined && headers["content-length"] === undefined;

@@ -41,7 +41,7 @@ describe("rafthttp/node-stream-writer", () => {
     for (const member of members.splice(0)) await member.stop();
   });
 
-  /** Long enough that no beat comes within a test. */
+  /** Long enough that no heartbeat comes within a test. */
   const SILENT = { linkHeartbeatMs: 1_000_000 };
 
   it("beats on both streams while there is nothing to say", async () => {
@@ -140,7 +140,7 @@ describe("rafthttp/node-stream-writer", () => {
       await until(() => first.response.destroyed, "the old stream to end");
       send(2);
       await until(() => decode(second).length === 1, "the second message");
-      // A codec per connection: the append continues the last one, and is whole all the same.
+      // A codec per connection: the append continues the last one, and is still sent in full.
       assert.deepEqual(hex(decode(second)), hex([kind === "msgapp" ? append(2) : vote(2)]));
       assert.equal(decode(first).length, 1);
     });
@@ -148,7 +148,7 @@ describe("rafthttp/node-stream-writer", () => {
 
   it("keeps the peer active since its first stream when a newer one takes over", async () => {
     const member = await start({ limits: { ...SILENT, redialMs: 1_000_000 } });
-    // The dial of nobody fails once; from here on nothing but streams counts.
+    // The dial of the absent peer fails once; after that only streams count.
     await until(() => (member.transport.stats(PEER)?.failures ?? 0) >= 2, "the dials to fail");
     await openStream(member, "message", PEER);
     const since = member.transport.activeSince(PEER);

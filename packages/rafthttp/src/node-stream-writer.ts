@@ -1,6 +1,7 @@
 /**
- * The writing end of one stream to one peer (step 25 of the path of a write): a bounded queue, and a run loop that encodes what is queued
- * into one buffer and writes it once. The connection is one that the peer dialled; a newer one replaces it, and the codec starts over.
+ * The writing end of one stream to one peer (step 25 of the path of a write): a bounded queue, and a run loop that
+ * encodes what is queued into one buffer and writes it once. The connection is one that the peer dialled; a newer one
+ * replaces it, and the codec starts over.
  */
 import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
@@ -17,9 +18,9 @@ export type StreamWriterDeps = {
   readonly trace: TracePoints;
   readonly createEncoder: () => StreamEncoder;
   readonly onAttached: () => void;
-  /** Messages that were taken will not be sent. */
+  /** Queued messages were dropped. */
   readonly onLost: () => void;
-  /** The connection ended and no other took its place. */
+  /** The connection closed, and was not replaced. */
   readonly onDetached: () => void;
 };
 
@@ -31,7 +32,7 @@ export class StreamWriter {
   #encoder: StreamEncoder;
   #heartbeat: NodeJS.Timeout | undefined;
   #scheduled = false;
-  /** Since when the socket takes no more; undefined while it does. */
+  /** Since when the socket is blocked; undefined while it accepts data. */
   #blockedAt: number | undefined;
 
   constructor(deps: StreamWriterDeps) {
@@ -81,7 +82,7 @@ export class StreamWriter {
     });
   }
 
-  /** Encodes until the queue is empty or enough is buffered, and flushes. While the socket is full the queue fills, and then drops. */
+  /** Encodes until the queue is empty or enough is buffered, and flushes. A blocked socket lets the queue fill up. */
   #run(): void {
     const { flushMessages, flushBytes } = this.#deps.limits;
     while (this.#response !== undefined && this.#blockedAt === undefined && this.#queue.length > 0) {
@@ -118,7 +119,7 @@ export class StreamWriter {
     this.#wake();
   }
 
-  /** Keeps the connection alive; gives it up if it has taken nothing for too long. */
+  /** Sends a heartbeat; closes the connection if it has been blocked for too long. */
   #beat(): void {
     if (this.#blockedAt !== undefined) {
       if (performance.now() - this.#blockedAt > this.#deps.limits.writeTimeoutMs) this.#detach();
@@ -134,7 +135,7 @@ export class StreamWriter {
     this.#deps.onDetached();
   }
 
-  /** Closes the connection, if there is one. What was queued for it is lost, as is what its socket did not take. */
+  /** Closes the connection, if any. Its queued messages, and what its socket has not sent, are lost. */
   #drop(): void {
     const response = this.#response;
     if (response === undefined) return;
@@ -155,7 +156,7 @@ export class StreamWriter {
   }
 }
 
-/** A body without chunks is what its socket is given. */
+/** An unchunked body is written directly to the socket. */
 function bodyOf(response: ServerResponse): Writable {
   return !response.chunkedEncoding && response.socket?.writable ? response.socket : response;
 }

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { describe, it } from "node:test";
 import { PeerMember, until } from "@quorate/testkit";
 
-/** A member in a process of its own that stops when it is told to, and must then end by itself. */
+/** A member in its own process that stops on request. The process must then exit by itself. */
 const SCRIPT = `
   import { PeerMember } from ${JSON.stringify(import.meta.resolve("@quorate/testkit"))};
   const member = await PeerMember.start({ id: 2n });

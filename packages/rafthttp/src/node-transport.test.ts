@@ -39,7 +39,7 @@ describe("rafthttp/node-transport", () => {
       for (const other of all) if (other !== member) await member.transport.whenActive(other.id);
     }
   };
-  /** Sends until one arrives: whether streams of both directions are up is not to be seen from outside. */
+  /** Sends until one arrives: whether the streams of both directions are up is not observable. */
   const reach = async (from: PeerMember, to: PeerMember): Promise<void> => {
     const before = to.raft.messages.length;
     await until(() => {
@@ -230,7 +230,7 @@ describe("rafthttp/node-transport", () => {
     a.transport.cutPeer(2n);
     a.transport.send([message(a, b, { term: cut })]);
     const before = a.transport.stats(2n)?.receivedBytes ?? 0;
-    // Larger than any number of beats in the meantime.
+    // Larger than any number of heartbeats in the meantime.
     b.transport.send([message(b, a, { term: cut, context: new Uint8Array(100_000) })]);
     await until(() => (a.transport.stats(2n)?.receivedBytes ?? 0) > before + 100_000, "the message's bytes");
     const post = { method: "POST", headers: peerHeaders(a, 2n) };

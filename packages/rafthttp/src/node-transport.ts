@@ -1,5 +1,6 @@
 /**
- * The transport: all peers by id. Step 23 of the path of a write. It owns the set of peers; each Peer owns its connections.
+ * The transport: all peers by id. Step 23 of the path of a write. It owns the set of peers; each Peer owns its
+ * connections.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { idToHex, silentTrace, UINT64_MAX } from "@quorate/base";
@@ -24,7 +25,7 @@ export class Transport {
   readonly #limits: Limits;
   readonly #dialer: Dialer;
   readonly #peers = new Map<bigint, Peer>();
-  /** Senders that are not members as far as is known; they can be answered, by the pipeline. */
+  /** Senders that are not known as members. They are reached through the pipeline. */
   readonly #remotes = new Map<bigint, Peer>();
   readonly #activeWaiters = new Map<bigint, (() => void)[]>();
   readonly #handlerDeps: HandlerDeps;
@@ -48,7 +49,7 @@ export class Transport {
     };
   }
 
-  /** Answers a request to a peer path; false, untouched, for any other. */
+  /** Handles a request to a peer path. Returns false, and does nothing, for any other path. */
   handle(request: IncomingMessage, response: ServerResponse): boolean {
     if (this.#stopped) {
       response.destroy();
@@ -57,7 +58,7 @@ export class Transport {
     return handlePeerRequest(this.#handlerDeps, request, response);
   }
 
-  /** Sends each message to its addressee. A message to nobody known is dropped: raft repeats what matters. */
+  /** Sends each message to its recipient. Messages to unknown members are dropped: raft repeats what matters. */
   send(messages: readonly Message[]): void {
     const { trace, logger } = this.#deps;
     for (const m of messages) {
@@ -75,7 +76,7 @@ export class Transport {
     }
   }
 
-  /** Sends MsgSnap with its backend on a connection of its own; raft is told how it ended. */
+  /** Sends MsgSnap with its backend on a separate connection, and reports the result to raft. */
   sendSnapshot(m: Message, backend: SnapshotBackend = noBackend()): void {
     const peer = this.#peers.get(m.to) ?? this.#remotes.get(m.to);
     if (peer !== undefined) return peer.sendSnapshot(m, backend);
@@ -91,7 +92,7 @@ export class Transport {
     this.#remotes.delete(id);
   }
 
-  /** Makes a sender answerable that is not known as a member. */
+  /** Makes a sender reachable that is not known as a member. */
   addRemote(id: bigint, urls: readonly string[]): void {
     if (this.#stopped || this.#peers.has(id) || this.#remotes.has(id) || id === this.#options.identity.id) return;
     if (this.#remotes.size >= MAX_REMOTES || this.#deps.raft.isIdRemoved(id)) return;
@@ -151,7 +152,7 @@ export class Transport {
     if (this.#deps.dialer === undefined) this.#dialer.close();
   }
 
-  /** A message by POST does not wait among those from streams: its sender is told whether raft took it. */
+  /** A posted message is not queued with those from streams: its sender learns whether raft accepted it. */
   #received(m: Message): void {
     const peer = this.#peers.get(m.from);
     if (peer === undefined) this.#process(m);
@@ -190,8 +191,8 @@ export class Transport {
   }
 }
 
-/** From here on ids are addresses inside a member, whose messages raft takes for work that was done. */
+/** Higher ids address a member's local threads, whose messages raft trusts as reports of completed work. */
 const FIRST_LOCAL_ADDRESS = UINT64_MAX - 1n;
 
-/** Senders remembered that are not members: a cluster has few at any time. */
+/** The limit of remembered senders that are not members: a cluster has few at any time. */
 const MAX_REMOTES = 64;

@@ -1,4 +1,4 @@
-/** What a transport is made of: options with their defaults, and the ports to raft, to snapshots and to time. */
+/** The transport's options with their defaults, and its ports to raft, snapshots and time. */
 import type { Logger, TracePoints } from "@quorate/base";
 import type { Message } from "@quorate/proto";
 import type { RafthttpError } from "./errors.ts";
@@ -12,12 +12,12 @@ export type Raft = {
   readonly process: (message: Message) => void;
   readonly isIdRemoved: (id: bigint) => boolean;
   readonly reportUnreachable: (id: bigint) => void;
-  /** Nobody listens where a peer was. Told once, until somebody does. */
+  /** A peer refuses connections. Reported once, until it accepts one again. */
   readonly reportDown?: (id: bigint) => void;
   readonly reportSnapshot: (id: bigint, status: "finish" | "failure") => void;
 };
 
-/** Where the bytes behind a snapshot message go. */
+/** Stores the bytes after a snapshot message. */
 export type SnapshotSink = {
   readonly write: (chunk: Uint8Array) => Promise<void>;
   /** Makes the file durable under its name. */
@@ -43,7 +43,7 @@ export type Limits = {
   /** Messages encoded before a stream is flushed, and bytes. */
   readonly flushMessages: number;
   readonly flushBytes: number;
-  /** A connection without a byte for this long is given up. */
+  /** A connection that is silent for this long is closed. */
   readonly readTimeoutMs: number;
   readonly writeTimeoutMs: number;
   readonly linkHeartbeatMs: number;
@@ -80,7 +80,7 @@ export type TransportOptions = {
   readonly limits?: Partial<Limits>;
 };
 
-/** Told what PeerStats cannot hold: durations, in seconds, for metrics. It must not throw, and decides nothing. */
+/** Receives what PeerStats cannot hold: durations in seconds, for metrics. It must not throw or affect behaviour. */
 export interface PeerObserver {
   roundTrip(peer: bigint, seconds: number): void;
   /** Each start has its end. */
@@ -91,10 +91,10 @@ export interface PeerObserver {
 export const silentObserver: PeerObserver = { roundTrip() {}, snapshotStarted() {}, snapshotEnded() {} };
 
 export type TransportDeps = {
-  /** For connections to peers, closed by whoever made it. Without one the transport makes its own, from its certificates. */
+  /** Dials peers; its creator closes it. By default the transport creates one from its certificates. */
   readonly dialer?: Dialer;
   readonly raft: Raft;
-  /** Without one, bytes behind a snapshot message are refused. */
+  /** Without one, bytes after a snapshot message are refused. */
   readonly snapshots?: SnapshotStore;
   readonly logger: Logger;
   readonly trace?: TracePoints;

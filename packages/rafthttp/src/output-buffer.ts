@@ -1,13 +1,13 @@
 /**
- * A growing buffer that stream encoders append frames to, and that is handed to a socket as one write. Long values need not be copied into
- * it: they leave between the pieces around them.
+ * A growing buffer that stream encoders append frames to, and that goes to a socket as one write. Long values need not
+ * be copied into it: they become separate pieces.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 
 const INITIAL_BYTES = 16 * 1024;
 /** Shorter values are copied: a piece costs a socket more than these bytes do. */
 const SHARED_BYTES = 8 * 1024;
-/** A longer buffer is not used again. */
+/** A larger buffer is not reused. */
 const MAX_KEPT_BYTES = 1024 * 1024;
 const TWO_32 = 2 ** 32;
 
@@ -26,7 +26,7 @@ export class OutputBuffer {
   #pieces: Uint8Array[] = [];
   #piecesBytes = 0;
 
-  /** @param leastBytes what each new buffer begins with. */
+  /** @param leastBytes the initial size of each new buffer. */
   constructor(leastBytes: number = INITIAL_BYTES) {
     this.#leastBytes = leastBytes;
     this.#bytes = new Uint8Array(leastBytes);
@@ -38,12 +38,12 @@ export class OutputBuffer {
     return this.#piecesBytes + this.#length;
   }
 
-  /** The array that `reserve` makes room in: valid until the next call of it. */
+  /** The array in which `reserve` allocates; valid until its next call. */
   get bytes(): Uint8Array {
     return this.#bytes;
   }
 
-  /** Makes room for `count` bytes and returns where in `bytes` they go; the caller fills all of them. */
+  /** Reserves `count` bytes and returns their offset in `bytes`. The caller fills all of them. */
   reserve(count: number): number {
     const at = this.#length;
     const needed = at + count;
@@ -73,14 +73,14 @@ export class OutputBuffer {
     this.#bytes.set(value, at);
   }
 
-  /** Appends a value that stays as it is until the socket has taken it, without a copy: only for who takes `pieces`. */
+  /** Appends a value without a copy. It must not change until it is sent, and the caller must use `pieces`. */
   share(value: Uint8Array): void {
     this.#cut();
     this.#pieces.push(value);
     this.#piecesBytes += value.length;
   }
 
-  /** What was appended, given away like `take`, as one or more pieces. */
+  /** Like `take`, but returns one or more pieces. */
   pieces(): readonly Uint8Array[] {
     this.#cut();
     const pieces = this.#pieces;
@@ -89,7 +89,7 @@ export class OutputBuffer {
     return pieces;
   }
 
-  /** Right after `pieces`: nobody needs anything that was given away, so its memory is used again. */
+  /** Call it right after `pieces` if they are no longer needed: their memory is reused. */
   reclaim(): void {
     this.#bytes = this.#whole;
   }
@@ -101,12 +101,12 @@ export class OutputBuffer {
     this.#piecesBytes += bytes.length;
   }
 
-  /** What was appended was copied away: the next append takes its room. */
+  /** Call it if the appended bytes were copied elsewhere: the next append overwrites them. */
   clear(): void {
     this.#length = 0;
   }
 
-  /** What was appended, given away: the next append goes behind it, since a new buffer costs more than a short message. */
+  /** Hands over the appended bytes. The next append goes after them: a new buffer costs more than a short message. */
   take(): Uint8Array {
     const length = this.#length;
     const taken = this.#bytes.subarray(0, length);

@@ -1,6 +1,6 @@
 /**
- * Whether a peer may come from where it comes from: a certificate that names addresses or hosts is good from these alone, so that a stolen
- * one is of no use elsewhere. One that names neither is good from anywhere. The rules are etcd's (its `checkCertSAN`).
+ * Checks a peer's address against its certificate, as etcd's `checkCertSAN` does. A certificate that names addresses or
+ * hosts is valid only from those, so a stolen one is useless elsewhere. One that names neither is valid anywhere.
  */
 import { type CertificateNames, canonicalAddress } from "@quorate/tls";
 
@@ -11,7 +11,7 @@ export type NameLookup = {
   readonly hostsOf: (address: string) => Promise<readonly string[]>;
 };
 
-/** Why a peer may not come from `remoteAddress`; undefined where it may. */
+/** Why a peer is refused from `remoteAddress`; undefined if it is accepted. */
 export async function refusePeerAddress(
   { addresses, hosts }: CertificateNames,
   remoteAddress: string,
@@ -24,7 +24,7 @@ export async function refusePeerAddress(
   return `tls: "${remote}" does not match any of the addresses [${addresses.join(", ")}] and names [${hosts.join(", ")}] of its certificate`;
 }
 
-/** Runs all look-ups at once and takes the first match: a certificate may also name a member whose name gets no answer. */
+/** Runs all lookups at once and takes the first match: a certificate may also have a name that gets no response. */
 function isAmong(remote: string, hosts: readonly string[], lookup: NameLookup): Promise<boolean> {
   const forward = hosts
     .filter((host) => !host.startsWith("*."))
@@ -40,7 +40,7 @@ function isAmong(remote: string, hosts: readonly string[], lookup: NameLookup): 
   });
 }
 
-/** A wildcard stands for any name that ends like it. */
+/** A wildcard matches any name with the same suffix. */
 function covers(pattern: string, name: string): boolean {
   const [wanted, found] = [pattern.toLowerCase(), name.replace(/\.$/, "").toLowerCase()];
   return wanted.startsWith("*.") ? found.endsWith(wanted.slice(1)) : found === wanted;

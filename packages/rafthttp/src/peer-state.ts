@@ -1,4 +1,4 @@
-/** Small pure pieces of a peer's state: which URL to try, whether it is active and since when, which channel a message takes. */
+/** The pure parts of a peer's state: which URL to try, since when it is active, and which channel a message takes. */
 import { type Message, MessageType } from "@quorate/proto";
 
 /** Round robin over a peer's URLs; the one that works is kept. etcd's urlPicker. */
@@ -24,18 +24,18 @@ export class UrlPicker {
     return this.#urls[this.#picked] ?? "";
   }
 
-  /** `url` failed: the next pick is another, unless someone else has moved on already. */
+  /** `url` failed: the next pick is another, unless another caller has advanced already. */
   unreachable(url: string): void {
     if (url === this.pick()) this.#picked = (this.#picked + 1) % this.#urls.length;
   }
 }
 
-/** Whether nobody listens at any URL of a peer: then its process has ended. */
+/** Detects that all URLs of a peer refuse connections, which means that its process has exited. */
 export class Refusals {
   readonly #refused = new Set<string>();
   #isTold = false;
 
-  /** Nobody listens at `url`. True where that is so at all of them, and news. */
+  /** `url` refused a connection. Returns true the first time that all URLs have. */
   add(url: string, urls: readonly string[]): boolean {
     this.#refused.add(url);
     if (this.#isTold || !urls.every((one) => this.#refused.has(one))) return false;
@@ -59,18 +59,18 @@ export class PeerStatus {
     this.#now = now;
   }
 
-  /** Says whether this is news. */
+  /** Returns true if the state changed. */
   activate(): boolean {
-    const isNews = this.#since === undefined;
+    const hasChanged = this.#since === undefined;
     this.#since ??= this.#now();
-    return isNews;
+    return hasChanged;
   }
 
-  /** Says whether this is news. */
+  /** Returns true if the state changed. */
   deactivate(): boolean {
-    const isNews = this.#since !== undefined;
+    const hasChanged = this.#since !== undefined;
     this.#since = undefined;
-    return isNews;
+    return hasChanged;
   }
 
   /** Milliseconds (of the injected clock) at which it became active; undefined while it is not. */

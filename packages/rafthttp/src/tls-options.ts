@@ -7,19 +7,19 @@ export type SecureVersion = "TLSv1.2" | "TLSv1.3";
 export type TlsOptions = {
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
-  /** Undefined: the authorities of the system. */
+  /** Undefined: the system's CAs. */
   readonly ca?: string | undefined;
-  /** Instead of the three above, where they are renewed or dialling has a pair of its own. Both are asked at each handshake. */
+  /** Replaces the three above if they are renewed, or dialling has its own pair. Both are read at each handshake. */
   readonly renewed?: { readonly serving: CredentialSource; readonly dialling: CredentialSource } | undefined;
   /** Refuse peers without a certificate of this CA. */
   readonly clientCertAuth: boolean;
-  /** Dial any peer, whatever certificate it shows: all have made theirs themselves. */
+  /** Accept any certificate of a dialled peer, because all are self-signed. */
   readonly verifiesNobody?: boolean;
   /** The name that the certificates of dialled peers must have, instead of the host of their URL. */
   readonly serverName?: string | undefined;
-  /** Do not compare where a peer comes from with the names in its certificate. */
+  /** Do not compare a peer's address with the names in its certificate. */
   readonly skipClientSanVerification?: boolean;
-  /** What certificates of peers have to be besides, at both ends. */
+  /** Further requirements for peers' certificates, at both ends. */
   readonly rules?: CertificateRules | undefined;
   readonly minVersion?: SecureVersion;
   readonly maxVersion?: SecureVersion | undefined;

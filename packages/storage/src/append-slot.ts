@@ -1,8 +1,8 @@
 /**
- * Room for one short append in memory that the storage thread shares with its owner. A lone write spends more time in a message between threads
- * than on its own work; under load the slot is taken or too small, and one message carries many writes.
+ * A slot for one short append, in memory shared with the storage thread. A lone write spends more time in a message
+ * between threads than on its own work; under load the slot is taken or too small, and one message carries many writes.
  *
- * Only the owner fills it, and only while it is free; only the thread frees it. The flag is atomic, so whoever sees it change sees the rest.
+ * Only the owner fills it, while it is free; only the thread frees it. The flag is atomic, and publishes the rest.
  */
 import { Slab } from "@quorate/base";
 import type { StorageRequest } from "./storage-protocol.ts";
@@ -33,7 +33,7 @@ export class AppendSlot {
     this.#bytes = new Uint8Array(memory, BYTES_AT);
   }
 
-  /** False where the request has to go another way. */
+  /** Returns false if the request must be sent as a message. */
   offer({ id, batch }: AppendRequest): boolean {
     if (batch.bytes.length > MAX_BYTES || Atomics.load(this.#flag, 0) !== FREE) return false;
     const fields = this.#fields;

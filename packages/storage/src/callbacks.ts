@@ -1,4 +1,4 @@
-/** A storage that answers by promises, as raft's line of appends asks it: with a callback for each call. */
+/** Adapts a promise-based storage to the callbacks that raft's append queue uses. */
 import type { Entry, HardState, Snapshot } from "@quorate/proto";
 import type { DurableStorage } from "./durable-storage.ts";
 
@@ -9,7 +9,7 @@ type CallbackLog = {
   readonly release: (index: number) => void;
 };
 
-/** @param onFailure a call failed, or what was done after one: nothing may be promised any more. */
+/** @param onFailure a call or its callback failed: nothing may be acknowledged any more. */
 export function withCallbacks(
   storage: Pick<DurableStorage, "save" | "saveSnapshot" | "release">,
   onFailure: (error: unknown) => void,

@@ -1,5 +1,5 @@
 /**
- * The layout of a data directory, as etcd has it, and what makes a directory unusable. Nothing is written before that is known.
+ * etcd's layout of a data directory, and the checks that a directory must pass before anything is written.
  *
  *   DIR/member/wal/*.wal      the log
  *   DIR/member/snap/*.snap    snapshots
@@ -7,9 +7,9 @@
 import { type Disk, hasCode, messageOf } from "@quorate/base";
 import { StorageError } from "./errors.ts";
 
-/** The file by which a running process holds a directory; see node-lock.ts. */
+/** The lock file of a data directory; see node-lock.ts. */
 export const LOCK_NAME = ".quorate.lock";
-/** What may lie where a member begins: the hold on it, and what file systems and tools leave in a volume that nobody uses. */
+/** What a new member's directory may contain: the lock file, and what file systems and tools leave in a volume. */
 const BESIDE = /^(?:\..*|lost\+found)$/;
 
 export type DataDir = { readonly root: string; readonly wal: string; readonly snap: string };

@@ -1,13 +1,13 @@
 /**
- * The storage of a member as its event loop sees it: calls are queued and done in order, each promise settles when its work is
- * durable. Two ways to have it: on the caller's thread (here), or on a thread of its own (node-storage-thread.ts).
+ * A member's storage as its event loop sees it: calls run in order, and each promise resolves when its work is durable.
+ * It runs on the caller's thread (here) or on its own (node-storage-thread.ts).
  */
 import type { Entry, HardState, Snapshot } from "@quorate/proto";
 import type { MemberStorage, Restored } from "./member-storage.ts";
 import { encodeBatch } from "./wal/batch.ts";
 import type { WalStats } from "./wal/wal.ts";
 
-/** After a rejection every later call is rejected too, and the process must end. */
+/** After a rejection every later call is rejected too, and the process must exit. */
 export type DurableStorage = {
   readonly restored: Restored;
   /** Empties `restored.entries`, which would otherwise stay in memory while the storage is open. */
@@ -15,12 +15,13 @@ export type DurableStorage = {
   /** Resolves once saved; synced first if `mustSync`. */
   readonly save: (hardState: HardState | undefined, entries: readonly Entry[], mustSync: boolean) => Promise<void>;
   /**
-   * The snapshot file, then its record in the log, both synced. It is written in pieces and overtaken by calls made after it: await it
-   * before those that depend on it. The memory of `snapshot.data` is taken over: it may be gone afterwards.
+   * The snapshot file, then its record in the log, both synced. It is written in pieces and overtaken by calls made
+   * after it: await it before those that depend on it. The memory of `snapshot.data` is taken over: it may be gone
+   * afterwards.
    */
   readonly saveSnapshot: (snapshot: Snapshot) => Promise<void>;
   readonly release: (index: number) => Promise<void>;
-  /** Writes that wait for room on a full disk fail from now on, so that a member can stop. What waits was promised to nobody. */
+  /** Makes writes that wait on a full disk fail, so that a member can stop. None of them was acknowledged. */
   readonly endWaits?: () => void;
   readonly stats: () => WalStats;
   readonly close: () => Promise<void>;

@@ -1,4 +1,4 @@
-/** What can be wrong with a data directory or a disk, as one error class with a closed set of codes. */
+/** The errors of a data directory or a disk: one class with a closed set of codes. */
 import { CodedError } from "@quorate/base";
 
 export type StorageErrorCode =
@@ -8,7 +8,7 @@ export type StorageErrorCode =
   | "SnapshotNotFound"
   /** No snapshot file is usable. */
   | "NoSnapshot"
-  /** A write or sync failed earlier: nothing that follows can be trusted. The process must end. */
+  /** A write or sync failed earlier: nothing that follows can be trusted. The process must exit. */
   | "Poisoned"
   | "NotFound"
   | "Exists"
@@ -16,11 +16,11 @@ export type StorageErrorCode =
   | "IoFailed"
   /** The backend holds as much as it may. */
   | "NoSpace"
-  /** A snapshot was given up, because it kept more of the file alive than there is room for, or there are too many. */
+  /** A snapshot expired, because it retained too much of the file, or there are too many. */
   | "SnapshotExpired"
-  /** The same work is under way already. */
+  /** The same work is already in progress. */
   | "Busy"
-  /** What was begun was given up: it was closed, or could not keep up. Nothing has changed. */
+  /** The work was aborted: it was closed, or could not keep up. Nothing has changed. */
   | "Aborted"
   /** The directory holds something else, or cannot be used. */
   | "BadDataDir";
@@ -47,11 +47,11 @@ export class StorageError extends CodedError<{
 const REPLACE_MEMBER =
   "restore this member from a healthy cluster: remove it, delete its data directory, and add it again under a new id";
 
-/** A log of which the beginning was let go of, without the snapshot that stands for it. */
+/** A log whose beginning was released, without the snapshot that replaces it. */
 export function noSnapshot({ wal, snap }: { readonly wal: string; readonly snap: string }): StorageError {
   return new StorageError(
     "SnapshotNotFound",
-    `the log in ${wal} begins behind a snapshot, and ${snap} has no good file of one; put it back from a copy of the directory, or ${REPLACE_MEMBER}`,
+    `the log in ${wal} begins after a snapshot, and ${snap} has no good file of one; put it back from a copy of the directory, or ${REPLACE_MEMBER}`,
     { path: snap },
   );
 }

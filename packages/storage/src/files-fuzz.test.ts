@@ -9,7 +9,7 @@ import { bytesSource } from "./bbolt/source.ts";
 import { encodeImage } from "./bbolt/writer.ts";
 import { StorageError } from "./errors.ts";
 import { decodeSnapshotFile, encodeSnapshotFile } from "./snap/snap-file.ts";
-import { committedBehind, decodeSegment } from "./wal/decoder.ts";
+import { committedAfter, decodeSegment } from "./wal/decoder.ts";
 import { WalEncoder } from "./wal/encoder.ts";
 import { RecordType } from "./wal/record.ts";
 
@@ -50,7 +50,7 @@ describe("storage/files-fuzz", () => {
       shapes: [(size) => segment(size / 64), strayStates],
       parse: (bytes) => {
         const { end, torn } = decodeSegment({ path: "wal", bytes, previousCrc: undefined, isLast: true, visit() {} });
-        if (torn) committedBehind(bytes, end);
+        if (torn) committedAfter(bytes, end);
       },
       isRefusal: isCorrupt,
     });

@@ -1,4 +1,4 @@
-/** Public surface of storage: a member on disk. Log and snapshots in etcd's format, the backend in LMDB, bbolt images in and out. */
+/** Public surface of storage: the log and snapshots in etcd's format, the backend in LMDB, and bbolt images. */
 export {
   BackendMaintenance,
   /** @deprecated Use `BackendMaintenance`. */

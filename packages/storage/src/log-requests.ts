@@ -1,6 +1,6 @@
 /**
- * The owner's side of the storage thread: numbers what is asked for, and tells who asked when it is durable. A commit index that nothing else
- * carries waits for the next write. It owns what is under way; how a request reaches the thread is the host's business.
+ * The owner's side of the storage thread: numbers the requests, and notifies their callers when they are durable. A
+ * lone commit index waits for the next write. The host decides how a request reaches the thread.
  */
 import { type Cancel, RingQueue, type Timers } from "@quorate/base";
 import { type Entry, encodeSnapshot, type HardState, type Snapshot } from "@quorate/proto";
@@ -8,7 +8,7 @@ import type { LogWorkReply } from "./log-work.ts";
 import type { StorageRequest } from "./storage-protocol.ts";
 import { encodeBatch } from "./wal/batch.ts";
 
-/** Requests that may be under way; raft has one or two. */
+/** The limit of requests in flight; raft has one or two. */
 const MAX_PENDING_REQUESTS = 1_024;
 /** A commit index that nothing else carried to the log by then is written on its own. */
 const DEFERRED_STATE_MS = 100;
@@ -22,7 +22,7 @@ type Work = StorageRequest extends infer R ? (R extends { readonly id: number } 
 export type LogRequestsDeps = {
   readonly post: (request: StorageRequest) => void;
   readonly timers: Pick<Timers, "after">;
-  /** More wait than may: what was refused left a hole in the log, and nothing may follow it. It has to call `fail`. */
+  /** Too many requests wait. The refused one left a hole in the log, so nothing may follow: it must call `fail`. */
   readonly onFull: () => void;
 };
 
@@ -31,12 +31,12 @@ const ignore = (): void => {};
 export class LogRequests {
   readonly #deps: LogRequestsDeps;
   readonly #pending = new RingQueue<Pending>(MAX_PENDING_REQUESTS);
-  /** Snapshots under way: what is asked after them may be done before them. */
+  /** Snapshots in progress. Later requests may complete before them. */
   readonly #snapshots = new Map<number, Pending>();
   #lastId = 0;
   /** A HardState that nobody waits for, kept until something else wakes the thread. */
   #deferredState: HardState | undefined;
-  /** The timer runs on where a write takes the state along: to set one for each put costs more. */
+  /** The timer keeps running if a write includes the state: setting one for each put costs more. */
   #cancelTimer: Cancel | undefined;
   #failure: { readonly error: unknown } | undefined;
 
@@ -44,7 +44,7 @@ export class LogRequests {
     this.#deps = deps;
   }
 
-  /** What was asked for and is not done. */
+  /** The requests that have not completed. */
   get pending(): number {
     return this.#pending.length + this.#snapshots.size;
   }
@@ -83,7 +83,7 @@ export class LogRequests {
     this.#request({ kind: "close" }, { done, failed });
   }
 
-  /** The thread has done something. */
+  /** Handles a reply of the thread. */
   take({ kind, id }: LogWorkReply): void {
     if (kind === "done") {
       while ((this.#pending.peek()?.id ?? Number.POSITIVE_INFINITY) <= id) this.#pending.shift()?.done();
@@ -94,7 +94,7 @@ export class LogRequests {
     save?.done();
   }
 
-  /** Nothing will be done any more. Whoever waits is told, and whoever asks later. */
+  /** Fails all pending and future requests. */
   fail(error: unknown): void {
     this.#failure ??= { error };
     this.#deferredState = undefined;
@@ -115,8 +115,8 @@ export class LogRequests {
   }
 
   /**
-   * A HardState that differs in its commit index alone promises nothing: after a crash raft finds the index again. It rides with the next write,
-   * so that half of all saves do not wake the thread.
+   * A HardState that differs only in its commit index need not be durable: after a crash raft learns the index again.
+   * It goes with the next write, so that half of all saves do not wake the thread.
    */
   #defer(hardState: HardState | undefined): void {
     if (hardState === undefined) return;
@@ -139,7 +139,7 @@ export class LogRequests {
     const pending = { id, done: who.done, failed: who.failed };
     if (work.kind === "saveSnapshot") this.#snapshots.set(id, pending);
     else if (!this.#pending.push(pending)) {
-      // Those before it are told, and so is this one.
+      // Completes this request and all before it.
       this.#deps.onFull();
       return this.#request(work, who);
     }

@@ -1,7 +1,7 @@
 /**
- * What the storage thread does, in order: everything that was asked for at once, where appends that wait together share one sync; then a piece of
- * a snapshot, one at the most between two batches. Whoever runs it takes one step after the other and decides how long each takes: the thread of a
- * process, or the simulator, whose power may go in the middle.
+ * The storage thread's work, in order: all pending requests, whose appends share one sync; then at most one piece of a
+ * snapshot before the next batch. Its driver runs the steps one by one and decides how long each takes: a real thread,
+ * or the simulator, which may cut the power in between.
  */
 import { freeBytes } from "@quorate/base";
 import { decodeSnapshot } from "@quorate/proto";
@@ -9,7 +9,7 @@ import type { MemberStorage } from "./member-storage.ts";
 import type { StorageRequest } from "./storage-protocol.ts";
 import type { WalBatch } from "./wal/batch.ts";
 
-/** One thing to do to the disk: first `write`, then `sync`, then say so by `done`. */
+/** One disk operation: `write`, then `sync`, then `done` to report it. */
 export type DiskStep = {
   readonly kind: "append" | "other";
   readonly write: () => void;
@@ -18,7 +18,7 @@ export type DiskStep = {
 };
 
 export type LogWorkReply =
-  /** Every request up to `id` is done, but snapshots that are still being written. */
+  /** Every request up to `id` is done, except snapshots that are still being written. */
   | { readonly kind: "done"; readonly id: number }
   | { readonly kind: "snapshotSaved"; readonly id: number; readonly seconds: number };
 
@@ -49,7 +49,7 @@ export class LogWork {
     return this.#isClosed;
   }
 
-  /** The next step; undefined where there is nothing to do. @param take gives all requests that wait. */
+  /** The next step; undefined if there is nothing to do. @param take returns all pending requests. */
   next(take: () => readonly StorageRequest[]): DiskStep | undefined {
     if (this.#steps.length > 0) return this.#steps.shift();
     if (this.#isClosed) return undefined;
@@ -66,7 +66,7 @@ export class LogWork {
     return { kind: "other", write: nothing, sync: () => void this.#writePiece(), done: nothing };
   }
 
-  /** What is asked after a close is not done. */
+  /** Requests after a close are ignored. */
   #plan(requests: readonly StorageRequest[]): void {
     let appends: WalBatch[] = [];
     let last = 0;

@@ -1,6 +1,6 @@
 /**
- * Log and snapshots of one member as one thing: opened together, kept in step. Synchronous over the Disk port: hosts run it on a
- * thread of its own (node-storage-thread.ts), tests and simulators in place.
+ * A member's log and snapshots, opened together and kept consistent. Synchronous over the Disk port: servers run it on
+ * its own thread (node-storage-thread.ts), tests and simulators directly.
  */
 import { type Disk, freeBytes, hasCode, type Logger } from "@quorate/base";
 import type { Entry, HardState, Snapshot, WalSnapshot } from "@quorate/proto";
@@ -20,7 +20,7 @@ export type Restored = {
   readonly metadata: Uint8Array;
   readonly snapshot: Snapshot | undefined;
   readonly hardState: HardState;
-  /** Entries behind the snapshot. */
+  /** Entries after the snapshot. */
   readonly entries: readonly Entry[];
 };
 
@@ -72,13 +72,15 @@ export class MemberStorage {
     this.#wal.sync();
   }
 
-  /** The file first, then the record that vouches for it: a record without its file would make the log unusable. */
+  /** The file first, then the record that refers to it: a record without its file would make the log unusable. */
   saveSnapshot(snapshot: Snapshot): void {
     const save = this.beginSnapshot(snapshot);
     while (save());
   }
 
-  /** The same in pieces: each call of what is returned does one, and says whether there is more. Appends may come between. */
+  /**
+   * The same in pieces: each call of the result writes one, and returns whether more remain. Appends may interleave.
+   */
   beginSnapshot(snapshot: Snapshot): () => boolean {
     const writer = this.#snapshotter.write(snapshot);
     return () => {
@@ -89,7 +91,7 @@ export class MemberStorage {
     };
   }
 
-  /** A durable snapshot covers everything up to `index`: lets go of older segments and snapshots. */
+  /** A durable snapshot covers everything up to `index`: removes older segments and snapshots. */
   release(index: number): void {
     this.#wal.release(index);
     this.#snapshotter.purge(this.#keepSnapshots);
@@ -112,7 +114,9 @@ export class MemberStorage {
 
 type SnapshotAndLog = { readonly snapshot: Snapshot | undefined; readonly read: WalRead };
 
-/** The usual start, which reads no segment before the newest snapshot file. Returns undefined if the log cannot be opened at that snapshot. */
+/**
+ * The usual start, which skips the segments before the newest snapshot file. Undefined if the log does not open there.
+ */
 function readFromNewestSnapshot(disk: Disk, dir: DataDir, snapshotter: Snapshotter): SnapshotAndLog | undefined {
   const newest = disk
     .list(dir.snap)

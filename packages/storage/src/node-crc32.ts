@@ -1,4 +1,4 @@
-/** gzip's CRC-32. Long inputs go to `@node-rs/crc32`, which uses vector instructions; Node's own is cheaper to call, and is there on every platform. */
+/** gzip's CRC-32. Long inputs use the vector code of `@node-rs/crc32`; Node's is cheaper to call, and always there. */
 import { createRequire } from "node:module";
 import { crc32 as zlibCrc32 } from "node:zlib";
 

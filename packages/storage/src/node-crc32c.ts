@@ -1,4 +1,4 @@
-/** Puts the processor's CRC-32C instruction behind `crc32c`, through `@node-rs/crc32`. Platforms without a build of it keep the JavaScript version. */
+/** Makes `crc32c` use the CPU's instruction through `@node-rs/crc32`, on the platforms that have a build of it. */
 import { createRequire } from "node:module";
 import { accelerateCrc32c, type Crc32c } from "@quorate/base";
 

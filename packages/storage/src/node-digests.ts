@@ -1,4 +1,4 @@
-/** Sums of node:crypto in the form in which services take them. */
+/** The hashes of node:crypto, in the interface that services use. */
 import { createHash } from "node:crypto";
 
 export const sha1 = (bytes: Uint8Array): Uint8Array => new Uint8Array(createHash("sha1").update(bytes).digest());

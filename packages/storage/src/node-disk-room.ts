@@ -1,11 +1,11 @@
-/** How much a disk can still take. */
+/** Measures the free space of a disk. */
 import { statfsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { messageOf } from "@quorate/base";
 import { hasRoomFor } from "./disk-room.ts";
 import { StorageError } from "./errors.ts";
 
-/** Bytes that this process may still write to the file system of `dir`; what is kept for root does not count. @throws StorageError */
+/** Bytes that this process can still write to the file system of `dir`, without root's reserve. @throws StorageError */
 export async function freeBytes(dir: string): Promise<number> {
   try {
     const { bavail, bsize } = await statfs(dir);

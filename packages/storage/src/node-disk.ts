@@ -1,6 +1,6 @@
 /**
- * The Disk port over Node's synchronous file calls. For a thread that may block. A file that is open for writing is locked, as Go's etcd locks
- * its own: that keeps an etcd from writing a log that is in use here.
+ * The Disk port over Node's synchronous file calls. For a thread that may block. A file that is open for writing is
+ * locked, as Go's etcd locks its own: that keeps an etcd from writing a log that is in use here.
  */
 import * as fs from "node:fs";
 import type { Disk, DiskFile, OpenMode } from "@quorate/base";
@@ -10,18 +10,20 @@ import { syncPathNow } from "./node-files.ts";
 
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
-/** Linux sizes a page cache folio by the write that creates it, and a later small write and its sync cost more in a large folio. */
+/**
+ * Linux sizes a page cache folio by the write that creates it; later small writes and syncs cost more in a large one.
+ */
 const MAX_WRITE_BYTES = 32 * 1024;
 const FLAGS: Readonly<Record<OpenMode, string>> = { read: "r", readwrite: "r+", create: "wx+" };
-const NO_ROOM: ReadonlySet<string> = new Set(["ENOSPC", "EDQUOT"]);
+const NO_SPACE: ReadonlySet<string> = new Set(["ENOSPC", "EDQUOT"]);
 const CODES: Readonly<Record<string, StorageErrorCode>> = { ENOENT: "NotFound", EEXIST: "Exists" };
 
-/** Asked where the disk is full: true to try again, after a while that it waits itself. */
+/** Called on a full disk. It waits for a while, and returns true to retry. */
 export type AwaitRoom = () => boolean;
 
 /**
- * The file system. Failures are StorageErrors: `NotFound`, `Exists`, otherwise `IoFailed`. A write that found no room has changed nothing that
- * counts, so it may be tried again; a sync that failed may not, whatever the reason.
+ * The file system. Failures are StorageErrors: `NotFound`, `Exists`, otherwise `IoFailed`. A write that failed on a
+ * full disk may be retried; a failed sync must never be.
  */
 export function createNodeDisk(awaitRoom: AwaitRoom = () => false): Disk {
   return {
@@ -63,7 +65,7 @@ function readFully(fd: number, target: Uint8Array, position: number): number {
   return done;
 }
 
-/** A write may be short; what follows then says why, or finishes it. */
+/** A write may be short; the next one finishes it, or reports why not. */
 function writeFully(
   { fd, awaitRoom }: { readonly fd: number; readonly awaitRoom: AwaitRoom },
   bytes: Uint8Array,
@@ -76,13 +78,13 @@ function writeFully(
   }
 }
 
-/** Does what needs room, again for as long as it finds none and is let. */
+/** Runs an operation, and retries it on a full disk for as long as that is allowed. */
 function inRoom<T>(awaitRoom: AwaitRoom, operation: () => T): T {
   for (;;) {
     try {
       return operation();
     } catch (error) {
-      if (!NO_ROOM.has((error as NodeJS.ErrnoException).code ?? "") || !awaitRoom()) throw error;
+      if (!NO_SPACE.has((error as NodeJS.ErrnoException).code ?? "") || !awaitRoom()) throw error;
     }
   }
 }

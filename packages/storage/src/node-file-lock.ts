@@ -1,17 +1,17 @@
 /**
- * Exclusive locks on open files, of the kind that Go's etcd takes, so that each sees the other's. A lock belongs to the open file: it ends
- * when that is closed, and with the process, however that ends. Node has none; the addon of `fs-native-extensions` does it. It is loaded
- * by its path, because the package's own search takes longer than the rest of opening a log.
+ * Exclusive locks on open files, of the kind that Go's etcd takes, so that each sees the other's. A lock is released
+ * when its file is closed or the process exits. Node has none, so this uses the addon of `fs-native-extensions`. It is
+ * loaded by its path, because the package's own search takes longer than the rest of opening a log.
  */
 import { spawnSync } from "node:child_process";
 import { createRequire } from "node:module";
 
-/** Takes the lock of a file that is open for writing; false where somebody else has it, undefined where this way does not exist here. */
+/** Locks a file that is open for writing. False if it is locked already; undefined if this method is unavailable. */
 export type FileLock = (fd: number) => boolean | undefined;
 
 type Addon = { readonly tryLock: (fd: number, offset: number, length: number, isExclusive: boolean) => void };
 
-/** What the addon, and `flock -n`, say where the lock is taken. */
+/** What the addon and `flock -n` report for a file that is locked. */
 const TAKEN_CODES: readonly (string | undefined)[] = ["EAGAIN", "EACCES", "EBUSY"];
 const TAKEN = 1;
 
@@ -31,8 +31,8 @@ export const lockByAddon: FileLock = (fd) => {
 };
 
 /**
- * The way of systems that the addon is not built for, such as Alpine: the command `flock` locks the open file that it inherits, and the lock
- * stays with the file when the command has ended.
+ * The fallback for systems without the addon, such as Alpine: the command `flock` locks the open file that it inherits,
+ * and the lock stays after the command exits.
  */
 export const lockByCommand: FileLock = (fd) => {
   const { status } = spawnSync("flock", ["-x", "-n", "3"], { stdio: ["ignore", "ignore", "ignore", fd] });

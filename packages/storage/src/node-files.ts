@@ -1,18 +1,18 @@
 /**
- * Files and names made durable. Windows syncs a file only for who may write it, and a directory for nobody: its file systems keep names in a
- * journal of their own.
+ * Makes files and their names durable. Windows syncs only files that are open for writing, and no directories: its file
+ * systems journal names themselves.
  */
 import { closeSync, fsyncSync, openSync, statSync } from "node:fs";
 import { open, rename, stat } from "node:fs/promises";
 
-/** Renames a file that is whole and closed, over what has the name. After a crash it is one or the other. */
+/** Renames a complete, closed file over another. After a crash it is the old or the new one. */
 export async function renameDurably(from: string, to: string, dir: string): Promise<void> {
   await syncPath(from);
   await rename(from, to);
   await syncPath(dir);
 }
 
-/** Makes a file, or the names in a directory, durable; through the thread pool, for it takes its time. */
+/** Makes a file, or the names in a directory, durable. Runs in the thread pool, because it is slow. */
 export async function syncPath(path: string, system: NodeJS.Platform = process.platform): Promise<void> {
   if (system === "win32" && (await stat(path)).isDirectory()) return;
   const handle = await open(path, modeFor(system));

@@ -25,7 +25,7 @@ function startNode(script: string, inside: readonly string[]): ChildProcessByStd
 
 type Ways = "addon" | "command";
 
-/** Another process that takes the hold and keeps it; resolves with it once it said how that went. */
+/** Another process that takes the lock and keeps it. Resolves once it has reported the result. */
 async function holder(
   root: string,
   { inside = [], ways = ["addon", "command"] }: { readonly inside?: readonly string[]; readonly ways?: Ways[] } = {},

@@ -1,7 +1,7 @@
 /**
- * The exclusive hold on a data directory: a lock on a file in it, which works between containers and on every system. Others that may be
- * using the directory have no such file, and are seen by what they do lock: Go's etcd and older releases the segments of the log, LMDB its own
- * file. On Linux older releases hold a socket name as well, made from the directory's identity.
+ * The exclusive lock on a data directory: a lock on a file in it, which works between containers and on every system.
+ * Programs without that file are detected by what they do lock: Go's etcd and older releases the log's segments, LMDB
+ * its own file. On Linux older releases also hold a socket name that is derived from the directory's identity.
  */
 import {
   accessSync,
@@ -24,16 +24,16 @@ import { StorageError } from "./errors.ts";
 import { type FileLock, lockByAddon, lockByCommand } from "./node-file-lock.ts";
 import { syncPathNow } from "./node-files.ts";
 
-/** A hold that was taken. */
+/** A lock that was acquired. */
 export type DataDirLock = { readonly release: () => Promise<void> };
 
-/** The file is made anew each time; who opened it just before its holder removed it tries again. */
+/** The file is created each time; a process that opened it just before its holder removed it retries. */
 const MAX_TRIES = 100;
 const FILE_MODE = 0o600;
 
 /**
- * Takes the hold, and makes the directory where it is missing. @param ways to lock a file, tried in turn. @param system what it runs on.
- * @throws StorageError `Locked` when another process, or a Go etcd, uses the directory; `BadDataDir` where it cannot be written.
+ * Locks the directory, creating it if needed. @param ways to lock a file, tried in turn. @param system the platform.
+ * @throws StorageError `Locked` if another process, or a Go etcd, uses it; `BadDataDir` if it is not writable.
  */
 export async function lockDataDir(
   root: string,
@@ -45,7 +45,7 @@ export async function lockDataDir(
   let fd: number | undefined;
   const release = async (): Promise<void> => {
     if (fd !== undefined) {
-      // While it is still held: nobody else may have made another one.
+      // Removed while it is still locked, so that no other process can have created a new one.
       rmSync(join(root, LOCK_NAME), { force: true });
       closeSync(fd);
       fd = undefined;
@@ -54,7 +54,7 @@ export async function lockDataDir(
   };
   try {
     fd = holdFile(root, ways);
-    // Without a way to lock a file the name must do, where there is one.
+    // If files cannot be locked, the socket name must suffice, where there is one.
     if (fd === undefined && name === undefined) throw unlockable(root);
     if (isUsedByOthers(root)) throw inUse(root);
   } catch (error) {
@@ -97,12 +97,12 @@ function firstOf(ways: readonly FileLock[], fd: number): boolean | undefined {
   return undefined;
 }
 
-/** False where the one who had held the file has removed it since it was opened. */
+/** False if the previous holder has removed the file since it was opened. */
 function isStill(path: string, fd: number): boolean {
   return existsSync(path) && statSync(path).ino === fstatSync(fd).ino;
 }
 
-/** What older releases hold, and look for. Names of this kind are Linux's, and end at a container. */
+/** What older releases hold and check. Such names exist only on Linux, and are not shared between containers. */
 async function holdName(root: string): Promise<Server> {
   const { dev, ino } = statSync(root);
   const server = createServer((socket) => socket.destroy());
@@ -114,8 +114,8 @@ async function holdName(root: string): Promise<Server> {
 }
 
 /**
- * True if somebody without our lock has a file in it locked. Each is tried, and let go at once; that this ends all locks of this process on
- * the file does no harm, for it holds none in a directory that it only now came to hold.
+ * True if a program that does not use our lock has locked a file in the directory. Each file is locked and released at
+ * once. That drops this process's other locks on the file, but it has none in a directory that it has just locked.
  */
 function isUsedByOthers(root: string): boolean {
   const paths = [root, join(root, "member/wal"), ...backendsIn(root)].flatMap((dir) =>

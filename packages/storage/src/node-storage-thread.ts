@@ -1,4 +1,4 @@
-/** The storage thread as its owner has it: starts it, passes on what is asked and what is done, settles promises. */
+/** The owner's side of the storage thread: starts it, passes on requests and replies, and settles promises. */
 
 import { Worker } from "node:worker_threads";
 import type { Cancel, Logger } from "@quorate/base";
@@ -24,7 +24,7 @@ export type StorageThreadOptions = WalOptions & {
   readonly logger: Logger;
   /** Snapshot files that are kept; Infinity for all. etcd's --max-snapshots. */
   readonly keepSnapshots?: number;
-  /** A write that finds the disk full waits until there is room, or for `endWaits`, instead of failing. */
+  /** A write that finds the disk full waits until there is space, or for `endWaits`, instead of failing. */
   readonly waitsForRoom?: boolean;
   readonly observer?: LogObserver;
 };
@@ -79,7 +79,7 @@ class StorageThread {
     this.#opened = new Promise((resolve, reject) => {
       this.#settleOpened = { resolve, reject };
     });
-    // It may fail before anybody waits for it; who does then, hears it.
+    // It may fail before it is awaited; a later await still gets the error.
     this.#opened.catch(() => {});
     worker.on("message", (reply: StorageReply) => this.#take(reply));
     worker.on("error", (error) =>
@@ -118,7 +118,7 @@ class StorageThread {
       this.#worker.postMessage({ ...request, data }, [data.buffer as ArrayBuffer]);
     } else this.#worker.postMessage(request);
     Atomics.add(this.#signal, 0, 1);
-    // Behind the messages to peers of the same step: the thread that wakes may take the core.
+    // After the peer messages of the same step: the woken thread may take the core.
     void Promise.resolve().then(this.#wake);
   }
 

@@ -1,6 +1,6 @@
 /**
- * The storage thread: it alone touches the files of a member. It sleeps on a shared signal instead of in an event loop, so that a
- * request costs one wake-up. What it does and in which order, log-work.ts says.
+ * The storage thread: it alone touches the files of a member. It sleeps on a shared signal instead of in an event loop,
+ * so that a request costs one wake-up. log-work.ts decides what it does, and in which order.
  */
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import { assert, hasCode, type Logger, messageOf } from "@quorate/base";
@@ -14,10 +14,10 @@ import { isRoomFor } from "./node-disk-room.ts";
 import type { DiskTimes, StorageReply, StorageRequest, StorageThreadInit } from "./storage-protocol.ts";
 
 const MS = 1_000;
-/** How often a full disk is tried again. */
-const ROOM_POLL_MS = 100;
+/** How often a write is retried on a full disk. */
+const SPACE_POLL_MS = 100;
 const TELL_AGAIN_MS = 60_000;
-/** Room ahead is prepared only while so much stays free. */
+/** Space is preallocated only while this much stays free. */
 const SPARE_BYTES = 64 * 1024 * 1024;
 
 function main(port: MessagePort, init: StorageThreadInit): void {
@@ -25,14 +25,14 @@ function main(port: MessagePort, init: StorageThreadInit): void {
   const logger = portLogger(reply);
   let isOpen = false;
   let toldMs = Number.NEGATIVE_INFINITY;
-  // A start on a full disk fails and says so. Later it is a slow disk: nothing is acknowledged until it takes what was promised.
+  // A start on a full disk fails. Later a full disk acts as a slow one: nothing is acknowledged until it is written.
   const awaitRoom = (): boolean => {
     if (!isOpen || !init.waitsForRoom || Atomics.load(init.signal, 1) !== 0) return false;
     if (performance.now() - toldMs > TELL_AGAIN_MS) {
       logger.error(`no space is left in ${init.dir.root}: writes wait until there is`);
       toldMs = performance.now();
     }
-    Atomics.wait(init.signal, 1, 0, ROOM_POLL_MS);
+    Atomics.wait(init.signal, 1, 0, SPACE_POLL_MS);
     return true;
   };
   try {

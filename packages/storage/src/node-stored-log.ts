@@ -1,6 +1,6 @@
 /**
- * The log of a member that does not run, for who copies it: read whole and judged as a start would judge it, while nothing of it changes. A copy
- * begins where the newest good snapshot does, and ends where the valid records do.
+ * Reads the log of a stopped member for copying, and validates it as a start would, without changing it. A copy begins
+ * at the newest good snapshot, and ends with the last valid record.
  */
 import { constants, copyFile, mkdir, open } from "node:fs/promises";
 import { join } from "node:path";
@@ -20,11 +20,11 @@ const FILE_MODE = 0o600;
 
 export type StoredLog = {
   readonly metadata: Uint8Array;
-  /** Where it begins; undefined for one that holds everything since the cluster did. */
+  /** Where it begins; undefined if it holds the cluster's whole history. */
   readonly snapshot: Snapshot | undefined;
   /** Behind the snapshot. */
   readonly entries: readonly Entry[];
-  /** Files from that with the snapshot's record on, and what is valid of the last one. */
+  /** The files from the one with the snapshot's record on, and the valid part of the last. */
   readonly segments: readonly SegmentName[];
   readonly lastBytes: Uint8Array;
 };
@@ -44,12 +44,12 @@ export function readStoredLog(dir: DataDir): StoredLog {
   return { metadata, snapshot, entries, segments, lastBytes };
 }
 
-/** A log to copy: of all that was read it holds the last file alone. */
+/** A log to copy. Only its last file is held in memory. */
 export type LogSource = {
   readonly metadata: Uint8Array;
   readonly snapshot: SnapshotMetadata | undefined;
   readonly lastIndex: number;
-  /** Writes it to a directory that has none yet. Durable when this settles, but for the names of the directories themselves. */
+  /** Writes it to a directory that has no log. Everything but the directories' own names is durable afterwards. */
   readonly copyTo: (to: DataDir) => Promise<void>;
 };
 

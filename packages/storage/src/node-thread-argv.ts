@@ -1,6 +1,6 @@
 /**
- * Node's own flags, for a thread. It takes over those of its process, and one of them says in which language a program on the command line is
- * written: beside it Node refuses to run a thread from a file. Such a thread gets none.
+ * Node's flags for a thread. A thread inherits those of its process, but Node refuses to run one from a file with the
+ * flag that sets the language of a command-line program. Then the thread gets no flags.
  */
 import type { WorkerOptions } from "node:worker_threads";
 

@@ -1,4 +1,4 @@
-/** Told how long the disk took, in seconds, on the owner's thread: for metrics. It must not throw, and it decides nothing. */
+/** Receives disk latencies in seconds, on the owner's thread, for metrics. It must not throw or affect behaviour. */
 
 export interface LogObserver {
   /** A write of appends to the log, without its sync. */

@@ -1,4 +1,4 @@
-/** What the storage thread and its owner say to each other. Plain data: it is cloned or transferred between threads. */
+/** The messages between the storage thread and its owner. Plain data, cloned or transferred. */
 import type { DataDir } from "./data-dir.ts";
 import type { StorageErrorCode } from "./errors.ts";
 import type { Restored } from "./member-storage.ts";
@@ -13,7 +13,7 @@ export type StorageThreadInit = {
   readonly keepSegments: number;
   readonly keepSnapshots: number;
   readonly waitsForRoom: boolean;
-  /** The first counts the requests that were posted, and is notified; the thread sleeps on it. The second is set when writes shall no longer wait for room. */
+  /** [0] counts the posted requests; the thread sleeps on it. [1] is set when writes must stop waiting for space. */
   readonly signal: Int32Array<SharedArrayBuffer>;
   /** Of the `AppendSlot`. */
   readonly slot: SharedArrayBuffer;
@@ -31,10 +31,12 @@ export type StorageRequest =
   | { readonly id: number; readonly kind: "release"; readonly index: number }
   | { readonly id: number; readonly kind: "close" };
 
-/** How long the work behind a reply took, in seconds; undefined for what there was none of. */
+/** The durations of a reply's work in seconds; undefined for what was not done. */
 export type DiskTimes = { readonly write: number | undefined; readonly sync: number | undefined };
 
-/** Every request up to `id` is done, but snapshots that are still being written. A list, because it follows each write and is cloned far faster than a record. */
+/**
+ * All requests up to `id` are done, except unfinished snapshots. An array: it follows each write, and clones faster.
+ */
 export type DoneReply = [
   id: number,
   writeSeconds: number | undefined,

@@ -92,7 +92,7 @@ class Bench implements MaintainedBackend {
     this.#index = index;
   }
 
-  /** Somebody reads, until what is returned is called. */
+  /** Simulates a reader until the returned function is called. */
   read(): () => void {
     let leave = (): void => undefined;
     this.#readers = new Promise((resolve) => {

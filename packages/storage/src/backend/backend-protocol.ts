@@ -1,4 +1,4 @@
-/** What the backend's writer thread and its owner say to each other. Plain data: it is cloned or transferred between threads. */
+/** The messages between the backend's writer thread and its owner. Plain data, cloned or transferred. */
 import type { StorageErrorCode } from "../errors.ts";
 import type { Chunk } from "./change-log.ts";
 
@@ -7,11 +7,11 @@ export type CopySource = { readonly file: string; readonly sizeInUseBytes: numbe
 export type BackendWriterInit = {
   readonly file: string;
   readonly mapSizeBytes: number;
-  /** The backend to copy first, without its free pages: then "opened" comes when all rows are there. The file is made anew. */
+  /** A backend to copy into a new file first, without its free pages. "opened" is sent when all rows are there. */
   readonly copyOf?: CopySource;
 };
 
-/** Figures of the file after a commit. */
+/** The file's statistics after a commit. */
 export type BackendStats = {
   /** Pages that the file has ever needed, free ones included: what etcd calls the size of the database. */
   readonly sizeBytes: number;
@@ -21,9 +21,11 @@ export type BackendStats = {
 };
 
 export type BackendRequest =
-  /** Write these changes in one transaction. A copy that is not open yet answers "followed", and has them when it opens. */
+  /**
+   * Write these changes in one transaction. A copy that is not open yet replies "followed", and has them when it opens.
+   */
   | { readonly kind: "commit"; readonly chunks: Chunk[] }
-  /** The file has another name from now on. */
+  /** The file has been renamed. */
   | { readonly kind: "renamed"; readonly file: string }
   /** Verify the rest of the file between commits, and rest this many times as long as each step takes. */
   | { readonly kind: "verify"; readonly restFactor: number }

@@ -1,4 +1,4 @@
-/** Memory for buffered changes, reused from commit to commit: new memory must be zeroed and faulted in, which costs more than filling it. */
+/** Reusable memory for buffered changes: new memory must be zeroed and faulted in, which costs more than filling it. */
 import { freeBytes } from "@quorate/base";
 
 const BLOCK_BYTES = 256 * 1024;

@@ -1,9 +1,9 @@
 /**
- * The row count and digest that every commit stores for each bucket (format 3). A digest is a sum over the rows, so a change updates it
- * without reading any other row. The records are rows of LMDB's main tree and as long as its tree records: earlier releases ignore them,
- * and they are part of no bucket, hash or bbolt image.
+ * The row count and digest that every commit stores for each bucket (format 3). A digest is a sum over the rows, so a
+ * change updates it without reading any other row. The records are rows of LMDB's main tree and as long as its tree
+ * records: earlier releases ignore them, and they are part of no bucket, hash or bbolt image.
  *
- *     "digest:BUCKET\0" -> format (4) | digest (4) | rows (8) | transaction (8) | zeros | CRC-32C (4)        little-endian
+ *     "digest:BUCKET\0" -> format (4) | digest (4) | rows (8) | transaction (8) | zeros | CRC-32C (4)   little-endian
  */
 import { type BucketName, bytesFromLatin1, crc32c } from "@quorate/base";
 import { TREE_BYTES } from "./lmdb-layout.ts";
@@ -57,7 +57,10 @@ export function encodeDigest({ rows, sum }: Digest, transaction: bigint): Uint8A
   return record;
 }
 
-/** A record is stale if it does not describe the commit `transaction`: a release that keeps no digests has written since. */
+/**
+ * A record is stale if it does not describe the commit `transaction`: a release that keeps no digests has written
+ * since.
+ */
 export function decodeDigest(record: Uint8Array, transaction: bigint): Digest | "stale" | "damaged" {
   const view = new DataView(record.buffer, record.byteOffset, TREE_BYTES);
   if (view.getUint32(CHECKSUM_AT, true) !== crc32c(record.subarray(0, CHECKSUM_AT))) return "damaged";

@@ -1,8 +1,8 @@
 /**
- * Buffered changes as bytes, in order, ready to be handed to the writer's thread without another copy: sealing a buffer costs
- * nothing, however many changes it holds. Chunks come back when they are written, and are used again.
+ * Buffered changes as bytes, in order, ready to be handed to the writer's thread without a copy, so sealing a buffer
+ * takes constant time. Written chunks are returned and reused.
  *
- *     change = operation (1: bucket number, top bit set for a removal) | key length (2) | value length (4) | key | value | room for the checksum (4)
+ *     change = bucket (1; top bit: removal) | key length (2) | value length (4) | key | value | checksum space (4)
  */
 import { assert } from "@quorate/base";
 import { BlockPool } from "./block-pool.ts";
@@ -11,7 +11,7 @@ import { CHECKSUM_BYTES } from "./row-layout.ts";
 const HEAD_BYTES = 7;
 const REMOVAL = 0x80;
 
-/** Filled part of a buffer; the memory behind it moves between threads. */
+/** The filled part of a buffer, whose memory is transferred between threads. */
 export type Chunk = { readonly bytes: Uint8Array<ArrayBuffer>; readonly length: number };
 
 export class ChangeLog {
@@ -38,7 +38,7 @@ export class ChangeLog {
     this.#append(bucket | REMOVAL, key, undefined);
   }
 
-  /** All changes so far; the log starts anew. */
+  /** Removes and returns all changes so far. */
   take(): Chunk[] {
     this.#finishChunk();
     const chunks = this.#full;
@@ -47,7 +47,7 @@ export class ChangeLog {
     return chunks;
   }
 
-  /** Gives memory back that `take` gave out. */
+  /** Returns memory from `take` for reuse. */
   recycle(chunks: readonly Chunk[]): void {
     for (const { bytes } of chunks) this.#pool.give(bytes);
   }
@@ -85,7 +85,7 @@ export class ChangeLog {
   }
 }
 
-/** What a reader of a log is told. `room` is the value and the place for its checksum behind it, undefined for a removal. */
+/** Receives a log's changes. `room` is the value followed by space for its checksum; undefined for a removal. */
 export type ChangeVisitor = (bucket: number, key: Uint8Array, room: Uint8Array | undefined) => void;
 
 /** Calls `visit` for each change of a chunk, in order. The arrays share the chunk's memory. */
@@ -100,7 +100,7 @@ export function readChanges({ bytes, length }: Chunk, visit: ChangeVisitor): voi
     const keyAt = at + HEAD_BYTES;
     const valueAt = keyAt + keyLength;
     const end = valueAt + valueLength + CHECKSUM_BYTES;
-    assert(end <= length, "a change lies within its chunk");
+    assert(end <= length, "a change is within its chunk");
     // A third of what subarray costs.
     const key = new Uint8Array(buffer, byteOffset + keyAt, keyLength);
     if ((operation & REMOVAL) === 0)

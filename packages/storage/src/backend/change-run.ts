@@ -1,7 +1,8 @@
 /**
- * Rows that were put in rising key order, as bytes: what nearly every change is, because the keyspace's rows are keyed by revision.
- * A row costs a place in one array of numbers and a copy of its bytes. As objects, buffered rows outlive a collection of garbage
- * or two, and moving them costs more than the put. What is read from here is a copy, so that the blocks can go with their commit.
+ * Rows that were put in ascending key order, as bytes. Nearly every change is, because the keyspace's rows are keyed by
+ * revision. A row costs a slot in one array of numbers and a copy of its bytes. As objects, buffered rows would survive
+ * a garbage collection or two, and moving them costs more than the put. Reads return copies, so the blocks can be
+ * released with their commit.
  */
 import { Slab } from "@quorate/base";
 import type { BlockPool } from "./block-pool.ts";
@@ -9,7 +10,7 @@ import type { BlockPool } from "./block-pool.ts";
 const FIRST_ROWS = 256;
 const COPIES_BYTES = 16 * 1024;
 
-/** Numbers per row: its block, where in it the key begins, and the lengths of key and value, which follow each other. */
+/** Numbers per row: its block, the key's offset in it, and the lengths of the key and of the value after it. */
 const STRIDE = 4;
 
 export class ChangeRun {
@@ -29,7 +30,7 @@ export class ChangeRun {
     return this.#size;
   }
 
-  /** True where `key` lies above all keys, so that `add` may take it. */
+  /** True if `key` is above all keys, so that `add` accepts it. */
   isAbove(key: Uint8Array): boolean {
     return this.#size === 0 || this.#compare(this.#size - 1, key) < 0;
   }
@@ -52,12 +53,12 @@ export class ChangeRun {
     this.#size++;
   }
 
-  /** Nothing is asked of it any more. */
+  /** Releases the blocks; the run must not be used afterwards. */
   free(): void {
     for (const block of this.#blocks.splice(0)) this.#pool.give(block);
   }
 
-  /** The place of the row with this key, or -1. */
+  /** The position of the row with this key, or -1. */
   find(key: Uint8Array): number {
     // Most reads are of older rows, and most writes of newer ones.
     if (this.isAbove(key) || this.#compare(0, key) > 0) return -1;
@@ -65,7 +66,7 @@ export class ChangeRun {
     return this.#compare(at, key) === 0 ? at : -1;
   }
 
-  /** Place of the first row whose key is not below `key`. */
+  /** The position of the first row whose key is not below `key`. */
   lowerBound(key: Uint8Array): number {
     let low = 0;
     let high = this.#size;
@@ -108,7 +109,7 @@ export class ChangeRun {
     return length - key.length;
   }
 
-  /** Room for `need` bytes in the last block. */
+  /** Ensures that the last block has `need` free bytes. */
   #reserve(need: number): number {
     if (this.#block === undefined || this.#used + need > this.#block.length) {
       this.#block = this.#pool.take(need);

@@ -1,7 +1,7 @@
 /**
- * A backend's content as the passes over it want it: the plan of its bbolt image, its rows for the image, and its hash. Each is a
- * generator that pauses where its driver may do other things; the view that it reads must stay the same until its end. Every bucket is
- * there, empty ones too, in the order of the names, as etcd makes them.
+ * The passes over a backend's content: planning its bbolt image, listing the image's rows, and hashing. Each is a
+ * generator that yields so that its driver can do other work; its view must not change until it ends. All buckets are
+ * included, even empty ones, in name order as in etcd.
  */
 import { type BackendReader, BUCKETS, type BucketName, bytesFromLatin1, crc32c, EMPTY_BYTES } from "@quorate/base";
 import { type ImagePlan, ImagePlanner } from "../bbolt/plan.ts";
@@ -11,16 +11,16 @@ import type { BucketPairs, Pair } from "../bbolt/writer.ts";
 export const FETCH_ROWS = 128;
 export const FETCH_BYTES: number = 256 * 1024;
 
-/** One view of a backend, for who reads all of it. */
+/** One view of a backend, for reading all of it. */
 export type AllRows = {
   /** The rows of a bucket, some at a time. */
   readonly fetches: (bucket: BucketName) => Iterable<readonly Pair[]>;
-  /** Tells the lengths of all of them; pauses now and then. */
+  /** Reports the lengths of all rows; yields periodically. */
   readonly sizes: (bucket: BucketName, tell: TellSizes) => Iterable<void>;
 };
 export type TellSizes = (keyBytes: number, valueBytes: number) => void;
 
-/** First pass: what the image of this content looks like. Pauses now and then. */
+/** First pass: plans the image of this content. Yields periodically. */
 export function* planContent(all: AllRows): Generator<void, ImagePlan, void> {
   const planner = new ImagePlanner();
   const add: TellSizes = (keyBytes, valueBytes) => planner.add(keyBytes, valueBytes);
@@ -64,7 +64,7 @@ function* rowsOf(all: AllRows, bucket: BucketName): Generator<Pair, void, void> 
   for (const rows of all.fetches(bucket)) yield* rows;
 }
 
-/** What any reader shows. */
+/** The content of any `BackendReader`. */
 export function allRowsOf(reader: BackendReader): AllRows {
   return {
     fetches: (bucket) => fetches(reader, bucket),
@@ -95,7 +95,7 @@ function* fetches(reader: BackendReader, bucket: BucketName): Generator<readonly
   }
 }
 
-/** The first key behind `key`. */
+/** The first key after `key`. */
 export function successor(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1);
   next.set(key);

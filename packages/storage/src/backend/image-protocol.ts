@@ -1,10 +1,10 @@
-/** What the thread that reads a backend through says, and what is said to it. Plain data between threads. */
+/** The messages between the thread that reads a whole backend and its owner. Plain data. */
 import type { AppliedPosition } from "@quorate/base";
 import type { StorageErrorCode } from "../errors.ts";
 
 export type ImageJobInit = {
   readonly file: string;
-  /** Undefined: nobody has the file open, and nothing is written beside it. */
+  /** Undefined: the file is closed, and nothing is written next to it. */
   readonly mapSizeBytes: number | undefined;
   /** An image, or only etcd's hash over the rows. */
   readonly work: "image" | "hash";
@@ -30,7 +30,7 @@ export type ImageReply =
   | { readonly kind: "hash"; readonly hash: number }
   | { readonly kind: "failed"; readonly code: StorageErrorCode; readonly message: string };
 
-/** One commit, held until it is known which format the receiver takes. */
+/** One commit, pinned until the receiver's format is known. */
 export type PinnedImage = {
   readonly applied: AppliedPosition;
   /** What a receiver must accept to be sent the native image. */
@@ -40,7 +40,7 @@ export type PinnedImage = {
   readonly close: () => Promise<void>;
 };
 
-/** An image on its way out: every chunk is of one view of the backend. */
+/** An image being sent. All chunks come from one view of the backend. */
 export type ImageExport = {
   /** The last entry whose changes are in it. */
   readonly applied: AppliedPosition;
@@ -48,8 +48,11 @@ export type ImageExport = {
   readonly confState: Uint8Array | undefined;
   /** Bytes of all chunks, known before the first. */
   readonly byteLength: number;
-  /** The chunks, once; up to 256 KiB each (native: 1 MiB) unless a value is larger. Ending the iteration closes. @throws StorageError while it goes on */
+  /**
+   * Iterable once; ending the iteration closes the image. Chunks are up to 256 KiB (native: 1 MiB) unless a value is
+   * larger. @throws StorageError during the iteration
+   */
   readonly chunks: AsyncIterable<Uint8Array>;
-  /** Lets go of the view. Needed where the chunks are not iterated; harmless otherwise. */
+  /** Releases the view. Required if the chunks are not iterated; harmless otherwise. */
   readonly close: () => Promise<void>;
 };

@@ -1,8 +1,8 @@
-/** What the thread that imports an image is told, and says once. */
+/** The input and the replies of the thread that imports an image. */
 import type { AppliedPosition, BucketName } from "@quorate/base";
 import type { StorageErrorCode } from "../errors.ts";
 
-/** A row that is other than in the image; without a value it is not there. */
+/** A row that overrides the image's; without a value it is removed. */
 export type ImportRow = {
   readonly bucket: BucketName;
   readonly key: Uint8Array;
@@ -12,21 +12,23 @@ export type ImportRow = {
 export type ImportOptions = {
   /** Path of the bbolt image, without a digest. It stays as it is. */
   readonly image: string;
-  /** Path of the backend's file to make, which nobody has open. A file under that name is replaced when the new one is whole. */
+  /**
+   * The path of the backend's file, which must not be open. An existing file is replaced once the new one is complete.
+   */
   readonly file: string;
   /** As for opening it. */
   readonly mapSizeBytes: number;
-  /** Rows to set or remove besides. */
+  /** Additional rows to set or remove. */
   readonly rows?: readonly ImportRow[];
-  /** Buckets whose rows stay behind: they are checked like all others. */
+  /** Buckets that are not imported. Their rows are still validated. */
   readonly without?: readonly BucketName[];
 };
 
-/** How far it is, now and then. Free pages of an image are never read, so it may end before the total. */
+/** Periodic progress. An image's free pages are never read, so it may end below the total. */
 export type ImportProgress = { readonly readBytes: number; readonly totalBytes: number };
 
 export type Imported = {
-  /** What the image says it is applied to; index 0 where it says nothing. */
+  /** The image's applied position; index 0 if it has none. */
   readonly applied: AppliedPosition;
   /** Rows that were taken. */
   readonly rows: number;

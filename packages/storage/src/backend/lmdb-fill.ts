@@ -1,10 +1,10 @@
 /**
- * Makes the pages of LMDB trees out of rows that come in the order of their keys: a bulk load, many times faster than row by row through
- * the library. Pages are full, and leave in the order of the file; what is held is one leaf and the keys of two branches a level.
+ * Bulk-loads LMDB trees from rows in key order, many times faster than inserting them through the library. Pages are
+ * full and written in file order; only one leaf and the keys of two branches per level are held in memory.
  *
  *     pages     L L L B  L L L B  L L B  R          L leaf, B branch, R root
  *
- * LMDB's rules that its later writes count on: the first key of a branch is empty, and a branch has two children at least.
+ * LMDB's later writes require that a branch has an empty first key and at least two children.
  */
 import { assert, EMPTY_BYTES } from "@quorate/base";
 import {
@@ -34,10 +34,10 @@ import {
 /** Written at once, unless one value is longer. */
 const BUFFER_BYTES = 1024 * 1024;
 
-/** Takes bytes for a place in the file; they are used again when it returns. */
+/** Writes bytes at an offset of the file. They are reused after it returns. */
 export type PageSink = (offset: number, bytes: Uint8Array) => void;
 
-/** Pages on their way to the file, numbered one after the other. */
+/** Buffers consecutive pages for the file. */
 export class PageRun {
   readonly pageBytes: number;
   readonly transaction: bigint;
@@ -45,7 +45,7 @@ export class PageRun {
   #buffer: Uint8Array = new Uint8Array(BUFFER_BYTES);
   #view: DataView = new DataView(this.#buffer.buffer);
   #used = 0;
-  /** The page that the next one will be. */
+  /** The number of the next page. */
   #next: number;
 
   constructor(
@@ -62,14 +62,14 @@ export class PageRun {
     return this.#next - 1;
   }
 
-  /** Adds a page as it is, but for its number. Returns that. */
+  /** Adds a page unchanged except for its number, which it returns. */
   add(page: Uint8Array): number {
     const at = this.#reserve(1);
     this.#buffer.set(page, at);
     return this.#number(at, 1);
   }
 
-  /** Adds a value, and four bytes behind it, on pages of its own. Returns the first, and how many they are. */
+  /** Adds a value and four trailing bytes on overflow pages. Returns the first page and the count. */
   addValue(value: Uint8Array, sum: number): { readonly first: number; readonly pages: number } {
     const bytes = value.length + SUM_BYTES;
     const pages = overflowPages(bytes, this.pageBytes);
@@ -114,20 +114,20 @@ export class PageRun {
   }
 }
 
-/** What stands behind every value. */
+/** The checksum after every value. */
 const SUM_BYTES = 4;
 
 type Child = { readonly key: Uint8Array; readonly page: number };
 /** Children that wait for a branch, and the bytes that they take in one. */
 type Level = { children: Child[]; bytes: number };
 
-/** One tree in the making. */
+/** Builds one tree. */
 export class TreeFill {
   readonly #run: PageRun;
   readonly #leaf: NodePage;
   readonly #maxNodeBytes: number;
   readonly #levels: Level[] = [];
-  /** The first key of the leaf in the making. */
+  /** The first key of the current leaf. */
   #firstKey: Uint8Array = EMPTY_BYTES;
   #branches = 0;
   #leaves = 0;
@@ -140,7 +140,7 @@ export class TreeFill {
     this.#maxNodeBytes = maxNodeBytes(run.pageBytes);
   }
 
-  /** The next row: its value, and the sum behind that. Keys rise; both are copied. */
+  /** Adds a row: its value, then its checksum. Keys must ascend; key and value are copied. */
   add(key: Uint8Array, value: Uint8Array, sum: number): void {
     const valueBytes = value.length + SUM_BYTES;
     const isLong = NODE_HEADER_BYTES + key.length + valueBytes > this.#maxNodeBytes;
@@ -165,7 +165,7 @@ export class TreeFill {
     this.#rows++;
   }
 
-  /** Writes what waits, and the record of the tree. */
+  /** Writes the pending pages and the tree's record. */
   finish(record: DataView): void {
     if (this.#leaf.count > 0) this.#writeLeaf();
     let root = NO_PAGE;
@@ -196,7 +196,7 @@ export class TreeFill {
     this.#push(0, { key: this.#firstKey, page });
   }
 
-  /** A branch leaves when there are children for two: then the rest will have two at least, however few come behind. */
+  /** A branch is written once there are children for two, so that the last one has at least two children. */
   #push(at: number, child: Child): void {
     this.#levels[at] ??= { children: [], bytes: 0 };
     const level = this.#levels[at];
@@ -205,7 +205,7 @@ export class TreeFill {
     if (level.bytes > 2 * this.#run.pageBytes) this.#writeBranch(at, this.#fitting(level));
   }
 
-  /** How many of the children that wait one branch takes. */
+  /** How many of the pending children fit into one branch. */
   #fitting({ children }: Level): number {
     let free = this.#run.pageBytes - PAGE_HEADER_BYTES - nodeBytes(0);
     let count = 1;
@@ -234,12 +234,12 @@ export class TreeFill {
   }
 }
 
-/** What a node takes of its page, its place included. */
+/** The bytes that a node takes of its page, including its offset. */
 function nodeBytes(bytes: number): number {
   return even(NODE_HEADER_BYTES + bytes) + PLACE_BYTES;
 }
 
-/** A leaf or branch in the making: places grow from the start, nodes from the end. */
+/** A leaf or branch being built: offsets grow from the start, nodes from the end. */
 class NodePage {
   readonly bytes: Uint8Array;
   readonly view: DataView;
@@ -256,12 +256,12 @@ class NodePage {
     this.#setHeader();
   }
 
-  /** Whether a node with so much behind its header has room. */
+  /** Whether a node with this many bytes after its header fits. */
   fits(bytes: number): boolean {
     return PAGE_HEADER_BYTES + this.count * PLACE_BYTES + nodeBytes(bytes) <= this.#start;
   }
 
-  /** Makes a node with this key and `room` behind it. Returns where it begins: its first six bytes are the caller's. */
+  /** Adds a node with this key and `room` bytes after it. Returns its offset; the caller fills its first six bytes. */
   add(key: Uint8Array, room: number): number {
     this.#start -= even(NODE_HEADER_BYTES + key.length + room);
     const at = this.#start;

@@ -1,7 +1,8 @@
 /**
- * Accounts for the pages of one commit. LMDB trusts its free list: a wrong entry makes it overwrite rows some time later.
+ * Accounts for the pages of one commit. LMDB trusts its free list: a wrong entry makes it overwrite rows some time
+ * later.
  *
- *     transaction (8) -> count (8) | entries (8 each)        an entry is 0, a page, or minus a number of pages and then the first of them
+ *     transaction (8) -> count (8) | entries (8 each)        an entry is 0, a page, or -length and a run's first page
  */
 import { viewOf } from "@quorate/base";
 import { HEADER_PAGES, shapeOf } from "./lmdb-layout.ts";

@@ -1,9 +1,9 @@
 /**
- * The two header pages of an LMDB file, read by hand before LMDB opens it: LMDB neither checks that a file is as long as its header
- * says (a read beyond the end kills the process with SIGBUS) nor says kindly that it is something else.
+ * Parses the two header pages of an LMDB file before LMDB opens it. LMDB does not check the file's length (a read
+ * beyond the end kills the process with SIGBUS), and gives no clear error for a foreign file.
  *
- *     page header (24) | magic (4) | version (4) | address (8) | map size (8) | free tree (48, its first 4: page size) | main tree (48)
- *     | last page (8) | transaction (8) | ...          little-endian; the second header follows one page later
+ *     page header (24) | magic (4) | version (4) | address (8) | map size (8) | free tree (48, its first 4: page size)
+ *     | main tree (48) | last page (8) | transaction (8) | ...     little-endian; the second header is one page later
  */
 import { equalBytes, viewOf } from "@quorate/base";
 import { PAGE_KIND_AT, PageKind, TREE_DEPTH_AT, TREE_FLAGS_AT, TREE_ROOT_AT } from "./lmdb-layout.ts";
@@ -17,32 +17,32 @@ const PAGE_SIZE_AT = FREE_TREE_AT;
 const LAST_PAGE_AT = META_AT + 120;
 const TRANSACTION_AT = LAST_PAGE_AT + 8;
 const HEADER_BYTES = TRANSACTION_AT + 8;
-/** Of the free tree's flags, which include the environment's: those that change how the file is read, and the one that must be set. */
+/** The free tree's flags include the environment's. These change how the file is read; and one must be set. */
 const LAYOUT_FLAGS = 0x207f;
 const INTEGER_KEYS = 0x08;
 const MIN_PAGE_BYTES = 512;
 const MAX_PAGE_BYTES = 65_536;
 
-/** How much of the start of a file `parseLmdbHeader` wants to see. */
+/** How much of the start of a file `parseLmdbHeader` needs. */
 export const HEADER_AREA_BYTES: number = MAX_PAGE_BYTES + HEADER_BYTES;
 
 export type LmdbHeader = {
   readonly pageBytes: number;
   /** Bytes that the file must have. */
   readonly usedBytes: number;
-  /** The commit that it is of. */
+  /** The commit that it describes. */
   readonly transaction: bigint;
   /** The record of its main tree. */
   readonly mainTree: Uint8Array;
   /** The record of its free list. */
   readonly freeTree: Uint8Array;
-  /** Where in the file the number of the last page stands. */
+  /** The file offset of the last page's number. */
   readonly lastPageAt: number;
   /** The header as it is stored. */
   readonly bytes: Uint8Array;
 };
 
-/** The newest header, or what is wrong, as the end of a sentence. */
+/** The newest header, or the problem as the end of a sentence. */
 export function parseLmdbHeader(start: Uint8Array): LmdbHeader | string {
   const view = viewOf(start);
   const first = parseMeta(view, 0);
@@ -66,7 +66,7 @@ export function parseLmdbHeader(start: Uint8Array): LmdbHeader | string {
   };
 }
 
-/** Both header pages of a copy whose last page is the root of its main tree. @param freeTree the record of its free list. */
+/** Both header pages of a copy whose last page is its main tree's root. @param freeTree its free list's record. */
 export function packedHeaderPages(
   { bytes, pageBytes }: LmdbHeader,
   lastPage: number,

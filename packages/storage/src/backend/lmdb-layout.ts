@@ -1,12 +1,14 @@
 /**
- * How LMDB lays pages out, for who reads or makes a whole file faster than row by row through the library (`dependencies/lmdb` of the
- * package `lmdb`, data format 2). Numbers are little-endian; a node's place counts from behind the page header.
+ * LMDB's page layout, for reading or writing a whole file faster than the library can row by row (`dependencies/lmdb`
+ * of the package `lmdb`, data format 2). Numbers are little-endian; a node's offset counts from the end of the page
+ * header.
  *
- *     page      number (8) | transaction (8) | - (2) | kind (2) | end of places (2) | start of nodes (2) | places (2 each) ... nodes
+ *     page      number (8) | transaction (8) | - (2) | kind (2) | end of offsets (2) | start of nodes (2)
+ *               | offsets (2 each) ... nodes
  *     overflow  number (8) | transaction (8) | - (2) | kind (2) | pages (4) | bytes of one value
  *     node      length of the value (4) | flags (2) | length of the key (2) | key | value          of a leaf
  *               page below (6)                      | length of the key (2) | key                  of a branch
- *     tree      - (4) | flags (2) | depth (2) | branches (8) | leaves (8) | overflow pages (8) | rows (8) | root page (8)
+ *     tree      - (4) | flags (2) | depth (2) | branches (8) | leaves (8) | overflow pages (8) | rows (8) | root (8)
  */
 
 export const HEADER_PAGES = 2;
@@ -19,15 +21,15 @@ export const PAGE_TRANSACTION_AT = 8;
 export const PAGE_KIND_AT = 18;
 export const PLACES_END_AT = 20;
 export const NODES_START_AT = 22;
-/** Of an overflow page: how many it is. */
+/** In an overflow page: the length of its run. */
 export const RUN_PAGES_AT = 20;
 
 export const PageKind = { Branch: 1, Leaf: 2, Overflow: 4, Header: 8 } as const;
 
-/** Flags of a leaf's node: its value lies on overflow pages, or is the record of a tree. */
+/** Flags of a leaf's node: its value is on overflow pages, or is the record of a tree. */
 export const NodeFlag = { Overflow: 1, Tree: 2 } as const;
 
-/** Where the value lies, in place of it: first page, transaction, number of pages. */
+/** Stored instead of such a value: first page, transaction, number of pages. */
 export const OVERFLOW_PLACE_BYTES = 24;
 
 export const TREE_BYTES = 48;
@@ -62,7 +64,7 @@ export function shapeOf(record: Uint8Array): TreeShape {
   };
 }
 
-/** The largest node that a leaf of this page size takes; a longer value goes to pages of its own. */
+/** The largest node that fits a leaf of this page size; a longer value goes to overflow pages. */
 export function maxNodeBytes(pageBytes: number): number {
   return (((pageBytes - PAGE_HEADER_BYTES) / 2) & -2) - PLACE_BYTES;
 }
@@ -72,7 +74,7 @@ export function overflowPages(valueBytes: number, pageBytes: number): number {
   return Math.floor((PAGE_HEADER_BYTES - 1 + valueBytes) / pageBytes) + 1;
 }
 
-/** Nodes begin at even places. */
+/** Nodes begin at even offsets. */
 export function even(bytes: number): number {
   return (bytes + 1) & -2;
 }

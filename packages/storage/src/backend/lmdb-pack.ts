@@ -1,7 +1,7 @@
 /**
- * Copies one commit of an LMDB file, page by page, into a stream that is a complete, compact file. Pages are renumbered, children
- * before their parent, so the root is last and the header can be written first. The reader uses the result as it is, so pages, rows, key
- * order and counts are all validated here.
+ * Copies one commit of an LMDB file, page by page, into a stream that is a complete, compact file. Pages are
+ * renumbered, children before their parent, so the root is last and the header can be written first. The reader uses
+ * the result as it is, so pages, rows, key order and counts are all validated here.
  */
 import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES, latin1FromBytes, viewOf } from "@quorate/base";
 import { PageRun, TreeFill } from "./lmdb-fill.ts";
@@ -140,8 +140,8 @@ export class PagePacker {
 }
 
 /**
- * A free list in which the copied commit has freed one page. It must not be empty: lmdb 3.5 crashes if the first record that it adds to an
- * empty free list needs overflow pages. A record is `transaction (8) -> count (8) | pages (8 each)`.
+ * A free list in which the copied commit has freed one page. It must not be empty: lmdb 3.5 crashes if the first record
+ * that it adds to an empty free list needs overflow pages. A record is `transaction (8) -> count (8) | pages (8 each)`.
  */
 function freeListOf({ pageBytes, transaction }: LmdbHeader): {
   readonly record: Uint8Array;

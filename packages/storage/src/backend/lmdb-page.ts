@@ -1,4 +1,6 @@
-/** One branch or leaf of an LMDB tree, and the rules that LMDB relies on without checking them. A page that breaks one can crash the process. */
+/**
+ * One branch or leaf of an LMDB tree, and the rules that LMDB assumes. A page that breaks one can crash the process.
+ */
 import {
   even,
   NODE_HEADER_BYTES,
@@ -13,7 +15,7 @@ export type Page = {
   readonly number: number;
   readonly offset: number;
   readonly bytes: Uint8Array;
-  /** Of `bytes`: to ask an array for it costs as much as to make a view. */
+  /** Cached from `bytes`: reading it from an array costs as much as creating a view. */
   readonly buffer: ArrayBufferLike;
   readonly view: DataView;
   readonly isLeaf: boolean;
@@ -32,7 +34,7 @@ export function keyOf({ buffer, bytes, view }: Page, node: number): Uint8Array {
   return new Uint8Array(buffer, bytes.byteOffset + node + NODE_HEADER_BYTES, view.getUint16(node + 6, true));
 }
 
-/** Two bytes of the number stand where a leaf's node has its flags. */
+/** Two bytes of the number are where a leaf's node has its flags. */
 export function childOf({ view }: Page, node: number): number {
   return view.getUint32(node, true) + view.getUint16(node + 4, true) * 2 ** 32;
 }

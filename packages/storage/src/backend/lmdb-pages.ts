@@ -1,6 +1,6 @@
 /**
- * Reads one commit of an LMDB file from its pages, and checks each page that it reads: damage is an error here, where the library could
- * crash. It sees the commit of the header that it is given. Where the file is in use, that commit's pages must be kept from being reused.
+ * Reads one commit of an LMDB file, that of the given header, and validates each page: damage is an error here, where
+ * the library could crash. If the file is in use, the caller must keep that commit's pages from being reused.
  */
 import { BUCKETS, type BucketName } from "@quorate/base";
 import type { ImageSource } from "../bbolt/source.ts";
@@ -71,7 +71,7 @@ export class LmdbPages {
     return digest === "stale" ? undefined : digest;
   }
 
-  /** Compares all rows of a bucket with what was committed. Without a stored digest only LMDB's own count can be compared. */
+  /** Compares a bucket's rows with the committed digest or, if none is stored, only with LMDB's own count. */
   checkDigest(bucket: BucketName, found: Digest): void {
     const stored = this.digest(bucket);
     for (const rows of [stored?.rows ?? found.rows, this.tree(bucket).shape.rows])
@@ -103,7 +103,7 @@ export class LmdbPages {
     return page;
   }
 
-  /** The first `length` bytes of a value on overflow pages. @param placeAt where its node says which pages these are. */
+  /** The first `length` bytes of a value on overflow pages. @param placeAt the offset of their numbers in its node. */
   longValue({ view }: Page, placeAt: number, length: number): Uint8Array {
     const { pageBytes, usedBytes } = this.header;
     const first = Number(view.getBigUint64(placeAt, true));

@@ -7,7 +7,7 @@ import type { LmdbPages } from "./lmdb-pages.ts";
 /** As LMDB's own cursors. */
 const MAX_DEPTH = 32;
 
-/** What it gives out stays as it is. */
+/** The arrays that it returns stay valid. */
 export class LmdbWalk {
   /** Of the current row. */
   key: Uint8Array = EMPTY_BYTES;
@@ -61,8 +61,8 @@ export class LmdbWalk {
   }
 
   /**
-   * After a seek: checks the other pages that LMDB may touch when it changes this leaf. These are the siblings of each page on the path,
-   * and the leaf's overflow pages. Returns the leaf's last key.
+   * After a seek: checks the other pages that LMDB may touch when it changes this leaf. These are the siblings of each
+   * page on the path, and the leaf's overflow pages. Returns the leaf's last key.
    */
   checkNeighbours(): Uint8Array | undefined {
     for (const [level, page] of this.#path.entries()) {

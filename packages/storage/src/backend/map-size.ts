@@ -1,6 +1,6 @@
 /** How much address space a backend's file gets. */
 
-/** The map is address space, not memory or disk; room for what snapshots keep alive besides the quota. */
+/** The map is address space, not memory or disk. It covers the quota and the pages that snapshots retain. */
 const MAP_PER_QUOTA = 4;
 const MIN_MAP_BYTES = 1024 * 1024 * 1024;
 /** A process has 2^47 bytes of address space, and maps two files while it defragments. */

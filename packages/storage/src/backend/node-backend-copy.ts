@@ -1,6 +1,7 @@
 /**
- * Copies a backend that is being written to, on the thread that becomes the copy's writer. The scan picks up the changes ahead of it, which
- * include all new revisions. Only changes to keys that it has passed are kept, and applied at the end.
+ * Copies a backend that is being written to, on the thread that becomes the copy's writer. The scan picks up the
+ * changes ahead of it, which include all new revisions. Only changes to keys that it has passed are kept, and applied
+ * at the end.
  */
 import { dirname } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -47,7 +48,7 @@ export class BackendCopy {
     this.#isStopped = true;
   }
 
-  /** Returns the writer of a copy that has every change given to `follow`. @throws StorageError; the copy is then removed */
+  /** Returns the writer of a copy with every change given to `follow`. @throws StorageError, and removes the copy */
   async run(): Promise<BackendWriter> {
     let filler: BackendFiller | undefined;
     try {
@@ -59,7 +60,7 @@ export class BackendCopy {
         await this.#scan.close();
       }
       const writer = await filler.finish();
-      // Small commits, because each needs a second copy of the pages that it changes. Nothing is awaited, so `follow` cannot add more.
+      // Small commits, because each duplicates the pages that it changes. Nothing is awaited, so `follow` adds no more.
       for (const chunk of this.#missed.take()) writer.commit([chunk]);
       return writer;
     } catch (error) {
@@ -83,6 +84,6 @@ export class BackendCopy {
   }
 
   #aborted(why: string): StorageError {
-    return new StorageError("Aborted", `${this.#file}: the copy is given up: ${why}`, { path: this.#file });
+    return new StorageError("Aborted", `${this.#file}: the copy was aborted: ${why}`, { path: this.#file });
   }
 }

@@ -28,7 +28,7 @@ describe("storage/backend/node-backend-files", () => {
 
   it("finds none where there is none", () => {
     assert.equal(findBackend(dir), undefined);
-    // A directory was made, and the process ended before its file.
+    // The process exited after creating a directory, but before its file.
     newBackendFile(dir, 5);
     assert.equal(findBackend(dir), undefined);
   });

@@ -1,6 +1,6 @@
 /**
- * Which file is a member's backend. A received snapshot becomes a backend beside the one in use, so that readers go on until the new one
- * is whole; each has a directory of its own, named by the index that it began with, and the highest one that is whole counts:
+ * Locates a member's backend. A received snapshot becomes a second backend, so that reads continue until it is
+ * complete. Each has a directory named after its initial index, and the highest complete one is used:
  *
  *     member/backend/0000000000000000/db.lmdb     began empty
  *     member/backend/00000000000186a0/db.lmdb     began with a snapshot at 100,000
@@ -24,7 +24,7 @@ import { inspectLmdbFile, lmdbFailure } from "./node-lmdb-file.ts";
 const UNLIMITED_MAP_BYTES = 2 ** 40;
 const FILE_NAME = "db.lmdb";
 const NAME_DIGITS = 16;
-/** Beside its images etcd keeps its backend. */
+/** etcd keeps its backend next to its images. */
 const ETCD_BACKEND_NAME = "db";
 
 export function mapBytes(quotaBytes: number): number {
@@ -52,7 +52,7 @@ export function newBackendFile(dir: DataDir, index: number): string {
   return join(own, FILE_NAME);
 }
 
-/** Removes every backend but this one: those before it, and such that were not finished. */
+/** Removes every other backend: older ones and unfinished ones. */
 export function removeOtherBackends(dir: DataDir, file: string): void {
   const root = rootOf(dir);
   for (const name of readdirSync(root)) {
@@ -70,7 +70,7 @@ export function discardBackend(file: string): Promise<void> {
   return rm(dirname(file), { recursive: true, force: true });
 }
 
-/** Where the state of an image stands: its position in the log, and the configuration of raft as the backend's rows hold it. */
+/** An image's position in the log, and raft's configuration as the backend's rows hold it. */
 export type ImagePosition = { readonly index: number; readonly term: number; readonly confState: string };
 
 /** The image that belongs to a received snapshot: the native one if it exists, otherwise the bbolt one. */
@@ -92,7 +92,7 @@ export async function importSnapshot(dir: DataDir, position: ImagePosition, quot
   return file;
 }
 
-/** One rename, so a crash leaves the image or the backend. No row needs a change: the sender took the snapshot's metadata from these rows. */
+/** One rename, so a crash leaves the image or the backend. No row changes: the snapshot's metadata came from them. */
 async function installNativeImage(image: string, file: string): Promise<string> {
   try {
     inspectLmdbFile(image);
@@ -116,8 +116,8 @@ export type BackendOrigin = Pick<ImportOptions, "without" | "rows"> & {
 };
 
 /**
- * Makes a backend out of any image. Position and configuration are told: an image may say something else, such as one that was
- * restored from a file.
+ * Creates a backend from any image. Position and configuration are parameters, because an image may hold others, for
+ * example if it was restored from a file.
  */
 export async function makeBackendOf(
   image: string,
@@ -135,18 +135,18 @@ export async function makeBackendOf(
     const imported = await importImage({ image, file, mapSizeBytes: mapBytes(quotaBytes), rows, without }, onProgress);
     return { ...imported, file };
   } catch (error) {
-    // A refused image changes nothing: neither is a directory left that was made for it.
+    // A refused image changes nothing, and leaves no directory behind.
     for (const made of [dirname(file), rootOf(dir)]) if (readdirSync(made).length === 0) rmdirSync(made);
     throw error;
   }
 }
 
-/** Images that are in a backend are of no use any more. */
+/** Removes images that have been imported. */
 export async function removeImages(dir: DataDir, upToIndex: number): Promise<void> {
   await cleanSnapDir(dir.snap, { belowIndex: upToIndex + 1 });
 }
 
-/** The same at a start, when nobody receives one: what was cut short goes, too. */
+/** The same at a start, when none is being received: partial ones are removed too. */
 export async function removeImagesAtStart(dir: DataDir, upToIndex: number): Promise<void> {
   await cleanSnapDir(dir.snap, { belowIndex: upToIndex + 1, backendName: ETCD_BACKEND_NAME });
 }

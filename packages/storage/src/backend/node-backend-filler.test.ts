@@ -11,7 +11,7 @@ import { BUCKET_NUMBER } from "./row-layout.ts";
 
 const MAP_BYTES = 1024 * 1024 * 1024;
 const NOTHING = new Uint8Array(0);
-/** Bytes of keys and values, and rows. Long keys leave room for three in a branch, so that few rows make a deep tree. */
+/** Key size, value size, and rows. Only three long keys fit into a branch, so few rows make a deep tree. */
 const SHAPES = [
   { keyBytes: 1_978, valueBytes: 40, count: 500 },
   { keyBytes: 60, valueBytes: 3_000, count: 500 },
@@ -84,7 +84,7 @@ describe("storage/node-backend-filler", () => {
           await checkSeeks(file, memory);
         };
         await check();
-        // Until nothing is left: branches are merged, split and given up on the way.
+        // Until nothing is left: branches are merged, split and freed along the way.
         for (const share of [3, 2, 2, 1]) {
           const log = new ChangeLog();
           const keys: Uint8Array[] = [];

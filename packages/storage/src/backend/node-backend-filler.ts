@@ -1,7 +1,7 @@
 /**
- * Fills a new backend file with all its rows: imports and defragmentation. The library makes the file with empty buckets; their pages are
- * made here, and from then on the library has them. It blocks its thread. The file has another name until its owner puts it in place, and
- * is removed where that does not happen.
+ * Fills a new backend file with all its rows, for imports and defragmentation. The library creates the file with empty
+ * buckets; their pages are written here, and the library takes over afterwards. It blocks its thread. The file has a
+ * temporary name until its owner renames it, and is removed otherwise.
  */
 import { closeSync, fdatasync, fsyncSync, openSync, writeSync } from "node:fs";
 import { promisify } from "node:util";
@@ -16,7 +16,7 @@ import { createLmdbFile, MAX_KEY_BYTES, mapFull, readRecords, removeLmdbFile } f
 import { rowChecksum, rowHash } from "./node-row-checksum.ts";
 import { BUCKET_NUMBER } from "./row-layout.ts";
 
-/** Written bytes between two syncs that go on beside the work, so that the last one is short. */
+/** Bytes written between two background syncs, which keep the last sync short. */
 const SYNC_BYTES = 32 * 1024 * 1024;
 const sync = promisify(fdatasync);
 
@@ -47,7 +47,7 @@ export class BackendFiller {
     this.#fd = openSync(file, "r+");
   }
 
-  /** Starts anew, whatever an earlier attempt has left under this name. */
+  /** Starts over, replacing what an earlier attempt left under this name. */
   static async create(file: string, mapSizeBytes: number): Promise<BackendFiller> {
     removeLmdbFile(file);
     await createLmdbFile(file, mapSizeBytes);
@@ -75,7 +75,7 @@ export class BackendFiller {
     const number = BUCKET_NUMBER[bucket];
     open.tree.add(key, value, rowChecksum(number, key, value));
     open.digest.update(rowHash(number, key, value), 1);
-    // The caller's own is a view that may be used again.
+    // The caller's key is a view that may be reused.
     if (open.last.length === key.length) open.last.set(key);
     else open.last = key.slice();
     this.#rows++;
@@ -86,16 +86,16 @@ export class BackendFiller {
     return this.#unsynced >= SYNC_BYTES;
   }
 
-  /** Syncs what was written, beside what is put meanwhile. @throws what the sync before did */
+  /** Syncs in the background while more rows are put. @throws the error of the previous sync */
   async pace(): Promise<void> {
     await this.#syncing;
     this.#unsynced = 0;
     this.#syncing = sync(this.#descriptor);
-    // Told to whoever awaits it next.
+    // The error is reported to the next caller that awaits it.
     this.#syncing.catch(() => {});
   }
 
-  /** Puts everything on the disk, and opens the file by the library, whose it is from now on. */
+  /** Makes everything durable, and opens the file with the library, which owns it from now on. */
   async finish(): Promise<BackendWriter> {
     this.#finishBucket();
     this.#run.flush();
@@ -109,7 +109,7 @@ export class BackendFiller {
     return this.#writer;
   }
 
-  /** Lets go of the file, and removes it. */
+  /** Closes and removes the file. */
   async discard(): Promise<void> {
     await this.#syncing.catch(() => {});
     this.#closeFile();

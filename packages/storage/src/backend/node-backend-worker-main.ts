@@ -1,6 +1,7 @@
 /**
- * The backend's writer thread: takes batches in order, answers each when it is durable, and stops at the first failure. It may start
- * with a copy of another backend, whose writer it is going to follow. Between commits it verifies the file.
+ * The backend's writer thread: takes batches in order, replies to each when it is durable, and stops at the first
+ * failure. It may start with a copy of another backend, whose commits it then follows. Between commits it verifies the
+ * file.
  */
 import { dirname } from "node:path";
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
@@ -14,8 +15,8 @@ import { lmdbFailure } from "./node-lmdb-file.ts";
 import { markSuspect } from "./node-verification.ts";
 
 const MS = 1_000;
-/** How often a commit that found the disk full is tried again. */
-const ROOM_POLL_MS = 100;
+/** How often a commit is retried on a full disk. */
+const SPACE_POLL_MS = 100;
 /** What a commit may need beyond twice its changes, and leave free. */
 const SPARE_BYTES = 4 * 1024 * 1024;
 /** How long a step of the verification may delay a commit. */
@@ -81,9 +82,9 @@ class WriterMain {
 
   #commit(writer: BackendWriter, chunks: Chunk[]): void {
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
-    // One that fails ends the backend, so it waits for room. Given up by a close it is no loss: the log has it.
+    // A failed commit is fatal, so it waits for space. A close may abandon it without loss: the log has its changes.
     if (!isRoomFor(2 * bytes, dirname(this.#file), SPARE_BYTES)) {
-      setTimeout(() => this.#isClosing || this.#commit(writer, chunks), ROOM_POLL_MS);
+      setTimeout(() => this.#isClosing || this.#commit(writer, chunks), SPACE_POLL_MS);
       return;
     }
     const startedMs = performance.now();

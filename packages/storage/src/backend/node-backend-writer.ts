@@ -1,6 +1,6 @@
 /**
- * The one writer of a backend's file: it lives on a thread of its own, because a commit blocks until the disk has it. One batch is one
- * transaction, which includes the digests of the buckets. A commit that failed is never followed by another.
+ * The only writer of a backend's file. It runs on its own thread, because a commit blocks until it is durable. One
+ * batch is one transaction, including the buckets' digests. No commit follows a failed one.
  */
 import { statSync, truncateSync } from "node:fs";
 import { BUCKETS, compareBytes, EMPTY_BYTES } from "@quorate/base";
@@ -24,13 +24,13 @@ import { type KeyScan, type Verified, verifyAtOpen } from "./node-verification.t
 import { KEY_BUCKET } from "./row-layout.ts";
 
 /**
- * The file is kept longer than its used part by this and twice the batch, as a hole that costs no disk: LMDB may leave the last pages
- * unwritten when they are free, and then a sound file would look truncated.
+ * The file is longer than its used part by this plus twice the batch, as a hole that takes no disk space. LMDB may
+ * leave free pages at the end unwritten, and then an intact file would look truncated.
  */
 const SLACK_BYTES = 16 * 1024 * 1024;
 /**
- * LMDB writes changed pages to other places, and uses the old ones again only two commits later. So a file has some free pages however little
- * is stored; they do not count as size, or small quotas would be full at once.
+ * LMDB copies changed pages, and reuses the old ones only two commits later. So even a small file has some free pages;
+ * they do not count as size, or small quotas would be full at once.
  */
 const SPARE_PAGES = 10;
 const APPEND = { append: true } as const;
@@ -109,7 +109,7 @@ export class BackendWriter {
     this.#stats = this.#measure();
   }
 
-  /** Its file has another name now. */
+  /** The file has been renamed. */
   renamed(file: string): void {
     this.#file = file;
   }
@@ -127,13 +127,13 @@ export class BackendWriter {
     else if (room !== undefined) {
       this.#count(bucket, key, sealRow(bucket, key, room), 1);
       if (!table.putSync(key, room, APPEND)) throw new Error("a key above the last one was not accepted at the end");
-      // A view would keep pointing into a chunk that is used again.
+      // A view would keep pointing into a chunk that is reused.
       if (last !== undefined && last.length === key.length) last.set(key);
       else this.#lastKeys[bucket] = key.slice();
     }
   }
 
-  /** Overwrites, inserts or removes a row that is not above the last key. If that one is removed, appending only above it stays right. */
+  /** Overwrites, inserts or removes a row that is not above the last key. Removing that key keeps appends valid. */
   #replace(bucket: number, key: Uint8Array, room: Uint8Array | undefined): void {
     const table = this.#tables[bucket]!;
     if (bucket === KEY_BUCKET) {
@@ -156,7 +156,7 @@ export class BackendWriter {
     if (bucket === KEY_BUCKET) this.#scan?.changed(key, hash, sign);
   }
 
-  /** The library enlarges a map that is full without a word; the bound is kept here, before anything is written. */
+  /** The library silently enlarges a full map, so the bound is enforced here, before anything is written. */
   #checkRoom(batchBytes: number): void {
     if (this.#stats.sizeInUseBytes + 2 * batchBytes > this.#mapSizeBytes) throw mapFull(this.#file);
   }
@@ -188,7 +188,7 @@ function pagesOf(counts: PageCounts): number {
   return counts.treeBranchPageCount + counts.treeLeafPageCount + counts.overflowPages;
 }
 
-/** The end is said to be open: the library would else stop short of the key of one zero byte. */
+/** An explicit open end: otherwise the library would stop before the key of one zero byte. */
 function lastKeyOf(table: LmdbTable): Uint8Array | undefined {
   for (const key of table.getKeys({ reverse: true, limit: 1, end: undefined })) return new Uint8Array(key);
   return undefined;

@@ -1,13 +1,13 @@
 /**
- * Defragmentation: a copy of the backend without its free pages takes the backend's place, while reads and commits go on.
+ * Defragmentation: a copy of the backend without its free pages replaces it while reads and commits continue.
  *
- *     copy thread    scan -> all rows -> new file      repeats the commits that the scan missed     goes on as the writer
+ *     copy thread    scan -> all rows -> new file      replays the commits that the scan missed     becomes the writer
  *     writer         commits ----------------------------------------------> |  held back  |
  *     event loop     reads: old file ----------------------------------------------------> | new file
  *                                                                     rename, sync of the directory
  *
- * Commits name final states, so it does no harm to repeat one that the scan has seen already. Until the rename the old file is the backend, from
- * then on the new one, and at that moment they hold the same.
+ * Commits are idempotent, so replaying one that the scan has seen is harmless. The old file is the backend until the
+ * rename and the new one afterwards; at that moment they are equal.
  */
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -22,37 +22,37 @@ import { lmdbFailure, readRecords, removeLmdbFile } from "./node-lmdb-file.ts";
 import { LmdbReader } from "./node-lmdb-reader.ts";
 import { WriterThread } from "./node-writer-thread.ts";
 
-/** Committed changes kept for the copy; beyond it commits come faster than it is made, and the attempt ends. */
+/** The limit of changes kept for the copy. Beyond it commits outpace the copy, and the attempt is aborted. */
 const MAX_KEPT_BYTES = 256 * 1024 * 1024;
 /** Changes whose replay may hold commits back: 10 ms. */
 const LAST_REPLAY_BYTES = 1024 * 1024;
 
 /** What it needs of the backend. */
 export type DefragmentHost = {
-  /** Holds commits back; settles when none is under way. @throws StorageError where the backend has failed */
+  /** Holds commits back; resolves when none is in progress. @throws StorageError if the backend has failed */
   readonly hold: () => Promise<void>;
   readonly release: () => void;
-  /** Memory to be used again. */
+  /** Returns memory for reuse. */
   readonly recycle: (chunks: readonly Chunk[]) => void;
-  /** From now on the backend is these. In one turn. */
+  /** Switches the backend to the replacement, within one turn. */
   readonly switchTo: (copy: Copy) => void;
   /** The backend can no longer be trusted. */
   readonly fail: (error: StorageError) => void;
 };
 
-/** What takes the backend's place. */
+/** What replaces the backend. */
 export type Copy = {
   readonly writer: WriterThread;
   readonly reader: LmdbReader;
   readonly stats: BackendStats;
   /**
-   * The old file, to be closed behind everybody else: whoever is last frees its disk space, which takes half a second for
-   * 400 MB, and this one does it in the thread pool.
+   * The old file, to be closed last: the last close frees its disk space, which takes half a second for 400 MB, and
+   * this one runs in the thread pool.
    */
   readonly oldFile: FileHandle;
 };
 
-/** What reads a file that was replaced. */
+/** The readers of a replaced file. */
 export type Retired = {
   readonly writer: WriterThread;
   readonly reader: LmdbReader;
@@ -60,7 +60,7 @@ export type Retired = {
   readonly file: FileHandle;
 };
 
-/** Removes what a process that ended in the middle has left. Nobody has the backend open. */
+/** Removes what an interrupted defragmentation left. The backend must be closed. */
 export function removeUnfinishedCopy(file: string): void {
   const fresh = freshFile(file);
   removeLmdbFile(fresh);
@@ -68,8 +68,9 @@ export function removeUnfinishedCopy(file: string): void {
 }
 
 /**
- * Cuts a replaced file that nobody reads down to its headers, in the thread pool. That unmaps its pages, which would otherwise block the event
- * loop when it is closed. The rename over it must be durable. A file with another hard link is left alone.
+ * Cuts a replaced file that nobody reads down to its headers, in the thread pool. That unmaps its pages, which would
+ * otherwise block the event loop when it is closed. The rename over it must be durable. A file with another hard link
+ * is left alone.
  */
 export async function releasePages(oldFile: FileHandle): Promise<void> {
   try {
@@ -83,7 +84,10 @@ function freshFile(file: string): string {
   return `${file}.tmp-defragment`;
 }
 
-/** Rows that the old file had lost would be missing from the copy without a trace. No commit may be under way. @throws StorageError `Corrupt` */
+/**
+ * Rows that the old file lost would silently be missing from the copy. No commit may be in progress.
+ * @throws StorageError `Corrupt`
+ */
 function checkSameRows(file: string, fresh: string): void {
   const [original, copy] = [readRecords(file), readRecords(fresh)];
   for (const bucket of BUCKETS) {
@@ -102,11 +106,11 @@ export class Defragmentation {
   readonly #kept: Chunk[] = [];
   #keptBytes = 0;
   #failure: StorageError | undefined;
-  /** It is too late to give up. */
+  /** It is too late to abort. */
   #isTakingPlace = false;
-  /** Figures of the copy, once it is open. */
+  /** The copy's statistics, once it is open. */
   #stats: BackendStats | undefined;
-  /** The copy's thread has changes that it has not answered yet. */
+  /** The copy's thread has changes that it has not acknowledged yet. */
   #isReplaying = false;
   #wake: (() => void) | undefined;
 
@@ -128,7 +132,7 @@ export class Defragmentation {
     );
   }
 
-  /** Changes that were committed while it is under way: they are the copy's to recycle. */
+  /** Takes changes that were committed during the copy, and recycles their memory. */
   keep(chunks: readonly Chunk[]): void {
     if (this.#failure !== undefined) {
       this.#host.recycle(chunks);
@@ -142,14 +146,14 @@ export class Defragmentation {
     else if (this.#stats === undefined && !this.#isReplaying) this.#sendKept();
   }
 
-  /** Ends the attempt; the backend stays as it is. Without effect once the copy takes its place. */
+  /** Aborts the attempt, leaving the backend unchanged. Does nothing once the switch has begun. */
   abort(why: string): void {
     if (this.#isTakingPlace) return;
-    this.#fail(new StorageError("Aborted", `${this.#file}: defragmentation is given up: ${why}`, { path: this.#file }));
+    this.#fail(new StorageError("Aborted", `${this.#file}: defragmentation was aborted: ${why}`, { path: this.#file }));
     void this.#thread.close();
   }
 
-  /** Settles when the copy is the backend. @throws StorageError where the old file goes on */
+  /** Resolves when the copy is the backend. @throws StorageError if the old file stays in use */
   async run(): Promise<void> {
     try {
       this.#stats = await this.#thread.whenOpen;
@@ -170,7 +174,7 @@ export class Defragmentation {
     }
   }
 
-  /** Replays beside new commits for as long as that shortens the backlog. */
+  /** Replays while new commits continue, for as long as that shortens the backlog. */
   async #catchUp(): Promise<void> {
     await this.#whenReplayed();
     let before = Number.POSITIVE_INFINITY;
@@ -207,7 +211,7 @@ export class Defragmentation {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** The copy has all that is committed, and no commit is under way. */
+  /** The copy has all commits, and none is in progress. */
   async #takePlace(stats: BackendStats): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     checkSameRows(this.#file, this.#fresh);
@@ -217,7 +221,7 @@ export class Defragmentation {
     let oldFile: FileHandle | undefined;
     try {
       oldFile = await open(this.#file, "r+");
-      // The lock first: nobody looks at its name while the environment is open.
+      // The lock file first: its name is not used while the environment is open.
       await rename(`${this.#fresh}-lock`, `${this.#file}-lock`);
       await rename(this.#fresh, this.#file);
     } catch (error) {

@@ -189,7 +189,7 @@ describe("storage/node-image-export", () => {
 
   it("lets go when it is left early, when it is never begun, and refuses a fifth at a time", async () => {
     const { backend, commit } = await openAt(newFile());
-    // More than is made ahead: an image that is whole needs its thread no more.
+    // More than is produced ahead: a complete image no longer needs its thread.
     fill(backend, 20_000);
     await commit(1);
     for (let i = 0; i < 3; i++) {
@@ -230,9 +230,9 @@ describe("storage/node-image-export", () => {
     await commit(1);
     const job = new ImageJob({ file, mapSizeBytes: MAP_BYTES, work: "image" }, 1);
     const image = await job.image();
-    // Settles without anybody closing the image.
+    // Settles even though the image is not closed.
     await job.whenEnded;
-    await assert.rejects(collect(image), { code: "SnapshotExpired", message: /nobody took/ });
+    await assert.rejects(collect(image), { code: "SnapshotExpired", message: /no chunk of the image was read/ });
     await backend.close();
   });
 

@@ -1,6 +1,6 @@
 /**
- * The bbolt image and the hash of any backend's snapshot, in slices on the thread of the caller. LmdbBackend.exportImage does
- * the same on a thread of its own, which costs this one a fifteenth.
+ * The bbolt image and the hash of any backend's snapshot, in slices on the caller's thread. LmdbBackend.exportImage
+ * does the same on a separate thread, at a fifteenth of the cost to this one.
  */
 import { assert, type BackendSnapshot } from "@quorate/base";
 import type { ImagePlan } from "../bbolt/plan.ts";
@@ -17,12 +17,12 @@ import type { ImageExport } from "./image-protocol.ts";
 import { CONF_STATE_KEY } from "./meta-rows.ts";
 import { inSlices, Slices } from "./node-slices.ts";
 
-/** The image of a snapshot, which belongs to it from now on: it is closed with the image, and when this throws. */
+/** The image of a snapshot. It takes ownership: the snapshot is closed with the image, or if this throws. */
 export async function exportImage(snapshot: BackendSnapshot): Promise<ImageExport> {
   try {
     const confState = snapshot.get("meta", CONF_STATE_KEY)?.slice();
     const plan = await inSlices(planContent(allRowsOf(snapshot)));
-    assert(plan !== undefined, "nobody stops the plan of an image");
+    assert(plan !== undefined, "planning an image is never stopped");
     const close = (): Promise<void> => Promise.resolve(snapshot.close());
     const { byteLength } = plan;
     return { applied: snapshot.applied, confState, byteLength, chunks: chunksOf(plan, snapshot), close };
@@ -32,13 +32,13 @@ export async function exportImage(snapshot: BackendSnapshot): Promise<ImageExpor
   }
 }
 
-/** etcd's Maintenance.Hash of a snapshot, which stays the caller's. */
+/** etcd's Maintenance.Hash of a snapshot, which the caller still owns. */
 export async function hashBackend(
   snapshot: BackendSnapshot,
   ignores: HashIgnores = ignorePrivateMeta,
 ): Promise<number> {
   const hash = await inSlices(hashContent(allRowsOf(snapshot), ignores));
-  assert(hash !== undefined, "nobody stops a hash");
+  assert(hash !== undefined, "a hash is never stopped");
   return hash;
 }
 

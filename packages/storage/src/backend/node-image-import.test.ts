@@ -200,7 +200,7 @@ function describeImport(): void {
         [flipped, /cannot be imported: page 3/],
         [rawImage({ key: [["a", "1"]], later: [] }), /a bucket "later", which this version does not know/],
         [rawImage({ key: [["k".repeat(1_979), "1"]] }), /1979 bytes/],
-        [rawImage({ meta: [["consistent_index", "short"]] }), /applied position is no number/],
+        [rawImage({ meta: [["consistent_index", "short"]] }), /applied position is not a number/],
       ];
       for (const [bytes, message] of cases) {
         const dir = tempFolder();

@@ -1,14 +1,14 @@
 /**
- * The way of a received image into a running member. Whenever the process ends, there is one whole backend under its name, and the image
- * stays until its rows are there:
+ * Installs a received image in a running member. After a crash at any point there is one complete backend under its
+ * name, and the image is kept until its rows are imported:
  *
  *     <index>.snap.db is durable      snapDbSink
  *     .snap and the log's record      the log, before the backend: it must never be behind it
- *     importImage                     <db>.tmp-received is whole; the old backend goes on
+ *     importImage                     <db>.tmp-received is complete; the old backend stays in use
  *     replaceBackend                  renamed over <db>, opened
  *     remove <index>.snap.db          cleanSnapDir, or at the next start
  *
- * At a start with a backend that is behind the log's snapshot, the last three steps are done again.
+ * At a start with a backend that is behind the log's snapshot, the last three steps are repeated.
  */
 
 import { dirname } from "node:path";
@@ -21,14 +21,14 @@ import type { Imported, ImportOptions, ImportProgress, ImportReply } from "./imp
 import { type LmdbBackend, type LmdbBackendOptions, openLmdbBackend } from "./node-lmdb-backend.ts";
 import { inspectLmdbFile, lmdbFailure } from "./node-lmdb-file.ts";
 
-/** Where an image is imported to while the backend at `file` is in use: cleaned at a start, like every temporary file. */
+/** The temporary file of an import while the backend at `file` is in use. It is removed at a start. */
 export function receivedFile(file: string): string {
   return `${file}.tmp-received`;
 }
 
 /**
- * Makes a backend's file out of a bbolt image, on a thread of its own. @param onProgress hears of a long one now and then.
- * @throws StorageError `Corrupt` where the image is bad; then nothing is left behind
+ * Creates a backend's file from a bbolt image, on a separate thread. @param onProgress called periodically.
+ * @throws StorageError `Corrupt` if the image is invalid; nothing is left behind
  */
 export function importImage(
   options: ImportOptions,
@@ -59,7 +59,7 @@ export function importImage(
     worker.on("error", (error) => {
       settle = () => reject(lmdbFailure(options.image, "importing", error));
     });
-    // Not before the thread has let go of the file.
+    // Not before the thread has closed the file.
     worker.on("exit", () => settle());
   });
 }
@@ -67,13 +67,13 @@ export function importImage(
 export type ReplaceOptions = {
   /** The backend in use. It is closed: what it had buffered is older than the image. */
   readonly backend: LmdbBackend;
-  /** The file that takes its place, from `importImage`. */
+  /** Its replacement, from `importImage`. */
   readonly by: string;
-  /** How the backend was opened, and is again. */
+  /** The options with which the backend was opened, and is reopened. */
   readonly options: LmdbBackendOptions;
 };
 
-/** Puts an imported file in the place of an open backend. Returns the backend over it. @throws StorageError; then the process must end */
+/** Replaces an open backend with an imported file, and opens that. @throws StorageError; the process must exit */
 export async function replaceBackend({ backend, by, options }: ReplaceOptions): Promise<LmdbBackend> {
   if (!inspectLmdbFile(by)) throw new StorageError("NotFound", `there is no ${by}`, { path: by });
   await backend.close();

@@ -1,6 +1,6 @@
 /**
- * The owner's side of a thread that reads a backend through. Chunks are pulled: as many as the window holds are under way, however slow
- * the consumer.
+ * The owner's side of a thread that reads a whole backend. Chunks are pulled, so at most a window of them is in flight,
+ * however slow the consumer is.
  */
 
 import { Worker } from "node:worker_threads";
@@ -13,12 +13,12 @@ import { lmdbFailure } from "./node-lmdb-file.ts";
 /** Chunks made ahead of the consumer. */
 const WINDOW = 8;
 
-/** An image that nobody takes a chunk of for this long is given up: it keeps pages of the file from being used again. */
+/** An image is aborted if no chunk is read for this long, because it keeps pages from being reused. */
 const MAX_IDLE_MS = 120_000;
 
 type Pinned = ImageReply & { readonly kind: "pinned" };
 
-/** The bbolt image of a backend that nobody has open, and that stays as it is. @throws StorageError */
+/** The bbolt image of a closed backend, which is not modified. @throws StorageError */
 export function exportClosedBackend(file: string): Promise<ImageExport> {
   return new ImageJob({ file, mapSizeBytes: undefined, work: "image" }).image();
 }
@@ -27,7 +27,7 @@ export class ImageJob {
   readonly #file: string;
   readonly #worker: Worker;
   readonly #chunks = new RingQueue<Uint8Array>(WINDOW);
-  /** Settles when the thread has let go of the file. Never rejects. */
+  /** Resolves when the thread has closed the file. Never rejects. */
   readonly whenEnded: Promise<void>;
   #pinned: Pinned | undefined;
   #byteLength: number | undefined;
@@ -38,7 +38,7 @@ export class ImageJob {
   /** Runs while it is the consumer's turn. */
   #idleTimer: NodeJS.Timeout | undefined;
   readonly #maxIdleMs: number;
-  /** Who waits for the next reply. One at a time, the view aside. */
+  /** The waiter for the next reply. There is one at a time, apart from that for the view. */
   #wake: (() => void) | undefined;
   readonly #wakePinned: (() => void)[] = [];
 
@@ -81,7 +81,7 @@ export class ImageJob {
     await this.#until(() => this.#byteLength !== undefined);
     const { applied, confState } = this.#view;
     for (let i = 0; i < WINDOW; i++) this.#ask({ kind: "pull" });
-    const reason = `nobody took a piece of the image for ${this.#maxIdleMs / 1000} s`;
+    const reason = `no chunk of the image was read for ${this.#maxIdleMs / 1000} s`;
     this.#idleTimer = setTimeout(
       () => this.stop(new StorageError("SnapshotExpired", `${this.#file}: ${reason}`, this.#where)),
       this.#maxIdleMs,
@@ -96,7 +96,7 @@ export class ImageJob {
     return { hash: this.#hash!, applied: this.#view.applied };
   }
 
-  /** Ends it early; whoever waits is told why. */
+  /** Aborts the job, and fails its waiter with the reason. */
   stop(reason: StorageError): void {
     if (this.#hasEnded) return;
     this.#failure ??= reason;
@@ -104,7 +104,7 @@ export class ImageJob {
     this.#notify();
   }
 
-  /** Ends it, and waits until the thread has let go of the file. */
+  /** Ends the job, and waits until the thread has closed the file. */
   async close(): Promise<void> {
     this.stop(new StorageError("Poisoned", `${this.#file}: the image is closed`, this.#where));
     await this.whenEnded;

@@ -1,6 +1,6 @@
 /**
- * Reads a whole backend on a thread of its own: an image, or the hash. All passes see the view that was taken first. A chunk is made
- * only when it is pulled, so what is held is bounded by what was asked for.
+ * Reads a whole backend on a thread of its own: an image, or the hash. All passes see the view that was taken first. A
+ * chunk is made only when it is pulled, so what is held is bounded by what was asked for.
  */
 import { getPriority, setPriority } from "node:os";
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
@@ -13,7 +13,7 @@ import type { EncodedImage } from "./node-native-image.ts";
 import { PinnedPages } from "./node-pinned-pages.ts";
 import { inSlices } from "./node-slices.ts";
 
-/** What crosses to the event loop at once: each crossing costs it the same. */
+/** The size of one transfer to the event loop, whose cost does not depend on its size. */
 const CHUNK_BYTES = 256 * 1024;
 /** A tenth of another thread's share: a saturated member still finishes the work, and releases its view. */
 const BACKGROUND_NICE = 10;
@@ -87,7 +87,7 @@ async function sendImage(view: PinnedPages, requests: Requests, reply: Reply): P
   reply({ kind: "end" });
 }
 
-/** What the owner wants, in order. */
+/** The owner's requests, in order. */
 class Requests {
   isStopped = false;
   #format: ImageFormat | undefined;

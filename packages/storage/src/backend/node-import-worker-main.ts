@@ -1,4 +1,4 @@
-/** Makes a backend's file out of a bbolt image, on a thread that may block. Whole and synced under its name, or nothing. */
+/** Creates a backend's file from a bbolt image, on a thread that may block. The file appears synced, or not at all. */
 import { dirname } from "node:path";
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { assert, BUCKETS, type BucketName, latin1FromBytes } from "@quorate/base";
@@ -58,7 +58,7 @@ async function importFrom(
   }
 }
 
-/** Rows that are other than in the image, for a commit. */
+/** Rows that override the image's, for a commit. */
 function changesOf(rows: readonly ImportRow[]): Chunk[] {
   const log = new ChangeLog();
   for (const { bucket, key, value } of rows) {
@@ -96,7 +96,7 @@ async function copyRows(
     }
   }
   const applied = appliedOf({ get: (_bucket, key) => meta.get(latin1FromBytes(key)) });
-  if (applied === undefined) throw unfit(path, "its applied position is no number");
+  if (applied === undefined) throw unfit(path, "its applied position is not a number");
   return { applied, lastKey: lastKey?.slice() };
 }
 

@@ -1,6 +1,7 @@
 /**
- * The backend over LMDB as its host sees it. Changes are buffered here; the writer's thread makes them durable; reads see the buffer
- * over the file. After a failed commit every call throws, and the process must end: the log rebuilds what was not committed.
+ * The backend over LMDB as its host sees it. Changes are buffered here; the writer's thread makes them durable; reads
+ * see the buffer over the file. After a failed commit every call throws, and the process must exit: the log rebuilds
+ * what was not committed.
  *
  *     put, delete -> open buffer --startCommit--> sealed buffer --writer: one transaction--> file
  *     get, range  <- open buffer  over            sealed buffer  over                        file
@@ -42,13 +43,13 @@ import { type Committed, type WriterEvents, WriterThread } from "./node-writer-t
 import { Overlay } from "./overlay.ts";
 import { BUCKET_NUMBER } from "./row-layout.ts";
 
-/** Images and hashes that may be under way, each with a thread of its own. */
+/** The limit of concurrent images and hashes; each has its own thread. */
 const MAX_IMAGE_JOBS = 4;
 /** Buffer memory that was not needed for this long is freed. */
 const TRIM_MS = 1_000;
-/** Beyond this share of the map, snapshots are given up, oldest first: they keep free pages from being used again. */
+/** Beyond this share of the map snapshots expire, oldest first, because they keep free pages from being reused. */
 const SNAPSHOT_ROOM = 0.75;
-/** The verification rests this many times as long as it runs; less after a crash, because reads are slower until it ends. */
+/** The verification rests this many times as long as it runs; less after a crash, when reads are slow until it ends. */
 const REST_FACTOR = { afterStop: 9, afterCrash: 1 } as const;
 
 export type LmdbBackendOptions = {
@@ -95,22 +96,22 @@ class LmdbBackend implements HostBackend {
   /** In the order in which they began. */
   readonly #jobs = new Set<ImageJob>();
   #reader: LmdbReader | undefined;
-  /** Files that defragmentation has replaced, while snapshots still read them; settles when they are let go. */
+  /** Files that defragmentation has replaced while snapshots still read them; settles when they are closed. */
   #retired: Promise<void> = Promise.resolve();
   #stats: BackendStats = { sizeBytes: 0, sizeInUseBytes: 0, mapSizeBytes: 0 };
   #bufferedChanges = 0;
   #committed: AppliedPosition = { index: 0, term: 0 };
   #underWay: AppliedPosition | undefined;
-  /** Who wants that no commit reaches the writer for a moment. */
+  /** The number of callers that are holding commits back. */
   #holds = 0;
-  /** The commit under way, while it may not reach the writer yet. */
+  /** The current commit, while it is held back from the writer. */
   #heldBack: Chunk[] | undefined;
   /** Commits that were started. */
   #commits = 0;
-  /** Told when no commit is at the writer any more. */
+  /** Notified when the writer has no commit in progress. */
   #wakeIdle: (() => void)[] = [];
   #defragmentation: { readonly work: Defragmentation; readonly finished: Promise<void> } | undefined;
-  /** Set while defragmentation renames the file and its lock file, which no thread may open meanwhile: those who wait for that. */
+  /** Set while defragmentation renames the file and its lock file, which no thread may open meanwhile: the waiters. */
   #afterSwitch: (() => void)[] | undefined;
   #failure: StorageError | undefined;
   #closed: Promise<void> | undefined;
@@ -133,8 +134,8 @@ class LmdbBackend implements HostBackend {
   }
 
   /**
-   * Verifies in the background what opening has left out. Damage goes to `onFailure`. Resolves to false if the backend fails or closes first.
-   * Reads bypass LMDB until this is called; after a crash, which damage may have caused, until it is done.
+   * Verifies in the background what opening skipped; damage goes to `onFailure`. False if the backend fails or closes
+   * first. Reads bypass LMDB until this is called; after a crash, which damage may have caused, until it is done.
    */
   async verify(): Promise<boolean> {
     const reader = this.#reader;
@@ -157,7 +158,7 @@ class LmdbBackend implements HostBackend {
     return this.#bufferedChanges;
   }
 
-  /** Bytes of the changes behind `bufferedChanges`. The host bounds them between entries: one entry may need any amount. */
+  /** The size of the `bufferedChanges`. The host bounds it between entries: one entry may need any amount. */
   get bufferedBytes(): number {
     return this.#log.sizeBytes;
   }
@@ -174,7 +175,7 @@ class LmdbBackend implements HostBackend {
     return this.#commits - (this.#underWay === undefined ? 0 : 1);
   }
 
-  /** Figures of the file after the last commit. */
+  /** The file's statistics after the last commit. */
   get stats(): BackendStats {
     return this.#stats;
   }
@@ -230,7 +231,7 @@ class LmdbBackend implements HostBackend {
     return true;
   }
 
-  /** Settles once the commits that its host makes hold every change of now. @throws StorageError where there is no backend any more */
+  /** Resolves once the host's commits include every current change. @throws StorageError if the backend is gone */
   async flushed(): Promise<void> {
     this.#check();
     await this.commitsFinished(this.#commits + (this.#bufferedChanges > 0 ? 1 : 0));
@@ -254,9 +255,9 @@ class LmdbBackend implements HostBackend {
   }
 
   /**
-   * The bbolt image, read by a thread of its own. Of exactly `committed` where no commit is under way, for one that starts now is held back
-   * until the view is taken (50 ms); else of that or of the one under way, as `applied` says.
-   * @throws StorageError `SnapshotExpired` where too many are under way, and later, like a snapshot.
+   * The bbolt image, read by a separate thread. If no commit is in progress it holds exactly `committed`, because new
+   * commits are held back until the view is taken (50 ms). Otherwise it may hold that commit; `applied` says which.
+   * @throws StorageError `SnapshotExpired` if too many are in progress, and later, like a snapshot.
    */
   async exportImage({ isBackground = false }: Pick<ImageJobInit, "isBackground"> = {}): Promise<ImageExport> {
     const job = await this.#startJob("image", isBackground);
@@ -264,7 +265,7 @@ class LmdbBackend implements HostBackend {
   }
 
   /**
-   * The image, and a snapshot of the same commit for who must know more of it than its position. The caller closes both.
+   * The image, and a snapshot of the same commit for callers that need more than its position. The caller closes both.
    * @throws StorageError like `exportImage`
    */
   async exportSnapshot(): Promise<{ readonly snapshot: BackendSnapshot; readonly image: ImageExport }> {
@@ -311,16 +312,16 @@ class LmdbBackend implements HostBackend {
   }
 
   /**
-   * Gives the space of free pages back to the disk. Reads and commits go on; the last commits wait while they are copied.
-   * @throws StorageError `Busy` while one is under way, `Aborted` where it was given up; whatever it throws, the backend goes on as it was
+   * Returns free pages to the file system. Reads and commits continue; the last commits wait while they are copied.
+   * @throws StorageError `Busy` if one is in progress, or `Aborted`. After any error the backend is unchanged.
    */
   async defragment(): Promise<Defragmented> {
     this.#check();
-    if (this.#defragmentation !== undefined) throw this.#error("Busy", "a defragmentation is under way already");
+    if (this.#defragmentation !== undefined) throw this.#error("Busy", "a defragmentation is already in progress");
     const before = this.#stats;
     const work = new Defragmentation(this.#options.file, before, this.#defragmentHost());
     const run = work.run();
-    // For `close`, which waits but leaves the outcome to who asked for it.
+    // For `close`, which waits for it but leaves the result to its caller.
     const finished = run.then(
       () => undefined,
       () => undefined,
@@ -334,12 +335,12 @@ class LmdbBackend implements HostBackend {
     return { sizeBytesBefore: before.sizeBytes, sizeBytesAfter: this.#stats.sizeBytes };
   }
 
-  /** Settles when the images and hashes that are under way now have ended. */
+  /** Settles when the images and hashes now in progress have ended. */
   async whenRead(): Promise<void> {
     await Promise.all(Array.from(this.#jobs, (job) => job.whenEnded));
   }
 
-  /** Waits for a commit under way, then lets the file go. What is buffered is dropped. */
+  /** Waits for a commit in progress, then closes the file. Buffered changes are dropped. */
   close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;
@@ -352,7 +353,7 @@ class LmdbBackend implements HostBackend {
     await Promise.all(Array.from(this.#jobs, (job) => job.close()));
     await this.#defragmentation?.finished;
     this.#sendHeldBack();
-    // The writer first: the last one to close takes the environment down, and that must be the thread that read through it.
+    // The writer first: the last close destroys the environment, and must be on the thread that read through it.
     await this.#writer.close();
     this.#failure ??= this.#error("Poisoned", "the backend is closed");
     for (const wake of this.#wakeIdle.splice(0)) wake();
@@ -364,7 +365,7 @@ class LmdbBackend implements HostBackend {
   #finish({ chunks, stats, seconds }: Committed): void {
     const position = this.#underWay;
     assert(position !== undefined, "a finished commit was started");
-    // Reads must see the commit before the sealed changes, which told the same, go.
+    // Reads must see the commit before the sealed changes, which are the same, are dropped.
     this.#reader?.renew();
     this.#overlay.dropSealed();
     if (this.#defragmentation === undefined) this.#log.recycle(chunks);
@@ -384,7 +385,7 @@ class LmdbBackend implements HostBackend {
       if (this.#afterSwitch !== undefined) await new Promise<void>((resolve) => this.#afterSwitch?.push(resolve));
       this.#check();
       if (this.#jobs.size >= MAX_IMAGE_JOBS)
-        throw this.#error("SnapshotExpired", `${MAX_IMAGE_JOBS} images are under way already`);
+        throw this.#error("SnapshotExpired", `${MAX_IMAGE_JOBS} images are already in progress`);
       const { file, mapSizeBytes } = this.#options;
       const job = new ImageJob({ file, mapSizeBytes, work, isBackground });
       this.#jobs.add(job);
@@ -396,7 +397,7 @@ class LmdbBackend implements HostBackend {
     }
   }
 
-  /** Holds commits back until `#release`; settles when none is at the writer. @throws StorageError where there is no backend any more */
+  /** Holds commits back until `#release`; resolves when the writer is idle. @throws StorageError without a backend */
   async #hold(): Promise<void> {
     this.#holds++;
     while (this.#failure === undefined && this.#underWay !== undefined && this.#heldBack === undefined)
@@ -419,11 +420,11 @@ class LmdbBackend implements HostBackend {
 
   #positionIn(reader: Pick<BackendReader, "get">): AppliedPosition {
     const position = appliedOf(reader);
-    if (position === undefined) throw unusable(this.#options.file, "its applied position is no number");
+    if (position === undefined) throw unusable(this.#options.file, "its applied position is not a number");
     return position;
   }
 
-  /** Views keep pages from being used again; the oldest goes first. */
+  /** Views keep pages from being reused; the oldest expires first. */
   #makeRoom(): void {
     this.#snapshots.expireOldest();
     for (const job of this.#jobs) job.stop(this.#error("SnapshotExpired", "the image kept too much of the file alive"));
@@ -457,7 +458,7 @@ class LmdbBackend implements HostBackend {
     };
   }
 
-  /** Lets a file go that was replaced, once nobody reads it. In this order: see `close`. */
+  /** Closes a replaced file once it has no readers. For the order see `close`. */
   async #retire(old: Retired): Promise<void> {
     await old.writer.close();
     await Promise.all(old.jobs.map((job) => job.whenEnded));

@@ -92,7 +92,7 @@ const ROLES: Readonly<Record<string, (file: string) => Promise<void>>> = {
       process.stdout.write(`${await commit(index)}\n`);
     }
   },
-  /** Loses the file under its feet. */
+  /** Its file is removed while it runs. */
   async truncate(file) {
     const { backend } = await openAt(file);
     truncateSync(file, 4096 * 3);

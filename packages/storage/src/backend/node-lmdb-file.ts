@@ -1,6 +1,6 @@
 /**
- * Opening and making the LMDB file, with the settings that make it trustworthy, and the words for what goes wrong. A new file is made
- * under another name and renamed when it is whole, so a file that exists under its name and is not whole is damaged.
+ * Opens and creates the LMDB file with the settings that make it reliable, and words its errors. A new file gets its
+ * name only when it is complete, so an incomplete file under that name is damaged.
  */
 import { chmodSync, closeSync, existsSync, openSync, readSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname } from "node:path";
@@ -25,7 +25,7 @@ const DIGEST_KEYS = BUCKETS.map(digestKey);
 const DAMAGED = /MDB_(CORRUPTED|INVALID|PAGE_NOTFOUND|VERSION_MISMATCH|INCOMPATIBLE)/;
 
 export type LmdbFile = { readonly root: LmdbRoot; readonly tables: Readonly<Record<BucketName, LmdbTable>> };
-/** How stored bytes are read. The library calls both with memory that it uses again; in a range, the key first. */
+/** How stored bytes are read. The library calls both with memory that it reuses; in a range, the key first. */
 export type RowReader = {
   readonly key: (memory: Uint8Array, start: number, end: number) => Uint8Array;
   readonly value: (bucket: BucketName, stored: Uint8Array) => Uint8Array;
@@ -66,7 +66,7 @@ export function putDigests(root: LmdbRoot, digests: readonly (Digest | undefined
     if (digest !== undefined) root.putSync(DIGEST_KEYS[bucket]!, encodeDigest(digest, transaction));
 }
 
-/** Renames a file that is whole and closed to `file`, durably. What was there is gone; after a crash it is one or the other. */
+/** Durably renames a complete, closed file over `file`. After a crash it is the old or the new one. */
 export function putInPlace(fresh: string, file: string): void {
   rmSync(`${fresh}-lock`, { force: true });
   syncPathNow(fresh);
@@ -80,7 +80,7 @@ export function removeLmdbFile(file: string): void {
   rmSync(`${file}-lock`, { force: true });
 }
 
-/** Looks at an existing file without LMDB. @throws StorageError where LMDB should not be let near it. */
+/** Inspects an existing file without LMDB. @throws StorageError if LMDB must not open it. */
 export function inspectLmdbFile(file: string): boolean {
   if (!existsSync(file)) return false;
   const { size } = statSync(file);
@@ -129,7 +129,7 @@ export function lmdbFailure(file: string, doing: string, error: unknown): Storag
   );
 }
 
-/** There is no room in the map, which the quota should have seen long before. */
+/** The map is full, which the quota should have prevented. */
 export function mapFull(file: string): StorageError {
   return new StorageError("NoSpace", `a commit to ${file} failed: its map is full; raise the quota`, { path: file });
 }
@@ -174,7 +174,7 @@ function openTables({ file, mapSizeBytes, readOnly, rows }: OpenOptions, create:
   try {
     return { root, tables: openBuckets(root, file, rows, create) };
   } catch (error) {
-    // Nothing was written: letting go of it cannot fail in a way that matters more than this.
+    // Nothing was written, so an error from closing matters less than this one.
     void root.close();
     throw error;
   }

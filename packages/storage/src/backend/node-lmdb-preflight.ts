@@ -1,4 +1,4 @@
-/** Checks what LMDB needs from the system to open a file. lmdb 3.5 crashes instead of throwing when an open fails, so it must not fail. */
+/** Checks what LMDB needs from the system to open a file, because lmdb 3.5 crashes when an open fails. */
 import { accessSync, closeSync, constants, existsSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { hasCode, messageOf } from "@quorate/base";
 import { StorageError } from "../errors.ts";
@@ -7,7 +7,7 @@ const KIB = 1024;
 const MIB: number = KIB * KIB;
 /** The lock file, and the data file twice. */
 const DESCRIPTORS = 3;
-/** LMDB writes to its lock file through a map, which is SIGBUS on a full disk unless the blocks exist. This has slots for 125 readers. */
+/** LMDB maps its lock file, which is SIGBUS on a full disk unless the blocks exist. This size fits 125 readers. */
 const LOCK_BYTES = 8 * KIB;
 
 /** @throws StorageError `IoFailed` */

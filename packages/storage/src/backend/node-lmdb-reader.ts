@@ -1,6 +1,6 @@
 /**
- * Reads of committed rows on the event-loop thread, through a handle of its own on the writer's environment. Each read sees one
- * finished commit; no transaction outlives the turn, but those of snapshots. Every row is checked against its sum before it is given out.
+ * Reads committed rows on the event-loop thread, through its own handle on the writer's environment. Each read sees one
+ * finished commit; only snapshots keep a transaction beyond the turn. Every row's checksum is verified.
  */
 import { type BackendReader, type BucketName, compareBytes, messageOf, Slab } from "@quorate/base";
 import { StorageError } from "../errors.ts";
@@ -11,7 +11,7 @@ import { PageReader, type PageView } from "./node-page-reader.ts";
 import { checkedValue } from "./node-row-scan.ts";
 import type { ChangeCursor } from "./overlay.ts";
 
-/** Rows that are read together go together; one that is kept holds on to this much. */
+/** Rows that are read together are freed together; one that is kept retains this much. */
 const SLAB_BYTES = 32 * 1024;
 const FIRST_KEY = Uint8Array.of(0);
 
@@ -40,7 +40,7 @@ export class LmdbReader {
     this.#lmdb = openLmdbFile({ file, mapSizeBytes, readOnly: true, rows });
   }
 
-  /** Reads from checked pages until `useLibrary`, so that damage cannot crash the process. No commit may be under way. */
+  /** Reads checked pages until `useLibrary`, so that damage cannot crash the process. No commit may be running. */
   bypassLibrary(): void {
     this.#pageReader ??= new PageReader(this.#file);
     this.#view = this.#pageReader.view();
@@ -98,7 +98,7 @@ export class LmdbReader {
     if (this.#view !== undefined) this.bypassLibrary();
   }
 
-  /** The newest commit, kept readable until `unpin`. While it is kept, the pages it needs are not used again. */
+  /** The newest commit, kept readable until `unpin`. While it is kept, the pages it needs are not reused. */
   pin(): Transaction {
     const { root } = this.#lmdb;
     root.resetReadTxn();
@@ -133,7 +133,7 @@ export class LmdbReader {
     };
   }
 
-  /** Its file has another name now. */
+  /** The file has been renamed. */
   renamed(file: string): void {
     this.#file = file;
   }
@@ -187,7 +187,7 @@ export function visitRows(rows: RowCursor, visit: (key: Uint8Array, value: Uint8
   }
 }
 
-/** LMDB checks little of what it reads; where it stumbles, pages are not what was written. */
+/** LMDB validates little of what it reads, so an error here means damaged pages. */
 function readFailure(file: string, error: unknown): StorageError {
   if (error instanceof StorageError) return error;
   return damagedFile(file, `reading it failed: ${messageOf(error)}`, error);

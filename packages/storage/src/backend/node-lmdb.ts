@@ -1,6 +1,7 @@
 /**
- * The part of the `lmdb` package that is used here, with types of our own: its declarations do not compile as an ES module and leave
- * out what we need. Only synchronous calls: its asynchronous writes have threads, queues and rejections of their own.
+ * The part of the `lmdb` package that is used here, with types of our own: its declarations do not compile as an ES
+ * module and leave out what we need. Only synchronous calls: its asynchronous writes have their own threads, queues and
+ * rejections.
  */
 import { createRequire } from "node:module";
 

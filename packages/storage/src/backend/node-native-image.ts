@@ -1,6 +1,6 @@
 /**
- * The native image, which Quorate members send to each other instead of bbolt. The receiver uses the file as its backend; LMDB ignores the
- * bytes after the last page.
+ * The native image, which Quorate members send to each other instead of bbolt. The receiver uses the file as its
+ * backend; LMDB ignores the bytes after the last page.
  *
  *     a compact LMDB file | CRC-32 of that file (4 bytes, little-endian)
  */

@@ -1,6 +1,7 @@
 /**
- * Reads rows from checked pages instead of through LMDB, for a file that is not verified yet. It is slower, but damage is an error that
- * names the file, never a crash. It holds no read transaction: LMDB reuses no page of a commit before the second one after it begins.
+ * Reads rows from checked pages instead of through LMDB, for a file that is not verified yet. It is slower, but damage
+ * is an error that names the file, never a crash. It holds no read transaction: LMDB reuses no page of a commit before
+ * the second one after it begins.
  */
 import { closeSync, openSync, readSync } from "node:fs";
 import { type BucketName, compareBytes, equalBytes } from "@quorate/base";

@@ -1,6 +1,6 @@
 /**
- * One commit of a backend's file, read from its pages by who reads all of it, while the backend may go on. Every row is checked
- * against its sum before it is given out, and a bucket that is read whole against its digest.
+ * Reads all of one commit from the pages of a backend's file, while the backend stays in use. Every row is verified
+ * against its checksum, and a bucket that is read entirely against its digest.
  */
 import { type AppliedPosition, type BucketName, equalBytes, type RowScan } from "@quorate/base";
 import { type FileSource, openFileSource } from "../bbolt/node-file-source.ts";
@@ -27,9 +27,9 @@ export class PinnedPages {
   readonly #pin: Pin | undefined;
   readonly #source: FileSource | undefined;
 
-  /** The newest commit. @param mapSizeBytes undefined if nobody writes to the file, or the caller has pinned it. @throws StorageError */
+  /** The newest commit. @param mapSizeBytes undefined if the file has no writer, or is pinned. @throws StorageError */
   constructor(file: string, mapSizeBytes: number | undefined) {
-    // No page that this transaction, or a later commit, can reach is used again while it lives: so the header is looked at behind it.
+    // While this transaction is open, no page of it or of a later commit is reused. So the header is read after it.
     this.#pin = mapSizeBytes === undefined ? undefined : pinNewest(file, mapSizeBytes);
     try {
       // The header first: the source remembers the length of the file, which a later commit may exceed.
@@ -46,7 +46,7 @@ export class PinnedPages {
       const get = (_: "meta", key: Uint8Array): Uint8Array | undefined =>
         meta.find((row) => equalBytes(row.key, key))?.value;
       const applied = appliedOf({ get: (_bucket, key) => get("meta", key) });
-      if (applied === undefined) throw unusable(file, "its applied position is no number");
+      if (applied === undefined) throw unusable(file, "its applied position is not a number");
       this.applied = applied;
       this.confState = get("meta", CONF_STATE_KEY)?.slice();
     } catch (error) {

@@ -9,7 +9,7 @@ const BUCKET = 3;
 const KEY = encodeUtf8("a key");
 const VALUE = encodeUtf8("a value that is a little longer");
 
-/** The value with `sum` behind it, as it is stored. */
+/** The value followed by `sum`, as it is stored. */
 function stored(sum: number): Uint8Array {
   const row = new Uint8Array(VALUE.length + CHECKSUM_BYTES);
   row.set(VALUE);

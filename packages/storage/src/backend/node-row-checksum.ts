@@ -1,16 +1,17 @@
 /**
- * The checksum behind every stored value. LMDB has none: a flipped bit comes back as a wrong value. The sum covers bucket, key and
- * value, so that a sound value under the wrong key is found too. A row that has vanished is found by its bucket's digest.
+ * The checksum after every stored value. LMDB has none: a flipped bit comes back as a wrong value. It covers bucket,
+ * key and value, so that an intact value under the wrong key is found too. A row that has vanished is found by its
+ * bucket's digest.
  *
  *     stored = value | CRC-32 (as in gzip) of the value, seeded with the CRC-32C of the key, little-endian (4 bytes)
  *
- * Every read waits for it, and values are long: their sum is the one that Node has in native code, a call to which costs more than a key.
+ * Every read waits for it. Values are long, so they use Node's native checksum; for a key the call would cost too much.
  */
 import { crc32c } from "@quorate/base";
 import { crc32 } from "../node-crc32.ts";
 import { CHECKSUM_BYTES, KEY_BUCKET } from "./row-layout.ts";
 
-/** Bucket and key length seed the key's sum in turn, so that no byte can move between key and value. */
+/** Bucket and key length seed the key's checksum in turn, so that no byte can move between key and value. */
 function seedOf(bucket: number, key: Uint8Array): number {
   return crc32c(key, ((bucket << 16) | key.length) >>> 0);
 }
@@ -20,8 +21,9 @@ export function rowChecksum(bucket: number, key: Uint8Array, value: Uint8Array):
 }
 
 /**
- * What a row adds to its bucket's digest. A revision's value never changes, so in bucket `key` the key identifies the row, and a compaction
- * need not read what it removes. Elsewhere an older value of the same key must be told from the newest.
+ * What a row adds to its bucket's digest. A revision's value never changes, so in bucket `key` the key identifies the
+ * row, and a compaction need not read what it removes. Elsewhere an older value of the same key must be told from the
+ * newest.
  */
 export function rowHash(bucket: number, key: Uint8Array, value: Uint8Array): number {
   return bucket === KEY_BUCKET ? seedOf(bucket, key) : rowChecksum(bucket, key, value);

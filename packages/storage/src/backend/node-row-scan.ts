@@ -1,4 +1,4 @@
-/** Reads rows from the pages of a backend, and verifies their checksums. A scan of a whole bucket also verifies its row count and digest. */
+/** Reads rows from a backend's pages and verifies their checksums; for a whole bucket also its count and digest. */
 import type { BucketName, RowScan } from "@quorate/base";
 import { Digest } from "./bucket-digest.ts";
 import { damagedRow } from "./damage-errors.ts";
@@ -13,7 +13,7 @@ export function checkedValue(file: string, bucket: BucketName, key: Uint8Array, 
   return value;
 }
 
-/** Starts at the first key that is not below `from`; without it, the scan is of the whole bucket. Adds each row to `digest`. */
+/** Starts at the first key not below `from`; without it, scans the whole bucket. Adds each row to `digest`. */
 export function scanRows(
   pages: LmdbPages,
   bucket: BucketName,

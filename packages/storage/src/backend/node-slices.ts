@@ -1,7 +1,7 @@
-/** Long work on a thread that has other things to do: a slice at a time, and the loop between them. */
+/** Runs long work in slices, and yields to the event loop between them. */
 import { setImmediate } from "node:timers/promises";
 
-/** Longest run between two looks at the clock is the caller's; what is over this ends the slice. */
+/** A slice ends after this long. The caller decides how often the clock is checked. */
 const SLICE_MS = 2;
 
 /** Counts the time since the loop had its turn. */
@@ -19,7 +19,7 @@ export class Slices {
   }
 }
 
-/** Runs work to its end in slices. `isStopped` is asked after each; true ends it with undefined. */
+/** Runs work to completion in slices. Returns undefined if `isStopped` is true after one. */
 export async function inSlices<T>(work: Generator<void, T, void>, isStopped?: () => boolean): Promise<T | undefined> {
   const slices = new Slices();
   await slices.pause();

@@ -1,4 +1,4 @@
-/** The read transactions of a backend's open snapshots. Each keeps free pages from being reused, so they are few and can be expired. */
+/** The read transactions of open snapshots. Each keeps free pages from being reused, so they are few and can expire. */
 import { type BackendSnapshot, RingQueue } from "@quorate/base";
 import { StorageError } from "../errors.ts";
 import type { Transaction } from "./node-lmdb.ts";
@@ -22,7 +22,10 @@ export class SnapshotPins {
     this.#file = file;
   }
 
-  /** Pins the newest commit. @param checkBackend runs before each read. @throws StorageError `SnapshotExpired` if too many are open */
+  /**
+   * Pins the newest commit. @param checkBackend runs before each read. @throws StorageError `SnapshotExpired` at the
+   * limit
+   */
   open(reader: LmdbReader, checkBackend: () => void): Omit<BackendSnapshot, "applied"> {
     for (const pin of this.#pins.drain()) if (pin.state === "open") this.#pins.push(pin);
     if (this.#pins.length === MAX_SNAPSHOTS) throw this.#expired(`${MAX_SNAPSHOTS} snapshots are open already`);

@@ -1,7 +1,7 @@
 /**
- * Verifies a backend's file on the writer's thread. Before LMDB opens it: the free list, the small buckets, and the end of bucket `key`.
- * The rest of that bucket is scanned in steps between commits. The writer reports its changes, so the scan needs no snapshot, which would
- * keep free pages from being reused for as long as it takes.
+ * Verifies a backend's file on the writer's thread. Before LMDB opens it: the free list, the small buckets, and the end
+ * of bucket `key`. The rest of that bucket is scanned in steps between commits. The writer reports its changes, so the
+ * scan needs no snapshot, which would keep free pages from being reused for as long as it takes.
  */
 import { existsSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES } from "@quorate/base";
@@ -17,12 +17,12 @@ import { scanRows } from "./node-row-scan.ts";
 /** Bucket `key` is verified at once up to this size, which takes some milliseconds. */
 const VERIFY_AT_OPEN_BYTES = 4 * 1024 * 1024;
 const CACHED_BRANCHES = 64;
-/** Rows between two looks at the clock. */
+/** Rows between two checks of the clock. */
 const STEP_ROWS = 8;
 const ABOVE_ALL_KEYS = new Uint8Array(MAX_KEY_BYTES + 1).fill(0xff);
 
 export type Verified = {
-  /** By bucket number. That of `key` is undefined if the file has none for its last commit, until `rest` has computed it. */
+  /** By bucket number. If the last commit stored none, that of `key` is undefined until `rest` has computed it. */
   readonly digests: (Digest | undefined)[];
   /** Undefined if everything is verified. */
   readonly rest: KeyScan | undefined;
@@ -58,7 +58,7 @@ export function verifyAtOpen(file: string): Verified {
       rmSync(suspectMarker(file), { force: true });
       return { digests, rest: undefined };
     }
-    // The main tree is claimed already. A page that was written after this commit has come from the free list, as it should.
+    // The main tree is claimed already. A page written after this commit came from the free list, as it should.
     const rest = new KeyScan(
       file,
       (first, count, transaction, tree) =>

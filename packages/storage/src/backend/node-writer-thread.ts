@@ -10,7 +10,7 @@ import { lmdbFailure } from "./node-lmdb-file.ts";
 
 export type Committed = BackendReply & { readonly kind: "committed" };
 
-/** Whom an open writer reports to. */
+/** The listener of an open writer. */
 export type WriterEvents = {
   readonly onCommitted: (reply: Committed) => void;
   /** Instead of `onCommitted`, from a copy that is not open yet. */
@@ -19,11 +19,11 @@ export type WriterEvents = {
 };
 
 export class WriterThread {
-  /** Who is told. Another one may take the writer over. */
+  /** The listener. Another one may take the writer over. */
   events: WriterEvents;
-  /** Figures of the file when it is open. Rejects where it cannot be opened. */
+  /** The file's statistics once it is open. Rejects if it cannot be opened. */
   readonly whenOpen: Promise<BackendStats>;
-  /** Settles when the thread has let go of the file. Never rejects. */
+  /** Resolves when the thread has closed the file. Never rejects. */
   readonly whenClosed: Promise<void>;
   /** Whether all of the file has been verified. */
   isVerified = false;
@@ -65,7 +65,7 @@ export class WriterThread {
     );
   }
 
-  /** Verifies the rest of an open file. Settles when that is done or the thread has ended; damage goes to `onFailure`. */
+  /** Verifies the rest of an open file. Settles when done or when the thread exits; damage goes to `onFailure`. */
   verify(restFactor: number): Promise<void> {
     this.#verified ??= new Promise((resolve) => {
       this.#settleVerified = resolve;
@@ -79,7 +79,7 @@ export class WriterThread {
     this.#ask({ kind: "renamed", file });
   }
 
-  /** Finishes what was asked, and lets the file go. One that has failed has ended already, and does not hear it. */
+  /** Finishes the pending requests and closes the file. A failed thread has exited already. */
   close(): Promise<void> {
     if (!this.#isClosing) this.#ask({ kind: "close" });
     this.#isClosing = true;

@@ -1,7 +1,7 @@
 /**
- * Changes that the file does not hold yet, in key order: the open buffer over the sealed one, which is being written. Reads look
- * here first. The sealed changes stay until their commit is visible to reads; meanwhile both tell the same, so it does
- * not matter which side of the commit a read sees.
+ * Changes that the file does not hold yet, in key order: the open buffer over the sealed one, which is being written.
+ * Reads check here first. The sealed changes stay until their commit is visible to reads; meanwhile both agree, so it
+ * does not matter which side of the commit a read sees.
  */
 import { type BucketName, compareBytes, EMPTY_BYTES, latin1FromBytes, OrderedMap } from "@quorate/base";
 import { BlockPool } from "./block-pool.ts";
@@ -9,7 +9,9 @@ import { ChangeRun } from "./change-run.ts";
 
 /** A buffered row; without a value it is a removal. */
 export type Change = { readonly key: Uint8Array; readonly value: Uint8Array | undefined };
-/** Puts in rising order; over them removals in rising order, as a compaction makes them; over both, the changes that came out of order. */
+/**
+ * Ascending puts; over them ascending removals, as from a compaction; over both, the changes that came out of order.
+ */
 type Rows = { readonly puts: ChangeRun; readonly removals: ChangeRun; readonly others: OrderedMap<Change> };
 /** Only the buckets that have changes. */
 type Layer = Map<BucketName, Rows>;
@@ -34,7 +36,7 @@ export class Overlay {
     else rows.others.set(latin1FromBytes(key), { key: key.slice(), value: value?.slice() });
   }
 
-  /** The newest change of a key, or undefined where the file has the say. */
+  /** The newest change of a key, or undefined if the file must be read. */
   get(bucket: BucketName, key: Uint8Array): Change | undefined {
     return changeIn(this.#open.get(bucket), key) ?? changeIn(this.#sealed?.get(bucket), key);
   }
@@ -59,7 +61,7 @@ export class Overlay {
     const start = latin1FromBytes(from);
     const end = to === undefined ? undefined : latin1FromBytes(to);
     let all: ChangeCursor | undefined;
-    // From the oldest to the newest: each lies over those before it.
+    // From the oldest to the newest: each overrides those before it.
     for (const rows of [this.#sealed?.get(bucket), this.#open.get(bucket)]) {
       if (rows === undefined) continue;
       const { puts, removals, others } = rows;
@@ -170,7 +172,7 @@ class MapCursor implements ChangeCursor {
   }
 }
 
-/** Two cursors as one; where both know a key, the upper one counts. */
+/** Merges two cursors; if both have a key, the upper one wins. */
 class MergedCursor implements ChangeCursor {
   current: Change | undefined;
   readonly #upper: ChangeCursor;

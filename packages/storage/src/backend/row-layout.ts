@@ -1,4 +1,4 @@
-/** What a stored row looks like besides its key and value: the number of its bucket, and the room for its checksum. Part of the stored format. */
+/** The parts of the stored row format besides key and value: the bucket's number, and the checksum's size. */
 import { BUCKETS, type BucketName } from "@quorate/base";
 
 /** Behind each value. */

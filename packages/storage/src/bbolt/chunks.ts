@@ -1,4 +1,4 @@
-/** The image as a stream: pages are written into chunks of many, each handed out once it is full and never touched again. */
+/** The image as a stream: pages are written into chunks, each handed out when it is full and never modified again. */
 import { viewOf } from "@quorate/base";
 import { MAX_PAGE_BYTES } from "./format.ts";
 
@@ -7,7 +7,7 @@ export const CHUNK_BYTES: number = MAX_PAGE_BYTES;
 
 export class Chunks {
   readonly #chunkBytes: number;
-  /** The chunk in the making, and a view of it. */
+  /** The current chunk, and a view of it. */
   bytes: Uint8Array = new Uint8Array(0);
   view: DataView = viewOf(this.bytes);
   #used = 0;
@@ -18,7 +18,7 @@ export class Chunks {
     this.#chunkBytes = chunkBytes;
   }
 
-  /** Makes room for `bytes`, which are zero, and returns where they start in the chunk. */
+  /** Reserves `bytes` zero bytes, and returns their offset in the chunk. */
   reserve(bytes: number): number {
     if (this.#used + bytes > this.bytes.length) {
       this.flush();

@@ -1,4 +1,4 @@
-/** What can be wrong with a bbolt image, as one error class with a closed set of codes. */
+/** The errors of a bbolt image: one class with a closed set of codes. */
 import { CodedError } from "@quorate/base";
 
 export type BboltErrorCode =
@@ -10,7 +10,7 @@ export type BboltErrorCode =
   | "BadVersion"
   /** Both meta pages are damaged. */
   | "BadChecksum"
-  /** A meta page whose checksum is right says what cannot be. */
+  /** A meta page has a valid checksum, but impossible values. */
   | "BadMeta"
   /** A page id outside the image, or a run of pages that leaves it. */
   | "PageOutOfRange"
@@ -18,7 +18,7 @@ export type BboltErrorCode =
   | "PageReused"
   /** A page that says it is another one, or of another kind. */
   | "WrongPage"
-  /** An element of a page that does not lie in it, or whose sizes cannot be. */
+  /** An element is outside its page, or has impossible sizes. */
   | "BadElement"
   /** A value longer than the reader takes. */
   | "ValueTooLarge"
@@ -28,9 +28,9 @@ export type BboltErrorCode =
   | "TooDeep"
   /** Valid for bbolt, but nothing that etcd writes: a bucket inside a bucket, a pair outside any bucket. */
   | "Unsupported"
-  /** The SHA-256 behind the image is another one. */
+  /** The SHA-256 after the image does not match. */
   | "BadDigest"
-  /** There is no SHA-256 behind the image. */
+  /** There is no SHA-256 after the image. */
   | "NoDigest";
 
 /** An image that cannot be read. `page` is where, if it is about one page. */

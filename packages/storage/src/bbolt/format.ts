@@ -1,6 +1,6 @@
 /**
- * The numbers of bbolt's file format (docs/internals/bbolt.md draws it) and the fields that pages and buckets share. Pure bytes: no
- * file of this folder touches a disk or a clock. Every integer is little-endian.
+ * The numbers of bbolt's file format (docs/internals/bbolt.md draws it) and the fields that pages and buckets share.
+ * Pure bytes: no file of this folder touches a disk or a clock. Every integer is little-endian.
  */
 import { assert, safeFromHalves } from "@quorate/base";
 
@@ -34,7 +34,7 @@ export function isPageSize(bytes: number): boolean {
   return bytes >= MIN_PAGE_BYTES && bytes <= MAX_PAGE_BYTES && (bytes & (bytes - 1)) === 0;
 }
 
-/** A bucket whose one leaf takes no more than this lies in its own value instead of in a page. bbolt's rule. */
+/** A bucket whose one leaf takes no more than this is inlined in its value instead of in a page. bbolt's rule. */
 export function inlineLimit(pageSize: number): number {
   return pageSize / 4;
 }
@@ -47,7 +47,7 @@ export function putU64(view: DataView, at: number, value: number): void {
   view.setUint32(at + 4, Math.floor(value / TWO_32), true);
 }
 
-/** The u64 at `at`, or undefined where no number holds it exactly: then it is no id, count or sequence of a real image either. */
+/** The u64 at `at`, or undefined if it is not a safe integer, which every id, count and sequence of a real image is. */
 export function getU64(view: DataView, at: number): number | undefined {
   return safeFromHalves(view.getUint32(at + 4, true), view.getUint32(at, true));
 }

@@ -1,17 +1,19 @@
 /**
- * Decides which elements make a page, and which page gets which id, for one B+tree that is written from left to right. It knows sizes only,
- * no bytes: the same decisions give the plan of an image (first pass) and its pages (second pass).
+ * Decides which elements make a page, and which page gets which id, for one B+tree that is written from left to right.
+ * It knows sizes only, no bytes: the same decisions give the plan of an image (first pass) and its pages (second pass).
  *
- * A page is written as soon as it is full, a branch right behind the last of its children. So ids ascend in the order of the file, every
- * child has its id before its parent needs it, and only the page in the making is held per level:
+ * A page is written as soon as it is full, a branch right after the last of its children. So ids ascend in the order of
+ * the file, every child has its id before its parent needs it, and only the current page is held per level:
  *
  *     pages of a tree    L L L B  L L L B  L L B  R          L leaf, B branch, R root
  *
- * Rules, all bbolt's: an element that does not fit the rest of a page opens the next one; a page holds at least one element, a branch two
- * (bbolt merges children with their siblings, so there must be one); what is larger than a page gets a run of pages (overflow).
+ * Rules, all bbolt's: an element that does not fit the rest of a page opens the next one; a page holds at least one
+ * element, a branch two (bbolt merges children with their siblings, so there must be one); what is larger than a page
+ * gets a run of pages (overflow).
  *
- * A branch is therefore written only when two children of the next one are there. If one is left over at the end, the full page gives it a
- * sibling. Pages are filled whole: an image is read, or grows at its right edge, where a new page begins anyway.
+ * A branch is therefore written only when two children of the next one are there. If one is left over at the end, the
+ * full page gives it a sibling. Pages are filled whole: an image is read, or grows at its right edge, where a new page
+ * begins anyway.
  */
 import { assert } from "@quorate/base";
 import { ELEMENT_BYTES, FIRST_TREE_PAGE, inlineLimit, PAGE_HEADER_BYTES } from "./format.ts";
@@ -38,10 +40,10 @@ export class PageIds {
   }
 }
 
-/** Told of each page as it is decided: the first `count` elements waiting at `level` (0: leaf) make it, and take `bytes` with the header. */
+/** Called for each page: it consists of the first `count` elements at `level` (0: leaf), in `bytes` with the header. */
 export type PageSink = (level: number, id: number, count: number, bytes: number) => void;
 
-/** The elements that wait at one level. Invariant: `bytes` is the header and all of them; 0 <= cut < count or both are 0. */
+/** The pending elements of one level. `bytes` is the header and all of them; 0 <= cut < count, or both are 0. */
 class Level {
   /** Fewest elements of a page. */
   readonly min: number;
@@ -51,10 +53,10 @@ class Level {
   firstKey = 0;
   lastKey = 0;
   lastBytes = 0;
-  /** Elements that fill a page, which waits for `min` more behind it; 0 while it is not full. */
+  /** Elements that fill a page, which waits for `min` more after it; 0 while it is not full. */
   cut = 0;
   cutBytes = 0;
-  /** Length of the first key behind the cut. */
+  /** Length of the first key after the cut. */
   cutKey = 0;
   /** Key and size of the last element before the cut. */
   beforeKey = 0;
@@ -84,7 +86,9 @@ export class TreeLayout {
     this.#push(0, keyBytes, ELEMENT_BYTES + keyBytes + valueBytes);
   }
 
-  /** Size of the one leaf if it may lie in its bucket's value, else undefined. Asked before `finish`, and instead of it. */
+  /**
+   * The size of the only leaf if it can be inlined, else undefined. Call it before `finish`, which it then replaces.
+   */
   inlineBytes(): number | undefined {
     const leaves = this.#levels[0]!;
     return !leaves.written && leaves.bytes <= inlineLimit(this.#ids.pageSize) ? leaves.bytes : undefined;
@@ -123,7 +127,7 @@ export class TreeLayout {
     return level;
   }
 
-  /** One child is left behind a full page: the last child of that page joins it. */
+  /** One child is left after a full page: the last child of that page joins it. */
   #giveSibling(at: number, level: Level): void {
     assert(level.count - level.cut === 1, "a full page waits only until the next one has its fewest elements");
     level.cutKey = level.beforeKey;

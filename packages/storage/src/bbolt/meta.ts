@@ -1,6 +1,6 @@
 /**
- * The two meta pages: where the root bucket is, how many pages there are, and a checksum over that. A transaction writes the older of the
- * two, so that one of them is whole whatever happens; a reader takes the whole one with the higher txid.
+ * The two meta pages: where the root bucket is, how many pages there are, and a checksum over that. A transaction
+ * writes the older of the two, so that one is always intact; a reader takes the intact one with the higher txid.
  */
 import { viewOf } from "@quorate/base";
 import { BboltError, type BboltErrorCode } from "./errors.ts";
@@ -21,7 +21,7 @@ export type Meta = {
   readonly pageSize: number;
   /** Page of the root bucket's tree. */
   readonly root: number;
-  /** Page of the freelist; undefined where none is stored, as etcd has it: then what no tree reaches is free. */
+  /** Page of the freelist; undefined where none is stored, as in etcd: then what no tree reaches is free. */
   readonly freelist: number | undefined;
   /** Pages of the image, the two metas included. bbolt's high-water mark. */
   readonly pageCount: number;
@@ -48,7 +48,7 @@ export function putMetaPage(bytes: Uint8Array, at: number, page: number, meta: M
   view.setBigUint64(m + CHECKED_BYTES, fnv1a64(bytes.subarray(m, m + CHECKED_BYTES)), true);
 }
 
-/** A meta page read: what it says, or why it counts for nothing. */
+/** A parsed meta page, or why it is invalid. */
 export type MetaRead =
   | { readonly kind: "meta"; readonly meta: Meta }
   | { readonly kind: "bad"; readonly code: BboltErrorCode; readonly problem: string };
@@ -74,7 +74,7 @@ export function readMetaPage(bytes: Uint8Array): MetaRead {
   return { kind: "meta", meta: { pageSize, root, freelist, pageCount, txid } };
 }
 
-/** The one that counts: of two that are whole, the later. Throws what is wrong with the first where neither is. */
+/** The later of the valid meta pages. Throws the first one's error if neither is valid. */
 export function chooseMeta(first: MetaRead, second: MetaRead): Meta {
   if (first.kind === "bad" && second.kind === "bad") throw new BboltError(first.code, first.problem, 0);
   if (first.kind === "bad") return (second as { readonly meta: Meta }).meta;

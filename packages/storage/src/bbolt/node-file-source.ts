@@ -3,14 +3,14 @@ import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { open } from "node:fs/promises";
 import type { ImageSource } from "./source.ts";
 
-/** Read at once where reads follow one another, as those of an image that was written in one go do. It grows to this, so that short runs in a scattered file cost little. */
+/** The read-ahead for sequential reads. It grows to this size, so that short runs in a scattered file cost little. */
 const READ_AHEAD_BYTES = 256 * 1024;
 
 const PREFETCH_BYTES = 4 * 1024 * 1024;
 
 export type FileSource = ImageSource & { readonly close: () => void };
 
-/** Opens a file for reading. Throws what the system says. */
+/** Opens a file for reading. Throws the system's errors. */
 export function openFileSource(path: string): FileSource {
   const fd = openSync(path, "r");
   const { size } = fstatSync(fd);
@@ -21,7 +21,7 @@ export function openFileSource(path: string): FileSource {
     const isNext = offset === expected;
     expected = offset + length;
     if (offset < blockAt || offset + length > blockAt + block.length) {
-      // Pages that were given out stay as they are: each block has memory of its own.
+      // Returned pages stay valid: each block has its own memory.
       const ahead = Math.min(4 * block.length, READ_AHEAD_BYTES);
       block = readAt(fd, offset, isNext ? Math.min(Math.max(length, ahead), size - offset) : length);
       blockAt = offset;
@@ -31,7 +31,7 @@ export function openFileSource(path: string): FileSource {
   return { size, read, close: () => closeSync(fd) };
 }
 
-/** Brings the first `length` bytes of a file into the system's cache: a disk gives them far faster in order than page by page. */
+/** Loads the first `length` bytes of a file into the page cache: a disk reads far faster in order than page by page. */
 export async function prefetch(path: string, length: number): Promise<void> {
   const file = await open(path, "r");
   try {

@@ -1,6 +1,6 @@
 /**
- * Reads the elements of one leaf or branch, from first to last, and believes none of its lengths before they are checked against what
- * there is. Every bbolt lays keys and values right behind the table, in order and without gaps; anything else is damage.
+ * Reads the elements of one leaf or branch in order, and validates every length before using it. Every bbolt stores
+ * keys and values right after the table, in order and without gaps; anything else is damage.
  */
 import { EMPTY_BYTES, viewOf } from "@quorate/base";
 import { BboltError } from "./errors.ts";
@@ -8,7 +8,7 @@ import { BUCKET_ELEMENT, ELEMENT_BYTES, getU64, MAX_KEY_BYTES, PAGE_HEADER_BYTES
 import type { PageSet } from "./page-set.ts";
 import { type ImageSource, readExactly } from "./source.ts";
 
-/** What a page says of itself. */
+/** A page's header. */
 type PageHeader = {
   readonly id: number | undefined;
   readonly flags: number;
@@ -61,7 +61,7 @@ export class PageReader {
   readonly #head: Uint8Array;
   readonly #view: DataView;
   readonly #runBytes: number;
-  /** How to read what lies behind #head; undefined where that is all. */
+  /** Reads what follows #head; undefined if that is everything. */
   readonly #run: Run | undefined;
   #index = -1;
   /** Where the data of the next element must start. */
@@ -101,12 +101,12 @@ export class PageReader {
     if (bytes.length < PAGE_HEADER_BYTES) throw new BboltError("BadElement", "a bucket without a page", owner);
     const header = readPageHeader(viewOf(bytes));
     if (header.id !== 0 || header.flags !== PageFlag.Leaf || header.overflow !== 0)
-      throw new BboltError("WrongPage", "what lies in a bucket's value is no leaf", owner);
+      throw new BboltError("WrongPage", "an inline bucket is not a leaf", owner);
     checkTable(header, owner, bytes.length);
     return new PageReader(header, owner, bytes, bytes.length, undefined);
   }
 
-  /** Steps to the next element; false behind the last. */
+  /** Steps to the next element; false after the last. */
   next(): boolean {
     if (this.#index + 1 >= this.count) return false;
     this.#index++;
@@ -175,6 +175,6 @@ export function takeFreelist(space: PageSpace, id: number): void {
     flags,
     overflow,
   } = readPageHeader(viewOf(readExactly(space.source, id * space.pageSize, PAGE_HEADER_BYTES)));
-  if (own !== id || flags !== PageFlag.Freelist) throw new BboltError("WrongPage", "is no freelist", id);
+  if (own !== id || flags !== PageFlag.Freelist) throw new BboltError("WrongPage", "is not a freelist", id);
   space.pages.take(id, overflow);
 }

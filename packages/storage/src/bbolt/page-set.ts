@@ -1,4 +1,4 @@
-/** The pages that a walk has reached, one bit each: a page reached twice is a cycle or has two owners, and no walk goes on for ever. */
+/** The pages that a walk has visited, one bit each. A second visit means a cycle or two owners, so every walk ends. */
 import { BboltError } from "./errors.ts";
 import { FIRST_TREE_PAGE } from "./format.ts";
 
@@ -17,11 +17,11 @@ export class PageSet {
       throw new BboltError("PageOutOfRange", `is not one of the ${this.#pageCount} pages of the image`, id);
   }
 
-  /** Takes page `id` and the `overflow` pages behind it. */
+  /** Takes page `id` and the `overflow` pages after it. */
   take(id: number, overflow: number): void {
     this.check(id);
     if (overflow >= this.#pageCount - id)
-      throw new BboltError("PageOutOfRange", `and ${overflow} pages behind it leave the image`, id);
+      throw new BboltError("PageOutOfRange", `and ${overflow} pages after it leave the image`, id);
     for (let page = id; page <= id + overflow; page++) {
       const bit = 1 << (page & 7);
       const byte = this.#bits[page >>> 3]!;

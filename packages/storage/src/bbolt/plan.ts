@@ -1,8 +1,10 @@
 /**
- * First pass of writing an image: sizes in, a plan out. The image starts with its meta pages, and they name the root and the number of
- * pages; so all sizes must be known before the first byte. The second pass (writer.ts) must bring the same content.
+ * First pass of writing an image: sizes in, a plan out. The image starts with its meta pages, and they name the root
+ * and the number of pages; so all sizes must be known before the first byte. The second pass (writer.ts) must bring the
+ * same content.
  *
- * An image whose length is known before it is made is also what a sender wants: etcd's Snapshot stream tells the bytes that remain.
+ * An image whose length is known before it is made is also what a sender wants: etcd's Snapshot stream tells the bytes
+ * that remain.
  */
 import { assert } from "@quorate/base";
 import {
@@ -31,7 +33,7 @@ export type ImagePlan = {
   readonly byteLength: number;
 };
 
-/** Plans an image pair by pair, for a caller that wants to pause between them. Memory: one record per level of a tree. */
+/** Plans an image pair by pair, so that the caller can pause in between. Memory: one record per level of a tree. */
 export class ImagePlanner {
   readonly #ids: PageIds;
   readonly #root: TreeLayout;

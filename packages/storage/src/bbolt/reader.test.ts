@@ -17,7 +17,8 @@ function pair(key: string, value: string): SampleBucket["pairs"][number] {
 }
 
 /**
- * Pages: 2, 3 leaves and 4 their branch (bucket "big"); 5 a leaf that overflows to 6 and 7 ("large"); 8 the root, with "small" inline.
+ * Pages: 2, 3 leaves and 4 their branch (bucket "big"); 5 a leaf that overflows to 6 and 7 ("large"); 8 the root, with
+ * "small" inline.
  */
 function sample(): Uint8Array {
   const big = Array.from({ length: 20 }, (_, i) => pair(`key${String(i).padStart(2, "0")}`, "v".repeat(60)));
@@ -178,7 +179,7 @@ describe("storage/bbolt/reader", () => {
   });
 
   it("refuses keys that do not ascend, in a leaf, from leaf to leaf, and against the branch", () => {
-    // Behind the table of a page: its first key.
+    // After a page's table: its first key.
     const keyByte = (page: number, count: number, at: number, byte: number) => (view: DataView) =>
       view.setUint8(element(page, count) + at, byte);
     refuses("UnsortedKeys", keyByte(2, 12, 4, 0x7a));
@@ -232,7 +233,7 @@ describe("storage/bbolt/reader", () => {
   });
 });
 
-/** True for a byte of the metas, of a page's header, or of its table but for the lengths of its last element, behind which nothing lies. */
+/** True for a byte of the metas, a page's header or its table, except the lengths of its last element. */
 function isStructure(bytes: Uint8Array, at: number): boolean {
   const page = Math.floor(at / PAGE);
   if (page < FIRST_TREE_PAGE) return true;

@@ -1,7 +1,7 @@
 /**
- * Reads a bbolt image: buckets in the order of their names, pairs in the order of their keys, each page once. Holds the pages from the root
- * to where it is, one bit per page, and one value. Damage throws a BboltError, whatever it is; what has no checksum (keys and values
- * themselves) is covered by the SHA-256 of a snapshot file (snapshot-save.ts) alone.
+ * Reads a bbolt image: buckets in the order of their names, pairs in the order of their keys, each page once. Holds the
+ * pages from the root to where it is, one bit per page, and one value. Damage throws a BboltError, whatever it is; what
+ * has no checksum (keys and values themselves) is covered by the SHA-256 of a snapshot file (snapshot-save.ts) alone.
  */
 import { assert, compareBytes, viewOf } from "@quorate/base";
 import { BboltError } from "./errors.ts";
@@ -13,7 +13,7 @@ import { type ImageSource, readExactly } from "./source.ts";
 import { TreeWalk } from "./tree-walk.ts";
 import { type Pair, WRITTEN_TXID } from "./writer.ts";
 
-/** Longest value that is read unless the caller says otherwise: what etcd's peers accept as one raft message, so no request was longer. */
+/** The default limit of a value: what etcd's peers accept as one raft message, so no request was longer. */
 const DEFAULT_MAX_VALUE_BYTES = 512 * 1024 * 1024;
 
 export type ReadOptions = {
@@ -82,7 +82,9 @@ export class BucketReader {
     this.#open = open;
   }
 
-  /** The pairs in order, once: for another time take the bucket from the image again. Keys and values are views of what the source gave. */
+  /**
+   * The pairs in order. Iterable once; get the bucket again to repeat. Keys and values are views of the source's bytes.
+   */
   *pairs(): Generator<Pair, void, void> {
     assert(this.#open !== undefined, "a bucket that was taken from an image is read once");
     const walk = this.#open();
@@ -109,7 +111,7 @@ function bucketOf(space: PageSpace, { id, isBucket, key, value }: PageReader): B
   return new BucketReader(key, sequence, open);
 }
 
-/** The meta that counts, its numbers checked against what there is. */
+/** The valid meta page, with its numbers checked against the file. */
 function readMeta(source: ImageSource): Meta {
   const first = readMetaPage(readExactly(source, 0, META_PAGE_BYTES));
   const meta = chooseMeta(first, first.kind === "meta" ? metaAt(source, first.meta.pageSize) : searchMeta(source));

@@ -1,5 +1,6 @@
 /**
- * The form in which etcd saves a snapshot: the image, and its SHA-256 behind it. The hash is a port, so that this stays pure.
+ * The form in which etcd saves a snapshot: the image, and its SHA-256 after it. The hash is a port, so that this stays
+ * pure.
  *
  *     | image: pageSize * pageCount bytes | SHA-256 of the image: 32 bytes |
  */
@@ -8,7 +9,7 @@ import { BboltError } from "./errors.ts";
 import { BboltImage, type ReadOptions } from "./reader.ts";
 import { type ImageSource, readExactly } from "./source.ts";
 
-/** SHA-256 in the making. */
+/** An incremental SHA-256. */
 export interface Sha256 {
   update(bytes: Uint8Array): void;
   /** The 32 bytes. Called once, at the end. */
@@ -21,7 +22,7 @@ const SECTOR_BYTES = 512;
 /** Read at once while the digest is checked. */
 const BLOCK_BYTES = 65_536;
 
-/** The chunks of an image, and the digest behind them. */
+/** The chunks of an image, and the digest after them. */
 export function* withDigest(chunks: Iterable<Uint8Array>, hash: Sha256): Generator<Uint8Array, void, void> {
   for (const chunk of chunks) {
     hash.update(chunk);
@@ -35,13 +36,13 @@ export function hasDigest(size: number): boolean {
   return size % SECTOR_BYTES === DIGEST_BYTES;
 }
 
-/** The image of a file without its digest, for who has checked that already. @throws BboltError `NoDigest`. */
+/** The image of a file without its digest, for callers that have verified it. @throws BboltError `NoDigest`. */
 export function withoutDigest(file: ImageSource): ImageSource {
   if (!hasDigest(file.size)) throw new BboltError("NoDigest", `no SHA-256 at the end of ${file.size} bytes`);
   return { size: file.size - DIGEST_BYTES, read: (offset, length) => file.read(offset, length) };
 }
 
-/** Opens a saved snapshot, checking every byte first. @throws BboltError `NoDigest`, `BadDigest`, and what opening an image throws. */
+/** Opens a saved snapshot after verifying it. @throws BboltError `NoDigest`, `BadDigest`, or that of the image. */
 export function openSnapshot(file: ImageSource, hash: Sha256, options: ReadOptions = {}): BboltImage {
   const image = withoutDigest(file);
   for (let at = 0; at < image.size; at += BLOCK_BYTES)

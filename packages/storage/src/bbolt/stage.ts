@@ -1,6 +1,6 @@
 /**
- * The elements that wait at one level of a tree until the layout says which of them make a page. Bytes are copied in at once, so that
- * a caller may reuse its own, and lie as they will in the page: one move writes them all.
+ * The elements that wait at one level of a tree until the layout says which of them make a page. Bytes are copied in at
+ * once, so that a caller may reuse its own, in their final layout: one move writes them all.
  */
 import { assert, compareBytes } from "@quorate/base";
 import { BUCKET_ELEMENT, ELEMENT_BYTES, PAGE_HEADER_BYTES, PageFlag, putPageHeader, putU64 } from "./format.ts";
@@ -11,7 +11,7 @@ type Page = { readonly at: number; readonly id: number; readonly count: number; 
 export class Stage {
   readonly #flag: number;
   readonly #elementFlags: number;
-  /** Key and value of each element, one behind the other. */
+  /** The key and value of each element, consecutively. */
   #data: Uint8Array;
   #used = 0;
   readonly #keyBytes: number[] = [];

@@ -1,6 +1,6 @@
 /**
- * Walks one tree from left to right and checks on the way what a reader relies on: keys ascend over all leaves, and lie where the branches
- * above say. Holds the pages from the root to the current leaf.
+ * Walks one tree from left to right and checks on the way what a reader relies on: keys ascend over all leaves, and are
+ * within the bounds of their branches. Holds the pages from the root to the current leaf.
  */
 import { compareBytes } from "@quorate/base";
 import { BboltError } from "./errors.ts";
@@ -37,7 +37,7 @@ export class TreeWalk {
     return walk;
   }
 
-  /** The leaf whose current element is the next one of the tree, or undefined behind the last. */
+  /** The leaf whose current element is the next one of the tree, or undefined after the last. */
   next(): PageReader | undefined {
     for (;;) {
       const leaf = this.#leaf;
@@ -81,7 +81,7 @@ export class TreeWalk {
     const key = leaf.key;
     if (this.#floor !== undefined) {
       if (compareBytes(this.#floor, key) > 0)
-        throw new BboltError("UnsortedKeys", "its first key lies before its branch's", leaf.id);
+        throw new BboltError("UnsortedKeys", "its first key is before its branch's", leaf.id);
       this.#floor = undefined;
     }
     if (this.#last !== undefined && compareBytes(this.#last, key) >= 0)

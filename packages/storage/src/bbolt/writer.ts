@@ -1,8 +1,9 @@
 /**
- * Second pass of writing an image: content in, chunks of whole pages out, from the first byte to the last. Holds one page per level of two
- * trees (the bucket's and the root's) and one chunk, however large the image. The same content and page size give the same bytes.
+ * Second pass of writing an image: content in, chunks of whole pages out, from the first byte to the last. Holds one
+ * page per level of two trees (the bucket's and the root's) and one chunk, however large the image. The same content
+ * and page size give the same bytes.
  *
- *     | meta 0 | meta 1 | pages of bucket 1 | pages of bucket 2 | ... pages of the root bucket, its leaves wherever they got full |
+ *     | meta 0 | meta 1 | pages of bucket 1 | of bucket 2 | ... of the root bucket, its leaves wherever they got full |
  */
 import { assert, viewOf } from "@quorate/base";
 import { CHUNK_BYTES, Chunks } from "./chunks.ts";
@@ -23,12 +24,13 @@ export type BucketPairs = {
   readonly pairs: Iterable<Pair>;
 };
 
-/** Txid of meta page 0. Even, as bbolt writes even ones to page 0; page 1 says one less, so that the next transaction overwrites that. */
+/** The txid of meta page 0. Even, as bbolt's on page 0; page 1 has one less, so the next transaction overwrites it. */
 export const WRITTEN_TXID = 2;
 
 /**
- * The image of these buckets, which come in the order of their names. Each chunk is a multiple of the page size and belongs to the caller.
- * Content other than what was planned, or out of order, is a bug of the caller and stops with an InvariantViolation.
+ * The image of these buckets, which come in the order of their names. Each chunk is a multiple of the page size and
+ * belongs to the caller. Content other than what was planned, or out of order, is a bug of the caller and stops with an
+ * InvariantViolation.
  * @param chunkBytes of a chunk, unless one value takes more: a multiple of the page size
  */
 export function* encodeImage(
@@ -98,7 +100,7 @@ class TreeWriter {
     this.#layout.add(key.length, value.length);
   }
 
-  /** The page of a bucket that is small enough to lie in its value. Its id is 0. Nothing may follow. */
+  /** The page of a bucket that is small enough to be inlined. Its id is 0. Nothing may follow. */
   takeInline(): Uint8Array | undefined {
     const length = this.#layout.inlineBytes();
     if (length === undefined) return undefined;

@@ -52,7 +52,7 @@ describe("storage/node-snap-db", () => {
     for (const bytes of [image.subarray(0, 50_000), new Uint8Array(10_000), new Uint8Array(0)]) {
       const sink = await store.openSink(1);
       await sink.write(bytes);
-      await assert.rejects(sink.commit(), { code: "Corrupt", message: /is no image/ });
+      await assert.rejects(sink.commit(), { code: "Corrupt", message: /is not an image/ });
     }
     assert.deepEqual(readdirSync(dir), []);
   });

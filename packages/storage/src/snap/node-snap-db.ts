@@ -1,6 +1,6 @@
 /**
- * The backends that are received with snapshots: `<index>.snap.db` or `.snap.lmdb` in the directory of the snapshots. A file is there under its name
- * whole and durable, or not at all. Written through the thread pool, a chunk at a time.
+ * Stores the backends that arrive with snapshots, as `<index>.snap.db` or `.snap.lmdb` in the snapshot directory. A
+ * file has its name only when it is complete and durable. Chunks are written through the thread pool.
  */
 import { type FileHandle, open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -18,19 +18,19 @@ import { nativeImageName, parseSnapDbName, snapDbName } from "./snap-file.ts";
 /** etcd's prefix for unfinished images: either one's next start removes the other's. */
 const TEMPORARY = "tmp";
 const FILE_MODE = 0o600;
-/** Bytes that leave with one write, and chunks. */
+/** The limits of one write, in bytes and in chunks. */
 const BATCH_BYTES = 1024 * 1024;
 const BATCH_CHUNKS = 256;
-/** Written bytes between two syncs that go on beside the next writes, so that the last one is short. */
+/** Bytes written between two background syncs, which keep the last sync short. */
 const UNSYNCED_BYTES = 16 * 1024 * 1024;
 
-/** Where the bytes of one image go. What rafthttp wants of a sink. */
+/** Receives the bytes of one image: the sink that rafthttp needs. */
 export type SnapDbSink = {
   /** One at a time: the next after this one has settled. The chunk is kept for a while, and must not change. */
   readonly write: (chunk: Uint8Array) => Promise<void>;
   /**
-   * Makes the file durable under its name. @param modified what it says of when it was written; without it the truth.
-   * @throws StorageError `Corrupt` where it is no whole image; then it is gone
+   * Makes the file durable under its name. @param modified its modification time; by default the real one.
+   * @throws StorageError `Corrupt` if the image is incomplete; the file is then removed
    */
   readonly commit: (modified?: Date) => Promise<void>;
   /** Removes what was written. Harmless after anything else. */
@@ -50,7 +50,7 @@ export function openImageSink(dir: string, name: string): Promise<SnapDbSink> {
   return openSink(dir, name, checkBbolt);
 }
 
-/** A sink for any file that must be there whole or not at all. */
+/** A sink for any file that must appear atomically. */
 export function openFileSink(dir: string, name: string): Promise<SnapDbSink> {
   return openSink(dir, name, () => {});
 }
@@ -87,7 +87,7 @@ class Sink implements SnapDbSink {
   /** What the next write takes. */
   #batch: Uint8Array[] = [];
   #batchBytes = 0;
-  /** The write and the sync under way: the next of its kind waits for it, and hears how it ended. */
+  /** The write and the sync in progress. The next of each kind waits for it, and gets its error. */
   #writing: Promise<void> = Promise.resolve();
   #syncing: Promise<void> = Promise.resolve();
 
@@ -183,7 +183,7 @@ async function checkImage(path: string, check: ImageCheck): Promise<void> {
   try {
     await check(path);
   } catch (error) {
-    throw new StorageError("Corrupt", `the received ${path} is no image: ${messageOf(error)}`, { path }, error);
+    throw new StorageError("Corrupt", `the received ${path} is not an image: ${messageOf(error)}`, { path }, error);
   }
 }
 
@@ -208,11 +208,11 @@ async function checkNative(path: string, crc: number, index: number): Promise<vo
 export type CleanOptions = {
   /** Images of snapshots before this one go. */
   readonly belowIndex: number;
-  /** Name of the backend's file. With it, all temporary files go, its own and those of images: at a start, when nobody writes one. */
+  /** The name of the backend's file. If given, all temporary files are removed, including images': for a start only. */
   readonly backendName?: string;
 };
 
-/** Removes what is of no use any more in the directory of the snapshots. Returns the names. */
+/** Removes obsolete files from the snapshot directory. Returns their names. */
 export async function cleanSnapDir(dir: string, { belowIndex, backendName }: CleanOptions): Promise<string[]> {
   const removed: string[] = [];
   for (const name of await attempt(dir, () => readdir(dir))) {

@@ -1,15 +1,14 @@
 /**
- * Makes one snapshot file durable, a piece at a time, so that a log that is written on the same thread need not wait for all of
- * it: first the checksum, piece by piece, then the file under another name, synced now and then, then the name. The file is there
- * whole or not at all.
+ * Writes one snapshot file in steps, so that the log on the same thread need not wait for all of it: first the
+ * checksum, then the file under a temporary name with periodic syncs, then the rename. The file appears atomically.
  */
 import { concatBytes, crc32c, type Disk, type DiskFile } from "@quorate/base";
 import { encodeSnapshot, type Snapshot, sizeNumber, Writer } from "@quorate/proto";
 import { snapFileName } from "./snap-file.ts";
 
-/** Bytes summed or written in one step: a millisecond. */
+/** Bytes checksummed or written in one step: a millisecond. */
 const PIECE_BYTES = 1024 * 1024;
-/** Written bytes that may wait for their sync: each sync of a growing file has a price of its own, and one for all is a long wait. */
+/** The bytes between two syncs: each sync of a growing file has a fixed cost, but a single one would take long. */
 const UNSYNCED_BYTES = 8 * PIECE_BYTES;
 /** Tags of raftpb.Snapshot.data, and of the wrapper's crc and data: field number * 8 + wire type. */
 const TAG_SNAPSHOT_DATA = 10;
@@ -24,7 +23,7 @@ export class SnapshotWriter {
   #parts: Uint8Array[];
   #crc = 0;
   #file: DiskFile | undefined;
-  /** Where the next step goes on: in which part, and from which byte of it. */
+  /** Where the next step continues: the part, and the offset in it. */
   #part = 0;
   #from = 0;
   #written = 0;
@@ -95,7 +94,7 @@ export class SnapshotWriter {
   }
 }
 
-/** What stands before the data in a raftpb.Snapshot. */
+/** What precedes the data in a raftpb.Snapshot. */
 function dataHead(length: number): Uint8Array {
   const w = new Writer(new Uint8Array(1 + sizeNumber(length)));
   w.number(TAG_SNAPSHOT_DATA);
@@ -103,7 +102,7 @@ function dataHead(length: number): Uint8Array {
   return w.bytes;
 }
 
-/** What stands before the snapshot in the file. */
+/** What precedes the snapshot in the file. */
 function fileHead(crc: number, length: number): Uint8Array {
   const w = new Writer(new Uint8Array(2 + sizeNumber(crc) + sizeNumber(length)));
   w.number(TAG_CRC);

@@ -1,6 +1,6 @@
 /**
- * The snapshot files of one directory: saving one so that it is there whole or not at all, finding the newest that is good, and
- * letting go of old ones. Synchronous over the Disk port, as the log.
+ * The snapshot files of one directory: saves one atomically, finds the newest valid one, and removes old ones.
+ * Synchronous over the Disk port, like the log.
  */
 import { type Disk, hasCode, type Logger, messageOf } from "@quorate/base";
 import type { Snapshot, WalSnapshot } from "@quorate/proto";
@@ -35,8 +35,8 @@ export class Snapshotter {
   }
 
   /**
-   * The newest good snapshot among those that the log vouches for; undefined if there is none. A file that is damaged, or that the disk
-   * does not give back whole, is set aside as `.broken`, and the next older one is tried.
+   * The newest valid snapshot among those that the log records, if any. A file that is damaged or cannot be read
+   * completely is renamed to `.broken`, and the next older one is tried.
    */
   loadNewestAvailable(recorded: readonly WalSnapshot[]): Snapshot | undefined {
     return this.findNewestAvailable(recorded, (name, error) => {
@@ -72,7 +72,7 @@ export class Snapshotter {
 
   #load(name: string, passOver: PassOver): Snapshot | undefined {
     const path = `${this.#dir}/${name}`;
-    // A file that may not be opened is no bad file: that ends the start.
+    // A file that may not be opened is not damaged: the start fails instead.
     const file = this.#disk.open(path, "read");
     try {
       const bytes = new Uint8Array(file.size());

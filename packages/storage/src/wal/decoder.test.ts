@@ -4,13 +4,13 @@ import { hasCode } from "@quorate/base";
 import { encodeEntry, encodeHardState } from "@quorate/proto";
 import { sampleEntry, sampleState, withSeed } from "@quorate/testkit";
 import { StorageError } from "../errors.ts";
-import { committedBehind, type Decoded, decodeSegment, isZero } from "./decoder.ts";
+import { committedAfter, type Decoded, decodeSegment, isZero } from "./decoder.ts";
 import { WalEncoder } from "./encoder.ts";
 import { RecordType } from "./record.ts";
 
 const PATH = "wal/0000000000000000-0000000000000000.wal";
 
-/** A segment of entries with `size` bytes each, zeros behind them, and where each frame starts. */
+/** A segment of entries with `size` bytes each, zeros after them, and where each frame starts. */
 function segment(count: number, size: number, total = 8192): { bytes: Uint8Array; starts: number[]; crc: number } {
   const encoder = new WalEncoder(0);
   const bytes = new Uint8Array(total);
@@ -162,12 +162,12 @@ describe("storage/wal/decoder", () => {
     encoder.add(RecordType.Entry, encodeEntry(sampleEntry(8)));
     encoder.add(RecordType.State, encodeHardState(sampleState(1, 9)));
     const bytes = encoder.take();
-    assert.equal(committedBehind(bytes, 0), 9);
+    assert.equal(committedAfter(bytes, 0), 9);
     // The last frame counts alone when nothing but zeros follows, and not when it may be part of an entry.
-    assert.equal(committedBehind(bytes, bytes.length - 24), 9);
-    assert.equal(committedBehind(Uint8Array.of(...bytes, 0, 0, 0, 0, 0, 0, 0, 0), bytes.length - 24), 9);
-    assert.equal(committedBehind(Uint8Array.of(...bytes, 1, 2, 3, 4, 5, 6, 7, 8), bytes.length - 24), 0);
-    assert.equal(committedBehind(new Uint8Array(4096), 0), 0);
+    assert.equal(committedAfter(bytes, bytes.length - 24), 9);
+    assert.equal(committedAfter(Uint8Array.of(...bytes, 0, 0, 0, 0, 0, 0, 0, 0), bytes.length - 24), 9);
+    assert.equal(committedAfter(Uint8Array.of(...bytes, 1, 2, 3, 4, 5, 6, 7, 8), bytes.length - 24), 0);
+    assert.equal(committedAfter(new Uint8Array(4096), 0), 0);
   });
 
   it("answers garbage with a prefix or a typed error", () => {

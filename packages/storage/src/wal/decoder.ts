@@ -1,13 +1,15 @@
 /**
- * Reads one segment from its first frame to where its data ends, checks the CRC chain, and tells a torn tail from damage.
+ * Reads one segment from its first frame to where its data ends, checks the CRC chain, and tells a torn tail from
+ * damage.
  *
- * A crash tears only what was never synced, hence never acknowledged: the end of the last segment. There a write shows as cut short,
- * as sectors of zeros, or as nothing at all. Everything else that does not check out is damage to data that somebody may rely on, and is refused.
+ * A crash tears only what was never synced, hence never acknowledged: the end of the last segment. There a write shows
+ * as cut short, as sectors of zeros, or as nothing at all. Any other invalid data is damage to what may have been
+ * acknowledged, and is refused.
  */
 import { crc32c } from "@quorate/base";
 import { decodeHardState, ProtoError, type Record } from "@quorate/proto";
 import { corrupt } from "../errors.ts";
-import { type FrameResult, LENGTH_WORD_BYTES, RecordType, readFrame, recordBehind } from "./record.ts";
+import { type FrameResult, LENGTH_WORD_BYTES, RecordType, readFrame, recordAfter } from "./record.ts";
 
 /** Disks write at least this much at once. */
 const SECTOR_BYTES = 512;
@@ -18,7 +20,7 @@ export type DecodeOptions = {
   readonly bytes: Uint8Array;
   /** From here on `bytes` is known to hold zeros only; its length if that was not looked at. */
   readonly zerosFrom?: number;
-  /** Chain behind the previous segment; undefined where reading starts. */
+  /** The CRC chain after the previous segment; undefined for the first one read. */
   readonly previousCrc: number | undefined;
   /** Only the last segment may end torn. */
   readonly isLast: boolean;
@@ -52,29 +54,29 @@ export function decodeSegment(options: DecodeOptions): Decoded {
   }
 }
 
-/** What keeps the end of the last segment from being a torn write; undefined if it may be one. */
+/** Why the end of the last segment cannot be a torn write; undefined if it can. */
 function damageOf(bytes: Uint8Array, at: number, frame: FrameResult, crc: number | undefined): string | undefined {
   switch (frame.kind) {
     case "end":
       // The sector was not written: then nothing of it from here on was.
       return isZero(bytes, at, Math.min(sectorEnd(at), bytes.length)) ? undefined : "the length word is gone";
     case "short": {
-      // A word is written whole or not at all. One that contradicts a record that checks out was changed later.
-      const behind = recordBehind(bytes, at);
+      // A word is written atomically. One that contradicts a valid record was changed later.
+      const behind = recordAfter(bytes, at);
       if (behind === undefined || frame.length === undefined || behind.length === frame.length) return undefined;
       return chainProblem(behind.record, crc) === undefined ? "the length word is damaged" : undefined;
     }
     case "bad":
     case "record":
-      return wholeRecordBehind(bytes, at, frame.end, crc) || !hasZeroSector(bytes, at + LENGTH_WORD_BYTES, frame.end)
+      return wholeRecordAfter(bytes, at, frame.end, crc) || !hasZeroSector(bytes, at + LENGTH_WORD_BYTES, frame.end)
         ? "the record is damaged"
         : undefined;
   }
 }
 
-/** True if a record that checks out stands in a frame that does not end where the record does. */
-function wholeRecordBehind(bytes: Uint8Array, at: number, end: number, crc: number | undefined): boolean {
-  const behind = recordBehind(bytes, at);
+/** True if a valid record is in a frame that does not end where the record does. */
+function wholeRecordAfter(bytes: Uint8Array, at: number, end: number, crc: number | undefined): boolean {
+  const behind = recordAfter(bytes, at);
   if (behind === undefined || chainProblem(behind.record, crc) !== undefined) return false;
   return at + LENGTH_WORD_BYTES + behind.length < end - LENGTH_WORD_BYTES;
 }
@@ -93,11 +95,12 @@ function chainProblem(record: Record, crc: number | undefined): string | undefin
 }
 
 /**
- * The highest commit index named by records that are still readable behind `from`, where the valid data ends. If it is beyond
- * the last valid entry, cutting here would drop committed entries: this is no torn tail, whatever it looks like. A frame counts only if
- * a neighbour continues its checksum or if nothing at all follows: what merely looks like one may be part of an entry. Behind `zerosFrom` there are only zeros.
+ * The highest commit index named by records that are still readable after `from`, where the valid data ends. If it is
+ * beyond the last valid entry, cutting here would drop committed entries: this is no torn tail, whatever it looks like.
+ * A frame counts only if a neighbour continues its checksum or if nothing at all follows: what merely looks like one
+ * may be part of an entry. After `zerosFrom` there are only zeros.
  */
-export function committedBehind(bytes: Uint8Array, from: number, zerosFrom: number = bytes.length): number {
+export function committedAfter(bytes: Uint8Array, from: number, zerosFrom: number = bytes.length): number {
   let commit = 0;
   for (let at = from; at < zerosFrom; at += LENGTH_WORD_BYTES) {
     const frame = readFrame(bytes, at);

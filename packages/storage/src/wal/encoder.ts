@@ -4,9 +4,9 @@ import { ENTRY_PREFIX_BYTES, readEntryPrefix } from "@quorate/proto";
 import { frameSizeMax, RecordType, writeFrame, writeFrameWithCrc } from "./record.ts";
 
 const INITIAL_BYTES = 64 * 1024;
-/** A buffer that a large batch made grow beyond this is let go of after it. */
+/** A buffer that has grown beyond this size is released after its batch. */
 const KEEP_BYTES = 4 * 1024 * 1024;
-/** Room for what stands around the records of a batch that is long because its records are. */
+/** Space for the framing of a batch that is large because its records are. */
 const FRAMES_BYTES = 4 * 1024;
 
 export class WalEncoder {
@@ -19,7 +19,7 @@ export class WalEncoder {
     this.crc = crc;
   }
 
-  /** Makes room for a batch of so many bytes at once: growing by doubling would copy a long one again and again. */
+  /** Reserves a whole batch at once: growing by doubling would copy a large one repeatedly. */
   expect(bytes: number): void {
     const needed = this.#length + bytes + FRAMES_BYTES;
     if (needed > this.#buffer.length) this.#grow(needed);

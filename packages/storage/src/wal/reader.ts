@@ -1,5 +1,6 @@
 /**
- * Reads a whole log from the segment that a snapshot points into: what `Wal.open` and the offline checks share. It changes nothing on disk.
+ * Reads a whole log from the segment that a snapshot points into: what `Wal.open` and the offline checks share. It
+ * changes nothing on disk.
  */
 import { type Disk, equalBytes, freeBytes, Slab } from "@quorate/base";
 import {
@@ -15,7 +16,7 @@ import {
   type WalSnapshot,
 } from "@quorate/proto";
 import { corrupt, StorageError } from "../errors.ts";
-import { committedBehind, decodeSegment, isZero } from "./decoder.ts";
+import { committedAfter, decodeSegment, isZero } from "./decoder.ts";
 import { RecordType } from "./record.ts";
 import { isGapless, listSegments, type SegmentName, searchIndex } from "./segment.ts";
 
@@ -26,13 +27,13 @@ const PIECE_BYTES = 256 * 1024;
 export type WalContent = {
   readonly metadata: Uint8Array;
   readonly hardState: HardState;
-  /** Entries behind the snapshot, without gaps. */
+  /** Entries after the snapshot, without gaps. */
   readonly entries: Entry[];
 };
 
 /** A log read to its end, and where that is. */
 export type WalRead = WalContent & {
-  /** All that are there, older ones that were not read too: whoever lets go of segments begins with the oldest. */
+  /** All segments, including older ones that were not read: releasing begins with the oldest. */
   readonly segments: readonly SegmentName[];
   /** Bytes of the last segment up to its valid end. */
   readonly lastBytes: Uint8Array;
@@ -72,12 +73,12 @@ export function readWal(disk: Disk, dir: string, start: WalSnapshot | undefined)
     const decoded = decodeSegment({ path, bytes, zerosFrom, previousCrc: crc, isLast, visit });
     // A segment gets its name once its head is durable: no crash tears that.
     if (!hasHead) throw corrupt(path, decoded.end, "the head of the segment is gone");
-    if (decoded.torn) state.checkTorn(path, decoded.end, committedBehind(bytes, decoded.end, zerosFrom));
+    if (decoded.torn) state.checkTorn(path, decoded.end, committedAfter(bytes, decoded.end, zerosFrom));
     ({ crc, torn } = decoded);
     if (isLast) lastBytes = bytes.subarray(0, decoded.end);
     else freeBytes(bytes);
-    // Reading for a snapshot starts at a segment found by index. It may be behind the record, if the snapshot did not count
-    // when it was recorded and entries below it were still to come.
+    // Reading for a snapshot starts at a segment found by index. It may come after the record, if the snapshot did not
+    // count when it was recorded and entries below it were still to come.
     const isFound = ({ index }: WalSnapshot): boolean => (all[searchIndex(all, index)]?.sequence ?? 0) <= sequence;
     snapshots.push(...state.snapshots.slice(known).filter(isFound));
   });
@@ -108,10 +109,10 @@ class ReadState {
     }
   }
 
-  /** A torn tail may be cut only if nothing behind it says that more was committed. */
-  checkTorn(path: string, end: number, committedBehindIt: number): void {
+  /** A torn tail may be cut only if nothing after it says that more was committed. */
+  checkTorn(path: string, end: number, committedAfterIt: number): void {
     const last = this.#lastIndex();
-    const commit = Math.max(committedBehindIt, this.#hardState.commit);
+    const commit = Math.max(committedAfterIt, this.#hardState.commit);
     if (commit > last)
       throw corrupt(path, end, `entries up to ${commit} were committed, the readable ones end at ${last}`);
   }
@@ -148,7 +149,7 @@ class ReadState {
     }
   }
 
-  /** The checksum does not cover a record's type: what makes no sense was once something else. */
+  /** The checksum does not cover a record's type, so an invalid record may have had another type. */
   #takeState(state: HardState, path: string, offset: number): void {
     const { term, commit } = this.#hardState;
     if (state.term < term) throw corrupt(path, offset, `the term goes back from ${term} to ${state.term}`);
@@ -157,13 +158,13 @@ class ReadState {
     this.#hardState = state;
   }
 
-  /** A lower index than the last one replaces it and everything behind: a new leader overwrote what was never committed. */
+  /** A lower index than the last replaces that entry and all after it: a new leader overwrote uncommitted entries. */
   #takeEntry(entry: Entry, path: string, offset: number): void {
     const base = this.#start?.index ?? (this.#entries[0]?.index ?? entry.index) - 1;
     const at = entry.index - base - 1;
     if (entry.type > EntryType.EntryConfChangeV2) throw corrupt(path, offset, `unknown entry type ${entry.type}`);
     if (at < 0) {
-      // It replaces what is behind it too. Left standing, a stale entry would follow the snapshot under an older term.
+      // It also replaces what follows it. Otherwise a stale entry would follow the snapshot with an older term.
       this.#entries = [];
       return;
     }
@@ -184,7 +185,7 @@ class ReadState {
     this.#entries.push(entry);
   }
 
-  /** Reading everything, entries may go on behind a snapshot that was received from the leader. */
+  /** When everything is read, entries may continue after a snapshot that was received from the leader. */
   #isBehindSnapshot({ index }: Entry): boolean {
     return this.#start === undefined && this.snapshots.some((snapshot) => snapshot.index === index - 1);
   }
@@ -208,7 +209,7 @@ class ReadState {
   }
 }
 
-/** Snapshots that a restart may begin from: recorded, and not beyond what is known to be committed. @throws StorageError. */
+/** The snapshots that a restart may use: recorded, and not beyond the known commit index. @throws StorageError. */
 export function validSnapshots(disk: Disk, dir: string): WalSnapshot[] {
   return validOf(readWal(disk, dir, undefined));
 }
@@ -224,8 +225,8 @@ export function isFromStart({ snapshots, entries }: WalRead): boolean {
 }
 
 /**
- * A whole file, and from where on it holds zeros only. The last segment is mostly room for what comes: its zeros are looked at once, and
- * take no memory, because nothing is written over those of a new array.
+ * A whole file, and the offset from which it holds only zeros. The last segment is mostly preallocated: its zeros are
+ * checked once, and take no memory, because they are not written into the new array.
  */
 function readWhole(disk: Disk, path: string): { readonly bytes: Uint8Array; readonly zerosFrom: number } {
   const file = disk.open(path, "read");

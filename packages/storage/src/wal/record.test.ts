@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { crc32c, fromHex, toHex } from "@quorate/base";
 import { withSeed } from "@quorate/testkit";
-import { frameSizeMax, LENGTH_WORD_BYTES, RecordType, readFrame, recordBehind, writeFrame } from "./record.ts";
+import { frameSizeMax, LENGTH_WORD_BYTES, RecordType, readFrame, recordAfter, writeFrame } from "./record.ts";
 
 function frame(type: RecordType, data: Uint8Array | undefined, crc = 0): Uint8Array {
   const out = new Uint8Array(frameSizeMax(data?.length ?? 0)).fill(0xee);
@@ -75,12 +75,12 @@ describe("storage/wal/record", () => {
     const bytes = frame(RecordType.Entry, Uint8Array.of(5, 6, 7));
     const length = bytes[0]!;
     bytes[1] = 0xff;
-    const behind = recordBehind(bytes, 0);
+    const behind = recordAfter(bytes, 0);
     assert.equal(behind?.length, length);
     assert.deepEqual(behind?.record.data, Uint8Array.of(5, 6, 7));
-    assert.equal(recordBehind(bytes, bytes.length), undefined);
-    assert.equal(recordBehind(new Uint8Array(32), 0), undefined);
-    assert.equal(recordBehind(bytes.subarray(0, LENGTH_WORD_BYTES + length - 1), 0), undefined);
+    assert.equal(recordAfter(bytes, bytes.length), undefined);
+    assert.equal(recordAfter(new Uint8Array(32), 0), undefined);
+    assert.equal(recordAfter(bytes.subarray(0, LENGTH_WORD_BYTES + length - 1), 0), undefined);
   });
 
   it("answers any bytes with one of its results", () => {
@@ -95,7 +95,7 @@ describe("storage/wal/record", () => {
         }
         const read = readFrame(bytes, 0);
         if ("end" in read) assert.ok(read.end <= bytes.length);
-        recordBehind(bytes, 0);
+        recordAfter(bytes, 0);
       }
     });
   });

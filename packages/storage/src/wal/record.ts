@@ -1,12 +1,13 @@
 /**
- * One record of the write-ahead log as it lies in a segment. Pure bytes.
+ * One record of the write-ahead log as stored in a segment. Pure bytes.
  *
  *   offset 0       8                                    8 + n            8 + n + p
  *   | length word | walpb.Record: type, crc, data      | p zero bytes   |
  *
- * The length word is a little-endian u64: n in its low 56 bits; if padding is needed, 0x80 | p in its top byte. Every frame starts
- * at a multiple of 8, so that a torn write shows up as whole sectors, and a length word is there whole or not at all. `crc` is the CRC-32C of all data since the start of the segment, continued
- * from the last segment's: a record moved, lost or repeated breaks the chain.
+ * The length word is a little-endian u64: n in its low 56 bits; if padding is needed, 0x80 | p in its top byte. Every
+ * frame starts at a multiple of 8, so that a torn write shows up as whole sectors, and a length word is there whole or
+ * not at all. `crc` is the CRC-32C of all data since the start of the segment, continued from the last segment's: a
+ * record moved, lost or repeated breaks the chain.
  */
 import { crc32c } from "@quorate/base";
 import { decodeRecord, newRecord, ProtoError, Reader, type Record, sizeNumber, Writer } from "@quorate/proto";
@@ -32,7 +33,7 @@ export function frameSizeMax(dataLength: number): number {
   return LENGTH_WORD_BYTES + RECORD_HEADER_MAX + sizeNumber(dataLength) + dataLength + ALIGNMENT;
 }
 
-/** Where a frame ends and what the CRC chain is behind it. */
+/** The end of a frame, and the CRC chain after it. */
 export type Framed = { readonly end: number; readonly crc: number };
 
 /** Writes a frame at `at`, a multiple of 8, continuing the chain from `crc`. Bytes up to the end are overwritten. */
@@ -56,7 +57,7 @@ export function writeFrameWithCrc(
   data: Uint8Array | undefined,
   sum: number,
 ): number {
-  // Field by field, as writeRecord would: the fields are few and always there, and what is written need not be sized before.
+  // Field by field, as writeRecord would: the fields are few and always present, so they need no sizing pass.
   const start = at + LENGTH_WORD_BYTES;
   const w = new Writer(out, start);
   w.number(TAG_TYPE);
@@ -95,14 +96,14 @@ function topByte(padding: number): number {
   return padding === 0 ? 0 : PADDED | padding;
 }
 
-/** What stands at an offset of a segment. */
+/** What is found at an offset of a segment. */
 export type FrameResult =
   | { readonly kind: "record"; readonly record: Record; readonly end: number }
   /** A zero length word, or the exact end of the file: nothing was written here. */
   | { readonly kind: "end" }
   /** The frame runs past the end of the file; `length` is that of the record, if its word is there whole. */
   | { readonly kind: "short"; readonly length: number | undefined }
-  /** The bytes are no record. `end` is where the frame would end; right behind the length word if that is no length. */
+  /** The bytes are not a record. `end` is where the frame would end, or the end of an invalid length word. */
   | { readonly kind: "bad"; readonly problem: string; readonly end: number };
 
 /** Reads the frame at `at`; does not check the CRC chain. */
@@ -132,8 +133,8 @@ export function readFrame(bytes: Uint8Array, at: number): FrameResult {
 /** A record and the bytes that it takes. */
 export type Measured = { readonly record: Record; readonly length: number };
 
-/** The record behind the length word at `at`, whatever that word says: its own fields tell where it ends. Undefined where there is none. */
-export function recordBehind(bytes: Uint8Array, at: number): Measured | undefined {
+/** The record after the length word at `at`, ignoring that word: its fields say where it ends. Undefined if invalid. */
+export function recordAfter(bytes: Uint8Array, at: number): Measured | undefined {
   const start = at + LENGTH_WORD_BYTES;
   if (start > bytes.length) return undefined;
   try {

@@ -1,4 +1,4 @@
-/** Names of segment files: `<sequence>-<index>.wal`, sixteen hex digits each. The index is that of the first entry that may be in it. */
+/** Segment file names: `<sequence>-<index>.wal`, sixteen hex digits each. The index is its first possible entry's. */
 
 /** A segment file in a log directory. */
 export type SegmentName = { readonly sequence: number; readonly index: number; readonly name: string };
@@ -21,7 +21,7 @@ export function listSegments(names: readonly string[]): SegmentName[] {
   return segments.sort((a, b) => a.sequence - b.sequence);
 }
 
-/** Position of the last segment that may hold the entry behind `index`; -1 if all start later. */
+/** Position of the last segment that may hold the entry after `index`; -1 if all start later. */
 export function searchIndex(segments: readonly SegmentName[], index: number): number {
   for (let i = segments.length - 1; i >= 0; i--) if (segments[i]!.index <= index) return i;
   return -1;

@@ -1,7 +1,6 @@
 /**
- * Room prepared ahead of time: a segment full of zeros whose blocks are allocated, so that appending to it changes data only and a sync
- * need not write metadata (25 times dearer where others use the disk too). Written in pieces, between appends, each synced at once, so
- * that no append waits for more than one.
+ * A preallocated segment of zeros. Appending to it changes only data, so a sync need not write metadata (25 times
+ * slower on a shared disk). It is written and synced in pieces between appends, so no append waits for more than one.
  */
 import { type Disk, type DiskFile, hasCode } from "@quorate/base";
 import type { SegmentName } from "./segment.ts";
@@ -47,7 +46,7 @@ export class SpareSegment {
     return !this.has(goal);
   }
 
-  /** Puts `head` into the spare file, makes it durable and gives it its name. Returns it open for writing, and how far it is prepared. */
+  /** Writes `head` to the spare file, syncs and renames it. Returns it open for writing, and its preallocated size. */
   install(segment: SegmentName, head: Uint8Array): { readonly file: DiskFile; readonly preparedTo: number } {
     const file = this.#file ?? this.#disk.open(this.#path, "create");
     const preparedTo = Math.max(this.#written, head.length);
@@ -61,7 +60,7 @@ export class SpareSegment {
     return { file, preparedTo };
   }
 
-  /** Closes and removes an unused spare; one that is gone already is no matter. */
+  /** Closes and removes an unused spare; one that is gone already is ignored. */
   close(): void {
     if (this.#file === undefined) return;
     this.#file.close();
@@ -84,7 +83,7 @@ export class ZeroWriter {
     this.#piece = new Uint8Array(Math.min(size, PIECE_BYTES));
   }
 
-  /** Writes and syncs the piece at `from`, which nothing has been written behind. @returns where the next one starts. */
+  /** Writes and syncs the piece at `from`, after which nothing is written yet. @returns where the next one starts. */
   write(file: DiskFile, from: number): number {
     const length = Math.min(this.#piece.length, this.#size - from);
     if (length <= 0) return from;

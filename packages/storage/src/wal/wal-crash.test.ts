@@ -26,7 +26,7 @@ type Ledger = {
   inFlight: readonly Entry[];
   /** HardStates that were given to the log since the one that is relied on. */
   states: HardState[];
-  /** Terms of the snapshots that were ever recorded: what a snapshot stands for is committed, and never differs afterwards. */
+  /** The terms of all snapshots ever recorded: what a snapshot covers is committed, and never changes. */
   readonly recorded: Map<number, number>;
 };
 
@@ -50,14 +50,14 @@ function overwritten(old: readonly Entry[], added: readonly Entry[]): readonly E
 }
 
 /**
- * A member's life for a while: appends, replaced entries, commit-only saves, snapshots of its own and from the leader, releases,
- * prepared segments.
+ * A member's life for a while: appends, replaced entries, commit-only saves, snapshots of its own and from the leader,
+ * releases, prepared segments.
  */
 function session(storage: MemberStorage, ledger: Ledger, prng: Prng, steps: number): void {
   settle(ledger, storage);
   let last = ledger.entries.at(-1)?.index ?? ledger.snapshotIndex;
   let { commit } = ledger.state;
-  // Entries may be there without the HardState that came with them. No leader of an earlier term writes behind them.
+  // Entries may be there without the HardState that came with them. No leader of an earlier term writes after them.
   let term = Math.max(
     ledger.state.term,
     ledger.entries.at(-1)?.term ?? 0,

@@ -96,7 +96,7 @@ describe("storage/wal/wal-failure", () => {
     disk.fails = ({ kind }) => kind === "datasync";
     assert.throws(() => wal.save(sampleState(1, 24), sampleEntries(25, 27), true), isPoisoned);
     disk.fails = () => false;
-    // The process ends and starts again; the kernel goes on and shows what it could not write.
+    // The process restarts; the kernel keeps running, and still shows the data that it could not write.
     const { content } = Wal.open(disk, DIR, START, OPTIONS);
     assert.equal(content.entries.at(-1)?.index, 27);
     const after = disk.afterPowerLoss(keepNothing);

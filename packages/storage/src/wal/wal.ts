@@ -1,10 +1,10 @@
 /**
- * The write-ahead log: everything that this member promised, in the order in which it promised it. A promise may leave the member
- * only after `append` has returned.
+ * The write-ahead log: everything that this member acknowledges, in order. An acknowledgement may be sent only after
+ * `append` has returned.
  *
- * It owns the segment files of one directory. It runs synchronously over the Disk port, on a thread of its own or in a simulator.
- * After any failed write or sync it is poisoned: the kernel may have thrown away what was not synced and call it clean, so every
- * later call throws and the process must end (reliability of fsync: never retry).
+ * It owns the segment files of one directory, and runs synchronously over the Disk port, on its own thread or in the
+ * simulator. Any failed write or sync poisons it: the kernel may have dropped the unsynced pages and marked them clean,
+ * so nothing is retried, every later call throws, and the process must exit.
  */
 import { assert, type Disk, type DiskFile, messageOf } from "@quorate/base";
 import {
@@ -26,7 +26,7 @@ import { SEGMENT_SIZE_BYTES, type SegmentName, segmentName } from "./segment.ts"
 import { SpareSegment, ZeroWriter } from "./spare.ts";
 
 export type WalOptions = {
-  /** A segment is left once it is at least this long. */
+  /** A segment is cut once it is at least this long. */
   readonly segmentSizeBytes?: number;
   /** Segments that `release` leaves in place, needed or not. etcd's --max-wals. */
   readonly keepSegments?: number;
@@ -36,9 +36,9 @@ export type WalOptions = {
 export type WalStats = { fsyncs: number; bytes: number; entries: number; saves: number };
 
 const DEFAULT_KEEP_SEGMENTS = 5;
-/** Room kept ready ahead of the data: seconds of a full load, and little to write for a member that has just started. */
-const ROOM_AHEAD_BYTES = 8 * 1024 * 1024;
-/** Beside a write of so much the metadata of its sync costs little, and zeros ahead of it would double what the disk has to take. */
+/** Space preallocated ahead of the data: seconds of full load, yet little to write for a member that just started. */
+const PREALLOCATED_BYTES = 8 * 1024 * 1024;
+/** For a write of this size the sync's metadata costs little, and preallocating would double the disk's work. */
 const LONG_WRITE_BYTES = 512 * 1024;
 
 export class Wal {
@@ -59,8 +59,8 @@ export class Wal {
   #preparedTo: number;
   #lastIndex: number;
   /**
-   * Entries up to here are durable. A HardState on disk never claims a higher commit index: so what a torn tail takes away was
-   * committed only if a HardState says so, and a torn tail that takes less is safe to cut.
+   * Entries up to here are durable. A HardState on disk never claims a higher commit index: so what a torn tail takes
+   * away was committed only if a HardState says so, and a torn tail that takes less is safe to cut.
    */
   #durableIndex: number;
   /** The newest HardState, for the head of the next segment. */
@@ -102,7 +102,8 @@ export class Wal {
   }
 
   /**
-   * Starts the log of a new member: metadata, and a snapshot record at index 0. The log exists once this returns, or not at all.
+   * Starts the log of a new member: metadata, and a snapshot record at index 0. The log exists once this returns, or
+   * not at all.
    * @throws StorageError `Exists`.
    */
   static create(disk: Disk, dir: string, metadata: Uint8Array, options: WalOptions = {}): Wal {
@@ -136,7 +137,7 @@ export class Wal {
   }
 
   /**
-   * Opens a log behind the snapshot `start` ({index: 0, term: 0} for none), repairing a torn tail.
+   * Opens a log after the snapshot `start` ({index: 0, term: 0} for none), repairing a torn tail.
    * @param read what `readWal` says for it, where that is known.
    * @throws StorageError `NotFound`, `SnapshotNotFound`, `Corrupt`.
    */
@@ -179,7 +180,7 @@ export class Wal {
     this.append(encodeBatch(hardState, entries, mustSync));
   }
 
-  /** Appends a batch in one write, and syncs if it must. A full segment is left behind it. */
+  /** Appends a batch in one write, and syncs if it must. Cuts the segment afterwards if it is full. */
   append(batch: WalBatch): void {
     this.#guard(() => {
       // Entries that are replaced are no longer on disk for sure.
@@ -214,7 +215,7 @@ export class Wal {
     this.#guard(() => this.#datasync());
   }
 
-  /** Deletes segments that hold nothing behind `index`, beyond those that are kept anyway. */
+  /** Deletes segments that hold nothing after `index`, beyond those that are kept anyway. */
   release(index: number): void {
     this.#guard(() => {
       const needed = this.#segments.findLastIndex((segment) => segment.index <= index);
@@ -229,18 +230,18 @@ export class Wal {
     });
   }
 
-  /** Whether room ahead is missing, and worth preparing. */
+  /** Whether preallocated space is missing, and worth preparing. */
   get wantsRoom(): boolean {
     if (this.#wasLastWriteLong) return false;
-    const goal = this.#offset + ROOM_AHEAD_BYTES;
+    const goal = this.#offset + PREALLOCATED_BYTES;
     return this.#preparedTo < Math.min(goal, this.#segmentSize) || !this.#spare.has(goal - this.#segmentSize);
   }
 
-  /** Prepares a piece of the room ahead, in this segment or in the next; true while there is more to prepare. For idle moments. */
+  /** Preallocates one piece of this segment or the next, when idle. Returns true while there is more to do. */
   prepareNext(): boolean {
     let more = true;
     this.#guard(() => {
-      const goal = this.#offset + ROOM_AHEAD_BYTES;
+      const goal = this.#offset + PREALLOCATED_BYTES;
       if (this.#preparedTo < Math.min(goal, this.#segmentSize))
         this.#preparedTo = this.#zeros.write(this.#file, Math.max(this.#preparedTo, this.#offset));
       else if (goal > this.#segmentSize) more = this.#spare.prepare(goal - this.#segmentSize);
@@ -291,7 +292,7 @@ export class Wal {
     this.#isCommitHeldBack = false;
   }
 
-  /** Leaves the full segment, cut to what it holds, for the next, which repeats metadata and HardState. */
+  /** Trims the full segment and starts the next, which repeats the metadata and the HardState. */
   #cut(): void {
     const full = this.#file;
     full.truncate(this.#offset);
@@ -331,7 +332,7 @@ export class Wal {
   }
 }
 
-/** A copy of a torn segment, for whoever wants to know what the crash left. */
+/** A copy of a torn segment, for inspecting what the crash left. */
 function keepBroken(disk: Disk, dir: string, path: string): void {
   const from = disk.open(path, "read");
   const bytes = new Uint8Array(from.size());
@@ -347,8 +348,8 @@ function keepBroken(disk: Disk, dir: string, path: string): void {
 }
 
 /**
- * Writes the valid bytes again and cuts what is behind them. Bytes read back after a crash may come from a page whose sync had failed:
- * clean in memory, absent on disk. Written again and synced, what was read is what is there.
+ * Writes the valid bytes again and truncates after them. Bytes read back after a crash may come from a page whose sync
+ * had failed: clean in memory, absent on disk. Written again and synced, what was read is what is there.
  */
 function rewrite(file: DiskFile, bytes: Uint8Array): void {
   file.write(bytes, 0);
