@@ -1,7 +1,7 @@
-/** Who waits until everything that was committed at some moment is applied. It owns the waits; the host says how far applying is. */
+/** Waits until everything that was committed at some moment is applied. The host reports the applied index. */
 import type { FailureCode } from "@quorate/member";
 
-/** How a wait ended: undefined when all is well. */
+/** The result of a wait: undefined on success. */
 export type Confirmed = (failure: FailureCode | undefined) => void;
 
 type ApplyWait = { readonly index: number; readonly deadlineMs: number; readonly confirmed: Confirmed };
@@ -15,7 +15,7 @@ export class ApplyWaits {
     else this.#waits.push(wait);
   }
 
-  /** After a step: tells those who have waited long enough, either way. */
+  /** After a step: completes the waits that have succeeded or timed out. */
   settle(appliedIndex: number, nowMs: number): void {
     if (this.#waits.length === 0) return;
     const waits = this.#waits;

@@ -1,11 +1,11 @@
-/** Who asks for what goes through the log. It stands in the entry, so that every member judges the request alike. */
+/** The caller of a proposal. It is stored in the entry, so that every member checks the same permissions. */
 
 export type Caller = {
-  /** "" where nobody has to say who they are. */
+  /** "" if auth is disabled. */
   readonly user: string;
-  /** The state of users and roles under which the request was let in. */
+  /** The auth revision under which the request was admitted. */
   readonly authRevision: number;
 };
 
-/** A client without a name, or the member itself. */
+/** An anonymous client, or the member itself. */
 export const NOBODY: Caller = { user: "", authRevision: 0 };

@@ -1,12 +1,12 @@
 /**
- * Events on their way to the next step of a member. One turn of the event loop is one step: everything that arrives in a turn is taken together. It
- * owns the queue and when the next step comes.
+ * Queues events for a member's next step, and schedules that step. One turn of the event loop is one step, which takes
+ * everything that has arrived.
  */
 import type { Cancel, Timers } from "@quorate/base";
 import type { MemberEvent } from "@quorate/member";
 import type { Waiter } from "./ports.ts";
 
-/** Events that may wait for a turn. Peers drop what finds no room; clients are refused long before. */
+/** The limit of the queue. Peer messages beyond it are dropped; clients are refused long before. */
 const MAX_QUEUED_EVENTS = 262_144;
 /** A timer is not replaced by one that is earlier by less than this. */
 const TIMER_SLACK_MS = 0.5;
@@ -22,7 +22,7 @@ export class EventLine {
   readonly #deps: EventLineDeps;
   #events: MemberEvent<Waiter>[] = [];
   #isScheduled = false;
-  /** When the next alarm goes off. */
+  /** When the next timer fires. */
   #alarmMs = Number.POSITIVE_INFINITY;
   #cancelAlarm: Cancel | undefined = undefined;
   #isClosed = false;
@@ -32,7 +32,7 @@ export class EventLine {
     this.#deps = deps;
   }
 
-  /** Something happened. False where it finds no room, or the line is closed. */
+  /** Queues an event. Returns false if the queue is full or closed. */
   push(event: MemberEvent<Waiter>): boolean {
     if (this.#isClosed || this.#events.length >= MAX_QUEUED_EVENTS) return false;
     this.#events.push(event);
@@ -47,7 +47,7 @@ export class EventLine {
     this.#deps.schedule(this.#turn);
   }
 
-  /** No alarm behind one that is set: a step that it finds too early asks for another. */
+  /** Keeps the earliest timer: a step that runs too early schedules another. */
   wakeAfter(ms: number): void {
     // Node truncates a delay to whole milliseconds, which would wake the member too early.
     const wholeMs = Math.ceil(ms);
@@ -68,7 +68,7 @@ export class EventLine {
     this.#alarmMs = Number.POSITIVE_INFINITY;
   }
 
-  /** No more steps. @returns what no step will take. */
+  /** Stops stepping. @returns the events that no step will take. */
   close(): readonly MemberEvent<Waiter>[] {
     this.#isClosed = true;
     return this.#events.splice(0);

@@ -1,4 +1,4 @@
-/** Public surface of host: what drives a member, over ports that a server or a simulator brings. */
+/** Public surface of host: drives a member over ports that a server or the simulator provides. */
 export { ApplyWaits, type Confirmed } from "./apply-waits.ts";
 export { type Caller, NOBODY } from "./caller.ts";
 export { MemberHost } from "./member-host.ts";

@@ -1,7 +1,4 @@
-/**
- * Received snapshots on their way into the place of the present state, one after the other: a newer one may come while one is opened. It owns that
- * order.
- */
+/** Installs received snapshots one at a time, in order: a newer one may arrive while one is being opened. */
 import type { SnapshotMetadata } from "@quorate/proto";
 import type { Backends, Opened } from "./ports.ts";
 
@@ -12,7 +9,7 @@ export class Installs<B> {
   #isOpening = false;
   #whenDone: (() => void)[] = [];
 
-  /** @param swap puts what was opened in place, at once. */
+  /** @param swap replaces the current state with the opened one, synchronously. */
   constructor(
     backends: Pick<Backends<B, never>, "open">,
     swap: (opened: Opened<B>, snapshot: SnapshotMetadata) => void,
@@ -26,14 +23,14 @@ export class Installs<B> {
     this.#next();
   }
 
-  /** Begins no more of them, and calls `done` when none is under way. */
+  /** Starts no more installs, and calls `done` when none is in progress. */
   stop(done: () => void): void {
     this.#waiting.length = 0;
     if (this.#isOpening) this.#whenDone.push(done);
     else done();
   }
 
-  /** The one under way will never be done. */
+  /** The install in progress will never finish. */
   fail(): void {
     this.#isOpening = false;
     for (const done of this.#whenDone.splice(0)) done();

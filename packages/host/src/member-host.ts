@@ -1,7 +1,7 @@
 /**
- * What drives a member: one step a turn, and then its effects in the one order in which they may happen. Appends and messages start at once, since
- * a leader's own write is an acknowledgement like any other; what an append may say is said once it is durable. It owns the state in use, which a
- * received snapshot replaces. It decides nothing on which members must agree: the member does.
+ * Drives a member: one step per turn, then its effects in the required order. Appends and messages start at once, since
+ * a leader's own write is an acknowledgement like any other; an append's responses are sent once it is durable. Owns
+ * the current state, which a received snapshot replaces. Whatever members must agree on is decided by the member.
  */
 import { type HostBackend, idToHex, messageOf } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
@@ -22,7 +22,7 @@ import { Installs } from "./installs.ts";
 import type { HostEvents, HostPorts, Opened, Waiter } from "./ports.ts";
 import { snapshotMessage } from "./snapshot-out.ts";
 
-/** Before the start nobody is told. */
+/** No notifications are sent before the start. */
 const SILENT: HostEvents = {
   afterStep() {},
   leadChanged() {},
@@ -35,7 +35,7 @@ const STOPPED: Settled = { kind: "failed", code: "Stopped", revision: 0 };
 export class MemberHost<B extends HostBackend, I> {
   readonly id: bigint;
   readonly member: Member<Waiter>;
-  /** Watches; goes on over a received snapshot. */
+  /** Watches; they survive a received snapshot. */
   readonly watchable: WatchableStore;
   readonly #ports: HostPorts<B, I>;
   #around: HostEvents = SILENT;
@@ -44,7 +44,7 @@ export class MemberHost<B extends HostBackend, I> {
   readonly #appends: AppendLine;
   readonly #installs: Installs<B>;
   #state: Opened<B>;
-  /** Backends that are not in use any more: the member leaves them with its next step. */
+  /** Replaced backends. The member stops using them with its next step. */
   #left: { readonly backend: B; readonly by: SnapshotMetadata }[] = [];
   #isStopped = false;
   #hasFailed = false;
@@ -91,41 +91,41 @@ export class MemberHost<B extends HostBackend, I> {
     return this.#ports.peers.activeSince(id);
   }
 
-  /** Something happened. False where it finds no room, or the member has stopped. */
+  /** Queues an event. Returns false if the queue is full or the member has stopped. */
   push(event: MemberEvent<Waiter>): boolean {
     return this.#events.push(event);
   }
 
-  /** Begins to step: what the log that it starts with leaves to do comes first. */
+  /** Starts stepping, beginning with the work that the restored log leaves. */
   start(around: HostEvents): void {
     this.#around = around;
     this.#events.wake();
   }
 
-  /** Answers everyone who waits, and takes no more events; calls `done` once what was handed to the log is durable and no install is under way. */
+  /** Fails all waiters and refuses events. Calls `done` once all appends are durable and no install is running. */
   stop(done: () => void): void {
     if (this.#isStopped) return done();
     this.#isStopped = true;
     for (const event of this.#events.close()) if ("waiter" in event) event.waiter(STOPPED);
     this.#answer(this.member.stop());
-    // A log that has failed finishes nothing more.
+    // A failed log completes no more appends.
     this.#whenOver.push(done);
     this.#appends.whenDurable(() => this.#installs.stop(() => this.#over()));
   }
 
-  /** Once `stop` is done and no commit is in progress. After a failure the state may be incomplete, and is not committed. */
+  /** Call it after `stop`, with no commit in progress. After a failure the state may be partial, and is skipped. */
   commitApplied(): void {
     if (!this.#hasFailed) this.member.commitApplied();
   }
 
-  /** Ends at once, without a word: nothing that was planned happens. */
+  /** Stops at once and silently: nothing that was scheduled runs. */
   halt(): void {
     this.#hasFailed = true;
     this.#isStopped = true;
     this.#events.close();
   }
 
-  /** Nothing can go on: the log or the backend has failed. */
+  /** A fatal error: the log or the backend has failed. */
   fail(error: unknown): void {
     this.#hasFailed = true;
     this.#installs.fail();
@@ -159,10 +159,10 @@ export class MemberHost<B extends HostBackend, I> {
     const around = this.#around;
     around.stepped?.(effects);
     for (const change of effects.membership) this.#follow(change);
-    // Followers have the longer way to their disks.
+    // Messages go first, because the followers' disks are further away.
     if (effects.messages.length > 0) peers.send(effects.messages);
     for (const append of effects.appends) this.#appends.add(append);
-    // A log may fail, and take the member with it.
+    // The log may fail, which stops the member.
     if (this.#isStopped) return;
     for (const m of effects.snapshots) this.#sendSnapshot(m);
     this.#answer(effects);
@@ -186,7 +186,7 @@ export class MemberHost<B extends HostBackend, I> {
     else if (change === "remove") peers.removePeer(id);
   }
 
-  /** A snapshot of this member's own, behind the appends that it covers. Then the log may let go of what is before it. */
+  /** Saves a local snapshot after the appends that it covers. Then the log may release what precedes it. */
   #saveSnapshot(snapshot: Snapshot): void {
     const { log, logger } = this.#ports;
     const { metadata } = snapshot;
@@ -219,7 +219,7 @@ export class MemberHost<B extends HostBackend, I> {
     this.#installs.add(snapshot);
   }
 
-  /** Readers, watchers and peers go on over the new state; the member does with its next step. */
+  /** Readers, watchers and peers switch to the new state; the member does with its next step. */
   #swap(opened: Opened<B>, metadata: SnapshotMetadata): void {
     const { peers, logger } = this.#ports;
     const { machine } = opened;

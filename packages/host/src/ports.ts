@@ -1,6 +1,6 @@
 /**
- * What a host stands on: the log, the other members, the backend, and the process around it. The server brings files and sockets, the simulator
- * its own; whatever is in force between them is written in this package once.
+ * A host's ports: the log, the peers, the backend and the surrounding process. The server implements them with files
+ * and sockets, the simulator in memory; the rules between them are written once, in this package.
  */
 import type { BackendReader, HostBackend, Logger, Timers } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
@@ -8,19 +8,19 @@ import type { Effects, MemberFigures, Settled } from "@quorate/member";
 import type { Message, SnapshotMetadata } from "@quorate/proto";
 import type { Append, DurableLog } from "@quorate/raft";
 
-/** Whoever waits for an answer. */
+/** A caller that waits for a response. */
 export type Waiter = (settled: Settled) => void;
 
-/** The log on disk. A call that fails is never done: who owns the log says so by `MemberHost.fail`. */
+/** The log on disk. A failed call never completes: the log's owner reports it with `MemberHost.fail`. */
 export type HostLog = DurableLog & {
-  /** A durable snapshot covers everything up to `index`: older segments and snapshots may go. */
+  /** A durable snapshot covers everything up to `index`: older segments and snapshots may be removed. */
   readonly release: (index: number) => void;
 };
 
-/** The way to the other members. `I` is an image of a backend. */
+/** The transport to the other members. `I` is an image of a backend. */
 export type Peers<I> = {
   readonly send: (messages: readonly Message[]) => void;
-  /** Sends with an image; how that ended comes back as the event `snapshotSent`. */
+  /** Sends a message with an image. The result comes back as the event `snapshotSent`. */
   readonly sendSnapshot: (message: Message, image: I) => void;
   readonly addPeer: (id: bigint, urls: readonly string[]) => void;
   readonly updatePeer: (id: bigint, urls: readonly string[]) => void;
@@ -30,7 +30,7 @@ export type Peers<I> = {
   readonly activeSince: (id: bigint) => number | undefined;
 };
 
-/** Rows and machine as they lie on disk after an install. */
+/** The rows and the machine after an install. */
 export type Opened<B> = { readonly backend: B; readonly machine: Machine };
 
 /** The backend's rows at its last commit, and an image of the same to be sent. */
@@ -41,30 +41,30 @@ export type Image<I> = {
 };
 
 export type Backends<B, I> = {
-  /** @param use must be done with the rows when it returns; the image is its own. */
+  /** @param use must not use the rows after it returns; it owns the image. */
   readonly takeImage: (use: (image: Image<I>) => void, failed: (error: unknown) => void) => void;
-  /** Makes a backend of the received image of this snapshot, beside the one in use. Where it cannot, the member must end (`MemberHost.fail`). */
+  /** Opens the received image as a second backend. If that fails, the member must stop (`MemberHost.fail`). */
   readonly open: (snapshot: SnapshotMetadata, opened: (opened: Opened<B>) => void) => void;
-  /** This one is in the place of `old`, and nobody steps over `old` any more. */
+  /** The new backend has replaced `old`, which no step uses any more. */
   readonly replaced: (old: B, snapshot: SnapshotMetadata) => void;
   /** Bytes as they count against the quota. */
   readonly sizeBytes: () => number;
 };
 
-/** What happens to a member, for those around it. */
+/** Notifications about a member. */
 export type HostEvents = {
-  /** An append is durable; what it may say comes of the next step. */
+  /** An append is durable; its responses come with the next step. */
   readonly appended?: (append: Append) => void;
-  /** After a step, before anything that comes of it happens. */
+  /** After a step, before its effects are performed. */
   readonly stepped?: (effects: Effects<Waiter>) => void;
-  /** After a step: what was applied is visible, answers are on their way. */
+  /** After a step: applied entries are visible, and responses are being sent. */
   readonly afterStep: () => void;
   readonly leadChanged: () => void;
-  /** All members are to be asked for their versions; the answer is the event `versions`. */
+  /** Requests the versions of all members. The result comes back as the event `versions`. */
   readonly askVersions: () => void;
-  /** This member was removed from the cluster: it goes on for a moment, so that others learn of it, and stops. */
+  /** This member was removed from the cluster. It runs for a moment, so that the others learn of it, and stops. */
   readonly removed: () => void;
-  /** Nothing can go on: a disk failed, or an invariant broke. Called once. */
+  /** A fatal error: a disk failed, or an invariant broke. Called once. */
   readonly failed: (error: unknown) => void;
 };
 

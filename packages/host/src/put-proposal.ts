@@ -1,4 +1,4 @@
-/** Wraps an encoded put or transaction in an InternalRaftRequest: the client's bytes are copied unchanged, and the header is appended. */
+/** Wraps an encoded put or transaction in an InternalRaftRequest: copies the client's bytes and appends the header. */
 import { sizeNumber, sizeRequestHeader, Writer, writeRequestHeader } from "@quorate/proto";
 import { type Caller, NOBODY } from "./caller.ts";
 

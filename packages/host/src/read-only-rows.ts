@@ -1,7 +1,7 @@
-/** Rows that do not change, in the shape of a backend: for owners of rows that only want to read. */
+/** Adapts immutable rows to the `Backend` interface, for code that only reads. */
 import { type Backend, type BackendReader, fail } from "@quorate/base";
 
-/** The rows of a moment as what `Cluster` reads from; nobody writes to it. */
+/** A snapshot's rows as the backend that `Cluster` reads from. It cannot be written to. */
 export function readOnly(rows: BackendReader): Backend {
   const refuse = (): never => fail("the rows of a moment do not change");
   return {

@@ -1,6 +1,6 @@
 /**
- * A member as its services see it: what they read, and what they ask to be done through the log. It gives each request its id; who waits is told
- * once. What only the process around the member can do, such as reading its files, the one who serves adds.
+ * A member as its services see it: reads, and proposals. It assigns request ids and notifies each waiter once. The
+ * server adds what only the process can do, such as reading the member's files.
  */
 import { type HostBackend, Slab } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
@@ -20,7 +20,7 @@ import type { MemberHost } from "./member-host.ts";
 import type { Waiter } from "./ports.ts";
 import { encodePutProposal, encodeTxnProposal } from "./put-proposal.ts";
 
-/** Bytes of one block that encoded proposals are cut from: neighbours leave the log together. */
+/** The size of the blocks that encoded proposals are allocated from: neighbours leave the log together. */
 const PROPOSAL_BLOCK_BYTES = 256 * 1024;
 
 export class ServedMember<B extends HostBackend, I> {
@@ -75,12 +75,12 @@ export class ServedMember<B extends HostBackend, I> {
     return settle;
   }
 
-  /** A request that is let in although too many others wait. */
+  /** A request that is admitted even if too many others wait. */
   protected isUrgent(_body: InternalRaftRequestBody): boolean {
     return false;
   }
 
-  /** `propose` for a put that is encoded already, in the form of the codec: what most requests are. The bytes are copied. */
+  /** `propose` for the most common request: a put that is already in the codec's encoding. The bytes are copied. */
   proposePut(caller: Caller, request: Uint8Array, settle: Waiter): void {
     const id = this.newProposalId(caller);
     const data = encodePutProposal(id, request, this.#slab, caller);
@@ -128,7 +128,7 @@ export class ServedMember<B extends HostBackend, I> {
     this.#waits.settle(this.raft.appliedIndex, this.now());
   }
 
-  /** Tells who waits for something to be applied that it will not be. */
+  /** Fails all callers that wait for an index to be applied. */
   endWaits(): void {
     this.#waits.stop();
   }
@@ -140,7 +140,7 @@ export class ServedMember<B extends HostBackend, I> {
   }
 }
 
-/** A waiter that only wants to know whether all is well. */
+/** A waiter that only needs success or failure. */
 function confirming(confirmed: Confirmed): Waiter {
   return (settled: Settled) => confirmed(settled.kind === "failed" ? settled.code : undefined);
 }

@@ -1,4 +1,4 @@
-/** The snapshot that a follower gets which is too far behind: an image of the backend, with the position and the membership that it holds. */
+/** The snapshot for a follower that is too far behind: an image of the backend, with its position and membership. */
 import { assert } from "@quorate/base";
 import { Cluster } from "@quorate/machine";
 import { v2Document } from "@quorate/member";
@@ -6,7 +6,7 @@ import { type Message, newSnapshot } from "@quorate/proto";
 import type { Image } from "./ports.ts";
 import { readOnly } from "./read-only-rows.ts";
 
-/** The message with what `rows` are, in place of raft's placeholder: the state has gone on since raft asked. */
+/** The message with the state of `rows` instead of raft's placeholder: the state has advanced since raft asked. */
 export function snapshotMessage<I>(m: Message, { rows, applied }: Image<I>, maxLearners: number): Message {
   const cluster = new Cluster(readOnly(rows), maxLearners);
   const confState = cluster.loadConfState();

@@ -1,4 +1,6 @@
-/** Alarms that members have raised, with their rows: NOSPACE and CORRUPT close parts of the API on every member until they are lifted. */
+/**
+ * Raised alarms and their rows. NOSPACE and CORRUPT disable parts of the API on every member until they are disarmed.
+ */
 import { type Backend, EMPTY_BYTES } from "@quorate/base";
 import {
   AlarmAction,
@@ -31,7 +33,7 @@ export class Alarms {
   /** Whether any member has raised it. */
   has(type: AlarmType): boolean {
     const raised = this.#raised;
-    // Asked for every entry, and nearly always of an empty list.
+    // Called for every entry, and the list is nearly always empty.
     for (let i = 0; i < raised.length; i++) if (raised[i]!.alarm === type) return true;
     return false;
   }
@@ -41,7 +43,7 @@ export class Alarms {
     return this.#raised.filter(({ alarm }) => type === AlarmType.NONE || alarm === type);
   }
 
-  /** Applies a request and gives back the alarms that it was about. An action that is not known does nothing. */
+  /** Applies a request, and returns the alarms that it concerns. An unknown action does nothing. */
   apply({ action, memberID, alarm }: AlarmRequest): AlarmMember[] {
     if (action === AlarmAction.GET) return this.list(alarm);
     const known = this.#raised.find((other) => other.memberID === memberID && other.alarm === alarm);

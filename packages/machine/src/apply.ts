@@ -1,10 +1,9 @@
 /**
- * The state machine: committed entries in, results out, the same on every member. It owns nothing but the applied index; keys, leases, users,
- * members and alarms have their owners, and this file decides who is asked and who may not be.
+ * The state machine: committed entries in, results out, the same on every member. It owns only the applied index; it
+ * dispatches requests to the owners of keys, leases, users, members and alarms, and refuses those that are forbidden.
  *
- * An entry is applied once: what is at or below the applied index is passed over, so a restart may hand in again what the backend
- * already holds. Its changes and the applied index are in the backend's buffer together; when they are committed, and
- * that they are committed together, is the host's promise (base, HostBackend).
+ * Entries at or below the applied index are skipped, so a restart may replay what the backend already holds. An entry's
+ * changes and the applied index are buffered together, and the host must commit them together (base, HostBackend).
  */
 import { assert, fail, unreachable } from "@quorate/base";
 import { type Budget, endless, entryUnits, type Store } from "@quorate/mvcc";
@@ -44,7 +43,7 @@ export type MachineParts = {
   readonly auth: AuthStore;
 };
 
-/** What an entry comes to that is applied now. */
+/** The result of an entry that is applied now. */
 type Effect = Exclude<Outcome, { readonly kind: "skipped" }>;
 
 /** An entry that is applied in part. */
@@ -55,7 +54,7 @@ type UnderWay = {
   readonly work: Work<Effect>;
 };
 
-/** An entry as it is judged and carried out. */
+/** An entry as it is checked and executed. */
 type Request = {
   readonly index: number;
   readonly requester: Requester;
@@ -70,7 +69,7 @@ export class Machine {
   readonly #parts: MachineParts;
   #appliedIndex: number;
   readonly #plain: PlainApplier;
-  /** Of the step under way; work holds on to it. */
+  /** Of the current step; sliced work keeps a reference to it. */
   readonly #budget: Budget = { left: 0 };
   #underWay: UnderWay | undefined = undefined;
   #lastRequest: InternalRaftRequestBody["kind"] | undefined = undefined;
@@ -98,16 +97,16 @@ export class Machine {
 
   /**
    * Applies one entry. Entries come in order and without gaps.
-   * @throws UnknownEntryError, ProtoError, InvariantViolation, MvccError `Corrupt`: this member must stop, because others may have understood
-   * the entry.
+   * @throws UnknownEntryError, ProtoError, InvariantViolation, MvccError `Corrupt`: this member must stop, because
+   * others may have understood the entry.
    */
   apply(entry: NormalEntry, options: ApplyOptions): Applied {
     return this.applyWithin(entry, options, endless()) ?? fail("an entry with an endless budget is applied at once");
   }
 
   /**
-   * `apply` as far as the budget goes; undefined where the entry is not done: come back with it, before anything else is applied. Readers
-   * see nothing of it until then, and the backend must not commit.
+   * `apply` within the budget. If it returns undefined, call it again with the same entry before applying any other.
+   * Until it is done, readers see nothing of the entry, and the backend must not commit.
    */
   applyWithin(entry: NormalEntry, options: ApplyOptions, budget: Budget): Applied | undefined {
     const { index, data } = entry;
@@ -133,7 +132,7 @@ export class Machine {
     return this.#underWay !== undefined;
   }
 
-  /** Applies an entry of type EntryConfChange; undefined where it had been applied before. @throws UnknownEntryError. */
+  /** Applies an EntryConfChange; undefined if it was applied before. @throws UnknownEntryError. */
   applyConfChange(index: number, change: ConfChange): ConfChangeOutcome | undefined {
     if (!this.#isNext(index)) return undefined;
     if (!CONF_CHANGES.has(change.type)) throw new UnknownEntryError(index, `a ConfChange of type ${change.type}`);
@@ -148,7 +147,7 @@ export class Machine {
     return true;
   }
 
-  /** Undefined where the entry is under way now. */
+  /** Undefined if the entry is still in progress. */
   #applyData(index: number, data: Uint8Array, options: ApplyOptions): Applied | undefined {
     const plain = this.#plain.apply(data, options);
     if (plain !== undefined) {
@@ -171,7 +170,7 @@ export class Machine {
   }
 
   #goOn(at: number): Applied | undefined {
-    assert(this.#underWay !== undefined, "an entry is under way");
+    assert(this.#underWay !== undefined, "an entry is in progress");
     const underWay = this.#underWay;
     const { index, requestId, overQuota, work } = underWay;
     assert(at === index, "an entry that was begun is ended first");
@@ -184,7 +183,7 @@ export class Machine {
     }
     this.#appliedIndex = index;
     const outcome = step.value;
-    // The write was let through before the alarm was there, so every member does it; the client hears that space has run out.
+    // The write was admitted before the alarm, so every member applies it; the client gets a no-space error.
     if (!overQuota || outcome.kind === "failed") return { requestId, outcome, overQuota: false };
     return {
       requestId,
@@ -214,7 +213,9 @@ export class Machine {
     if (cost > 0 && alarms.has(AlarmType.NOSPACE) && !this.#isOverlooked(body)) throw new MachineError("NoSpace");
   }
 
-  /** Members of etcd 3.5 apply it in spite of NOSPACE, so every member of their cluster must. A downgrade begins with newer ones. */
+  /**
+   * etcd 3.5 applies it despite NOSPACE, so every member of its cluster must. A downgrade begins with newer members.
+   */
   #isOverlooked(body: InternalRaftRequestBody): boolean {
     const { version, downgradeTo } = this.#parts.cluster;
     if (clusterBehavior(version).refusesNestedPutsOnNoSpace || downgradeTo !== undefined) return false;
@@ -265,7 +266,8 @@ export class Machine {
         return this.#logIn(index, body.value);
       case "authUserAdd":
       case "authUserChangePassword":
-        // Members of etcd up to 3.4 leave the hashing to whoever applies the entry, and each stores another hash.
+        // Members of etcd up to 3.4 leave the hashing to the member that applies the entry, and each stores another
+        // hash.
         if (body.value.password !== "") throw new UnknownEntryError(index, "a password that is not hashed");
         if (isNameTooLong(body.value.name)) throw new UnknownEntryError(index, "a user whose name is too long");
         applyAuthChange(auth, body);
@@ -295,14 +297,14 @@ export class Machine {
     return { kind: "leaseGrant", revision: this.#parts.store.currentRev, id: ID, ttlSeconds };
   }
 
-  /** The password was right where the request came in. Every member learns the token, so a client may use it anywhere. */
+  /** The receiving member has verified the password. Every member stores the token, so it is valid on all of them. */
   #logIn(index: number, { name, simpleToken }: InternalAuthenticateRequest): Effect {
     const { store, auth } = this.#parts;
     if (!auth.isEnabled) throw new MachineError("AuthNotEnabled");
     const user = auth.user(name);
     if (user === undefined) throw new MachineError("AuthFailed");
     if (user.options?.noPassword === true) throw new MachineError("NoPasswordUser");
-    // As etcd has it, by the entry before: members of one cluster must give out the same token.
+    // Uses the previous entry's index, as etcd does: all members must issue the same token.
     const token = `${simpleToken}.${index - 1}`;
     auth.logIn(token, name);
     return { kind: "authenticated", revision: store.currentRev, token, authRevision: auth.revision };

@@ -1,11 +1,11 @@
 /**
- * What a request may come to instead of a result: one error class with a closed set of codes, each with the sentence that etcd's
- * clients match byte for byte. Which gRPC status belongs to a code is the server's business.
+ * The errors of requests: one class with a closed set of codes, each with the message that etcd's clients match byte
+ * for byte. The server maps them to gRPC statuses.
  */
 import { CodedError } from "@quorate/base";
 import type { MvccErrorCode } from "@quorate/mvcc";
 
-/** etcd's sentences by code. */
+/** etcd's messages by code. */
 export const MACHINE_ERROR_TEXTS = {
   EmptyKey: "etcdserver: key is not provided",
   KeyNotFound: "etcdserver: key not found",
@@ -68,6 +68,6 @@ export function failureCode(error: unknown): MachineErrorCode | undefined {
 }
 
 function mvccFailure(code: MvccErrorCode): MachineErrorCode | undefined {
-  // Rows that contradict each other are no outcome of a request: they stop the member.
+  // Contradictory rows are not a request's error: they stop the member.
   return code === "Corrupt" ? undefined : code;
 }

@@ -1,6 +1,6 @@
 /**
- * Opens a machine on a backend's rows: leases, keyspace, members, alarms and users, in the order in which they need each other. The keyspace can
- * be large, so a host that serves others meanwhile reads it in slices.
+ * Opens a machine on a backend's rows: leases, keyspace, members, alarms and users, in the order in which they need
+ * each other. The keyspace can be large, so a host that serves others meanwhile reads it in slices.
  */
 import type { HostBackend, RowScan } from "@quorate/base";
 import { emptyIndexes, type Indexes, newStoreCounts, Restore, type StoreCounts } from "@quorate/mvcc";
@@ -15,9 +15,9 @@ export type MachineOptions = {
   readonly lessor: LessorOptions;
   /** Learners that the cluster may have at once. Must be the same on all members. */
   readonly maxLearners: number;
-  /** Figures of the store, which go on from one backend to the next. */
+  /** The store's counters, which carry over from one backend to the next. */
   readonly storeCounts: StoreCounts;
-  /** What users have logged in with, which goes on from one backend to the next. Undefined where tokens are signed instead. */
+  /** The simple tokens, which carry over from one backend to the next. Undefined if tokens are signed instead. */
   readonly tokens: SimpleTokens | undefined;
 };
 
@@ -52,7 +52,7 @@ export class MachineRestore {
     return this.#restore.step(rows);
   }
 
-  /** The machine, once all rows are read. It goes on behind the entry up to which the backend is committed. */
+  /** The machine, once all rows are read. It continues after the backend's last committed entry. */
   machine(): Machine {
     const backend = this.#backend;
     const store = this.#restore.store();

@@ -1,4 +1,4 @@
-/** What requests cost against the backend's quota, as etcd reckons: only what grows the database costs. Sizes are bytes. */
+/** The cost of requests against the quota, in bytes, as in etcd: only what grows the database counts. */
 import type { InternalRaftRequestBody, RequestOp, TxnRequest } from "@quorate/proto";
 
 /** What a key costs besides its bytes. */
@@ -17,12 +17,12 @@ export function putCost(payloadBytes: number): number {
   return KEY_OVERHEAD + payloadBytes;
 }
 
-/** The dearer branch of a transaction. */
+/** The more expensive branch of a transaction. */
 export function txnCost({ success, failure }: TxnRequest): number {
   return Math.max(opsCost(success), opsCost(failure));
 }
 
-/** Whether all puts of a transaction stand in others inside it. */
+/** Whether all puts of a transaction are in nested ones. */
 export function putsOnlyNested({ success, failure }: TxnRequest): boolean {
   return ![...success, ...failure].some(({ request }) => request?.kind === "requestPut");
 }

@@ -1,17 +1,17 @@
-/** Keys of this package's rows, as etcd has them. It owns no rows; each row has one owner among the files that import this. */
+/** The keys of this package's rows, as in etcd. Each row has one owner among the files that import this. */
 import { bytesFromLatin1, idToHex } from "@quorate/base";
 
 /** In `cluster`: the version that all members agreed on, as text "3.5.0". */
 export const CLUSTER_VERSION_KEY: Uint8Array = bytesFromLatin1("clusterVersion");
-/** In `cluster`: JSON of the downgrade under way. */
+/** In `cluster`: JSON of the downgrade in progress. */
 export const DOWNGRADE_KEY: Uint8Array = bytesFromLatin1("downgrade");
 /** In `meta`: raft's configuration as of the applied index, as JSON. */
 export const CONF_STATE_KEY: Uint8Array = bytesFromLatin1("confState");
 /** In `meta`: the version of the storage, as text "3.6.0"; missing before that. */
 export const STORAGE_VERSION_KEY: Uint8Array = bytesFromLatin1("storageVersion");
-/** In `auth`: one octet, 1 where requests need a user. */
+/** In `auth`: one byte, 1 if auth is enabled. */
 export const AUTH_ENABLED_KEY: Uint8Array = bytesFromLatin1("authEnabled");
-/** In `auth`: how often users, roles and permissions were changed, as a number of 64 bits, big-endian; 1 in a new backend. */
+/** In `auth`: the number of changes to users, roles and permissions, as a big-endian u64; 1 in a new backend. */
 export const AUTH_REVISION_KEY: Uint8Array = bytesFromLatin1("authRevision");
 /** In `members_removed`: what every row holds. */
 export const REMOVED_VALUE: Uint8Array = bytesFromLatin1("removed");

@@ -1,11 +1,11 @@
 /**
- * What a member says when it finds a committed entry that it cannot carry out. The others carry it out, so a member that went on without it
- * would hold other data than they do. It stops, as etcd does at a request that it does not know.
+ * The error for a committed entry that this member cannot apply. The others apply it, so skipping it would make this
+ * member diverge. It stops, as etcd does at an unknown request.
  */
 import { CodedError } from "@quorate/base";
 import { Reader } from "@quorate/proto";
 
-/** Fields of an InternalRaftRequest that say who asks, not what for. */
+/** The fields of an InternalRaftRequest that identify the caller rather than the operation. */
 const FIELD_ID = 1;
 const FIELD_HEADER = 100;
 

@@ -1,4 +1,4 @@
-/** The answers of a step. Each caller gets one, with the revision of the store as it is then. */
+/** The responses of a step. Each caller gets one, with the store's revision at that moment. */
 import type { Applier } from "./applier.ts";
 import type { FailureCode } from "./errors.ts";
 import { CONFIRMED, type Effects, type Settled } from "./events.ts";
@@ -9,12 +9,12 @@ export class Answers<W> {
   readonly #applier: Applier<W>;
   #effects: Pick<Effects<W>, "waiters" | "settled"> = { waiters: [], settled: [] };
 
-  /** @param applier knows the store. */
+  /** @param applier provides the store. */
   constructor(applier: Applier<W>) {
     this.#applier = applier;
   }
 
-  /** From now on answers are among these. */
+  /** Later responses are added to these effects. */
   beginStep(effects: Pick<Effects<W>, "waiters" | "settled">): void {
     this.#effects = effects;
   }
@@ -28,7 +28,7 @@ export class Answers<W> {
     this.#settle(waiter, { kind: "failed", code, revision: this.#applier.machine.parts.store.currentRev });
   }
 
-  /** Confirms where there is no code. */
+  /** Reports success if there is no code. */
   end(waiter: W, code: FailureCode | undefined): void {
     if (code === undefined) this.confirm(waiter);
     else this.fail(waiter, code);

@@ -1,7 +1,8 @@
 /**
- * Groups a rapid stream of small appends for the followers that the last commit did not need. Such a follower gets its appends once per interval, in one
- * write, and stores them with one sync. The members that formed the quorum get each append at once; if one of them stalls, the commit waits for one
- * interval and the roles change. Messages are only delayed, never dropped or reordered.
+ * Groups a rapid stream of small appends for the followers that the last commit did not need. Such a follower gets its
+ * appends once per interval, in one write, and stores them with one sync. The members that formed the quorum get each
+ * append at once; if one of them stalls, the commit waits for one interval and the roles change. Messages are only
+ * delayed, never dropped or reordered.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { payloadsSize } from "@quorate/raft";

@@ -37,7 +37,7 @@ const forPuts = (count: number): Budget => ({ left: count * entryUnits(0) });
 /** A response that can be told from others by its index. */
 const response = (index: number): Message => newMessage({ index });
 
-/** An applier, and what its member does with what happens. */
+/** An applier, and its member's handling of its events. */
 function newApplier() {
   const answered: number[] = [];
   const acknowledged: number[] = [];
@@ -49,7 +49,7 @@ function newApplier() {
   const acknowledge = (responses: readonly Message[]): void => {
     acknowledged.push(...responses.map(({ index }) => index));
   };
-  /** Gives back how many entries were applied. */
+  /** Returns how many entries were applied. */
   const run = (budget: Budget): number => {
     const before = applier.index;
     const answers = { waiters: answered, settled: [] };

@@ -1,6 +1,6 @@
 /**
- * The apply queue: committed entries in order, applied to the machine in bounded slices. It answers those who wait for an entry, and owns how
- * far this member has applied. While a received snapshot is being installed the queue stands still.
+ * The apply queue: applies committed entries to the machine in order, in bounded slices, and responds to their waiters.
+ * Owns the applied index. The queue is paused while a received snapshot is installed.
  */
 import { assert, type HostBackend } from "@quorate/base";
 import {
@@ -24,7 +24,7 @@ import type { Effects } from "./events.ts";
 import type { MemberFigures } from "./member-options.ts";
 import type { Proposals } from "./proposals.ts";
 
-/** What is applied in one step, in units of mvcc's budgets: about 1,000 small puts. A turn must not take more than a few milliseconds. */
+/** The budget of one step, in mvcc's units: about 1,000 small puts. A turn must take only a few milliseconds. */
 const APPLY_BUDGET = 50_000;
 /** No further entry is applied while the write buffer of the backend holds this much. */
 const MAX_BUFFERED_BYTES = 64 * 1024 * 1024;
@@ -34,10 +34,10 @@ export type ReplicatedState = { readonly machine: Machine; readonly backend: Hos
 
 type Position = Pick<SnapshotMetadata, "index" | "term">;
 
-/** Entries to apply, and what raft wants to hear when all of them are. */
+/** Entries to apply, and the responses for raft once all of them are. */
 export type CommittedBatch = { readonly entries: readonly Entry[]; readonly responses: readonly Message[] };
 
-/** What the member must see to before anything else is applied. */
+/** What the member must handle before anything else is applied. */
 export type ApplyEvent =
   | { readonly kind: "confChange"; readonly change: ConfChange; readonly outcome: ConfChangeOutcome }
   /** A new leader's first entry of its term. */
@@ -58,7 +58,7 @@ export type ApplierOptions = {
 };
 
 export class Applier<W> {
-  /** Requests that somebody waited for and that were refused when they were applied. */
+  /** Requests that had a waiter and failed when they were applied. */
   failures = 0;
   readonly #proposals: Proposals<W>;
   readonly #options: ApplyOptions;
@@ -77,7 +77,7 @@ export class Applier<W> {
   ) {
     this.#proposals = proposals;
     this.#figures = figures;
-    // Asked for each entry while it is applied: a record with the answers would have to be filled for each, too.
+    // Queried while each entry is applied: a record of the results would have to be filled for each entry too.
     this.#options = {
       isWanted: (id) => proposals.has(id),
       isAnyWanted: () => proposals.size > 0,
@@ -118,12 +118,12 @@ export class Applier<W> {
     return this.#installing === undefined && this.#queue.length > 0 && !this.isBackendBehind;
   }
 
-  /** Applying must wait for a commit. An entry that has begun is finished first, because no commit starts in the middle of one. */
+  /** Applying must wait for a commit. A started entry is finished first, because no commit starts inside an entry. */
   get isBackendBehind(): boolean {
     return (this.#state.backend.bufferedBytes ?? 0) >= MAX_BUFFERED_BYTES && !this.isMidEntry;
   }
 
-  /** An entry is applied in part: what is there now is no state to keep. */
+  /** An entry is partly applied, so the current state must not be committed. */
   get isMidEntry(): boolean {
     return this.#state.machine.isMidEntry;
   }
@@ -133,14 +133,16 @@ export class Applier<W> {
     return this.#installing !== undefined;
   }
 
-  /** For one step. The first members come in one: a backend that had kept some of them only would start again as a smaller cluster. */
+  /**
+   * The budget of one step. The founders are applied together: with only some, a restart would see a smaller cluster.
+   */
   newBudget(units: number = APPLY_BUDGET): Budget {
     return { left: this.#index === 0 ? APPLY_BUDGET : units };
   }
 
   /**
-   * Applies entries, and answers those who wait for them. Ends with an event that the member must see to; undefined where the budget is used up, if need
-   * be in the middle of an entry, or the queue is empty.
+   * Applies entries and responds to their waiters. Returns an event that the member must handle, or undefined if the
+   * queue is empty or the budget is used up, possibly in the middle of an entry.
    */
   run(budget: Budget, answers: Pick<Effects<W>, "waiters" | "settled">): ApplyEvent | undefined {
     while (this.hasWork) {
@@ -164,14 +166,14 @@ export class Applier<W> {
     return undefined;
   }
 
-  /** A received snapshot replaces what is here: nothing is applied until it is installed. */
+  /** A received snapshot will replace the state: nothing is applied until it is installed. */
   beginInstall(metadata: SnapshotMetadata): void {
     this.#installing = metadata;
   }
 
   /**
-   * Goes on over what was received; where a newer snapshot came meanwhile, only once that is installed. Entries that this one covers are not applied:
-   * gives back what raft wants to hear of them.
+   * Continues on the received state; if a newer snapshot arrived meanwhile, only once that is installed. Skips the
+   * entries that the snapshot covers, and returns their responses for raft.
    */
   install(state: ReplicatedState, { index, term }: Position): readonly Message[] {
     assert(state.machine.appliedIndex === index, "the machine holds what the snapshot says");
@@ -211,7 +213,7 @@ export class Applier<W> {
   #applyChange(entry: Entry, budget: Budget): ApplyEvent {
     budget.left -= WRITE_UNITS;
     const decoded = confChangeOfEntry(entry);
-    // etcd changes its membership one member at a time, and stops at anything else.
+    // etcd changes its membership one member at a time, and crashes on anything else.
     if (decoded?.kind !== "v1") throw new UnknownEntryError(entry.index, `data of type ${entryTypeName(entry.type)}`);
     const { change } = decoded;
     const outcome = this.#state.machine.applyConfChange(entry.index, change);

@@ -1,8 +1,8 @@
 /**
- * Compaction by the clock: the leader compacts what is older than a time or more than a number of revisions back, so that nobody else
- * needs to (etcd's compactor). It says to which revision; it goes through the log as any client's request.
+ * Automatic compaction (etcd's compactor): the leader compacts what is older than a period or a number of revisions.
+ * This file chooses the revision; the request goes through the log like a client's.
  */
-/** How often the revision mode looks. */
+/** The interval of the revision mode. */
 const REVISION_INTERVAL_MS = 5 * 60_000;
 const HOUR_MS = 60 * 60_000;
 /** Samples of the revision in one interval of the periodic mode. */
@@ -30,7 +30,7 @@ export class AutoCompaction {
     this.#samplesKept = Math.ceil((SAMPLES_PER_INTERVAL * retentionMs) / this.#intervalMs) + 1;
   }
 
-  /** The revision to compact to now, if any. Followers call it too: their samples are of use when they lead. */
+  /** The revision to compact to now, if any. Followers call it too: they need their samples once they lead. */
   tick(nowMs: number, currentRev: number, isLeader: boolean): number | undefined {
     if (this.#options.mode === "off") return undefined;
     if (this.#options.mode === "revision")

@@ -5,7 +5,7 @@ import type { AppliedPosition, HostBackend } from "@quorate/base";
 const COMMIT_BYTES = 8 * 1024 * 1024;
 
 export type BackendCommitOptions = {
-  /** After so long, or so many changes. */
+  /** The batch interval and the batch limit. */
   readonly backendBatchMs: number;
   readonly backendBatchLimit: number;
 };
@@ -18,7 +18,7 @@ export class BackendCommits {
     this.#options = options;
   }
 
-  /** Starts a commit of everything up to `applied`, where it is time and none is under way. */
+  /** Starts a commit of everything up to `applied`, if one is due and none is in progress. */
   step(backend: HostBackend, applied: AppliedPosition, nowMs: number): void {
     // A compaction removes rows long after its entry: the buffer counts, not only the index.
     if (applied.index <= backend.committed.index && backend.bufferedChanges === 0) return;

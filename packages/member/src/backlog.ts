@@ -1,18 +1,18 @@
 /**
- * What is committed and waits to be applied, and for how long. Many entries at once are a good day's work: only where many of them stay does it make
- * sense to turn requests away.
+ * Tracks how many committed entries wait to be applied, and for how long. A burst is normal; requests are refused only
+ * if the backlog persists.
  */
 
 /** Committed entries that wait before requests are refused (etcd: maxGapBetweenApplyAndCommitIndex). */
 const MAX_ENTRIES = 5_000;
-/** The same for requests that make room, where the PriorityRequest gate is on. */
+/** The same for requests that free space, if the PriorityRequest gate is on. */
 const MAX_URGENT_ENTRIES = 10_000;
-/** For so long as many may wait. */
+/** How long a larger backlog is tolerated. */
 const MAX_WAIT_MS = 1_000;
 
 export class Backlog {
   #length = 0;
-  /** Up to where the log was committed when it was last found applied up to the goal before; and when that was. */
+  /** The commit index when the previous goal was found applied, and the time of that. */
   #goal = 0;
   #goalSetMs = 0;
   #waitedMs = 0;
@@ -27,7 +27,7 @@ export class Backlog {
     this.#waitedMs = nowMs - this.#goalSetMs;
   }
 
-  /** Whether one more request had better go elsewhere. */
+  /** Whether new requests should be refused. */
   isTooLong(isUrgent: boolean): boolean {
     return this.#waitedMs > MAX_WAIT_MS && this.#length > (isUrgent ? MAX_URGENT_ENTRIES : MAX_ENTRIES);
   }

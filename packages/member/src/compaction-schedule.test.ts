@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { CompactionSchedule } from "./compaction-schedule.ts";
 
-/** A store with so many rows to remove, which notes the slices it was given. */
+/** A store with the given number of rows to remove, which records the slices that it is given. */
 class Rows {
   readonly slices: number[] = [];
   readonly index = { size: 0, changes: 0 };

@@ -1,6 +1,6 @@
 /**
- * The pace of a compaction: a batch in slices of one step each, then a pause, so that requests find the event loop and the backend's
- * writer free. It decides when rows are removed; the store decides which.
+ * The pace of a compaction: a batch in slices of one step each, then a pause, which leaves the event loop and the
+ * backend's writer to requests. It decides when rows are removed; the store decides which.
  */
 import { assert } from "@quorate/base";
 import { type Effects, stepWithin } from "./events.ts";
@@ -12,7 +12,10 @@ const DEFAULT_BATCH_ROWS = 1_000;
 const DEFAULT_PAUSE_MS = 10;
 /** Rows to visit for each row written meanwhile, so that compaction keeps up with any load. */
 const ROWS_PER_WRITE = 2;
-/** A commit copies the pages that it changes, so the file grows by a few commits' worth. Each covers a batch, or this share of the keys. */
+/**
+ * A commit copies the pages that it changes, so the file grows by a few commits' worth. Each covers a batch, or this
+ * share of the keys.
+ */
 const COMMIT_SHARE = 1 / 200;
 const COMMIT_RETRY_MS = 1;
 
@@ -57,7 +60,8 @@ export class CompactionSchedule {
   }
 
   /**
-   * Runs a slice if one is due, and says in `effects` when to step again. Returns the duration of a compaction that ended in this step.
+   * Runs a slice if one is due, and says in `effects` when to step again. Returns the duration of a compaction that
+   * ended in this step.
    * @param commit starts a commit of the buffered changes; returns false if the previous one is still running.
    */
   step(

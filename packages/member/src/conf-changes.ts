@@ -1,4 +1,4 @@
-/** The configuration that is in force: what raft, the machine and the host are each told of an applied change of membership. It owns the ConfState. */
+/** Owns the current ConfState, and reports an applied membership change to raft, the machine and the host. */
 import type { Cluster, ConfChangeOutcome } from "@quorate/machine";
 import type { ConfChange, ConfState } from "@quorate/proto";
 import { confChangeAsV2, NONE } from "@quorate/raft";
@@ -21,12 +21,12 @@ export class ConfChanges {
     return this.#confState;
   }
 
-  /** A received snapshot brought its own. */
+  /** Takes the configuration of a received snapshot. */
   install(confState: ConfState): void {
     this.#confState = confState;
   }
 
-  /** The machine has applied a change. One that it refused goes to raft with its id taken out, so that raft counts it as done. */
+  /** The machine has applied a change. A refused one goes to raft without its id, so that raft counts it as done. */
   applied(
     change: ConfChange,
     outcome: ConfChangeOutcome,

@@ -8,7 +8,7 @@ const commitOnly = (commit: number, to = 2n): Message =>
 const append = (to = 2n): Message => ({ ...commitOnly(5, to), entries: [newEntry({ index: 10, term: 1 })] });
 const heartbeat = (to = 2n): Message => newMessage({ type: MessageType.MsgHeartbeat, to, term: 1, commit: 5 });
 
-/** What leaves at the end of a step in which these were sent, and when there is more. */
+/** What is sent at the end of a step with these messages, and when the rest is due. */
 function step(
   commits: DeferredCommits,
   nowMs: number,

@@ -1,12 +1,12 @@
 /**
- * Messages on their way to peers, of which one kind can wait: an append without entries only says how far the log is committed, and nobody waits
- * for that but who reads at the follower. The next append says it too. So it waits a moment for that one, which spares the follower two turns of
- * its event loop and the leader one for each lone put: the commit index is piggybacked. To raft, what is left out here got lost.
+ * Piggybacks the commit index. An append without entries only carries the commit index, which only readers at the
+ * follower wait for, and the next append carries it too. So it waits briefly for that one, which saves the follower two
+ * turns of its event loop and the leader one for each lone put. To raft, an omitted message was lost.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { type Effects, stepWithin } from "./events.ts";
 
-/** How long a commit index waits for an append that says it too, by default. Followers show a write that much later. */
+/** How long a commit index waits for the next append, by default. Followers show a write that much later. */
 const DELAY_MS = 1;
 
 type Deferred = { readonly message: Message; dueMs: number | undefined };
@@ -17,12 +17,12 @@ export class DeferredCommits {
   /** Followers whose own clients wait until this index is applied there; it is not known before the entries leave. */
   readonly #awaited = new Map<bigint, number>();
 
-  /** A follower has passed on proposals: it answers its clients once it hears that they are committed. */
+  /** A follower has forwarded proposals: it responds to its clients once it learns that they are committed. */
   proposedBy(follower: bigint): void {
     this.#awaited.set(follower, Number.POSITIVE_INFINITY);
   }
 
-  /** Puts a message among those that leave with this step, or keeps it for `release`. */
+  /** Sends a message with this step, or keeps it for `release`. */
   post(message: Message, leaving: Message[]): void {
     const { to, type, entries } = message;
     const isAppend = type === MessageType.MsgApp;
@@ -33,7 +33,7 @@ export class DeferredCommits {
     }
     if (deferred !== undefined) {
       this.#deferred.delete(to);
-      // Told up to where it may read, a follower waits until it hears that this much is committed.
+      // A follower that gets a read index waits until it learns that this index is committed.
       if (!isAppend) leaving.push(deferred.message);
     }
     if (isAppend && this.#awaited.get(to) === Number.POSITIVE_INFINITY) {
@@ -42,7 +42,7 @@ export class DeferredCommits {
     leaving.push(message);
   }
 
-  /** Lets go of what has waited for long enough, and asks for another step where something has not. */
+  /** Sends the messages that have waited long enough, and schedules another step for the rest. */
   release(nowMs: number, effects: Pick<Effects<never>, "messages" | "stepAgainMs">, delayMs: number = DELAY_MS): void {
     for (const [to, deferred] of this.#deferred) {
       deferred.dueMs ??= nowMs + delayMs;

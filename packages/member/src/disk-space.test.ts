@@ -41,7 +41,7 @@ describe("member/disk-space", () => {
     assert.equal(lone.member.appliedIndex, 4);
     const offered = newMessage({ type: MessageType.MsgTimeoutNow, from: LEADER, to: LONE_ID, term: 2 });
     assert.deepEqual(spoken(lone, { kind: "receive", message: offered }), []);
-    // Nobody with room waits for more than two election timeouts.
+    // No member with free space waits for more than two election timeouts.
     let ticks = 0;
     while (spoken(lone, { kind: "tick" }).length === 0) ticks++;
     assert.ok(ticks > 2 * ELECTION_TICKS, `after ${ticks} ticks`);
@@ -50,7 +50,7 @@ describe("member/disk-space", () => {
 
 const codesOf = (answers: Answers): string[] => answers.map((a) => (a.kind === "failed" ? a.code : a.kind));
 
-/** What a member says in a step, and once its disk has done what it asked for. */
+/** What a member sends in a step, and after its disk has completed the writes. */
 function spoken(lone: LoneMember, event: MemberEvent<Answers>): Message[] {
   lone.nowMs += TICK_MS;
   return [...lone.step(event).messages];
@@ -75,7 +75,7 @@ function append(term: number, after: number): Message {
   });
 }
 
-/** One of three who follows in term 2. */
+/** One of three members, a follower in term 2. */
 function follower(space: DiskSpace): LoneMember {
   const lone = new LoneMember({ electionTicks: ELECTION_TICKS }, [LONE_ID, LEADER, 3n]);
   lone.settle();

@@ -1,7 +1,8 @@
 /**
- * What a member does without being asked. A leader lets leases expire, writes checkpoints of long ones, keeps the cluster version, disarms
- * the alarms of removed members, and compacts; every member makes itself known, and raises an alarm when its space has run out. All of it goes through the log, and all
- * of it is repeated until the state says that it is done: nothing here remembers what it once proposed.
+ * A member's background work. A leader expires leases, checkpoints long ones, maintains the cluster version, disarms
+ * the alarms of removed members, and compacts. Every member publishes its attributes, and raises an alarm when it is
+ * out of space. All of it goes through the log and is repeated until the state shows it; past proposals are not
+ * tracked.
  */
 import { idToHex } from "@quorate/base";
 import {
@@ -20,7 +21,7 @@ const MAX_REVOKES = 500;
 const MAX_CHECKPOINTS = 1_000;
 /** How often the leader asks for versions (etcd: monitorVersionInterval). */
 const VERSION_INTERVAL_MS = 4_000;
-/** A proposal that was lost is made again after this long. */
+/** A lost proposal is repeated after this long. */
 const REPEAT_MS = 1_000;
 
 export type DutiesOptions = {
@@ -57,7 +58,7 @@ export class Duties {
     this.#compaction = new AutoCompaction(options.autoCompaction);
   }
 
-  /** True once this member is known by its name and URLs. */
+  /** True once this member has published its name and URLs. */
   isPublished({ cluster }: MachineParts): boolean {
     const own = cluster.members.get(this.#options.id);
     return own !== undefined && own.name === this.#options.name && sameTexts(own.clientUrls, this.#options.clientUrls);
@@ -82,12 +83,12 @@ export class Duties {
     return this.#askVersions(nowMs);
   }
 
-  /** A write found this member's space used up. */
+  /** A write exceeded this member's quota. */
   overQuota(): void {
     this.#isOverQuota = true;
   }
 
-  /** Leadership was just confirmed: leases that ran out may be revoked. What a paused leader believed before does not count. */
+  /** Leadership was just confirmed, so expired leases may be revoked. A paused leader's earlier view does not count. */
   leaseRound({ lessor }: MachineParts, stillLeads: boolean): Duty[] {
     this.#isConfirming = false;
     if (!stillLeads || !lessor.isPrimary) return [];
@@ -97,7 +98,7 @@ export class Duties {
     return duties;
   }
 
-  /** All members have said which version they are. */
+  /** All members have reported their versions. */
   versions({ cluster }: MachineParts, serverVersions: readonly (string | undefined)[]): Duty | undefined {
     const state = { current: cluster.version, serverVersions, downgradeTo: cluster.downgradeTo };
     if (isDowngraded(state)) return propose({ kind: "downgradeInfoSet", value: { enabled: false, ver: "" } });
@@ -119,7 +120,7 @@ export class Duties {
     return { kind: "confirmLeadership" };
   }
 
-  /** Name and client URLs, once this member is in the cluster and the cluster's version says in which form (interop: publishing). */
+  /** Publishes name and client URLs, once this member is in the cluster and the cluster version decides the format. */
   #publish(parts: MachineParts, nowMs: number): Duty | undefined {
     const { version, members } = parts.cluster;
     const { id, name, clientUrls } = this.#options;
@@ -135,8 +136,9 @@ export class Duties {
   }
 
   /**
-   * Whether to write as etcd does from 3.5 on: an older member stops for good when it finds such a request in its log, and one of 3.7 when it finds an
-   * older request. Before the cluster has settled on a version the own one says who may be there.
+   * Whether to write the format of etcd 3.5 and later. An older member crashes permanently on such a request in its
+   * log, and 3.7 on an older request. Until the cluster has a version, this member's own decides which peers are
+   * possible.
    */
   #speaksV3(clusterVersion: string): boolean {
     return (
@@ -144,7 +146,7 @@ export class Duties {
     );
   }
 
-  /** Divergence: etcd keeps them, and refuses writes on behalf of a member that is gone. Through the log, so members of etcd follow. */
+  /** Divergence: etcd keeps them, and refuses writes for a removed member. It is proposed, so etcd members follow. */
   #disarmRemoved({ alarms, cluster }: MachineParts, nowMs: number): Duty | undefined {
     if (!alarms.isAnyRaised || nowMs - this.#disarmMs < REPEAT_MS) return undefined;
     const stale = alarms.list().find(({ memberID }) => cluster.removed.has(memberID));

@@ -1,10 +1,10 @@
 /**
- * What a request may come to because of the cluster and not because of what it asks: a closed set of codes, each with the sentence
- * that etcd's clients match byte for byte. Which gRPC status belongs to a code is the server's business.
+ * Errors caused by the cluster's state rather than by the request: a closed set of codes, each with the message that
+ * etcd's clients match byte for byte. The server maps them to gRPC statuses.
  */
 import type { MachineErrorCode } from "@quorate/machine";
 
-/** etcd's sentences by code. */
+/** etcd's messages by code. */
 export const MEMBER_ERROR_TEXTS = {
   NoLeader: "etcdserver: no leader",
   NotLeader: "etcdserver: not leader",

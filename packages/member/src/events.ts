@@ -1,6 +1,6 @@
 /**
- * What happens to a member, and what it wants done: the two closed sets between which `Member.step` is a pure function. `W` is
- * whoever waits for an answer: a callback in the server, a record in the simulator. The member never looks into it.
+ * A member's events and effects: the input and output of the pure function `Member.step`. `W` is a waiter for a
+ * response, opaque to the member: a callback in the server, a record in the simulator.
  */
 import type { HostBackend } from "@quorate/base";
 import type { ClusterMember, Machine, Outcome } from "@quorate/machine";
@@ -11,8 +11,8 @@ import type { FailureCode } from "./errors.ts";
 export type { Append } from "@quorate/raft";
 
 /**
- * How much room a member has on its disk. `low`: it follows, and neither seeks nor takes the lead. `full`: it takes no proposals either, for most members
- * are no better off. `away`: they are, so it takes part in nothing until there is room.
+ * A member's free disk space. `low`: it follows, and neither seeks nor accepts leadership. `full`: it also refuses
+ * proposals, because most members are short of space too. `away`: most are not, so it withdraws until there is space.
  */
 export type DiskSpace = "enough" | "low" | "full" | "away";
 
@@ -20,7 +20,10 @@ export type DiskSpace = "enough" | "low" | "full" | "away";
 export type MemberEvent<W> =
   /** One tick of the clock (etcd: a heartbeat interval) has passed. */
   | { readonly kind: "tick" }
-  /** A client's request. `data` is the encoded InternalRaftRequest whose header holds `id`; it is taken over. What is urgent makes room, and is still taken where others are not. */
+  /**
+   * A client's request. The member takes ownership of `data`, the encoded InternalRaftRequest with `id` in its header.
+   * Urgent requests free space, and are accepted when others are refused.
+   */
   | {
       readonly kind: "propose";
       readonly id: bigint;
@@ -28,7 +31,7 @@ export type MemberEvent<W> =
       readonly waiter: W;
       readonly isUrgent?: boolean;
     }
-  /** A linearizable read wants to go on. */
+  /** A linearizable read. */
   | { readonly kind: "read"; readonly waiter: W }
   /** A change of membership; its id is a fresh request id. */
   | { readonly kind: "changeMembership"; readonly change: ConfChange; readonly waiter: W }
@@ -47,26 +50,26 @@ export type MemberEvent<W> =
       readonly backend: HostBackend;
     }
   | { readonly kind: "unreachable"; readonly id: bigint }
-  /** Nobody listens where a peer was: its process has ended, as far as anybody can tell. */
+  /** A peer refuses connections, so its process has presumably exited. */
   | { readonly kind: "down"; readonly id: bigint }
   | { readonly kind: "disk"; readonly space: DiskSpace }
-  /** How sending a snapshot to a peer ended. */
+  /** The result of sending a snapshot to a peer. */
   | { readonly kind: "snapshotSent"; readonly id: bigint; readonly outcome: "finish" | "failure" }
-  /** Versions of all members, asked for by `askVersions`; undefined for one that did not answer. */
+  /** Versions of all members, asked for by `askVersions`; undefined for one that did not respond. */
   | { readonly kind: "versions"; readonly versions: readonly (string | undefined)[] }
-  /** Let the election clock run ahead by some ticks: at a start nobody has been heard for longer than this process runs. */
+  /** Advances the election clock: at a start, the last contact with a leader is older than this process. */
   | { readonly kind: "advanceTicks"; readonly ticks: number }
-  /** Campaign without waiting for the election timeout, once all that is committed is applied: who is alone has nobody to wait for. */
+  /** Campaigns as soon as all committed entries are applied: a single member need not wait for the timeout. */
   | { readonly kind: "campaign" };
 
-/** What became of a request. `revision` is the store's, for the header. */
+/** The result of a request. `revision` is the store's, for the header. */
 export type Settled =
   | Exclude<Outcome, { readonly kind: "failed" | "skipped" }>
-  /** A read may go on, a change of membership or of leadership is done. */
+  /** A read may proceed, or a change of membership or leadership is done. */
   | { readonly kind: "confirmed" }
   | { readonly kind: "failed"; readonly code: FailureCode; readonly revision: number };
 
-/** A change of membership that is in force: the transport follows it. */
+/** An applied membership change, for the transport. */
 export type MembershipChange = {
   readonly change: "add" | "promote" | "update" | "remove";
   readonly member: ClusterMember;
@@ -76,27 +79,27 @@ export type MembershipChange = {
 export type Effects<W> = {
   /** Send these now. */
   readonly messages: Message[];
-  /** Send these with an image of the backend; their snapshot is a placeholder that the image's own position replaces. */
+  /** Send these with an image of the backend. The image's position replaces their placeholder snapshot. */
   readonly snapshots: Message[];
   /** Hand these to the log in this order. */
   readonly appends: Append[];
-  /** Answers, each waiter once. Two arrays of one length: this is the hot path. */
+  /** Responses, one per waiter. Two parallel arrays, because this is the hot path. */
   readonly waiters: W[];
   readonly settled: Settled[];
   readonly membership: MembershipChange[];
-  /** After the appends: save this snapshot file, then say `snapshotSaved`; the log before it may then be let go. */
+  /** After the appends: save this snapshot file, then report `snapshotSaved`; the log before it may be released. */
   saveSnapshot: Snapshot | undefined;
-  /** Put the received backend of this snapshot in the place of the present one, then say `installed`. */
+  /** Replace the backend with the one received for this snapshot, then report `installed`. */
   install: SnapshotMetadata | undefined;
-  /** Ask all members for their versions, then say `versions`. */
+  /** Ask all members for their versions, then report `versions`. */
   askVersions: boolean;
   /** Lead or role has changed. */
   leadChanged: boolean;
-  /** This member was removed from the cluster: it goes on for a moment, so that others learn of the commit, and stops. */
+  /** This member was removed from the cluster. It runs for a moment, so that others learn of the commit, and stops. */
   removed: boolean;
   /** There is work left: step again in the next turn, with no events if there are none. */
   more: boolean;
-  /** Work goes on after so many milliseconds: step again then, if nothing else happens before. */
+  /** Step again after this many milliseconds, unless an event comes first. */
   stepAgainMs: number | undefined;
 };
 

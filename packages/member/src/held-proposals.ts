@@ -1,13 +1,12 @@
 /**
- * Proposals that others passed on to this member as their leader, while it can take none: it hands its office over, or knows nobody who has it.
- * Raft drops such, and their clients would hear of a timeout. Held, they go on to the next leader. It owns what waits; to raft, what finds no
- * room here got lost.
+ * Holds proposals that followers forwarded while this member transfers its leadership or knows no leader. Raft would
+ * drop them, and their clients would time out; held, they go to the next leader. To raft, what does not fit was lost.
  */
 import type { Message } from "@quorate/proto";
 
-/** What may wait: some turns of a full load. */
+/** The limit: a few turns of full load. */
 const MAX_HELD_BYTES = 64 * 1024 * 1024;
-/** Of a message and of each entry beyond its payload. */
+/** The overhead of a message, and of each entry beyond its payload. */
 const OVERHEAD_BYTES = 128;
 
 export class HeldProposals {
@@ -16,7 +15,7 @@ export class HeldProposals {
   #bytes = 0;
   #ticks = 0;
 
-  /** @param maxTicks after so many without a leader clients have no use for the proposals any more. */
+  /** @param maxTicks after this many ticks without a leader, the clients have timed out. */
   constructor(maxTicks: number) {
     this.#maxTicks = maxTicks;
   }
@@ -32,7 +31,7 @@ export class HeldProposals {
     this.#bytes += bytes;
   }
 
-  /** All that wait, in the order in which they came. */
+  /** All held proposals, in order of arrival. */
   take(): Message[] {
     const messages = this.#messages;
     this.#messages = [];

@@ -29,7 +29,7 @@ describe("member/leader-transfer", () => {
     });
     const held = lone.step(own.event, { kind: "receive", message: fromOther });
     assert.equal(entriesOf(held.appends).length, 0, "nothing more gets into its log");
-    // The next leader votes itself into office, and is heard of.
+    // The next leader is elected, and contacts this member.
     lone.settle(from({ type: MessageType.MsgVote, term: term + 1, index: last + 1, logTerm: term }));
     const next = lone.step(from({ type: MessageType.MsgApp, term: term + 1, index: last + 1, logTerm: term }));
     assert.deepEqual(

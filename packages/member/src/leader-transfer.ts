@@ -1,4 +1,4 @@
-/** A change of leadership that was asked for: to whom, who waits for it, and until when. Raft does it; this only knows how it ended. */
+/** Tracks a requested leadership transfer: its target, waiter and deadline. Raft performs it. */
 import type { Answers } from "./answers.ts";
 import type { FailureCode } from "./errors.ts";
 
@@ -12,7 +12,7 @@ export class LeaderTransfer<W> {
     this.#answers = answers;
   }
 
-  /** A later one takes the place of an earlier one. */
+  /** A later transfer replaces an earlier one. */
   begin(transfer: Transfer<W>): void {
     this.end("TimeoutLeaderTransfer");
     this.#transfer = transfer;
@@ -26,7 +26,7 @@ export class LeaderTransfer<W> {
     if (this.#transfer !== undefined && this.#transfer.deadlineMs <= nowMs) this.end("TimeoutLeaderTransfer");
   }
 
-  /** Answers whoever waits. @param code why it failed; undefined where the target leads. */
+  /** Responds to the waiter. @param code why it failed; undefined if the target leads. */
   end(code: FailureCode | undefined): void {
     const transfer = this.#transfer;
     if (transfer === undefined) return;

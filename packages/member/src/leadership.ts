@@ -1,4 +1,4 @@
-/** Who leads, as far as this member knows, and since when: what a client is told of a request that was lost depends on it. */
+/** The leader that this member knows, and since when. The error for a lost request depends on it. */
 import { NONE, type SoftState, StateType } from "@quorate/raft";
 import type { FailureCode } from "./errors.ts";
 import type { MemberOptions, MemberPorts } from "./member-options.ts";
@@ -12,7 +12,7 @@ export class Leadership {
   readonly #activeSince: MemberPorts["activeSince"];
   #lead = NONE;
   #isLeader = false;
-  /** When the leader was elected, or first heard of. */
+  /** When the leader was elected, or first seen. */
   #electedMs = Number.NEGATIVE_INFINITY;
 
   constructor({ id, electionTicks, tickMs }: MemberOptions, activeSince: MemberPorts["activeSince"]) {
@@ -35,7 +35,7 @@ export class Leadership {
     return this.#electionMs;
   }
 
-  /** What raft says now. True where another member leads than before. */
+  /** Takes raft's current state. Returns true if the leader has changed. */
   update({ lead, raftState }: SoftState, nowMs: number): boolean {
     const isLeader = raftState === StateType.Leader;
     const hasNewLead = lead !== this.#lead && lead !== NONE;
@@ -46,7 +46,7 @@ export class Leadership {
     return hasNewLead;
   }
 
-  /** What a client is told whose request came to nothing in time. @param members of the cluster. */
+  /** The error for a request that timed out. @param members of the cluster. */
   timeoutCode(startedMs: number, members: Iterable<bigint>): FailureCode {
     return timeoutCode(startedMs, {
       id: this.#id,

@@ -1,6 +1,7 @@
 /**
- * The encoded entries of the in-memory raft log, in blocks. A large batch becomes a block without a copy; small batches are copied into a common one.
- * Bytes are never overwritten, so decoded entries stay valid after a truncation or a compaction.
+ * The encoded entries of the in-memory raft log, in blocks. A large batch becomes a block without a copy; small batches
+ * are copied into a common one. Bytes are never overwritten, so decoded entries stay valid after a truncation or a
+ * compaction.
  */
 import { copyEntryBatch, type Entry, type EntryBatch, entryBatches, readEntryBatch } from "@quorate/proto";
 

@@ -1,10 +1,11 @@
 /**
- * Decides how much of the in-memory raft log is kept before the newest snapshot. Every member keeps a short tail, limited in entries and in bytes. A
- * leader keeps more for a follower that is making progress, because the alternative is to send it the whole backend.
+ * Decides how much of the in-memory raft log is kept before the newest snapshot. Every member keeps a short tail,
+ * limited in entries and in bytes. A leader keeps more for a follower that is making progress, because the alternative
+ * is to send it the whole backend.
  */
 import type { PackedLog } from "./packed-log.ts";
 
-/** How long the log is kept for a follower that received a snapshot, after it was last seen catching up (etcd: 30 s after sending). */
+/** How long the log is kept for a follower after a snapshot, from its last progress (etcd: 30 s after sending). */
 export const KEEP_LOG_AFTER_SEND_MS = 30_000;
 
 export type RetentionOptions = {
@@ -38,7 +39,7 @@ export class LogRetention {
     this.#recoveries.set(id, { index, deadlineMs: Number.POSITIVE_INFINITY });
   }
 
-  /** The transfer has ended. One that is reported as failed may have arrived all the same. */
+  /** The transfer has ended. One that is reported as failed may have arrived anyway. */
   sent(id: bigint, nowMs: number): void {
     const recovery = this.#recoveries.get(id);
     if (recovery !== undefined) recovery.deadlineMs = nowMs + KEEP_LOG_AFTER_SEND_MS;
@@ -77,8 +78,8 @@ export class LogRetention {
   }
 
   /**
-   * A transfer takes time in proportion to the backend, so with a fixed limit a large backend would be sent again and again. A log that outgrows the
-   * backend is written faster than the follower receives, and keeping it would not help.
+   * A transfer takes time in proportion to the backend, so with a fixed limit a large backend would be sent again and
+   * again. A log that outgrows the backend is written faster than the follower receives, and keeping it would not help.
    */
   #recoveryIndex(followers: readonly FollowerProgress[]): number {
     const { maxLagBytes, maxLogBytes, backendBytes } = this.#options;

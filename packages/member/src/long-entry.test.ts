@@ -29,7 +29,7 @@ describe("member/member, an entry of many steps", () => {
       assert.deepEqual([commits, store.currentRev, effects.more], [0, currentRev, true]);
       assert.equal(store.range(newRangeRequest(ALL)).count, KEYS);
       lone.nowMs += 10;
-      // What comes meanwhile goes to the log, and waits to be applied.
+      // Requests that arrive meanwhile go to the log, and wait to be applied.
       effects = lone.step(put(KEYS + steps));
       assert.equal(lone.sync().messages.length, 0);
     }

@@ -1,31 +1,31 @@
 /**
- * Requests that went to a leader who has been replaced. Once the first entry of the next one is applied, so is everything that the log has of them.
- * What is still open then can only come if the old leader passes it on, which takes no time where it lives. So their clients soon hear that the
- * leader failed, instead of waiting until their own time is over. Where its process has ended, they hear it at once. It owns which requests these are.
+ * Tracks requests that went to a former leader. Once the next leader's first entry is applied, so are all of them that
+ * reached the log. The rest can only succeed if the old leader forwards them, which is quick if it is alive. So their
+ * clients soon get a leader failure instead of waiting for their timeout, and at once if its process has exited.
  */
 
 export class LostProposals {
   readonly #patienceMs: number;
-  /** The term of the leader that counts. */
+  /** The term of the current leader. */
   #term = 0;
-  /** The last term whose leader is known to have ended. */
+  /** The last term whose leader is known to have exited. */
   #endedTerm = -1;
-  /** Whether a leader that may live has any of them. */
+  /** Whether a leader that may be alive has any of them. */
   #mayBePassedOn = false;
   #ids: readonly bigint[] = [];
   #dueMs = Number.POSITIVE_INFINITY;
 
-  /** @param patienceMs how long an old leader may take to pass on what it got. */
+  /** @param patienceMs how long an old leader may take to forward its requests. */
   constructor(patienceMs: number) {
     this.#patienceMs = patienceMs;
   }
 
-  /** The term of the leader to whom requests go now. */
+  /** The term of the leader that requests go to now. */
   get term(): number {
     return this.#term;
   }
 
-  /** Requests go to another leader from now on. @param sent all that went to those before and are open. */
+  /** Requests go to another leader from now on. @param sent the open requests that went to earlier ones. */
   replace(term: number, sent: readonly bigint[]): void {
     this.#mayBePassedOn = this.#endedTerm !== this.#term || (this.#mayBePassedOn && this.#ids.length > 0);
     this.#term = term;
@@ -33,7 +33,7 @@ export class LostProposals {
     this.#dueMs = Number.POSITIVE_INFINITY;
   }
 
-  /** The process of the leader that counts has ended. */
+  /** The current leader's process has exited. */
   leaderEnded(): void {
     this.#endedTerm = this.#term;
   }
@@ -44,7 +44,7 @@ export class LostProposals {
     this.#dueMs = Math.min(this.#dueMs, this.#mayBePassedOn ? nowMs + this.#patienceMs : nowMs);
   }
 
-  /** Those whose clients are to hear of it now. Some may have been answered meanwhile. */
+  /** The requests to fail now. Some may have completed meanwhile. */
   takeDue(nowMs: number): readonly bigint[] {
     if (nowMs < this.#dueMs) return [];
     const ids = this.#ids;

@@ -1,4 +1,4 @@
-/** What a member does at the end of a step, when its time has come: commits of the backend, raft snapshots, the rows of a compaction. */
+/** The periodic work at the end of a step: backend commits, raft snapshots, and the slices of a compaction. */
 import type { ConfState, SnapshotMetadata } from "@quorate/proto";
 import type { Applier } from "./applier.ts";
 import { BackendCommits } from "./backend-commits.ts";
@@ -23,10 +23,10 @@ export class Maintenance {
     this.#snapshots = new SnapshotPolicy(logLimits(options), snapshotIndex);
   }
 
-  /** Gives back how long a compaction took that ended in this step. */
+  /** Returns the duration of a compaction that ended in this step. */
   step<W>(applier: Applier<W>, confState: ConfState, nowMs: number, effects: Effects<W>): number | undefined {
     if (applier.isInstalling) return undefined;
-    // All of an entry is committed with its index, or nothing of it.
+    // An entry is committed together with its index, entirely or not at all.
     if (applier.isMidEntry) return undefined;
     const { index, term, backend, machine } = applier;
     this.#commits.step(backend, { index, term }, nowMs);

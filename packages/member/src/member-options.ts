@@ -1,4 +1,4 @@
-/** What a member is told when it starts: its options, where it stands, what its host offers; and what raft is told of that. */
+/** A member's inputs at its start: options, restored state and ports; and the raft configuration derived from them. */
 import type { HostBackend, Logger, Random } from "@quorate/base";
 import { type Machine, minLeaseTtlSeconds } from "@quorate/machine";
 import type { ConfState, InternalRaftRequestBody } from "@quorate/proto";
@@ -37,24 +37,24 @@ export type MemberOptions = {
   readonly maxRequestBytes: number;
   /** Infinity for none. */
   readonly quotaBytes: number;
-  /** When the backend commits: after so long, or so many changes. */
+  /** The backend's batch interval and batch limit. */
   readonly backendBatchMs: number;
   readonly backendBatchLimit: number;
   readonly autoCompaction: AutoCompactionOptions;
-  /** What is applied in one step, in units of mvcc's budgets, where it is not the usual. */
+  /** Overrides the apply budget of one step, in mvcc's units. */
   readonly applyBudget?: number;
-  /** Rows that a compaction removes before it pauses, and for how long (etcd: CompactionBatchLimit, CompactionSleepInterval). */
+  /** Rows that a compaction removes before a pause, and the pause (etcd: CompactionBatchLimit, -SleepInterval). */
   readonly compactionBatchRows: number;
   readonly compactionPauseMs: number;
   /** Milliseconds since 1970 at the start of the process: for request ids only. */
   readonly startedAtMs: number;
   readonly random: Random;
   readonly logger?: Logger;
-  /** Told of raft's observations, for checking a run against the TLA+ model. */
+  /** Receives raft's state changes, for checking a run against the TLA+ model. */
   readonly raftTrace?: TraceLogger;
 };
 
-/** Where a member stands when it starts. */
+/** A member's state at its start. */
 export type MemberStart = {
   /** What the log on disk held: HardState, snapshot position, entries. */
   readonly log: MemoryStorage;
@@ -63,7 +63,7 @@ export type MemberStart = {
   /** The newest raft snapshot on disk; 0 for none. */
   readonly snapshotIndex: number;
   readonly confState: ConfState;
-  /** The first members, where the cluster begins with this start. */
+  /** The founding members, if this start bootstraps the cluster. */
   readonly bootstrap: readonly Peer[] | undefined;
 };
 
@@ -73,13 +73,13 @@ export type MemberPorts = {
   readonly backendBytes: () => number;
   /** When the connection to a peer came up, on the clock of `step`; undefined while there is none. */
   readonly activeSince: (id: bigint) => number | undefined;
-  /** For figures alone, and so without an influence on anything that the member does. They must not throw. */
+  /** For metrics only: they must not affect the member, or throw. */
   readonly figures?: MemberFigures;
 };
 
-/** Told of work, so that a host which has a clock can see how long it takes. */
+/** Notified of work, so that the host can time it. */
 export interface MemberFigures {
-  /** A run of committed entries is about to be applied; `applied` follows, unless the member ends. */
+  /** A run of committed entries is about to be applied; `applied` follows, unless the member crashes. */
   applying(): void;
   /** One request of that run. @param failure the code of its error, if it had one. */
   requestApplied?(kind: InternalRaftRequestBody["kind"], failure: string | undefined): void;

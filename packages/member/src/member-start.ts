@@ -1,6 +1,6 @@
 /**
- * From what a member finds on its disk to where it starts: log and backend are written apart, and a crash may have come between them.
- * Both the server and the simulator open members this way. It reads no disk.
+ * Derives a member's starting state from its log and backend, which are written separately, so a crash may have come
+ * between them. Used by the server and the simulator. Does no I/O.
  */
 import { assert } from "@quorate/base";
 import {
@@ -20,32 +20,32 @@ import { PackedLog } from "./packed-log.ts";
 /** What the log on disk holds. */
 export type FoundLog = {
   readonly hardState: HardState;
-  /** Behind the snapshot, without gaps. */
+  /** After the snapshot, without gaps. */
   readonly entries: readonly Entry[];
-  /** The newest snapshot that the log vouches for. */
+  /** The newest snapshot that the log records. */
   readonly snapshot: SnapshotMetadata | undefined;
 };
 
-/** The last index that the log holds, or stands behind. */
+/** The last index of the log, or of its snapshot. */
 export function lastIndexOf({ entries, snapshot }: FoundLog): number {
   return entries[entries.length - 1]?.index ?? snapshot?.index ?? 0;
 }
 
-/** The configuration at the applied index: in the backend where that is ahead of the snapshot. Empty before the first change. */
+/** The configuration at the applied index: the backend's if it is ahead of the snapshot. Empty before any change. */
 export function confStateOf({ snapshot }: FoundLog, { backend, machine }: ReplicatedState): ConfState {
   const isAhead = backend.committed.index > (snapshot?.index ?? 0);
   const stored = isAhead ? machine.parts.cluster.loadConfState() : undefined;
   return stored ?? snapshot?.confState ?? newConfState();
 }
 
-/** What is applied was committed, whether or not the log was told in time. */
+/** Applied entries were committed, even if the log's commit index is older. */
 export function hardStateOf({ hardState, snapshot }: FoundLog, { backend }: ReplicatedState): HardState {
   return { ...hardState, commit: Math.max(hardState.commit, backend.committed.index, snapshot?.index ?? 0) };
 }
 
 /**
- * Where a member starts. @param bootstrap the first members, for one of them; they count only where nothing was ever written.
- * The log must reach as far as the backend, and the backend back to where the log begins: the caller has seen to it.
+ * A member's starting state. The caller has ensured that the log reaches the backend's index, and the backend the log's
+ * start. @param bootstrap the founding members, if this is one; used only if nothing was ever written.
  */
 export function memberStart(
   log: FoundLog,

@@ -173,7 +173,8 @@ describe("member/member", () => {
     for (let i = 0; i < 30 && lone.member.machine.parts.lessor.has(7n); i++) {
       lone.nowMs += 100;
       const effects = lone.step({ kind: "tick" });
-      // Alone, it knows at once that it leads; a revocation that shows up in a later step had waited, and another might lead by then.
+      // Alone, it confirms its leadership at once. A revocation in a later step had waited, and another might lead by
+      // then.
       revokes += appended(effects).filter((kind) => kind === "leaseRevoke").length;
       while (lone.pending.length > 0) assert.ok(!appended(lone.sync()).includes("leaseRevoke"));
     }
@@ -185,7 +186,7 @@ describe("member/member", () => {
     lone.ask({ kind: "leaseGrant", value: { ID: 7n, TTL: 60 } });
     lone.pass(10_000);
     const before = lone.member.machine.parts.lessor.timeToLive(7n)?.ttlSeconds;
-    // Of two changes at once raft takes the first and puts an empty entry in the place of the second.
+    // Of two concurrent changes raft accepts the first, and replaces the second with an empty entry.
     const change = (id: bigint) => {
       const member = newMember({ id, peerUrls: [`http://new-${id}:2380`], isLearner: true });
       const context = encodeContext({ member, isPromote: false });

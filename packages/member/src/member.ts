@@ -1,16 +1,16 @@
 /**
- * One member of the cluster: raft, the state machine and what stands between them, as a function of events. The server drives it with
- * sockets, files and a clock, the simulator with none of these; both run this code unchanged. It never waits, never asks what time it
- * is (each step is told), and keeps nothing that its effects ask others to do.
+ * One member of the cluster: raft, the state machine and the queues between them, as a function of events. The server
+ * drives it with sockets, files and a clock, the simulator with none of these; both run this code unchanged. It never
+ * waits, never reads a clock (each step is given the time), and keeps nothing that its effects hand to others.
  *
  *   events: ticks, proposals, reads, messages, "durable", "installed"
  *      |
  *   step: proposals of this step as one MsgProp -> raft -> Readys -> apply queue -> duties
  *      |
- *   effects: messages, appends, answers, snapshots, membership
+ *   effects: messages, appends, responses, snapshots, membership
  *
- * A step is one turn of the host's event loop. Raft writes its log asynchronously: an append goes out as an effect and comes back
- * as an event, and the leader's own disk is one acknowledgement among others.
+ * A step is one turn of the host's event loop. Raft writes its log asynchronously: an append goes out as an effect and
+ * comes back as an event, and the leader's own disk is one acknowledgement among others.
  */
 import type { HostBackend } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
@@ -81,12 +81,12 @@ export class Member<W> {
     };
   }
 
-  /** ReadIndex rounds that failed, and such that had to be asked again. */
+  /** ReadIndex rounds that failed, and those that were retried. */
   get readFigures(): { readonly failed: number; readonly slow: number } {
     return { failed: this.#parts.reads.failedRounds, slow: this.#parts.reads.slowRounds };
   }
 
-  /** True once this member is known to the others by its name and URLs: clients may come (etcd: ready). */
+  /** True once this member has published its name and URLs, and may serve clients (etcd: ready). */
   get isPublished(): boolean {
     return this.#parts.duties.isPublished(this.machine.parts);
   }
@@ -116,16 +116,16 @@ export class Member<W> {
   }
 
   /**
-   * Takes what happened, in order, and says what is to be done.
+   * Processes the events in order, and returns the effects.
    * @param nowMs monotonic; never less than the last time.
-   * @throws InvariantViolation, UnknownEntryError, ProtoError, StorageError, MvccError `Corrupt`: this member can not go on and must stop.
+   * @throws InvariantViolation, UnknownEntryError, ProtoError, StorageError, MvccError `Corrupt`: the member must stop.
    */
   step(nowMs: number, events: readonly MemberEvent<W>[]): Effects<W> {
     const { raft, applier, backlog, maintenance, confChanges, ports } = this.#parts;
     const effects = newEffects<W>();
     this.#loop.beginStep(nowMs, effects);
     backlog.observe(raft.commitIndex, applier.index, nowMs);
-    // Leases begin and are renewed at any moment, not only at a tick: one that began on an old clock would end too early.
+    // Leases are granted and renewed between ticks too: on a stale clock one would expire too early.
     const { lessor, auth } = this.machine.parts;
     lessor.advance(nowMs);
     auth.tokens?.advance(nowMs);
@@ -139,7 +139,7 @@ export class Member<W> {
     return effects;
   }
 
-  /** Gives up on everything that waits: this member stops. */
+  /** Fails all waiters, because this member stops. */
   stop(): Effects<W> {
     const { proposals, answers, reads, transfer } = this.#parts;
     const effects = newEffects<W>();
@@ -150,7 +150,7 @@ export class Member<W> {
     return effects;
   }
 
-  /** After `stop`, while no commit is in progress: starts a last one, so that the backend is complete without the WAL. */
+  /** After `stop`, with no commit in progress: starts a last one, so that the backend is complete without the WAL. */
   commitApplied(): void {
     const { isInstalling, isMidEntry, backend, index, term } = this.#parts.applier;
     if (isInstalling || isMidEntry) return;
@@ -212,7 +212,7 @@ export class Member<W> {
     for (const { waiter, startedMs } of proposals.takeExpired(nowMs))
       answers.fail(waiter, leadership.timeoutCode(startedMs, parts.cluster.members.keys()));
     proposer.failLost(nowMs);
-    // What came earlier in this step, this member's own proposals too, need not wait.
+    // Earlier proposals of this step, including this member's own, need not wait.
     proposer.flush();
     proposer.forgetAbandoned();
     this.#loop.endReads(reads.tick(nowMs), "Timeout");
@@ -221,7 +221,7 @@ export class Member<W> {
     for (const duty of duties.tick(parts, nowMs, { isLeader, hasLeader: lead !== NONE })) this.#loop.perform(duty);
   }
 
-  /** Without a pre-vote a campaign would disturb a leader that lives after all. */
+  /** Without a pre-vote a campaign would disturb a leader that is still alive. */
   #down(id: bigint): void {
     const { options, raft, leadership, confChanges, succession, proposer } = this.#parts;
     if (leadership.lead !== id || leadership.isLeader) return;
@@ -240,7 +240,7 @@ export class Member<W> {
     if (member === undefined || member.isLearner) return answers.fail(waiter, "BadLeaderTransferee");
     if (target === options.id) return answers.confirm(waiter);
     transfer.begin({ target, waiter, deadlineMs: nowMs + leadership.electionMs });
-    // What came before is this leader's.
+    // Earlier proposals belong to this leader.
     proposer.flush();
     raft.transferLeader(target);
   }
@@ -249,7 +249,8 @@ export class Member<W> {
     const { raft, applier, maintenance } = this.#parts;
     const { snapshot } = append;
     if (snapshot !== undefined) {
-      // Here and not when it was handed out: an earlier one may have been installed since, and raft goes on behind this one from now.
+      // Here, not when it was handed out: an earlier one may have been installed since, and raft now continues after
+      // this one.
       applier.beginInstall(snapshot.metadata);
       effects.install = snapshot.metadata;
       maintenance.snapshotReceived(snapshot.metadata);

@@ -1,6 +1,6 @@
 /**
- * Proposals on their way to raft, with the id of each: those of one step, and of earlier ones while no leader is known. They go as few
- * messages: one append, one sync and one message a follower for all of them.
+ * Proposals for raft, with their ids: those of one step, and of earlier ones while no leader is known. They are
+ * batched, so that all share one append, one sync and one message per follower.
  */
 import type { Entry } from "@quorate/proto";
 
@@ -21,13 +21,13 @@ export class Outbox {
     return this.#ids;
   }
 
-  /** @param id 0n where nobody waits. */
+  /** @param id 0n if there is no waiter. */
   add(id: bigint, entry: Entry): void {
     this.#ids.push(id);
     this.#entries.push(entry);
   }
 
-  /** Hands everything to raft, and gives back the ids of those that it does not take. */
+  /** Passes everything to raft, and returns the ids of those that it refuses. */
   flush(raft: { propose(entries: Entry[]): boolean }): readonly bigint[] {
     const ids = this.#ids;
     const entries = this.#entries;
@@ -42,7 +42,7 @@ export class Outbox {
     return dropped;
   }
 
-  /** Lets go of those that nobody waits for any more. */
+  /** Drops the proposals that no longer have a waiter. */
   keep(waiting: { has(id: bigint): boolean }): void {
     if (this.isEmpty) return;
     const kept = this.#ids.map((id) => waiting.has(id));

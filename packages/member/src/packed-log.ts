@@ -1,6 +1,6 @@
 /**
- * A member's in-memory raft log: a `MemoryStorage` that stores its entries as bytes. Only entries that are waiting to be applied also exist as objects;
- * older ones are decoded when a lagging follower needs them.
+ * A member's in-memory raft log: a `MemoryStorage` that stores its entries as bytes. Only entries that are waiting to
+ * be applied also exist as objects; older ones are decoded when a lagging follower needs them.
  */
 import { assert } from "@quorate/base";
 import type { Entry, Snapshot } from "@quorate/proto";

@@ -1,4 +1,4 @@
-/** The parts of a member, put together where it starts. Each owns its own state; `Member` and `ReadyLoop` lead them. */
+/** Assembles the parts of a member. Each owns its state; `Member` and `ReadyLoop` drive them. */
 import { Answers } from "./answers.ts";
 import { Applier } from "./applier.ts";
 import { Backlog } from "./backlog.ts";

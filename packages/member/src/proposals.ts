@@ -1,10 +1,10 @@
 /**
- * Requests on their way through the log: who waits for which id, and until when. All wait equally long, so they run out in the order
- * in which they came. It owns the table; what a timeout is called depends on the leader and is asked for.
+ * The table of proposals in flight: the waiter and deadline of each id. All have the same timeout, so they expire in
+ * order of arrival. The caller chooses the timeout's error, which depends on the leader.
  */
 import { lowHalf, SerialMap } from "@quorate/base";
 
-/** Requests that may be under way at once; more are told that there are too many. */
+/** The limit of requests in flight; further ones get "too many requests". */
 export const MAX_PENDING_PROPOSALS = 65_536;
 
 export type Pending<W> = { readonly id: bigint; readonly waiter: W; readonly startedMs: number };
@@ -25,7 +25,7 @@ export class Proposals<W> {
     return this.#pending.size >= MAX_PENDING_PROPOSALS;
   }
 
-  /** All that wait, in the order in which they came. */
+  /** All waiters, in order of arrival. */
   get ids(): Iterable<bigint> {
     return Array.from(this.#pending.values(), ({ id }) => id);
   }
@@ -38,7 +38,7 @@ export class Proposals<W> {
     this.#pending.add(keyOf(id), { id, waiter, startedMs: nowMs });
   }
 
-  /** Whoever waits for `id`, who does so no longer. */
+  /** Removes and returns the waiter of `id`. */
   take(id: bigint): W | undefined {
     const key = keyOf(id);
     const pending = this.#pending.get(key);
@@ -47,7 +47,7 @@ export class Proposals<W> {
     return pending.waiter;
   }
 
-  /** Gives back those whose time has run out. */
+  /** Removes and returns the expired waiters. */
   takeExpired(nowMs: number): readonly Pending<W>[] {
     const expired: Pending<W>[] = [];
     for (let pending = this.#pending.oldest; pending !== undefined; pending = this.#pending.oldest) {
@@ -58,7 +58,7 @@ export class Proposals<W> {
     return expired;
   }
 
-  /** Gives back all that wait. */
+  /** Removes and returns all waiters. */
   takeAll(): readonly Pending<W>[] {
     const all = [...this.#pending.values()];
     this.#pending.clear();
@@ -66,7 +66,7 @@ export class Proposals<W> {
   }
 }
 
-/** A member counts its ids up, and not by 2^30 while one waits. */
+/** A member's ids ascend, and by less than 2^30 while one waits. */
 function keyOf(id: bigint): number {
   return lowHalf(id) & 0x3fff_ffff;
 }

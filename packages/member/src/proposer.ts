@@ -1,6 +1,7 @@
 /**
- * Requests on their way into the log. It refuses what is too large or too much, knows who waits for the rest, and hands everything of a step to raft
- * together. While no leader is known, or one hands its office over, proposals wait here: both are shorter than their patience.
+ * Admits requests to the log. It refuses those that are too large or too many, tracks the waiters, and passes a step's
+ * proposals to raft together. Proposals wait here during an election or a transfer: both are shorter than their
+ * timeout.
  */
 import type { Requester } from "@quorate/machine";
 import {
@@ -26,7 +27,7 @@ import type { RequestIds } from "./request-ids.ts";
 type OwnProposal = Extract<Duty, { readonly kind: "propose" | "proposeV2" }>;
 type EventOf<W, K extends MemberEvent<W>["kind"]> = Extract<MemberEvent<W>, { readonly kind: K }>;
 
-/** What an old leader that lives may take to pass on requests to the next, on a machine that has much else to do. */
+/** How long an old leader that is alive may take to forward requests to the next, on a busy machine. */
 const ELECTIONS_TO_PASS_ON = 3;
 
 /** Group commit begins at this many proposals in flight, and delays none by more than this time. */
@@ -55,7 +56,7 @@ export class Proposer<W> {
     this.#lost = new LostProposals(ELECTIONS_TO_PASS_ON * parts.electionMs);
   }
 
-  /** Takes a client's request, or answers why not. */
+  /** Accepts a client's request, or responds with the reason why not. */
   propose({ id, data, waiter, isUrgent = false }: EventOf<W, "propose">, nowMs: number): void {
     const { maxRequestBytes, raft, backlog, answers } = this.#parts;
     if (data.length > maxRequestBytes) answers.fail(waiter, "RequestTooLarge");
@@ -64,16 +65,16 @@ export class Proposer<W> {
     else this.#add(id, newEntry({ data }), waiter, nowMs);
   }
 
-  /** Takes a change of membership, or answers why not. */
+  /** Accepts a membership change, or responds with the reason why not. */
   changeMembership({ change, waiter }: EventOf<W, "changeMembership">, nowMs: number): void {
     if (this.#parts.backlog.isTooLong(false)) this.#parts.answers.fail(waiter, "TooManyRequests");
     else this.#add(change.id, newEntry(encodeConfChange({ kind: "v1", change })), waiter, nowMs);
   }
 
-  /** A request of the member's own: nobody waits for it, and if it is lost it is made again. @param requester in whose name. */
+  /** The member's own request: it has no waiter, and is repeated if it is lost. @param requester on whose behalf. */
   proposeOwn(duty: OwnProposal, requester: Requester): void {
     const data = this.#encode(duty, requester);
-    // What this member proposes because it leads must not wait here until another one does, and then be passed on to it.
+    // A proposal made as leader must not wait here and then be forwarded to another leader.
     if (!this.#parts.raft.takesProposals) return;
     this.#outbox.add(0n, newEntry({ data }));
     this.#dueMs = 0;
@@ -88,8 +89,8 @@ export class Proposer<W> {
   }
 
   /**
-   * Like `flush`, but under heavy load proposals wait until they are as many as those in flight: a round of messages and syncs costs
-   * as much as dozens of entries. Returns the longest time that they will still wait.
+   * Like `flush`, but under heavy load proposals wait until they are as many as those in flight: a round of messages
+   * and syncs costs as much as dozens of entries. Returns the longest time that they will still wait.
    */
   flushOrGroup(nowMs: number): number | undefined {
     const waiting = this.#outbox.ids.length;
@@ -103,7 +104,7 @@ export class Proposer<W> {
     return undefined;
   }
 
-  /** Hands everything to raft, if that takes proposals now. */
+  /** Passes everything to raft, if it accepts proposals now. */
   flush(): void {
     const { raft, proposals, answers } = this.#parts;
     const { leaderTerm } = raft;
@@ -130,12 +131,12 @@ export class Proposer<W> {
     this.failLost(nowMs);
   }
 
-  /** The process of the leader has ended: it will pass nothing on. */
+  /** The leader's process has exited, so it will forward nothing. */
   leaderEnded(): void {
     this.#lost.leaderEnded();
   }
 
-  /** Tells clients whose requests went down with a leader. */
+  /** Fails the requests that were lost with a leader. */
   failLost(nowMs: number): void {
     const { proposals, answers } = this.#parts;
     for (const id of this.#lost.takeDue(nowMs)) {
@@ -144,7 +145,7 @@ export class Proposer<W> {
     }
   }
 
-  /** Lets go of requests that waited for a leader longer than their clients did. */
+  /** Drops requests that timed out while waiting for a leader. */
   forgetAbandoned(): void {
     this.#outbox.keep(this.#parts.proposals);
   }

@@ -35,7 +35,7 @@ describe("member/raft-driver", () => {
     lone.settle();
     assert.deepEqual(lines, []);
     assert.equal(lone.member.appliedIndex, 4);
-    // A new term has to be told anew: what was said in the old one does not count there.
+    // It must be sent again in a new term: the old term's message does not count there.
     lone.step(append({ logTerm: 2, index: 4, entries: [newEntry({ index: 5, term: 2 })], commit: 4 }));
     lone.step(append({ from: 2n, term: 3, logTerm: 2, index: 5, commit: 4 }));
     lone.settle();
@@ -45,7 +45,7 @@ describe("member/raft-driver", () => {
   it("falls silent and leads no more while its disk does nothing, and comes back with it", () => {
     const lone = leaderOfTwo();
     lone.step(lone.request(put("a")).event);
-    // The other one answers what it hears, and nothing else.
+    // The other member only responds to what it receives.
     let sent = 1;
     const beat = (): number => {
       lone.nowMs += TICK_MS;
@@ -92,7 +92,7 @@ function leaderOfTwo(): LoneMember {
   return lone;
 }
 
-/** The other one answers a heartbeat. */
+/** The other member responds to a heartbeat. */
 function heard({ member: { term } }: LoneMember): MemberEvent<Answers> {
   return { kind: "receive", message: newMessage({ type: MessageType.MsgHeartbeatResp, from: 2n, to: LONE_ID, term }) };
 }

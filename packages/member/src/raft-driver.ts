@@ -1,6 +1,6 @@
 /**
- * Raft and its log as a member drives them: events in, effects out. It owns the RawNode, the entries in memory and what was promised to
- * the disk. Raft writes asynchronously: an append goes out as an effect, and what may be said once it is durable comes back with it.
+ * Drives raft and its log: events in, effects out. Owns the RawNode, the in-memory entries and the pending appends.
+ * Raft writes asynchronously: an append leaves as an effect, and its responses come back once it is durable.
  */
 import { assert, EMPTY_BYTES, type Logger, silentLogger } from "@quorate/base";
 import {
@@ -36,23 +36,23 @@ import { logLimits, type MemberOptions, type MemberStart, raftConfig } from "./m
 import { PackedLog } from "./packed-log.ts";
 
 const REQUEST_ID_BYTES = 8;
-/** How long proposals of others are held, in election timeouts: after an election that was tied once. */
+/** How long forwarded proposals are held, in election timeouts: enough for one split vote. */
 const MAX_HELD_ELECTIONS = 3;
 
 /** What goes out to disk and peers. */
 export type RaftEffects = Pick<Effects<never>, "messages" | "appends" | "snapshots">;
 
-/** What one Ready says to the member itself. */
+/** The parts of a Ready that concern the member itself. */
 export type RaftUpdate = {
   /** Undefined where neither lead nor role has changed. */
   readonly softState: SoftState | undefined;
-  /** Answers to `askReadIndex`. */
+  /** Responses to `askReadIndex`. */
   readonly readStates: readonly { readonly id: bigint; readonly index: number }[];
   /** Entries to apply; the responses go to `respond` when all of them are. */
   readonly committed: CommittedBatch | undefined;
 };
 
-/** A member with little room campaigns that many times later than others, who lead better. */
+/** A member that is low on space waits this many times longer to campaign, since others lead better. */
 const LOW_DISK_PATIENCE = 3;
 
 export class RaftDriver {
@@ -72,7 +72,7 @@ export class RaftDriver {
   readonly #pacer = new AppendPacer();
   readonly #held: HeldProposals;
   readonly #backlog: LogBacklog;
-  /** What the member was last told of leader and role. */
+  /** The leader and role that were last reported to the member. */
   #softState: SoftState = { lead: NONE, raftState: StateType.Follower };
 
   /** @throws RaftError `InvalidConfig`. */
@@ -132,18 +132,18 @@ export class RaftDriver {
     this.#held.tick();
     this.#backlog.tick();
     if (this.disk === "away") return;
-    // With little room it would be a poor leader: others, who come first, lead better.
+    // Low on space it would be a poor leader, so others campaign first.
     const isPatient = this.disk !== "enough" && this.#node.basicStatus().raftState === StateType.Follower;
     if (!isPatient || ++this.#patientTicks % LOW_DISK_PATIENCE === 0) this.#node.tick();
   }
 
-  /** Whether proposals have a place to go: there is a leader, and it is not handing its office over. */
+  /** Whether proposals can be sent: there is a leader, and it is not transferring its leadership. */
   get takesProposals(): boolean {
     const { lead, leadTransferee } = this.#node.basicStatus();
     return lead !== NONE && leadTransferee === NONE && !this.isDiskFull;
   }
 
-  /** The term of the leader to whom proposals go; undefined without one. */
+  /** The term of the leader that proposals go to; undefined without one. */
   get leaderTerm(): number | undefined {
     const { lead, hardState } = this.#node.basicStatus();
     return lead === NONE ? undefined : hardState.term;
@@ -161,7 +161,7 @@ export class RaftDriver {
     this.#node.campaign();
   }
 
-  /** Takes proposals of the member's own; false where it does not, and they are lost. */
+  /** Takes the member's own proposals. Returns false if they are dropped. */
   propose(entries: Entry[]): boolean {
     try {
       this.#node.step(newMessage({ type: MessageType.MsgProp, from: this.#id, entries }));
@@ -192,7 +192,7 @@ export class RaftDriver {
 
   /** Takes a message from a peer. */
   receive(message: Message): void {
-    // Neither a vote nor an entry can be promised on a full disk. To the others this member is gone, and is brought up when it is back.
+    // A full disk can store neither a vote nor an entry. This member appears down, and catches up when it is back.
     if (this.disk === "away" || (this.disk !== "enough" && message.type === MessageType.MsgTimeoutNow)) return;
     if (message.type === MessageType.MsgProp) {
       this.#commits.proposedBy(message.from);
@@ -217,7 +217,7 @@ export class RaftDriver {
       this.#node.step(message);
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
-      // The leader names entries as committed that this member once acknowledged and no longer has: it must not vote again.
+      // The leader reports as committed entries that this member acknowledged and has lost: it must not vote again.
       assert(error.code !== "CommitOutOfRange", `entries that were acknowledged are gone: ${error.message}`);
       this.#logger.debug(`refused a message of ${message.from.toString(16)}: ${error.message}`);
     }
@@ -230,7 +230,7 @@ export class RaftDriver {
     try {
       this.#node.readIndex(context);
     } catch (error) {
-      // Too many of them: this round is asked again, or gives up.
+      // Too many are pending: this round is retried, or times out.
       if (!(error instanceof RaftError)) throw error;
     }
   }
@@ -240,8 +240,8 @@ export class RaftDriver {
   }
 
   /**
-   * Hands out the next thing that raft wants done; undefined where there is none. While the disk is far behind it is none but to know who leads: this
-   * member is silent, so that others choose a leader whose disk works, and must not take itself for one.
+   * Returns raft's next Ready, if any. While the disk is far behind it reports only who leads: this member stays
+   * silent, so that others elect a leader whose disk works, and must not consider itself the leader.
    */
   next(effects: RaftEffects): RaftUpdate | undefined {
     if (this.#isLogBehind) return this.#hasNewSoftState ? this.#softUpdate() : undefined;
@@ -257,7 +257,7 @@ export class RaftDriver {
     this.respond(append.responses, effects);
   }
 
-  /** Answers of the local threads: to raft itself, or to a peer that waited for this. */
+  /** Responses of the local threads: to raft itself, or to a peer that waited for them. */
   respond(responses: readonly Message[], { messages }: RaftEffects): void {
     for (const m of responses) {
       if (m.to === this.#id) this.#stepOwn(m);
@@ -319,7 +319,9 @@ export class RaftDriver {
     return { softState, readStates, committed: apply };
   }
 
-  /** The commit index has advanced. The leader applies nothing before its own sync, so it always counts towards the next quorum. */
+  /**
+   * The commit index has advanced. The leader applies nothing before its own sync, so it is always in the next quorum.
+   */
   #findSpareFollowers(): void {
     let missing = Math.floor(this.#node.basicStatus().config.voters.incoming.size / 2);
     this.#node.withProgress((id, { match, state, isLearner }) => {
@@ -329,7 +331,7 @@ export class RaftDriver {
     });
   }
 
-  /** On a full disk writes wait for room: others are no better off, and reads go on. Where nobody else votes, nobody else can lead. */
+  /** On a full disk writes wait for space: others are full too, and reads continue. A sole voter must stay leader. */
   get #isLogBehind(): boolean {
     if (this.isDiskFull) return false;
     return this.#backlog.isLong || (this.#backlog.isStuck && this.#hasOtherVoters());
@@ -353,7 +355,7 @@ export class RaftDriver {
     return { softState: this.#softState, readStates: NO_READ_STATES, committed: undefined };
   }
 
-  /** This member's own promise may be out of date by now, which is no error: its log may have moved on. */
+  /** This member's own acknowledgement may be stale by now, which is not an error: its log may have changed. */
   #stepOwn(m: Message): void {
     try {
       this.#node.step(m);
@@ -365,7 +367,7 @@ export class RaftDriver {
 
 const NO_READ_STATES: readonly never[] = [];
 
-/** The id under which a read state was asked for; none where another program asked. */
+/** The id of a read state's request; undefined if another program made it. */
 function readStateOf({ requestCtx: context, index }: ReadState): { readonly id: bigint; readonly index: number }[] {
   if (context.length !== REQUEST_ID_BYTES) return [];
   return [{ id: new DataView(context.buffer, context.byteOffset, REQUEST_ID_BYTES).getBigUint64(0), index }];

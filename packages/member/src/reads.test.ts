@@ -5,7 +5,7 @@ import { MAX_PENDING_READS, RETRY_READ_INDEX_MS, Reads } from "./reads.ts";
 
 const TIMEOUT_MS = 7_000;
 
-/** Reads, and what their member does with what they give back. */
+/** Reads, and their member's handling of the results. */
 class Lab {
   readonly asked: bigint[] = [];
   readonly confirmed: number[] = [];

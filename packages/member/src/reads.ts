@@ -1,18 +1,18 @@
 /**
- * Linearizable reads: which may go on when (thesis section 6.4; etcd's linearizableReadLoop). All that wait at one moment share one
- * ReadIndex round; one that comes during a round waits for the next, because the round may have read the commit index before. A
- * round without an answer is asked again under a new id, which no earlier run of this member has used.
+ * Linearizable reads (thesis section 6.4; etcd's linearizableReadLoop). All waiting reads share one ReadIndex round.
+ * One that arrives during a round waits for the next, because the round may have read the commit index earlier. A round
+ * without a response is retried under a new id, which no earlier run of this member has used.
  */
 import type { RequestIds } from "./request-ids.ts";
 
 /** Reads that may wait at once. */
 export const MAX_PENDING_READS = 65_536;
-/** After this long without an answer a round is asked again: the request, or its answer, was lost (etcd: readIndexRetryTime). */
+/** A round is retried after this long, because its request or response was lost (etcd: readIndexRetryTime). */
 export const RETRY_READ_INDEX_MS = 500;
 
 export type Read<W> = { readonly waiter: W; readonly startedMs: number };
 type Round<W> = {
-  /** Undefined until raft is asked, and again where it must be asked once more. */
+  /** Undefined until the request is sent to raft, and again if it must be retried. */
   id: bigint | undefined;
   askedMs: number;
   index: number | undefined;
@@ -22,7 +22,7 @@ type Round<W> = {
 const NO_READS: readonly never[] = [];
 
 export class Reads<W> {
-  /** Rounds that failed or had to be asked again, for metrics. */
+  /** Rounds that failed or were retried, for metrics. */
   failedRounds = 0;
   slowRounds = 0;
   readonly #timeoutMs: number;
@@ -35,17 +35,14 @@ export class Reads<W> {
     this.#ids = ids;
   }
 
-  /** A read waits from now on; false where there is no room for it. */
+  /** Queues a read. Returns false if the queue is full. */
   add(waiter: W, nowMs: number): boolean {
     if (this.#waiting.length >= MAX_PENDING_READS) return false;
     this.#waiting.push({ waiter, startedMs: nowMs });
     return true;
   }
 
-  /**
-   * Begins a round for those who wait, unless one is under way. Gives back its id where raft is to be asked now for a read index under
-   * that id.
-   */
+  /** Starts a round for the waiting reads, unless one is in progress. Returns its id if raft must be asked now. */
   startRound(nowMs: number): bigint | undefined {
     if (this.#round === undefined) {
       if (this.#waiting.length === 0) return undefined;
@@ -59,12 +56,12 @@ export class Reads<W> {
     return round.id;
   }
 
-  /** Raft's answer to the round `id`: its reads may see everything up to `index`. */
+  /** Raft's response to the round `id`: its reads may see everything up to `index`. */
   answered(id: bigint, index: number): void {
     if (this.#round?.id === id) this.#round.index = index;
   }
 
-  /** The local store holds everything up to `index`: gives back the reads that may go on. */
+  /** The local store holds everything up to `index`: returns the reads that may proceed. */
   applied(index: number): readonly Read<W>[] {
     const round = this.#round;
     if (round?.index === undefined || index < round.index) return NO_READS;
@@ -72,12 +69,12 @@ export class Reads<W> {
     return round.reads;
   }
 
-  /** Another member leads, or the leader has committed in its term: what was asked before may have been dropped, or its answer. */
+  /** The leader has changed, or has committed in its term: earlier requests or responses may have been dropped. */
   askAgain(): void {
     if (this.#round !== undefined && this.#round.index === undefined) this.#round.id = undefined;
   }
 
-  /** Time passes: gives back the reads that waited too long. A round without an answer is to be asked again. */
+  /** Returns the reads that have timed out, and marks a round without a response for a retry. */
   tick(nowMs: number): readonly Read<W>[] {
     const overdue = this.#overdueOf(this.#waiting, nowMs);
     if (overdue.length > 0) this.#waiting = this.#waiting.slice(overdue.length);
@@ -95,7 +92,7 @@ export class Reads<W> {
     return failed.length === 0 ? overdue : [...overdue, ...failed];
   }
 
-  /** Gives back all that wait, who do so no longer. */
+  /** Removes and returns all waiting reads. */
   takeAll(): readonly Read<W>[] {
     const all = [...(this.#round?.reads ?? []), ...this.#waiting];
     this.#round = undefined;
@@ -103,7 +100,7 @@ export class Reads<W> {
     return all;
   }
 
-  /** Reads wait in the order in which they came, so those who waited too long stand in front. */
+  /** Reads are in order of arrival, so the expired ones are at the front. */
   #overdueOf(reads: readonly Read<W>[], nowMs: number): readonly Read<W>[] {
     let overdue = 0;
     while (overdue < reads.length && reads[overdue]!.startedMs + this.#timeoutMs <= nowMs) overdue++;

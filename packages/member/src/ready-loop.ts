@@ -1,6 +1,6 @@
 /**
- * The middle of a step: raft's Readys, and the entries that they commit, until neither has anything left to do or the step has done enough. What is
- * applied or confirmed may lead to proposals and reads, which go to raft in the same step.
+ * The middle of a step: handles raft's Readys and applies committed entries, until both are done or the step's budget
+ * is used up. Applied entries and confirmed reads may cause proposals and reads, which go to raft in the same step.
  */
 import type { Budget } from "@quorate/mvcc";
 import type { SoftState } from "@quorate/raft";
@@ -14,7 +14,7 @@ import type { Read } from "./reads.ts";
 export class ReadyLoop<W> {
   readonly #parts: Parts<W>;
   #isCampaignAsked = false;
-  /** Of the step under way. */
+  /** Of the current step. */
   #effects: Effects<W> = newEffects();
   #nowMs = 0;
 
@@ -45,7 +45,7 @@ export class ReadyLoop<W> {
       this.#startReadRound();
       // What was applied or confirmed may have led to proposals: they go to raft before anything else happens.
       this.#effects.stepAgainMs = proposer.flushOrGroup(this.#nowMs);
-      // Raft lets nobody campaign who may have changes of membership to apply; who asks at a start means after these.
+      // Raft refuses a campaign while membership changes may be unapplied, so a campaign at the start waits for them.
       if (this.#isCampaignAsked && applier.index === raft.commitIndex) {
         this.#isCampaignAsked = false;
         raft.campaign();
@@ -65,7 +65,7 @@ export class ReadyLoop<W> {
     else if (!reads.add(LEASE_ROUND, this.#nowMs)) this.#endLeaseRound(false);
   }
 
-  /** Answers reads. @param code why they failed; undefined where they may go on. */
+  /** Responds to reads. @param code why they failed; undefined if they may proceed. */
   endReads(ended: readonly Read<W | typeof LEASE_ROUND>[], code: FailureCode | undefined): void {
     const { answers, leadership } = this.#parts;
     for (const { waiter } of ended) {
@@ -97,7 +97,7 @@ export class ReadyLoop<W> {
   #leadChanged(state: SoftState): void {
     const { leadership, reads, applier, transfer } = this.#parts;
     this.#effects.leadChanged = true;
-    // An answer of the old leader may never come.
+    // The old leader may never respond.
     if (leadership.update(state, this.#nowMs)) reads.askAgain();
     if (!leadership.isLeader) applier.machine.parts.lessor.demote();
     transfer.ledBy(leadership.lead);
@@ -134,13 +134,13 @@ export class ReadyLoop<W> {
     }
   }
 
-  /** A leader may let leases run once the first entry of its term is applied: it then knows of all that were granted before. */
+  /** A leader starts the leases once its term's first entry is applied: it then knows all earlier grants. */
   #emptyEntryApplied(term: number): void {
     const { reads, applier, leadership, raft, duties, proposer } = this.#parts;
     reads.askAgain();
     proposer.leaderSettled(term, this.#nowMs);
     const { lessor } = applier.machine.parts;
-    // A change of membership that raft refused leaves an empty entry too: leases must not start anew for it.
+    // A change of membership that raft refused leaves an empty entry too: leases must not restart for it.
     if (!leadership.isLeader || term !== raft.term || lessor.isPrimary) return;
     lessor.promote(leadership.electionMs);
     this.perform(duties.firstCommitInTerm(this.#nowMs));

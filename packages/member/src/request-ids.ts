@@ -1,6 +1,7 @@
 /**
- * Ids of requests, unique in the cluster without asking anyone: two bytes of the member's id, then five bytes of its start time and
- * a counter that runs on into them (etcd's idutil). A member that starts again a millisecond later draws from another range.
+ * Ids of requests, unique in the cluster without coordination: two bytes of the member's id, then five bytes of its
+ * start time and a counter that overflows into them (etcd's idutil). A member that restarts a millisecond later uses
+ * another range.
  *
  *     | low 16 bits of the member id | low 40 bits of the start in ms | 8 bits of counter |
  *                                     \_________ counted up as one number of 48 bits ____/
@@ -14,7 +15,7 @@ const COUNTER_LIMIT = 256;
 const MEMBER_MASK = 0xffffn;
 
 export class RequestIds {
-  /** Its place in the upper half of an id. */
+  /** Its position in the upper half of an id. */
   readonly #prefix: number;
   #suffix: number;
 

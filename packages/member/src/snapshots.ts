@@ -1,7 +1,7 @@
 /**
- * When this member makes a raft snapshot. A snapshot here is a small file: position,
- * configuration and membership. The keys are in the backend, which must have committed up to that position first; what a lagging
- * follower gets is an image of the backend as of the moment of sending.
+ * When this member makes a raft snapshot. A snapshot here is a small file: position, configuration and membership. The
+ * keys are in the backend, which must have committed up to that position first; what a lagging follower gets is an
+ * image of the backend as of the moment of sending.
  *
  *   enough entries or bytes applied -> captured -> backend committed that far -> file saved -> log compacted
  */
@@ -27,7 +27,7 @@ export class SnapshotPolicy {
     this.#lastIndex = lastIndex;
   }
 
-  /** True when it is time to capture a snapshot of what is applied up to `index`, which is `bytes` after the last one. */
+  /** True if a snapshot is due at the applied `index`, which is `bytes` after the last one. */
   isDue(index: number, bytes: number): boolean {
     if (this.#captured !== undefined || this.#isSaving) return false;
     const count = index - this.#lastIndex;

@@ -1,18 +1,18 @@
 /**
- * Who campaigns when the process of the leader has ended, before anybody's election timeout is over. The others take turns, so that they do not
- * ask for the same votes at the same time; whoever cannot win, because of his log, leaves it to the next. It owns when this member's turn comes.
+ * Decides when this member campaigns after the leader's process has exited, before any election timeout. The members
+ * take turns to avoid a split vote; one whose log cannot win leaves it to the next.
  */
 
-/** Between two of them: enough to win an election. */
+/** The gap between two turns: enough to win an election. */
 const TICKS_APART = 3;
 
 export class Succession {
   #ticksLeft = Number.POSITIVE_INFINITY;
 
-  /** The leader is gone. @param voters that are left, and with them perhaps this member. */
+  /** The leader is gone. @param voters the remaining ones, possibly including this member. */
   begin(id: bigint, voters: readonly bigint[]): void {
     const place = voters.filter((voter) => voter < id).length;
-    // The first one waits a tick, too: the others have to hear of it before they may vote.
+    // The first one waits a tick too: the others must notice the exit before they may vote.
     this.#ticksLeft = voters.includes(id) ? 1 + TICKS_APART * place : Number.POSITIVE_INFINITY;
   }
 

@@ -1,4 +1,4 @@
-/** Which of etcd's timeouts it was: what a client is told of a proposal that came to nothing in time (etcd: parseProposeCtxErr). */
+/** Chooses which of etcd's timeout errors a client gets for an expired proposal (etcd: parseProposeCtxErr). */
 import { NONE } from "@quorate/raft";
 import type { FailureCode } from "./errors.ts";
 

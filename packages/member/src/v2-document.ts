@@ -1,6 +1,6 @@
 /**
- * The data of a raft snapshot: etcd's members read the membership out of a small JSON document, the form of a store that is otherwise
- * gone (interop: needed by every version before 3.7, and only this much of it). The backend travels beside it.
+ * The data of a raft snapshot. etcd before 3.7 reads the membership from a small JSON document in the format of its
+ * retired v2 store, and needs nothing else of it. The backend is sent separately.
  */
 import { idToHex } from "@quorate/base";
 import type { Cluster, ClusterMember } from "@quorate/machine";
@@ -29,7 +29,7 @@ function memberNode({ id, peerUrls, isLearner, name, clientUrls }: ClusterMember
   const path = `/0/members/${idToHex(id)}`;
   const raftAttributes = JSON.stringify({ peerURLs: peerUrls, ...(isLearner ? { isLearner } : {}) });
   const children = { raftAttributes: leaf(`${path}/raftAttributes`, raftAttributes) };
-  // Of a member that has not started etcd has nothing to say here.
+  // etcd stores no attributes for a member that has not started.
   if (name === "" && clientUrls.length === 0) return node(path, "", children);
   const attributes = JSON.stringify({
     ...(name === "" ? {} : { name }),
@@ -38,7 +38,7 @@ function memberNode({ id, peerUrls, isLearner, name, clientUrls }: ClusterMember
   return node(path, "", { ...children, attributes: leaf(`${path}/attributes`, attributes) });
 }
 
-/** The membership as of now. What etcd also keeps there, watchers and statistics, must be left out: it crashes some versions. */
+/** The current membership. etcd also stores watchers and statistics there; they would crash some versions. */
 export function v2Document(cluster: Cluster): Uint8Array {
   const members: Record<string, V2Node> = {};
   for (const member of cluster.list()) members[idToHex(member.id)] = memberNode(member);

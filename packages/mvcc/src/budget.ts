@@ -1,9 +1,9 @@
 /**
- * What long work may do before it lets others have their turn. It is counted and not measured, because the cores know no clock: a unit
- * is about a tenth of a microsecond. Work goes over it by one piece at most.
+ * How much long work may do before it yields. It is counted, not measured, because the cores have no clock: a unit is
+ * about a tenth of a microsecond. Work exceeds it by at most one piece.
  */
 
-/** Owned by who hands out the turn; work takes from it. */
+/** Owned by the scheduler of the turn; work draws from it. */
 export type Budget = { left: number };
 
 /** For work that is done in one go. */
@@ -11,19 +11,19 @@ export function endless(): Budget {
   return { left: Number.POSITIVE_INFINITY };
 }
 
-/** A look at a key in the index. */
+/** A lookup of a key in the index. */
 export const LOOK_UNITS = 1;
 /** A change of a key, without its bytes. */
 export const WRITE_UNITS = 50;
 const ROW_UNITS = 20;
 const UNIT_BYTES_LOG2 = 7;
 
-/** What a row out of the backend costs, or out of an answer's making. */
+/** The cost of reading a row from the backend, or of adding one to a response. */
 export function rowUnits(row: Uint8Array): number {
   return ROW_UNITS + (row.length >>> UNIT_BYTES_LOG2);
 }
 
-/** What an entry of the log costs that is applied, with one change in it. */
+/** The cost of applying a log entry with one change. */
 export function entryUnits(byteLength: number): number {
   return WRITE_UNITS + (byteLength >>> UNIT_BYTES_LOG2);
 }

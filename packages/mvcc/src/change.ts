@@ -8,7 +8,7 @@ export type Change = {
   readonly tombstone: boolean;
   /** The encoded KeyValue; of a tombstone it holds the key only. */
   readonly row: Uint8Array;
-  /** The revision of the key's row before this transaction, if the writer knew it: `prev_kv` then needs no index lookup. */
+  /** The revision of the key's previous row, if the writer knew it: `prev_kv` then needs no index lookup. */
   readonly replaced?: Revision | undefined;
 };
 

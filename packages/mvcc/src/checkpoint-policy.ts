@@ -1,12 +1,12 @@
 /**
- * Decides when a store's next checkpoint is due. Writing one costs time in proportion to the index, so one is due when a start would
- * have a fixed share of that to replay: the cost per write stays constant as the store grows.
+ * Decides when a store's next checkpoint is due. Writing one costs time in proportion to the index, so one is due when
+ * a start would have a fixed share of that to replay: the cost per write stays constant as the store grows.
  */
 import type { Store } from "./store.ts";
 
 /** Replaying a row takes about as long as reading this many bytes. */
 const ROW_COST_BYTES = 1024;
-/** On an idle member, replay may cost this share of the index's size. A busy one lets it grow that many times as far. */
+/** On an idle member, replay may cost this share of the index's size; on a busy one that many times more. */
 const IDLE_SHARE = 1 / 4;
 const BUSY_FACTOR = 16;
 

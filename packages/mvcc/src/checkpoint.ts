@@ -1,11 +1,13 @@
 /**
- * Writes and reads a checkpoint of the indexes, so that a start need not read every row. It is a cache: whatever is in doubt is rejected.
+ * Writes and reads a checkpoint of the indexes, so that a start need not read every row. It is a cache: whatever is in
+ * doubt is rejected.
  *
  *     frame    u32 checksum | u32 payload length | u32 kind | payload        the CRC-32C continues from frame to frame
  *     frames   leaves of the key index ... | leaves of the lease attachments ... | summary (four f64)
  *
- * Leaves are copied in key order while writes continue. So a checkpoint has every change up to the revision at which it began, and some
- * later ones. Replaying the rows after that revision completes it, provided that no compaction has removed any of them.
+ * Leaves are copied in key order while writes continue. So a checkpoint has every change up to the revision at which it
+ * began, and some later ones. Replaying the rows after that revision completes it, provided that no compaction has
+ * removed any of them.
  */
 import { type BackendReader, crc32c, viewOf } from "@quorate/base";
 import { MvccError } from "./errors.ts";
@@ -35,8 +37,8 @@ type Summary = Readonly<Record<(typeof SUMMARY_FIELDS)[number], number>>;
 export type CheckpointSource = { readonly size: number; read(offset: number, length: number): Uint8Array };
 
 /**
- * Yields the frames of a checkpoint; each is valid until the next. The store may change between them. Publish the checkpoint only after
- * the backend has committed all changes made up to the last frame.
+ * Yields the frames of a checkpoint; each is valid until the next. The store may change between them. Publish the
+ * checkpoint only after the backend has committed all changes made up to the last frame.
  */
 export function* writeCheckpoint(
   store: Store,

@@ -1,9 +1,10 @@
 /**
- * Removes what a compaction has made unreadable, in slices. Rows are hashed and deleted in one pass in revision order, which is their
- * order in the backend: a commit then rewrites a few adjacent pages, not pages all over the file. Readers cannot see its progress,
- * because they may not ask for what it removes. After a restart it starts again.
+ * Removes what a compaction has made unreadable, in slices. Rows are hashed and deleted in one pass in revision order,
+ * which is their order in the backend: a commit then rewrites a few adjacent pages, not pages all over the file.
+ * Readers cannot see its progress, because they may not ask for what it removes. After a restart it starts again.
  *
- *     schedule(R) --> index: mark --> rows up to R: hash, delete --> index: drop revisions --> finishedCompactRev = R --> next R, if one is scheduled
+ *     schedule(R) --> index: mark --> rows up to R: hash, delete --> index: drop revisions
+ *                 --> finishedCompactRev = R --> next R, if one is scheduled
  */
 import { assert } from "@quorate/base";
 import { CompactionHashes, RowHasher } from "./hash.ts";
@@ -17,7 +18,7 @@ type Job = {
   readonly rev: number;
   /** The compaction that was asked for before this one, -1 for none. */
   readonly before: number;
-  /** False where rows are gone already that others have hashed, or are still there that others have removed: its hash would say that data is damaged. */
+  /** False if this member has removed other rows than its peers: its hash would wrongly indicate corruption. */
   readonly isHashed: boolean;
 };
 
@@ -53,13 +54,13 @@ export class Compaction {
     return this.#finished;
   }
 
-  /** Compacts to `rev` once the walk under way is done; only the last one that waits counts. */
+  /** Compacts to `rev` after the current walk; of several waiting requests only the last counts. */
   schedule(rev: number, before: number): void {
     if (this.#running === undefined) this.#begin({ rev, before, isHashed: true });
     else this.#next = { rev, before, isHashed: this.#next === undefined };
   }
 
-  /** Goes on with a compaction that a restart has cut short. */
+  /** Resumes a compaction that a restart interrupted. */
   resume(rev: number): void {
     this.#begin({ rev, before: this.#finished, isHashed: false });
   }
@@ -70,7 +71,7 @@ export class Compaction {
     const phase = this.#running;
     if (phase === undefined) return true;
     const { holds, reads, counts } = this.#state;
-    // A hash or a read under way needs what this would remove.
+    // A hash or a read in progress needs what this would remove.
     if (holds > 0 || reads.isAnyBefore(phase.rev)) return false;
     const slice = (): boolean => this.#slice(phase, budget);
     return counts.timeCompaction === undefined ? slice() : counts.timeCompaction(phase.kind, slice);

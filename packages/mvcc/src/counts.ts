@@ -1,6 +1,6 @@
-/** What a store counts for metrics: plain numbers that whoever keeps it writes to and its host reads at will. They decide nothing. */
+/** A store's counters, for metrics only: plain numbers that the store writes and its host reads. */
 
-/** Shared by all stores of a member: they go on where a snapshot is installed. */
+/** Shared by all stores of a member, so they survive a snapshot install. */
 export type StoreCounts = {
   /** Range requests, those inside transactions too. */
   rangeTotal: number;

@@ -1,6 +1,6 @@
 /**
- * The deletion of an interval inside a write transaction, in slices: some keys are looked up, then deleted, and so on in byte order. Nobody
- * else writes meanwhile, and readers see nothing of it before the transaction ends.
+ * Deletes a range inside a write transaction, in slices: looks up some keys, deletes them, and continues in byte order.
+ * There are no other writes meanwhile, and readers see nothing before the transaction ends.
  */
 import { type Budget, LOOK_UNITS, WRITE_UNITS } from "./budget.ts";
 import type { KeyRange } from "./key-range.ts";
@@ -38,7 +38,7 @@ export class Deletion {
     return this.#prevRows;
   }
 
-  /** Goes on until the budget is used up; true when all keys are gone. */
+  /** Continues until the budget is used up; true when all keys are deleted. */
   step(budget: Budget): boolean {
     if (this.#range.single) {
       if ((this.#index.get(this.#range.from)?.version ?? 0) > 0) this.#remove(this.#range.from, budget);
@@ -52,7 +52,7 @@ export class Deletion {
     return this.#cursor === undefined;
   }
 
-  /** Where to look on; undefined at the end. */
+  /** Where to continue; undefined at the end. */
   #find(from: string, found: string[], budget: Budget): string | undefined {
     let next: string | undefined;
     this.#index.scan(from, this.#range.to, (key, { version }) => {

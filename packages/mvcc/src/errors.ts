@@ -1,4 +1,4 @@
-/** What a caller of mvcc may ask for in vain: one error class with a closed set of codes, and etcd's texts. */
+/** The errors of mvcc: one class with a closed set of codes, and etcd's messages. */
 import { CodedError } from "@quorate/base";
 
 export type MvccErrorCode =

@@ -1,6 +1,6 @@
 /**
- * Events as watchers get them: encoded once, in the form in which every response holds them, and shared by all who get
- * them. A put's event contains its row as it is stored, so nothing is decoded on the way from the backend to the socket.
+ * Events as watchers get them: encoded once, in the form that every response holds, and shared by all recipients. A
+ * put's event contains its row as it is stored, so nothing is decoded on the way from the backend to the socket.
  *
  *     0x5a len | 0x08 0x01 (deletions) | 0x12 len KeyValue | 0x1a len previous KeyValue (where asked for)
  */
@@ -76,7 +76,7 @@ export class EventBatch {
   readonly events: readonly WatchEvent[];
   readonly #prevKv: boolean;
   #encoded: Uint8Array | undefined = undefined;
-  /** The last answer of `split`: those who share the batch ask for the same. */
+  /** The last result of `split`: the watchers that share the batch ask for the same. */
   #parts: { readonly maxBytes: number; readonly batches: readonly EventBatch[] } | undefined = undefined;
 
   constructor(events: readonly WatchEvent[], prevKv: boolean) {
@@ -89,13 +89,13 @@ export class EventBatch {
     return this.events[this.events.length - 1]!.change.main;
   }
 
-  /** All events as they stand in a WatchResponse: append it to the encoded rest of the response. */
+  /** All events as encoded in a WatchResponse: append it to the encoded rest of the response. */
   encoded(): Uint8Array {
     this.#encoded ??= this.events.length === 1 ? this.events[0]!.encoded(this.#prevKv) : this.#join();
     return this.#encoded;
   }
 
-  /** The events as objects, for tests and for whoever does not send bytes. */
+  /** The events as objects, for tests and for callers that do not send bytes. */
   decoded(): Event[] {
     return this.events.map((event) => decodeTagged(event.encoded(this.#prevKv)));
   }

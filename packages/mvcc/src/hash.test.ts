@@ -7,7 +7,7 @@ import { openStore } from "./restore.ts";
 import type { Store } from "./store.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
-/** What etcd 3.5.30 was asked, and its answers, one a line. */
+/** Requests to etcd 3.5.30 and its responses, one per line. */
 type Write =
   | { readonly op: "put"; readonly key: string; readonly value: string; readonly lease: string }
   | { readonly op: "delete"; readonly key: string; readonly end?: string };

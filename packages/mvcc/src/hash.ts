@@ -1,6 +1,7 @@
 /**
- * etcd's HashKV: a CRC-32C over the rows of the `key` bucket up to a revision, as if everything below the last compaction were
- * removed already, so that members agree however far each has come. In slices; writes go on meanwhile, compaction waits.
+ * etcd's HashKV: a CRC-32C over the rows of the `key` bucket up to a revision, as if everything below the last
+ * compaction were removed already, so that members agree however far each has compacted. It runs in slices; writes
+ * continue meanwhile, but compaction waits.
  *
  *     a row counts unless   it is above `rev`,
  *                           or at or below the compacted revision and not what a reader at `rev` sees of its key,
@@ -21,8 +22,8 @@ export type HashResult = {
   /** The revision that was hashed. */
   readonly revision: number;
   /**
-   * False where a reader at the revision sees no key. etcd skips no row then, so members that have come to different points of the same compaction
-   * have different hashes, and nothing is wrong.
+   * False if a reader at the revision sees no key. etcd then skips no row, so healthy members at different points of
+   * the same compaction have different hashes.
    */
   readonly isComparable: boolean;
 };
@@ -40,8 +41,8 @@ export type HashScope = {
 const MAX_REMEMBERED = 10;
 
 /**
- * Hashes that were taken while compacting: at the compacted revision, with the compaction before. etcd answers HashKV at that
- * very revision with them, so that members which compacted at different times can be compared.
+ * Hashes that were taken while compacting: at the compacted revision, with the compaction before. etcd returns them for
+ * HashKV at exactly that revision, so that members which compacted at different times can be compared.
  */
 export class CompactionHashes {
   readonly #newestLast: HashResult[] = [];
@@ -107,7 +108,7 @@ export class HashRun {
     return this.result();
   }
 
-  /** Lets compaction go on; of no effect on a complete run. */
+  /** Lets compaction continue; does nothing for a complete run. */
   close(): void {
     if (!this.#open) return;
     this.#open = false;

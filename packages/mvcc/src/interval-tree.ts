@@ -1,7 +1,7 @@
 /**
- * Intervals of keys, and which of them hold a given key: for watchers of ranges, and for whoever grants permissions on ranges. A
- * treap ordered by (from, to), in which each node knows the highest end below it, so that whole subtrees that end before a key
- * are passed over. Its shape depends on the order of insertions alone.
+ * Intervals of keys, and which of them hold a given key: for watchers of ranges, and for range permissions. A treap
+ * ordered by (from, to), in which each node knows the highest end below it, so that whole subtrees that end before a
+ * key are skipped. Its shape depends on the order of insertions alone.
  */
 import type { KeyRange } from "./key-range.ts";
 

@@ -149,7 +149,7 @@ describe("mvcc/key-index", () => {
             if (newest === undefined || newest.dead) assert.equal(at, -1);
             else assert.deepEqual([index.key.mainAt(at), index.key.subAt(at)], [newest.main, newest.sub]);
           }
-          // What is above the compaction, and everything of the compacted revision itself from its first kept change, is there.
+          // Everything above the compaction remains, and the compacted revision itself from its first kept change.
           const keptAbove = all.filter(({ main }) => main > floor).length;
           assert.equal(
             Array.from({ length: index.key.length }, (_, k) => index.key.mainAt(k)).filter((m) => m > floor).length,

@@ -1,17 +1,17 @@
 /**
- * The revisions of one key that are still there, oldest first, as etcd's generations. A generation begins with the put that
- * creates the key and ends with the tombstone that deletes it. For
+ * The revisions of one key that are still there, oldest first, as etcd's generations. A generation begins with the put
+ * that creates the key and ends with the tombstone that deletes it. For
  *
  *     put(2) put(4) delete(5) put(7)          the revisions are 2, 4, 5t | 7: two generations, the last one alive
  *
  *     read at 4 -> 4      at 5, 6 -> nothing      at 3 -> 2      at 8 -> 7
  *     compact at 4 -> 4, 5t | 7                   4 is what a reader at 4 sees
- *     compact at 5 ->    5t | 7                   the tombstone at the compacted revision itself stays: a watcher may start there
+ *     compact at 5 ->    5t | 7                   the tombstone at 5 itself stays: a watcher may start there
  *     compact at 6 ->         7                   the generation is over
  *     delete(9), compact at 10 -> nothing         the key leaves the index
  *
- * Invariant: revisions rise; the first of a generation needs no mark, because what follows a tombstone begins a new one.
- * This is a read-only view of a page (revision-list.ts). Its methods may be called only until the index changes.
+ * Invariant: revisions rise; the first of a generation needs no mark, because what follows a tombstone begins a new
+ * one. This is a read-only view of a page (revision-list.ts). Its methods may be called only until the index changes.
  */
 import type { Page } from "./pages/page.ts";
 import { CREATED, mainField, markField, readCount, readField, VERSION } from "./revision-list.ts";
@@ -52,7 +52,7 @@ export class KeyIndex {
     return (readField(this.#view, this.#list, markField(at)) & 1) === 1;
   }
 
-  /** Place of exactly this change, or -1. */
+  /** Position of exactly this change, or -1. */
   indexOf(main: number, sub: number): number {
     for (let at = this.#newestAt(main); at >= 0 && this.mainAt(at) === main; at--)
       if (this.subAt(at) === sub) return at;
@@ -64,7 +64,7 @@ export class KeyIndex {
     return main > this.modMain || (main === this.modMain && sub > this.modSub);
   }
 
-  /** Place of the put that a reader at revision `rev` sees; -1 where the key is not there. */
+  /** Position of the put that a reader at revision `rev` sees; -1 where the key is not there. */
   find(rev: number): number {
     const at = this.#newestAt(rev);
     return at >= 0 && !this.tombstoneAt(at) ? at : -1;
@@ -87,7 +87,7 @@ export class KeyIndex {
     return first;
   }
 
-  /** Place of the newest revision at or below `rev`; -1 where all are above. */
+  /** Position of the newest revision at or below `rev`; -1 where all are above. */
   #newestAt(rev: number): number {
     let low = 0;
     let high = this.length - 1;

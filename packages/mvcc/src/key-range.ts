@@ -1,6 +1,6 @@
 /**
- * Intervals of keys. The two byte strings of a request become one record at the edge, once, and everything behind works
- * with that: check and execution cannot see different intervals.
+ * Intervals of keys. The two byte strings of a request become one record at the edge, once, and all later code uses
+ * that, so the check and the execution cannot see different intervals.
  *
  *     range_end    interval
  *     absent       the key alone:  [key, key + "\0")
@@ -22,8 +22,8 @@ export type KeyRange = {
 export const OPEN_END = "\u0100";
 
 /**
- * The interval that a request means. @param rangeEnd undefined for the key alone. Present and empty it is "no end", as etcd 3.5
- * reads it; a caller for whom empty is absent says so by passing undefined.
+ * The interval that a request means. @param rangeEnd undefined for the key alone. Present and empty it is "no end", as
+ * etcd 3.5 reads it; a caller that treats empty as absent passes undefined.
  */
 export function keyRange(key: Uint8Array, rangeEnd?: Uint8Array): KeyRange {
   const from = latin1FromBytes(key);

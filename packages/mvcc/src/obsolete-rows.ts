@@ -1,7 +1,7 @@
 /**
- * Tells which rows a compaction removes. Rows arrive in revision order, which is random in the index, so a search for each would miss the
- * cache several times. Instead one pass over the index marks revisions as kept or dropped, in a table that is addressed by revision.
- * Revisions can share a cell; only then is the index searched.
+ * Tells which rows a compaction removes. Rows arrive in revision order, which is random in the index, so a search for
+ * each would miss the cache several times. Instead one pass over the index marks revisions as kept or dropped, in a
+ * table that is addressed by revision. Revisions can share a cell; only then is the index searched.
  */
 import type { KeyIndex } from "./key-index.ts";
 import { mainOf, subOf } from "./revision.ts";

@@ -1,11 +1,11 @@
-/** What a range asks for, of what, and what comes back. */
+/** The query, source and result of a range. */
 import type { RangeRequest } from "@quorate/proto";
 import type { RowReader } from "./row-reader.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
-/** What of a range request the store reads; whether other members are asked first is not its business. */
+/** The parts of a range request that the store reads. Linearizability is the caller's concern. */
 export type RangeQuery = Omit<RangeRequest, "serializable"> & {
-  /** The caller knows the count, and is told none. */
+  /** The caller knows the count, so none is computed. */
   readonly uncounted?: boolean;
 };
 

@@ -1,11 +1,11 @@
 /**
- * The work of one range request, in slices. All of it is at the revision at which it began: what is written meanwhile has higher ones, and
- * the rows that it needs stay for as long as the store is held (`Store.hold`).
+ * The work of one range request, in slices. It reads the revision at which it began: later writes have higher ones, and
+ * its rows are kept while the store is held (`Store.hold`).
  *
  *     walk the index --each living key--> filter --in key order--> read its row --> sink
  *                                               \--any other-----> Selection --best first--> read its row --> sink
  *
- * Rows are read when they are wanted and not before: to sort by revisions the index is enough.
+ * Rows are read lazily: sorting by revision needs only the index.
  */
 import { compareBytes, EMPTY_BYTES } from "@quorate/base";
 import { decodeKeyValue, encodeKeyValue, SortOrder, SortTarget } from "@quorate/proto";
@@ -17,7 +17,7 @@ import type { RangeQuery, ReadView } from "./range-query.ts";
 import { readRowHead } from "./row-head.ts";
 import { Selection } from "./selection.ts";
 
-/** Takes the rows of an answer, in its order. An array is one. */
+/** Receives the rows of a response, in order. An array qualifies. */
 export type RowSink = { push(row: Uint8Array): unknown };
 
 /** What a sort looks at. */
@@ -55,7 +55,7 @@ export class RangeRun {
     this.#isFiltered = hasFilter(query);
     const isSorted = needsSort(query) && !query.countOnly && !this.#range.single;
     this.#selection = isSorted ? new Selection(this.#limit, comparator(query)) : undefined;
-    // One more than the limit tells whether there are more. Where order decides who comes first, all are needed.
+    // One more than the limit shows whether there are more. If the rows are sorted first, all are needed.
     const isCut = !isSorted || (keepsKeyOrder(query) && !this.#isFiltered);
     this.#wanted = query.countOnly ? 0 : isCut ? this.#limit + 1 : Number.POSITIVE_INFINITY;
     const known = query.uncounted && !query.countOnly ? 0 : view.index.countNow(this.#range, this.#rev);
@@ -73,7 +73,7 @@ export class RangeRun {
     return this.#count;
   }
 
-  /** Goes on until the budget is used up; true when all rows are in the sink. @throws MvccError `Corrupt`. */
+  /** Continues until the budget is used up; true when all rows are in the sink. @throws MvccError `Corrupt`. */
   step(budget: Budget): boolean {
     if (this.#cursor !== undefined) this.#walk(this.#cursor, budget);
     if (this.#cursor === undefined && !this.#done) this.#done = this.#selection === undefined || this.#emit(budget);
@@ -97,7 +97,7 @@ export class RangeRun {
     if (isPaused) this.#cursor = stoppedAt;
   }
 
-  /** False where no key behind this one matters. */
+  /** False if no later key matters. */
   #look(key: KeyIndex, budget: Budget): boolean {
     budget.left -= LOOK_UNITS;
     const at = key.find(this.#rev);

@@ -1,12 +1,13 @@
 /**
- * What a range request means, as one function over a view: the same for a read of the store, a read inside a transaction and
- * each chunk of a stream. Keys come as rows, encoded KeyValues that can be copied into a response as they are.
+ * What a range request means, as one function over a view: the same for a read of the store, a read inside a
+ * transaction and each chunk of a stream. Keys come as rows, encoded KeyValues that can be copied into a response as
+ * they are.
  */
 import { endless } from "./budget.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 import { hasFilter, RangeRun, readableRevision } from "./range-run.ts";
 
-/** Answers a range request in one go. @throws MvccError `Compacted`, `FutureRev`. */
+/** Serves a range request in one go. @throws MvccError `Compacted`, `FutureRev`. */
 export function evaluateRange(view: ReadView, query: RangeQuery): RangeResult {
   const isPlainGet = query.rangeEnd === undefined && !query.countOnly && !query.keysOnly && !query.uncounted;
   if (isPlainGet && !hasFilter(query)) return readKey(view, query);

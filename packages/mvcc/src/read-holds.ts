@@ -1,6 +1,6 @@
 /**
- * Long reads under way, by the compaction that was the last when they began. A later one waits for them before it removes anything. Reads
- * that begin after it never hold it up, so it comes to its turn however many there are.
+ * Tracks long reads by the last compaction before they began. A later compaction waits for them before it removes
+ * anything. Reads that begin after it do not delay it, so it cannot starve.
  */
 import { assert } from "@quorate/base";
 
@@ -8,7 +8,7 @@ export class ReadHolds {
   /** How many began after which compaction. */
   readonly #counts: Map<number, number> = new Map<number, number>();
 
-  /** @returns what ends it. */
+  /** @returns a function that releases the hold. */
   add(compactRev: number): () => void {
     this.#counts.set(compactRev, (this.#counts.get(compactRev) ?? 0) + 1);
     let isOpen = true;
@@ -21,7 +21,7 @@ export class ReadHolds {
     };
   }
 
-  /** True while a read is under way that began before the compaction at `rev`. */
+  /** True while a read that began before the compaction at `rev` is in progress. */
   isAnyBefore(rev: number): boolean {
     for (const compactRev of this.#counts.keys()) if (compactRev < rev) return true;
     return false;

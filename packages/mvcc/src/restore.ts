@@ -1,7 +1,7 @@
 /**
- * Opens a store on a backend: adds rows to the index in the order in which they were written, in slices. It reads all rows, or those
- * that are newer than a checkpoint. The revision is the highest of the rows and the compaction records: a compaction may have removed
- * the rows of the last revisions, and a revision is never used twice.
+ * Opens a store on a backend: adds rows to the index in the order in which they were written, in slices. It reads all
+ * rows, or those that are newer than a checkpoint. The revision is the highest of the rows and the compaction records:
+ * a compaction may have removed the rows of the last revisions, and a revision is never used twice.
  */
 import { assert, type Backend, type RowScan } from "@quorate/base";
 import { newStoreCounts, type StoreCounts } from "./counts.ts";
@@ -69,7 +69,7 @@ export class Restore {
   #addRow(key: Uint8Array, row: Uint8Array): void {
     const head = readRowHead(row);
     this.#lastMain = mainOf(key);
-    // etcdutl's revision bump leaves an empty row, which is a put of the empty key with nothing in it: version 0 is no tombstone.
+    // etcdutl's revision bump leaves an empty row: an empty put of the empty key, whose version 0 is not a tombstone.
     const version = isTombstone(key) ? 0 : Math.max(1, head.version);
     const { keyStart, keyEnd, created, lease } = head;
     this.#indexes.keys.restoreBytes(row, keyStart, keyEnd, this.#lastMain, subOf(key), created, version);

@@ -3,8 +3,8 @@
  *
  *     u32: count * 2 + wide | created | version | main, mark | main, mark | ... | spare capacity
  *
- * Revisions are oldest first; mark is sub * 2, plus 1 for a tombstone. The numbers are u32, or f64 ("wide") once one of them needs it.
- * Checkpoints store this layout: change their version with it.
+ * Revisions are oldest first; mark is sub * 2, plus 1 for a tombstone. The numbers are u32, or f64 ("wide") once one of
+ * them needs it. Checkpoints store this layout: change their version with it.
  */
 import { copySpan } from "./pages/key-buffer.ts";
 import type { Page } from "./pages/page.ts";

@@ -1,5 +1,6 @@
 /**
- * Revisions as the backend stores them. One main revision is one write transaction; its changes are numbered by sub, from 0.
+ * Revisions as the backend stores them. One main revision is one write transaction; its changes are numbered by sub,
+ * from 0.
  *
  *     8 bytes main, big-endian | '_' | 8 bytes sub, big-endian | 't' only where the change deleted the key
  *

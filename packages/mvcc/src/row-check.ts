@@ -1,6 +1,6 @@
 /**
- * Compares the backend's rows with indexes that came from a checkpoint: a sample before they are used, and all rows in the background.
- * The backend verifies each row's checksum as it is read.
+ * Compares the backend's rows with indexes that came from a checkpoint: a sample before they are used, and all rows in
+ * the background. The backend verifies each row's checksum as it is read.
  */
 import { type BackendReader, latin1FromBytes } from "@quorate/base";
 import { MvccError } from "./errors.ts";
@@ -23,7 +23,7 @@ export class RowCheck {
     this.#rows = new RowWalk(backend, indexes.revision);
   }
 
-  /** Checks the next `budget` rows while the store is in use. Returns true after the last. @throws MvccError `Corrupt`. */
+  /** Checks the next `budget` rows while the store is in use. True after the last. @throws MvccError `Corrupt`. */
   step(budget: number): boolean {
     return this.#rows.step(budget, (key, row) => this.#check(key, row, true));
   }

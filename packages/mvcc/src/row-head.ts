@@ -26,7 +26,7 @@ export function readRowHead(row: Uint8Array): RowHead {
       else r.skip(tag, 0);
     }
   } catch (error) {
-    if (error instanceof ProtoError) throw new MvccError("Corrupt", "mvcc: a row is no KeyValue", error);
+    if (error instanceof ProtoError) throw new MvccError("Corrupt", "mvcc: a row is not a KeyValue", error);
     throw error;
   }
   return head;

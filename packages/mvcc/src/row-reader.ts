@@ -1,19 +1,22 @@
 /**
- * Reads rows by their revision, and keeps those that are short and were read lately. What a revision wrote never changes, so what is kept here
- * is as good as what the backend would find, check and copy again. A store of its own comes with each snapshot.
+ * Reads rows by revision, and caches short ones that were read recently. A revision's row never changes, so the cache
+ * saves the backend's lookup, check and copy. Each snapshot comes with a new store, and so with a new cache.
  */
 import { type Backend, SerialMap, Slab } from "@quorate/base";
 import { MvccError } from "./errors.ts";
 import { REVISION_BYTES, writeRevision } from "./revision.ts";
 
-/** With so much kept all of it goes, and what is still read comes back. */
+/** At this size the whole cache is cleared; rows that are still read come back. */
 const MAX_BYTES = 8 * 1024 * 1024;
 /** What it takes to keep a row, beside its bytes. */
 const ENTRY_BYTES = 224;
 /** To copy a longer row costs more than to find it. */
 const MAX_KEPT_BYTES = 1024;
 const SLAB_BYTES = 32 * 1024;
-/** So many changes of a transaction share one number with their main revision: what etcd allows by default, and odd, so that places differ in their low bits. */
+/**
+ * Changes of a transaction that share one number with their main revision: etcd's default limit, made odd so that the
+ * low bits differ.
+ */
 const SUBS = 129;
 
 export class RowReader {
@@ -28,7 +31,7 @@ export class RowReader {
     this.#backend = backend;
   }
 
-  /** The encoded KeyValue that was put at this revision. @throws MvccError `Corrupt` where the index knows it and the backend does not. */
+  /** The encoded KeyValue that was put at this revision. @throws MvccError `Corrupt` if only the index has it. */
   get(main: number, sub: number): Uint8Array {
     const place = main * SUBS + sub;
     if (sub >= SUBS || place > Number.MAX_SAFE_INTEGER) return this.#read(main, sub);

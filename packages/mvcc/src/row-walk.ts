@@ -1,4 +1,4 @@
-/** Reads the rows of the `key` bucket in revision order, in slices that are bounded in rows and in bytes. The backend may change between slices. */
+/** Reads the `key` bucket in revision order, in slices of bounded rows and bytes. The backend may change in between. */
 import type { BackendReader, RowScan } from "@quorate/base";
 import type { KeyIndex } from "./key-index.ts";
 import { encodeRevision, mainOf } from "./revision.ts";

@@ -1,13 +1,13 @@
 /**
- * Rows of the `key` bucket: a revision, and the KeyValue of that revision in etcd's encoding. The encoded form is also what range
- * responses and watch events contain, so rows travel as bytes and are decoded only where a field is needed.
+ * Rows of the `key` bucket: a revision, and the KeyValue of that revision in etcd's encoding. The encoded form is also
+ * what range responses and watch events contain, so rows travel as bytes and are decoded only where a field is needed.
  */
 import { type Backend, latin1FromBytes, Slab } from "@quorate/base";
 import { type KeyValue, sizeId, sizeKeyValue, sizeNumber, Writer, writeKeyValue } from "@quorate/proto";
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 import { type RowHead, readRowHead } from "./row-head.ts";
 
-/** Rows live until the host has committed them, events until watchers have them: neighbours go together. */
+/** Rows live until the host has committed them, events until watchers have them: neighbours are freed together. */
 const SLAB_BYTES = 64 * 1024;
 
 /** Memory for rows and events, one per store. */
@@ -18,7 +18,7 @@ export function newRowSlab(): Slab {
 /** Keys and rows on their way to the backend, which copies them. */
 const REVISION = new Uint8Array(REVISION_BYTES);
 const TOMBSTONE = new Uint8Array(TOMBSTONE_BYTES);
-/** Room for what a request may hold by default. Memory that no row has reached is not resident. */
+/** Space for a request of the default maximum size. Memory that no row has reached is not resident. */
 const SCRATCH_BYTES = 2 * 1024 * 1024;
 const MAX_KEPT_VIEW_BYTES = 2048;
 const SCRATCH = new Uint8Array(SCRATCH_BYTES);
@@ -34,7 +34,7 @@ export type RowStore = { readonly backend: Backend; readonly slab: Slab };
 /** Where a change goes. */
 export type RowPlace = { readonly main: number; readonly sub: number; readonly tombstone: boolean };
 
-/** Stores a change and gives back its row. */
+/** Stores a change and returns its row. */
 export function putRow({ backend, slab }: RowStore, { main, sub, tombstone }: RowPlace, kv: KeyValue): Uint8Array {
   const row = slab.allocate(sizeKeyValue(kv));
   writeKeyValue(new Writer(row), kv);
@@ -42,7 +42,7 @@ export function putRow({ backend, slab }: RowStore, { main, sub, tombstone }: Ro
   return row;
 }
 
-/** The same where nobody asks for the row: then it needs no memory of its own. */
+/** The same if the row is not needed, which saves its allocation. */
 export function putRowUnseen(store: RowStore, place: RowPlace, kv: KeyValue): void {
   const size = sizeKeyValue(kv);
   if (size > SCRATCH_BYTES) {

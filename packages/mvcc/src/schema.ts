@@ -1,4 +1,4 @@
-/** Names of mvcc's rows in the `meta` bucket, as etcd has them. Their values are revisions of 17 bytes. */
+/** Names of mvcc's rows in the `meta` bucket, as in etcd. Their values are revisions of 17 bytes. */
 import type { BackendReader } from "@quorate/base";
 import { decodeRevision } from "./revision.ts";
 

@@ -1,6 +1,6 @@
 /**
- * The first of many rows in some order, without holding all of them where few are wanted, and without sorting all of them at once where many
- * are. Rows that are equal keep the order in which they came.
+ * The first of many rows in some order, without holding all of them where few are wanted, and without sorting all of
+ * them at once where many are. Rows that are equal keep the order in which they came.
  *
  *     add --> run of up to 4,096 rows --full: sorted--> few wanted: cut to these, and filled up again
  *                                                   --> many: kept; the runs are merged as rows are taken out
@@ -19,7 +19,7 @@ export class Selection<Order> {
   readonly #runRows: number;
   #open: Place<Order>[] = [];
   readonly #runs: Place<Order>[][] = [];
-  /** The last that is wanted of what came so far; where few are wanted. */
+  /** The last wanted row so far, if only few are wanted. */
   #last: Place<Order> | undefined = undefined;
   /** While rows are taken out: the runs by their next row, the last one first. */
   #heads: Head<Order>[] | undefined = undefined;

@@ -1,4 +1,4 @@
-/** The state of a store, which the parts of it share, and who else hears of its changes. */
+/** The state that the parts of a store share, and the listeners for its changes. */
 import { type Backend, latin1FromBytes, type Slab } from "@quorate/base";
 import type { Change } from "./change.ts";
 import type { StoreCounts } from "./counts.ts";
@@ -34,13 +34,13 @@ export const noLeases: LeaseAttachments = { setLease() {}, setLeaseOfBytes() {} 
 export interface CommitListener {
   /** Whether `committed` wants the changes. */
   readonly listening: boolean;
-  /** Called where somebody listens. @param changes undefined where nobody did when the transaction began. */
+  /** Called if there is a listener. @param changes undefined if there was none when the transaction began. */
   committed(changes: readonly Change[] | undefined): void;
-  /** History is about to go: whoever still needs it reads it now. */
+  /** History is about to be compacted: the listener must read what it needs now. */
   compacting(): void;
 }
 
-/** What the files of this package share. `Store` owns it; WriteTxn, Compaction and HashRun work on it while they are open. */
+/** The state that this package's files share. `Store` owns it; open WriteTxns, Compactions and HashRuns use it. */
 export type StoreState = {
   readonly backend: Backend;
   readonly rows: RowReader;
@@ -55,9 +55,9 @@ export type StoreState = {
   compactRev: number;
   /** A write transaction is open. */
   writing: boolean;
-  /** Hashes under way, for which compaction waits. */
+  /** Hashes in progress, for which compaction waits. */
   holds: number;
-  /** Reads under way, for which compactions wait that came after them. */
+  /** Reads in progress, for which later compactions wait. */
   readonly reads: ReadHolds;
   listener: CommitListener | undefined;
 };

@@ -1,7 +1,7 @@
 /**
- * The revisioned keyspace of one member: index in memory, rows in the backend, one write transaction at a time. Revisions only
- * rise: a transaction that changes nothing takes none. It never waits, and long work (restore, compaction, hashing) is handed
- * out in slices that the host steps.
+ * The revisioned keyspace of one member: index in memory, rows in the backend, one write transaction at a time.
+ * Revisions only rise: a transaction that changes nothing takes none. It never waits, and long work (restore,
+ * compaction, hashing) is handed out in slices that the host steps.
  */
 import { assert, type Backend } from "@quorate/base";
 import type { ChangeFilter } from "./change.ts";
@@ -24,7 +24,7 @@ export class Store implements ReadView {
   readonly #compaction: Compaction;
   #filter: ChangeFilter | undefined = undefined;
 
-  /** Made by `Restore`. @param finishedCompact how far the rows are compacted; below `state.compactRev` the work goes on. */
+  /** Created by `Restore`. @param finishedCompact how far rows are compacted; resumes if below `state.compactRev`. */
   constructor(state: StoreState, finishedCompact: number) {
     this.#state = state;
     this.#compaction = new Compaction(state, finishedCompact);
@@ -56,20 +56,20 @@ export class Store implements ReadView {
     return this.#state.rows;
   }
 
-  /** One party hears of commits: the watchers. */
+  /** There is one commit listener: the watchers. */
   listen(listener: CommitListener, filter?: ChangeFilter): void {
     assert(this.#state.listener === undefined, "a store has one listener");
     this.#state.listener = listener;
     this.#filter = filter;
   }
 
-  /** Answers a range request. @throws MvccError `Compacted`, `FutureRev`. */
+  /** Serves a range request. @throws MvccError `Compacted`, `FutureRev`. */
   range(query: RangeQuery): RangeResult {
     this.#state.counts.rangeTotal++;
     return evaluateRange(this, query);
   }
 
-  /** What a reader sees now, for reads that go on while others write. Where that takes more than one turn, `hold` the store. */
+  /** The current view, for reads that continue during writes. If they take more than one turn, `hold` the store. */
   now(): ReadView {
     const { rows, index, currentRev, compactRev } = this.#state;
     return { rows, index, currentRev, compactRev };
@@ -81,7 +81,7 @@ export class Store implements ReadView {
     return new RangeRun(view, query, sink);
   }
 
-  /** Until the function that it gives back is called, everything stays that can be read now, whatever is compacted meanwhile. */
+  /** Keeps everything that is readable now from being compacted away, until the returned function is called. */
   hold(): () => void {
     return this.#state.reads.add(this.#state.compactRev);
   }
@@ -122,7 +122,7 @@ export class Store implements ReadView {
     return this.#compaction.finishedRev;
   }
 
-  /** The hashes of the last compactions, by ascending revision: other members have the same, whenever each of them compacted. */
+  /** The hashes of the last compactions, by ascending revision. All members have the same, whenever they compacted. */
   get compactionHashes(): readonly HashResult[] {
     return this.#compaction.hashes.list();
   }
@@ -133,7 +133,8 @@ export class Store implements ReadView {
   }
 
   /**
-   * Begins etcd's HashKV at `rev` (0: now; below it nothing counts, as in etcd). Step the run until it is done, or close it: compaction waits for it.
+   * Begins etcd's HashKV at `rev` (0: now; below it nothing counts, as in etcd). Step the run until it is done, or
+   * close it: compaction waits for it.
    * @throws MvccError `Compacted`, `FutureRev`.
    */
   hashKv(rev: number): HashRun {

@@ -1,6 +1,6 @@
 /**
- * All keys in byte order, each with its revisions, in pages outside the JavaScript heap. Values are in the backend, under their revision.
- * A key is passed as a latin1 string or as a span of bytes.
+ * All keys in byte order, each with its revisions, in pages outside the JavaScript heap. Values are in the backend,
+ * under their revision. A key is passed as a latin1 string or as a span of bytes.
  */
 import { assert, bytesFromLatin1 } from "@quorate/base";
 import { KeyIndex } from "./key-index.ts";
@@ -125,7 +125,7 @@ export class TreeIndex {
     return from >= to ? 0 : this.pages.weightOf(from, upperBound(to));
   }
 
-  /** Visits the keys in [from, to) until `visit` returns false, and returns that key. The index must not change meanwhile. */
+  /** Visits the keys in [from, to) until `visit` returns false, and returns that key. The index must not change. */
   walk(from: string, to: string | undefined, visit: (index: KeyIndex) => boolean): string | undefined {
     return this.pages.walk(from, upperBound(to), (leaf, slot) => visit(new KeyIndex(leaf, slot)));
   }

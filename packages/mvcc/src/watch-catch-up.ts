@@ -1,6 +1,6 @@
 /**
- * Watchers that are behind read history in slices. A slice is one page: whoever stands in it reads along, and so those that are far behind
- * take with them whom they pass. Its work is bounded by what it reads and by what it queues.
+ * Unsynced watchers read history in slices of one page. Every watcher whose revision is in the page reads it too, so
+ * those that are far behind pick up the ones they pass. A slice is bounded by what it reads and by what it queues.
  */
 import type { Slab } from "@quorate/base";
 import type { PreviousRows } from "./event.ts";
@@ -22,7 +22,7 @@ export const DEFAULT_CATCH_UP_LIMITS: CatchUpLimits = {
 
 /** Encoded events that one slice queues: no more than go to sockets in a turn, or they would pile up. */
 const MAX_QUEUED_BYTES = 256 * 1024;
-/** One slice in so many is for who is nearest to the present, and soon done: far ones that come and come must not keep it waiting. */
+/** One slice in this many serves the watcher nearest to the present, so that a stream of far ones cannot starve it. */
 const NEAREST_EVERY = 4;
 
 export class CatchUp {
@@ -51,12 +51,12 @@ export class CatchUp {
     return undefined;
   }
 
-  /** Nobody is behind, or what was read no longer holds. */
+  /** No watcher is behind, or what was read is no longer valid. */
   forget(): void {
     this.#history.forget();
   }
 
-  /** Where the slice begins; undefined where no stream has room. */
+  /** Where the slice begins; undefined where no stream has capacity. */
   #next(behind: Iterable<Watcher>): number | undefined {
     let lowest: number | undefined;
     let highest = 0;
@@ -70,7 +70,7 @@ export class CatchUp {
   }
 }
 
-/** Queues what the page has for the watcher, as far as there is room; the bytes of it. */
+/** Queues the page's events for the watcher, as far as they fit. Returns their size. */
 function queuePage(watcher: Watcher, page: HistoryPage, currentRev: number): number {
   let bytes = 0;
   for (const batch of page.responses(watcher)) {

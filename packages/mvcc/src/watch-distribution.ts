@@ -1,6 +1,6 @@
 /**
- * Who hears what of a run of changes. Watchers of one interval share their responses, which are encoded once; so a thousand of them cost
- * little more than one. It finds batches, and moves no watcher.
+ * Matches a run of changes to watchers. Watchers of one range share their responses, which are encoded once, so a
+ * thousand cost little more than one. It only finds batches, and changes no watcher's state.
  */
 import type { EventBatch, WatchEvent } from "./event.ts";
 import { SharedResponses } from "./watch-responses.ts";
@@ -8,7 +8,8 @@ import type { Watcher } from "./watcher.ts";
 import type { WatcherGroup } from "./watcher-group.ts";
 
 /**
- * Calls `tell` once for each watcher of the group that any of the events concerns, with all that do. The group must not change meanwhile.
+ * Calls `tell` once for each watcher of the group that any of the events concerns, with all that do. The group must not
+ * change meanwhile.
  * @param events in the order in which they happened, whole revisions.
  */
 export function distribute(

@@ -1,6 +1,6 @@
 /**
- * The past as watchers read it: pages of whole revisions out of the backend. The last few are kept with what was encoded of them, so that
- * watchers who are equally far behind read and encode them once, however long their clients take.
+ * History for watchers: pages of whole revisions from the backend. The last few are cached with their encodings, so
+ * that watchers that are equally far behind read and encode them once, however slow their clients are.
  */
 import type { Slab } from "@quorate/base";
 import type { Change } from "./change.ts";
@@ -140,7 +140,7 @@ function readChanges(store: Store, from: number, limits: PageLimits, changes: Ch
   let revisions = 0;
   let bytes = 0;
   let last = store.currentRev;
-  // A transaction that is still open has written rows behind these.
+  // A transaction that is still open has written rows after these.
   const end = encodeRevision({ main: last + 1, sub: 0 });
   store.backend.range("key", encodeRevision({ main: from, sub: 0 }), end, (key, row) => {
     const rowMain = mainOf(key);

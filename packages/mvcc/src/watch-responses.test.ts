@@ -43,7 +43,7 @@ function write(watchable: WatchableStore, lengths: readonly number[]): void {
   txn.end();
 }
 
-/** Everything that the stream's watchers are still to hear, while its client reads a few responses at a time. */
+/** Everything that the stream's watchers have yet to receive, while its client reads a few responses at a time. */
 function readAll(watchable: WatchableStore, stream: WatchStream): WatchReply[] {
   const replies: WatchReply[] = [];
   for (let isDone = false; !isDone; ) {

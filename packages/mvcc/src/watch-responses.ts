@@ -1,7 +1,7 @@
 /**
- * How events are spread over responses. Short revisions share one, as it is the response that costs; a long one has its own, so that whoever
- * can take the largest event can take every response. A revision is never in two. Watchers that want the same kinds of events share
- * all of it, encodings included.
+ * How events are spread over responses. Short revisions share one, because the cost is per response; a long one has its
+ * own, so that a client that accepts the largest event accepts every response. A revision is never in two. Watchers
+ * that want the same kinds of events share all of it, encodings included.
  */
 import { EventBatch, type WatchEvent } from "./event.ts";
 import { type Watcher, wants } from "./watcher.ts";
@@ -18,7 +18,7 @@ export class SharedResponses {
     this.#events = events;
   }
 
-  /** What the watcher has not been told of these events, a batch for each response. */
+  /** The events that the watcher has not received, one batch per response. */
   of(watcher: Watcher): readonly EventBatch[] {
     const kind = (watcher.noPut ? 1 : 0) + (watcher.noDelete ? 2 : 0) + (watcher.prevKv ? 4 : 0);
     this.#byKind[kind] ??= joinRevisions(this.#wantedBy(watcher), watcher.prevKv);

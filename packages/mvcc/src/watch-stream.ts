@@ -1,7 +1,7 @@
 /**
- * The watchers of one client stream and its one queue of responses, control and events in the order in which they happened. It
- * never waits for the client: what finds no room is left to the watchable store, which brings it later. The host takes
- * responses while the client has room, and reads no further requests while `congested`.
+ * The watchers of one client stream, and its single ordered queue of control and event responses. It never waits for
+ * the client: what does not fit is left to the watchable store, which delivers it later. The host takes responses while
+ * the client has capacity, and reads no further requests while `congested`.
  */
 import { RingQueue } from "@quorate/base";
 import type { EventBatch } from "./event.ts";
@@ -26,7 +26,7 @@ export type WatchCreate = {
   readonly progressNotify: boolean;
 };
 
-/** A WatchResponse but for the header, of which it has the revision. */
+/** A WatchResponse with only the revision of its header. */
 export type WatchReply = {
   readonly watchId: number;
   /** For the header. */
@@ -63,7 +63,7 @@ export const DEFAULT_WATCH_STREAM_OPTIONS: WatchStreamOptions = {
 /** Responses with events that may wait for a stream of few watchers, and for each watcher more. */
 const LEAST_QUEUED_EVENTS = 512;
 const QUEUED_EVENTS_A_WATCHER = 8;
-/** History is queued up to this only, as it can be read again: enough for a client to read while the next slice is made. */
+/** History is queued only up to this size, since it can be read again: enough for a client until the next slice. */
 const MAX_HISTORY_EVENTS = 512;
 const MAX_HISTORY_BYTES = 128 * 1024;
 
@@ -84,11 +84,11 @@ export interface WatchedStore {
 }
 
 export class WatchStream implements WatcherQueue {
-  /** The queue held nothing and now it does. Called inside the transaction: only make a note of it. */
+  /** The queue is no longer empty. Called inside the transaction, so it must only take note. */
   onReady: (() => void) | undefined = undefined;
-  /** No room for another response with events: what is taken in here makes room. It must not end or cancel watches. */
+  /** The queue is full of events. It may take responses to make space, but must not end or cancel watches. */
   onFull: (() => void) | undefined = undefined;
-  /** A watcher of this stream waits for room. The host clears it once the stream `isLow`, and has the store look again. */
+  /** A watcher waits for capacity. The host clears this once the stream `isLow`, and makes the store retry. */
   starved = false;
   readonly #store: WatchedStore;
   readonly #options: WatchStreamOptions;
@@ -122,14 +122,14 @@ export class WatchStream implements WatcherQueue {
     return this.#queue.length - this.#queuedEvents >= this.#options.maxQueuedControls;
   }
 
-  /** True while another response with events of the present finds room. */
+  /** True while another response with live events fits. */
   get hasRoom(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
     const most = LEAST_QUEUED_EVENTS + QUEUED_EVENTS_A_WATCHER * this.#watchers.size;
     return this.#queuedEvents < Math.min(maxQueuedEvents, most) && this.#queuedBytes < maxQueuedBytes;
   }
 
-  /** True while another response with events of the past finds room. */
+  /** True while another response with past events fits. */
   get hasRoomForHistory(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
     return (
@@ -138,7 +138,9 @@ export class WatchStream implements WatcherQueue {
     );
   }
 
-  /** True while little waits: time to look after a watcher that starves. Not sooner, as each look should bring more than a response. */
+  /**
+   * True while little is queued: time to serve a starved watcher. Not sooner, so each retry brings several responses.
+   */
   get isLow(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
     return (
@@ -159,7 +161,7 @@ export class WatchStream implements WatcherQueue {
     return reply;
   }
 
-  /** Answers a create request: with `created`, before any of the watcher's events; refused ones with `canceled` as well. */
+  /** Responds to a create request with `created`, before any event; to a refused one also with `canceled`. */
   create(request: WatchCreate): void {
     this.#store.publish();
     const revision = this.#store.currentRev;
@@ -186,13 +188,13 @@ export class WatchStream implements WatcherQueue {
     this.#store.add(watcher);
   }
 
-  /** Answers a create request that is not granted. @param reason for the client. */
+  /** Refuses a create request. @param reason for the client. */
   refuse(reason: string): void {
     const revision = this.#store.currentRev;
     this.#put({ watchId: NO_WATCH_ID, revision, created: true, canceled: true, cancelReason: reason });
   }
 
-  /** Ends a watch; an id that is not there is not answered. */
+  /** Cancels a watch. An unknown id gets no response. */
   cancel(watchId: number): void {
     const watcher = this.#watchers.get(watchId);
     if (watcher === undefined) return;
@@ -201,7 +203,7 @@ export class WatchStream implements WatcherQueue {
     this.#put({ watchId, revision: this.#store.currentRev, canceled: true });
   }
 
-  /** Answers a progress request where all watchers have everything; dropped silently where not: the client asks again. */
+  /** Responds to a progress request if all watchers are synced. Otherwise drops it silently; the client asks again. */
   requestProgress(): void {
     this.#store.publish();
     const revision = this.#store.currentRev;
@@ -210,7 +212,10 @@ export class WatchStream implements WatcherQueue {
     this.#put({ watchId: NO_WATCH_ID, revision });
   }
 
-  /** The host's progress timer has run down: tells watchers that asked for it and heard nothing since the last time. */
+  /**
+   * The progress timer has fired: notifies the watchers that asked for it and have received nothing since the last
+   * time.
+   */
   tickProgress(): void {
     this.#store.publish();
     const revision = this.#store.currentRev;
@@ -230,7 +235,7 @@ export class WatchStream implements WatcherQueue {
     this.#lastBatch = undefined;
   }
 
-  /** Queues events of the present for a watcher of this stream; false where there is no room, and nothing was queued. */
+  /** Queues live events for a watcher of this stream. Returns false, and queues nothing, if they do not fit. */
   pushEvents(watcher: Watcher, batch: EventBatch, revision: number): boolean {
     if (!this.hasRoom) this.onFull?.();
     if (this.hasRoom) {
@@ -241,14 +246,14 @@ export class WatchStream implements WatcherQueue {
     return false;
   }
 
-  /** The same for events of the past. */
+  /** The same for past events. */
   pushHistory(watcher: Watcher, batch: EventBatch, revision: number): boolean {
     if (!this.hasRoomForHistory) return false;
     this.#putEvents(watcher, batch, revision);
     return true;
   }
 
-  /** Ends a watch whose history is gone. The revision of its header is 0, as etcd has it. */
+  /** Ends a watch whose history is gone. The revision of its header is 0, as in etcd. */
   pushCompacted(watcher: Watcher, compactRevision: number): void {
     this.#watchers.delete(watcher.id);
     this.#put({ watchId: watcher.id, revision: 0, canceled: true, compactRevision });
@@ -323,7 +328,7 @@ export function watchedRange({ key, rangeEnd }: Pick<WatchCreate, "key" | "range
   return keyRange(key.length === 0 ? FIRST_KEY : key, rangeEnd);
 }
 
-/** True where the watcher has been told of everything up to `revision`, and has begun by then. */
+/** True if the watcher has started and received everything up to `revision`. */
 function hasAll(watcher: Watcher, revision: number): boolean {
   return watcher.state === "synced" && revision >= watcher.startRev;
 }

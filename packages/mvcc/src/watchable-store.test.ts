@@ -17,11 +17,11 @@ const STREAM = { maxQueuedEvents: 2, maxQueuedControls: 1000, maxQueuedBytes: 1_
 /** One change as history has it: `key@revision=value`, or `key@revision-`; then what was there before. */
 type Happened = { readonly key: string; readonly rev: number; readonly line: string; readonly before: string };
 
-/** A client's end of one watch: what it asked for, and what it was told. */
+/** A client's end of one watch: what it asked for, and what it received. */
 class Client {
   readonly range: KeyRange;
   readonly create: WatchCreate;
-  /** The first revision that it must hear of. */
+  /** The first revision that it must receive. */
   readonly first: number;
   readonly told: Happened[] = [];
   compactedAt: number | undefined = undefined;
@@ -68,7 +68,7 @@ class Client {
     else this.parts = [];
   }
 
-  /** Everything that it must have heard by now, and nothing else. */
+  /** Everything that it must have received by now, and nothing else. */
   check(history: readonly Happened[], upTo: number): void {
     const wanted = history.filter((h) => this.wants(h) && h.rev <= upTo);
     assert.deepEqual(
@@ -225,7 +225,7 @@ describe("mvcc/watchable-store", () => {
           }
         }
         for (const client of world.ended) {
-          // What it was told is a beginning of what it had to be told.
+          // What it received is a prefix of what it must receive.
           const last = client.told.at(-1)?.rev ?? 0;
           client.check(world.history, last);
           if (client.compactedAt === undefined) continue;

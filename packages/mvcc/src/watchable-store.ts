@@ -1,7 +1,7 @@
 /**
- * The store with its watchers. What the transactions of a turn changed goes to the synced watchers at its end, joined; those that are
- * behind read history in slices that the host steps; those whose queue is full wait as victims. Nothing is lost on the
- * way: a watcher gets every change of its keys once and in order, or is told that its history has been compacted.
+ * The store with its watchers. A turn's changes go to the synced watchers together at its end. Unsynced watchers read
+ * history in slices that the host steps; those with a full queue wait as victims. A watcher receives every change of
+ * its keys once and in order, or is notified that its history has been compacted.
  */
 import { assert, type Slab } from "@quorate/base";
 import type { Change, ChangeFilter } from "./change.ts";
@@ -27,8 +27,9 @@ const MAX_JOINED_CHANGES = 1_000;
 
 export class WatchableStore implements ChangeFilter, CommitListener, PreviousRows, WatchedStore {
   /**
-   * The events of a revision are all in memory at once. Watchers that need more than about this many, at least 1,000, are cancelled as if
-   * the revision were compacted, and their clients list again. The host sets it from its memory limit.
+   * The events of a revision are all in memory at once. Watchers that need more than about this many, at least 1,000,
+   * are cancelled as if the revision were compacted, and their clients list again. The host sets it from its memory
+   * limit.
    */
   maxRevisionEvents: number = Number.POSITIVE_INFINITY;
   #store: Store;
@@ -59,7 +60,7 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     return this.#store.currentRev;
   }
 
-  /** Changes are only listed where somebody watches. */
+  /** Changes are listed only if there are watchers. */
   get listening(): boolean {
     return this.#synced.size > 0;
   }
@@ -123,8 +124,8 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   }
 
   /**
-   * Tells the synced watchers what was committed since the last time, short changes joined. The host calls it when a turn's
-   * transactions are done; whatever depends on what watchers have been told does so itself, first.
+   * Sends the synced watchers what was committed since the last call, joining short changes. The host calls it after a
+   * turn's transactions; methods that depend on what watchers have received call it first.
    */
   publish(): void {
     if (this.#unpublished.length === 0) return;
@@ -142,8 +143,8 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   }
 
   /**
-   * One slice of catching up. True when no watcher is behind but for those whose stream has no room.
-   * The host calls it each turn while it says false, and otherwise when streams have been drained (etcd: every 100 ms).
+   * Runs one slice of catching up. True if only watchers with a full stream are behind. The host calls it each turn
+   * while it returns false, and otherwise when streams have been drained (etcd: every 100 ms).
    */
   syncUnsynced(limits: CatchUpLimits = DEFAULT_CATCH_UP_LIMITS): boolean {
     this.publish();
@@ -166,7 +167,7 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     return isDone;
   }
 
-  /** Gives victims what waits for them where there is room now (etcd: every 10 ms). True when none is left. */
+  /** Delivers the victims' pending events where they fit now (etcd: every 10 ms). True when no victim is left. */
   retryVictims(): boolean {
     this.publish();
     for (const watcher of this.#victims) {
@@ -179,8 +180,8 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   }
 
   /**
-   * Goes on over another store, whose history may have run ahead of what this member saw: a snapshot was installed. Every
-   * watcher goes on at the revision after the last one it was told of.
+   * Switches to the store of an installed snapshot, whose history may be ahead of what this member saw. Every watcher
+   * continues after the last revision that it received.
    */
   replaceStore(store: Store): void {
     assert(store.currentRev >= this.#store.currentRev, "a snapshot is newer than what it replaces");
@@ -251,7 +252,7 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   }
 }
 
-/** Queues events of the present up to `revision`; false where there is no room for all, and the rest waits with the watcher. */
+/** Queues live events up to `revision`. False if not all fit; the rest waits with the watcher. */
 function deliver(watcher: Watcher, batches: readonly EventBatch[], revision: number): boolean {
   for (let i = 0; i < batches.length; i++) {
     const batch = batches[i]!;

@@ -5,7 +5,7 @@
  *                 v                                                   |
  *     unsynced: reads history --reached the present--> synced: gets events as they happen
  *         |       ^                                                   |
- *         |       +---- victim: responses wait for room  <---------+
+ *         |       +---- victim: responses wait for space <---------+
  *         +--> gone: the history it needs is compacted
  */
 import type { EventBatch } from "./event.ts";
@@ -13,12 +13,12 @@ import type { KeyRange } from "./key-range.ts";
 
 /** The queue of a watcher's client, as the store fills it. */
 export interface WatcherQueue {
-  /** A watcher waits for room here. */
+  /** A watcher waits for capacity here. */
   starved: boolean;
   readonly hasRoomForHistory: boolean;
-  /** Queues events of the present; false where there is no room, and nothing was queued. */
+  /** Queues live events. Returns false, and queues nothing, if they do not fit. */
   pushEvents(watcher: Watcher, batch: EventBatch, revision: number): boolean;
-  /** The same for events of the past. */
+  /** The same for past events. */
   pushHistory(watcher: Watcher, batch: EventBatch, revision: number): boolean;
   /** Ends a watch whose history is gone. */
   pushCompacted(watcher: Watcher, compactRevision: number): void;
@@ -37,10 +37,10 @@ export type Watcher = {
   readonly prevKv: boolean;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
-  /** The next revision that it has not been told of. Invariant: everything below is in its stream's queue or beyond. */
+  /** The next revision to send. Invariant: everything below it is in its stream's queue, or has been sent. */
   minRev: number;
   state: WatcherState;
-  /** Of a victim: what waits for room. */
+  /** A victim's pending events. */
   waiting: { readonly batches: readonly EventBatch[]; readonly revision: number } | undefined;
   /** No event since the last progress tick. */
   quiet: boolean;

@@ -1,6 +1,7 @@
 /**
- * One write transaction: all its changes share a main revision, the next one, and are numbered in the order in which they are
- * made. It reads its own changes; others see none of them before it ends, which may be turns later: no backend commits until then. Nothing of it can be taken back: check what may fail before the first change.
+ * One write transaction: all its changes share a main revision, the next one, and are numbered in the order in which
+ * they are made. It reads its own changes; others see none of them before it ends, which may be turns later: no backend
+ * commits until then. It cannot be rolled back: check what may fail before the first change.
  */
 import { assert, bytesFromLatin1, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { decodeKeyValue, type KeyValue } from "@quorate/proto";
@@ -18,7 +19,7 @@ import type { RowReader } from "./row-reader.ts";
 import { type StoreState, setLeaseOfBytes } from "./store-state.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
-/** Beyond this many changes, a transaction lists only watched keys: deleting millions of others must not fill the heap. */
+/** Beyond this many changes a transaction lists only watched keys, so deleting millions cannot fill the heap. */
 const MAX_UNFILTERED_CHANGES = 1_000;
 
 export type Put = {
@@ -30,7 +31,7 @@ export type Put = {
   readonly ignoreValue?: boolean;
   /** Keep the lease that is there. */
   readonly ignoreLease?: boolean;
-  /** Answer with the row that was there. */
+  /** Return the previous row. */
   readonly prevKv?: boolean;
 };
 
@@ -43,7 +44,7 @@ export type Deleted = {
 export class WriteTxn implements ReadView {
   readonly #state: StoreState;
   readonly #main: number;
-  /** Listed only where somebody listens. */
+  /** Listed only if there is a listener. */
   readonly #changes: Change[] | undefined;
   readonly #filter: ChangeFilter | undefined;
   /** Changes so far. */
@@ -77,7 +78,7 @@ export class WriteTxn implements ReadView {
     return this.#state.rows;
   }
 
-  /** Answers a range request, this transaction's changes included. @throws MvccError `Compacted`, `FutureRev`. */
+  /** Serves a range request, this transaction's changes included. @throws MvccError `Compacted`, `FutureRev`. */
   range(query: RangeQuery): RangeResult {
     this.#operations++;
     this.#state.counts.rangeTotal++;
@@ -121,7 +122,7 @@ export class WriteTxn implements ReadView {
     return put.prevKv ? previous : undefined;
   }
 
-  /** `put` for a key and a value inside `bytes`, which are not kept. Returns the replaced row if `prevKv` asks for it. */
+  /** `put` for a key and a value inside `bytes`, which are not kept. Returns the previous row if `prevKv` is set. */
   putBytes(bytes: Uint8Array, put: PutSpans, prevKv: boolean): Uint8Array | undefined {
     const { backend, slab, rows, index, leases, counts } = this.#state;
     const { keyStart, keyEnd } = put;
@@ -158,7 +159,7 @@ export class WriteTxn implements ReadView {
     return new Deletion(this.#state.index, range, (key) => this.#delete(key, prevKv));
   }
 
-  /** Completes the transaction and gives back the store's revision. */
+  /** Completes the transaction and returns the store's revision. */
   end(): number {
     const state = this.#state;
     assert(state.writing && state.currentRev === this.#main - 1, "a transaction ends once");

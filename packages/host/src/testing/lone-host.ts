@@ -1,6 +1,6 @@
 /**
- * A host on ports in the test's hand: turns are taken when the test says so, and the log, the peers and the opening of a received snapshot note what
- * they are asked for until it says that they are done.
+ * A host on ports that the test controls. The test triggers each turn; the log, the peers and the opening of a received
+ * snapshot record their calls, and complete when the test says so.
  */
 import { MemoryBackend, Prng, silentLogger } from "@quorate/base";
 import { encodeContext, newMember, openMachine } from "@quorate/machine";
@@ -20,9 +20,9 @@ type Rows = MemoryBackend;
 export class LoneHost {
   readonly host: MemberHost<Rows, Rows>;
   readonly served: ServedMember<Rows, Rows>;
-  /** What was asked of the ports, and told, in order. */
+  /** The calls of the ports and the notifications, in order. */
   readonly noted: string[] = [];
-  /** What the log has to do: call one to have it done. */
+  /** Pending log operations: call one to complete it. */
   readonly writes: (() => void)[] = [];
   readonly sent: Message[] = [];
   readonly images: Rows[] = [];
@@ -93,7 +93,7 @@ export class LoneHost {
     for (const turn of this.#turns.splice(0)) turn();
   }
 
-  /** Turns until nothing happens any more, with a log that is done at once. */
+  /** Runs turns until idle, with a log that completes at once. */
   settle(): this {
     while (this.#turns.length > 0 || this.writes.length > 0) {
       for (const done of this.writes.splice(0)) done();
@@ -102,7 +102,7 @@ export class LoneHost {
     return this;
   }
 
-  /** It leads a cluster of its own, and has applied what it began with. */
+  /** It leads a cluster of one, and has applied its initial entries. */
   lead(): this {
     this.start().host.push({ kind: "campaign" });
     return this.settle();
@@ -122,7 +122,7 @@ export class LoneHost {
   }
 }
 
-/** Rows as a received image holds them, which stand at `index`. */
+/** The rows of a received image at `index`. */
 export function rowsAt(index: number): Opened<Rows> {
   const backend = new MemoryBackend();
   backend.commit({ index, term: TERM });

@@ -11,7 +11,7 @@ const HASH = Buffer.from("a hash").toString("base64");
 const ROOT = { username: "root" };
 const { READ, WRITE, READWRITE } = proto.PermissionType;
 
-/** A machine whose entries are proposed in somebody's name, nobody's by default. */
+/** A machine whose entries are proposed as some user; by default anonymously. */
 function newLab(backend = new MemoryBackend()) {
   const machine = openMachine(backend, { tokens: new SimpleTokens(300_000) });
   const { auth } = machine.parts;

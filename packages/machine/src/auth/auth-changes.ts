@@ -1,6 +1,6 @@
 /**
- * What the log says about users and roles, carried out by etcd's rules: which change is refused, and in which order faults are found.
- * Passwords come hashed; nobody hashes here, because every member has to store the same.
+ * Applies changes to users and roles by etcd's rules, including the order of its checks. Passwords arrive hashed,
+ * because every member must store the same hash.
  */
 import { base64Decode, compareBytes, EMPTY_BYTES, equalBytes } from "@quorate/base";
 import {
@@ -67,7 +67,7 @@ export function applyAuthChange(auth: AuthStore, change: AuthChange): void {
   }
 }
 
-/** Nobody could switch users off again without root. */
+/** Without root, auth could not be disabled again. */
 function enable(auth: AuthStore): void {
   if (auth.isEnabled) return;
   const root = auth.user(ROOT);
@@ -133,7 +133,7 @@ function grantPermission(auth: AuthStore, { name, perm }: AuthRoleGrantPermissio
   if (!isRange(perm)) throw new MachineError("InvalidAuthMgmt");
   const role = findRole(auth, name);
   const permissions = role.keyPermission;
-  // etcd looks at the first one of the same key alone: another range from that key stands beside it, perhaps twice.
+  // etcd compares only the first permission with the same key: another range from that key is added, perhaps twice.
   const at = permissions.findIndex(({ key }) => compareBytes(key, perm.key) >= 0);
   const known = permissions[at];
   const keyPermission =

@@ -1,4 +1,4 @@
-/** The row that counts the changes of users and roles. Every etcd writes it when it first starts, whether it ever has users or not. */
+/** The row that counts changes to users and roles. Every etcd writes it at its first start, even without users. */
 
 import type { Backend } from "@quorate/base";
 import { viewOf } from "@quorate/base";

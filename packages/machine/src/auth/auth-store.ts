@@ -1,6 +1,6 @@
 /**
- * Users and roles, and whether requests need them: the owner of etcd's rows for that. What a user may do is worked out when it is first asked
- * for, and again after any change. The revision counts the changes; who was let in under an older one has to be looked at again.
+ * Owns etcd's rows for users, roles and whether auth is enabled. A user's permissions are computed on first use, and
+ * again after any change. The revision counts the changes; a caller admitted under an older one must be checked again.
  */
 import { type Backend, crc32c, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { keyRange } from "@quorate/mvcc";
@@ -21,10 +21,10 @@ import { openAuthRevision, saveAuthRevision } from "./auth-revision.ts";
 import { KeySpans } from "./key-spans.ts";
 import type { Login, SimpleTokens } from "./simple-tokens.ts";
 
-/** The user that must be there, and the role that may do everything. */
+/** The required user, and the role that may do everything. */
 export const ROOT = "root";
 
-/** What a backend takes for a key. etcd's takes more, and nobody is called that. */
+/** The longest key of the backend. etcd's takes more, but no real name is that long. */
 const MAX_NAME_BYTES = 1_978;
 const NOBODY = { user: "", authRevision: 0 };
 
@@ -33,7 +33,7 @@ export type Access = {
   readonly isRoot: boolean;
   readonly reads: KeySpans;
   readonly writes: KeySpans;
-  /** Changes whenever the password is set: a checksum of its salted hash. Without the salt it is of no use for guessing. */
+  /** Changes whenever the password is set: a checksum of its salted hash, useless for guessing without the salt. */
   readonly passwordStamp: number;
 };
 
@@ -43,7 +43,7 @@ export class AuthStore {
   readonly tokens: SimpleTokens | undefined;
   #isEnabled: boolean;
   #revision: number;
-  /** Of users that are there. */
+  /** Only of existing users. */
   readonly #access = new Map<string, Access>();
 
   /** Reads what the backend holds. */
@@ -54,7 +54,7 @@ export class AuthStore {
     this.#revision = openAuthRevision(backend);
   }
 
-  /** Whether requests need a user. Asked for each of them. */
+  /** Whether auth is enabled. Checked for each request. */
   get isEnabled(): boolean {
     return this.#isEnabled;
   }
@@ -63,7 +63,7 @@ export class AuthStore {
     return this.#revision;
   }
 
-  /** Switches users on. It is no change of them: the revision stays. */
+  /** Enables auth. The revision does not change. */
   enable(): void {
     this.#backend.put("auth", AUTH_ENABLED_KEY, Uint8Array.of(1));
     this.#isEnabled = true;
@@ -78,7 +78,7 @@ export class AuthStore {
     this.#changed();
   }
 
-  /** In whose name a member asks for what nobody asked it for, such as the end of a lease: it may do everything. */
+  /** The identity of a member's own requests, such as revoking an expired lease. It may do everything. */
   get ofMembers(): { readonly user: string; readonly authRevision: number } {
     return this.#isEnabled ? { user: ROOT, authRevision: this.#revision } : NOBODY;
   }
@@ -103,7 +103,7 @@ export class AuthStore {
     return this.#rows("authRoles", decodeRole);
   }
 
-  /** Adds users or puts them in the place of those of the same name, as one change. */
+  /** Adds users, or replaces those of the same name, as one change. */
   saveUser(...users: readonly User[]): void {
     for (const user of users) this.#backend.put("authUsers", user.name, encodeUser(user));
     this.#changed();
@@ -147,7 +147,7 @@ export class AuthStore {
     this.tokens?.assign(token, user, this.accessOf(user)?.passwordStamp);
   }
 
-  /** Whose simple token it is. The password is compared too, because a snapshot skips the entries that revoke tokens. */
+  /** The user of a simple token. The password is compared too, because a snapshot skips entries that revoke tokens. */
   useToken(token: string): Login | undefined {
     const login = this.tokens?.loginOf(token);
     if (login === undefined || !this.isCurrent(login)) return undefined;
@@ -166,7 +166,7 @@ export class AuthStore {
     saveAuthRevision(this.#backend, this.#revision);
   }
 
-  /** Whoever asks may name what nobody can be called. */
+  /** A caller may pass a name that no user can have. */
   #row(bucket: "authUsers" | "authRoles", name: string): Uint8Array | undefined {
     return name === "" || isNameTooLong(name) ? undefined : this.#backend.get(bucket, encodeUtf8(name));
   }

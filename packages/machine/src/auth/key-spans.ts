@@ -1,4 +1,4 @@
-/** Keys that somebody may read or write: intervals, joined where they touch, so that a question costs one search. */
+/** The keys that a user may read or write: ranges, merged where they touch, so that a check costs one search. */
 import type { KeyRange } from "@quorate/mvcc";
 
 type Span = { readonly from: string; readonly to: string };

@@ -1,6 +1,6 @@
 /**
- * Whether somebody may do what a request asks for. Each member judges an entry when it applies it, so all come to the same; reads are judged
- * where they are read. What is judged is the interval that is then read or written, made by the same function.
+ * Checks a request's permissions. Each member checks an entry when it applies it, so all agree; reads are checked where
+ * they are served. The checked range comes from the same function as the range that is then read or written.
  */
 import { type KeyRange, keyRange } from "@quorate/mvcc";
 import type {
@@ -18,16 +18,16 @@ import type { Access, AuthStore } from "./auth-store.ts";
 export type Requester = {
   /** "" for nobody. */
   readonly user: string;
-  /** The auth store's revision under which the requester was let in; 0 for nobody. */
+  /** The auth revision under which the requester was admitted; 0 if anonymous. */
   readonly authRevision: number;
   /** Of the password with which the requester logged in. Log entries, certificates and etcd's JWTs have none. */
   readonly passwordStamp?: number;
 };
 
-/** Who knows which keys a lease has. */
+/** Knows the keys of a lease. */
 export type LeaseKeys = { has(id: bigint): boolean; attachedTo(id: bigint): ReadonlySet<string> };
 
-/** What permissions are judged by. */
+/** The state that permissions are checked against. */
 export type Judging = { readonly auth: AuthStore; readonly leases: LeaseKeys };
 
 /** A user with the role root. @throws MachineError as `checkUser`. */
@@ -37,7 +37,8 @@ export function checkRoot({ auth }: Pick<Judging, "auth">, requester: Requester)
 }
 
 /**
- * Any user who exists. Changes to other users and to roles do not matter: as in etcd, only access to keys needs the current revision.
+ * Any user who exists. Changes to other users and to roles do not matter: as in etcd, only access to keys needs the
+ * current revision.
  * @throws MachineError `UserEmpty`, `PermissionDenied`, and `AuthOldRevision` if the login has been withdrawn.
  */
 export function checkUser({ auth }: Pick<Judging, "auth">, requester: Requester): void {
@@ -60,14 +61,14 @@ export function checkMayWrite({ auth }: Pick<Judging, "auth">, requester: Reques
   if (!isRoot && !writes.covers(range)) throw new MachineError("PermissionDenied");
 }
 
-/** A lease is in the hands of who may write all its keys: revoking it deletes them. */
+/** Needs write access to all keys of the lease, because revoking it deletes them. */
 export function checkMayUseLease(judging: Judging, requester: Requester, id: bigint): void {
   const { auth, leases } = judging;
   if (!auth.isEnabled || !leases.has(id) || hasRootRole(auth, requester)) return;
   for (const key of leases.attachedTo(id)) checkMayWrite(judging, requester, oneKey(key));
 }
 
-/** Whoever may read all its keys may know which they are. */
+/** Listing a lease's keys needs read access to all of them. */
 export function checkMaySeeLease(judging: Judging, requester: Requester, id: bigint): void {
   const { auth, leases } = judging;
   if (leases.has(id)) checkMaySeeLeaseKeys({ auth }, requester, leases.attachedTo(id));
@@ -87,7 +88,7 @@ export function checkMayRange(judging: Judging, requester: Requester, { key, ran
   checkMayRead(judging, requester, keyRange(key, rangeEnd));
 }
 
-/** Both branches, and all that is nested in them: which one runs would tell what is in the store. */
+/** Checks both branches and all nested ones: which one runs would reveal the store's content. */
 export function checkMayTxn(judging: Judging, requester: Requester, txn: TxnRequest): void {
   if (!judging.auth.isEnabled) return;
   for (const { key, rangeEnd } of txn.compare) checkMayRead(judging, requester, keyRange(key, rangeEnd));
@@ -95,7 +96,7 @@ export function checkMayTxn(judging: Judging, requester: Requester, txn: TxnRequ
   for (const op of txn.failure) checkMayOperate(judging, requester, op);
 }
 
-/** What an entry of the log asks for, as every member judges it. What is not named here members ask for among themselves, or the api has judged. */
+/** Checks an entry, alike on every member. Kinds that are not listed are internal, or were checked by the api. */
 export function checkMayApply(judging: Judging, requester: Requester, body: InternalRaftRequestBody): void {
   if (body.kind === "put") checkMayPut(judging, requester, body.value);
   else if (body.kind === "deleteRange") checkMayDelete(judging, requester, body.value);

@@ -1,6 +1,6 @@
 /**
- * etcd's simple tokens: short texts that stand for a user. An entry of the log hands one out, so every member knows it; it lives in memory
- * alone, and for as long as somebody uses it. Each member counts that for itself.
+ * etcd's simple tokens: short strings that identify a user. A log entry issues one, so every member knows it. It is
+ * kept only in memory, and expires when it is unused; each member tracks that itself.
  */
 
 /** Who logged in, and with which password (`Access.passwordStamp`). */
@@ -14,14 +14,14 @@ const STREAM_POLL_MS = 1_000;
 
 export class SimpleTokens {
   readonly #ttlMs: number;
-  /** In the order in which they end: using a token puts it behind all others. */
+  /** In order of expiry: using a token moves it to the end. */
   readonly #holders = new Map<string, Holder>();
   /** Open streams by their token. */
   readonly #streams = new Map<string, Set<Stream>>();
   #nowMs = 0;
   #nextPollMs = 0;
 
-  /** @param ttlMs how long a token lasts that nobody uses. */
+  /** @param ttlMs how long an unused token lasts. */
   constructor(ttlMs: number) {
     this.#ttlMs = ttlMs;
   }
@@ -30,10 +30,10 @@ export class SimpleTokens {
     return this.#holders.size;
   }
 
-  /** Tells the host's monotonic time, and forgets what has ended. */
+  /** Advances to the host's monotonic time, and drops expired tokens. */
   advance(nowMs: number): void {
     this.#nowMs = nowMs;
-    // Told at each step of the member, and mostly there are none.
+    // Called at each step of the member, and usually there are none.
     if (this.#streams.size > 0 && nowMs >= this.#nextPollMs) this.#dropFinishedStreams();
     if (this.#holders.size === 0) return;
     for (const [token, { login, expiryMs }] of this.#holders) {
@@ -51,19 +51,19 @@ export class SimpleTokens {
     return this.#holders.get(token)?.login;
   }
 
-  /** Whom a token stands for, and gives it its whole time again. */
+  /** The user of a token. Renews its TTL. */
   use(token: string): string | undefined {
     const login = this.loginOf(token);
     if (login !== undefined) this.#renew(token, login);
     return login?.user;
   }
 
-  /** The token does not expire while the stream is open: a client cannot give an open stream a new one. It can still be revoked. */
+  /** The token does not expire while the stream is open, since a stream cannot get a new one. It can be revoked. */
   keepAlive(token: string, stream: Stream): void {
     this.#streams.set(token, (this.#streams.get(token) ?? new Set<Stream>()).add(stream));
   }
 
-  /** Ends a user's tokens: the password is another one, or the user is gone. */
+  /** Revokes a user's tokens, after a password change or a deletion. */
   revoke(user: string): void {
     for (const [token, { login }] of this.#holders) if (login.user === user) this.#holders.delete(token);
   }

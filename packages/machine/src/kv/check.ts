@@ -1,6 +1,6 @@
 /**
- * Whether a request of the KV service is one at all: the same rules at the API's edge and wherever else requests come in. They look
- * at the request only, never at data. The order of checks is etcd's, because it decides which of two faults is told.
+ * Validates KV requests, by the same rules wherever they come in. The checks read only the request, never data. Their
+ * order is etcd's, because it decides which of two errors is reported.
  */
 import { latin1FromBytes } from "@quorate/base";
 import { IntervalTree, isEmptyRange, type KeyRange } from "@quorate/mvcc";
@@ -31,12 +31,12 @@ export function checkDeleteRange({ key }: DeleteRangeRequest): void {
 }
 
 /**
- * Checks a transaction with everything in it. @param maxOps how wide it may be; each level takes its own width from what is left for
- * those inside. @throws MachineError of any operation, `TooManyOps`, `DuplicateKey`.
+ * Validates a transaction recursively. @param maxOps its maximum width; each level subtracts its own for nested ones.
+ * @throws MachineError of any operation, `TooManyOps`, `DuplicateKey`.
  */
 export function checkTxn(txn: TxnRequest, maxOps: number): void {
   checkTxnShape(txn, maxOps);
-  // etcd looks at both branches for themselves: only one will run.
+  // etcd checks the branches separately: only one will run.
   collectChanges(txn.success);
   collectChanges(txn.failure);
 }
@@ -64,7 +64,7 @@ function checkOp({ request }: RequestOp, maxOps: number): void {
       checkTxnShape(request.value, maxOps);
       break;
     default:
-      // etcd's answer to an operation with nothing in it.
+      // etcd's error for an empty operation.
       throw new MachineError("KeyNotFound");
   }
 }
@@ -73,9 +73,10 @@ function checkOp({ request }: RequestOp, maxOps: number): void {
 type Changes = { readonly puts: Set<string>; readonly deletes: IntervalTree<KeyRange> };
 
 /**
- * Collects what one branch changes, and refuses it where an outcome would hang on the order of operations: a key put twice, or put
- * and deleted. Deletes may overlap each other. Nested transactions come before the puts of their own level, each against
- * the deletes of this level and of its elder siblings, and the two branches of one may put the same key.
+ * Collects what one branch changes, and refuses it if the result would depend on the order of operations: a key put
+ * twice, or put and deleted. Deletes may overlap each other. Nested transactions come before the puts of their own
+ * level, each against the deletes of this level and of its earlier siblings, and the two branches of one may put the
+ * same key.
  */
 function collectChanges(ops: readonly RequestOp[]): Changes {
   const puts = new Set<string>();
@@ -113,8 +114,8 @@ function addDelete(deletes: IntervalTree<KeyRange>, range: KeyRange): void {
 }
 
 /**
- * The interval as etcd's check reads it: with range_end "\0" it is [key, "\0"), which is empty. So a put after a delete of
- * "everything from here" passes, and both run in order; etcd's clients can see that it does.
+ * The interval as etcd's check reads it: with range_end "\0" it is [key, "\0"), which is empty. So a put after a delete
+ * of "everything from here" passes, and both run in order; etcd's clients can see that it does.
  */
 function literalInterval({ key, rangeEnd }: DeleteRangeRequest): KeyRange {
   const from = latin1FromBytes(key);

@@ -1,4 +1,4 @@
-/** Whether the conditions of a transaction hold, over a view of the keyspace. Nothing here changes anything. */
+/** Evaluates the compares of a transaction over a view of the keyspace. Read-only. */
 import { compareBytes, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { type Budget, evaluateRange, type KeyIndex, RangeRun, type ReadView } from "@quorate/mvcc";
 import {
@@ -12,9 +12,9 @@ import {
 } from "@quorate/proto";
 import type { Work } from "./work.ts";
 
-/** True where all of them hold at the view's revision; none is true. Conditions on intervals go in slices. */
+/** True if all hold at the view's revision, or there are none. Compares on ranges run in slices. */
 export function* allHold(view: ReadView, compares: readonly Compare[], budget: Budget): Work<boolean> {
-  // Those on one key first, before anybody else writes.
+  // Those on one key first, before another write can happen.
   for (const compare of compares) if (compare.rangeEnd === undefined && !holds(view, compare)) return false;
   for (const compare of compares)
     if (compare.rangeEnd !== undefined && !(yield* holdsOfAll(view, compare, budget))) return false;
@@ -36,13 +36,13 @@ function* holdsOfAll(view: ReadView, compare: Compare, budget: Budget): Work<boo
   const { key, rangeEnd } = compare;
   let keys = 0;
   let isEach = true;
-  const judge = {
+  const comparer = {
     push(row: Uint8Array): void {
       keys++;
       isEach &&= holdsOf(row, compare);
     },
   };
-  const run = new RangeRun(view, newRangeRequest({ key, rangeEnd, revision: view.currentRev }), judge);
+  const run = new RangeRun(view, newRangeRequest({ key, rangeEnd, revision: view.currentRev }), comparer);
   while (isEach && !run.step(budget)) yield;
   return keys === 0 ? holdsOfNothing(compare) : isEach;
 }
@@ -78,7 +78,7 @@ export function indexedField(index: KeyIndex | undefined, target: CompareTarget)
   return target === CompareTarget.CREATE ? index.created : index.version;
 }
 
-/** How a key's field stands to what the condition names; what it does not name is 0 or empty. */
+/** Compares a key's field with the operand; a missing operand is 0 or empty. */
 function compareField(kv: KeyValue, { target, targetUnion: named }: Compare): number {
   switch (target) {
     case CompareTarget.VERSION:
@@ -99,7 +99,7 @@ function compareField(kv: KeyValue, { target, targetUnion: named }: Compare): nu
   }
 }
 
-/** Whether a compare holds. @param order negative if the key's field is less than the operand, positive if it is greater. */
+/** Whether a compare holds. @param order negative if the key's field is less than the operand, positive if greater. */
 export function relates({ result }: Pick<Compare, "result">, order: number): boolean {
   switch (result) {
     case CompareResult.EQUAL:

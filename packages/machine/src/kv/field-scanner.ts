@@ -1,7 +1,8 @@
 /**
- * Finds protobuf fields without decoding them. It accepts only the canonical encoding, which is what our codec and Go's write. A method
- * that does not find its field at `pos` returns ABSENT and leaves `pos` alone. So a caller asks for the fields that it knows, in order, and then
- * checks that `pos` has reached the end of the message: that rejects unknown, repeated and malformed fields alike.
+ * Finds protobuf fields without decoding them. It accepts only the canonical encoding, which is what our codec and Go's
+ * write. A method that does not find its field at `pos` returns ABSENT and leaves `pos` alone. So a caller asks for the
+ * fields that it knows, in order, and then checks that `pos` has reached the end of the message: that rejects unknown,
+ * repeated and malformed fields alike.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 

@@ -1,4 +1,4 @@
-/** The single requests of the KV service over the store: each write is a transaction of its own, checked before its first change. */
+/** Single KV requests over the store. Each write is its own transaction, validated before its first change. */
 import { latin1FromBytes } from "@quorate/base";
 import { WRITE_UNITS } from "@quorate/mvcc";
 import type { DeleteRangeRequest, PutRequest } from "@quorate/proto";
@@ -29,7 +29,9 @@ export function* applyingDeleteRange(context: ApplyContext, request: DeleteRange
   return outcome;
 }
 
-/** Deletes the keys of a lease in one revision. @param keys in byte order, so that all members number the deletions alike. */
+/**
+ * Deletes a lease's keys in one revision. @param keys in byte order, so that all members number the deletions alike.
+ */
 export function* deletingKeys({ store, budget }: ApplyContext, keys: ReadonlySet<string>): Work<void> {
   if (keys.size === 0) return;
   const txn = store.write();

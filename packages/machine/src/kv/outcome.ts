@@ -1,6 +1,6 @@
 /**
- * What requests of the KV service come to. Keys stay in the form in which they are stored, encoded KeyValues, so that a
- * response is made by copying; `toTxnResponse` and its sisters decode them for who needs objects.
+ * The results of KV requests. Keys stay in their stored form, encoded KeyValues, so a response is built by copying.
+ * `toTxnResponse` and its siblings decode them for callers that need objects.
  */
 import {
   type DeleteRangeResponse,
@@ -17,10 +17,10 @@ import {
   type TxnResponse,
 } from "@quorate/proto";
 
-/** Rows of a long answer that are encoded already, each as a field of the response, in the hands of who asked for that. */
+/** The rows of a long response, already encoded as its fields and held by the caller that asked for that. */
 export type PackedRows = { readonly parts: readonly Uint8Array[]; readonly byteLength: number };
 
-/** Of each outcome, `revision` is the store's as its header tells it; inside a transaction that counts what came before. */
+/** `revision` is the store's, for the header; inside a transaction it includes the earlier operations. */
 export type RangeOutcome = {
   readonly kind: "range";
   readonly revision: number;

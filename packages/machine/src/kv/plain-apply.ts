@@ -1,7 +1,7 @@
 /**
- * The fast path of the state machine: applies plain puts and transactions straight from the entry's bytes. It handles success only. An entry
- * that might fail or take long is declined before anything changes, and takes the general path. Members may decline different entries, so both
- * paths must have exactly the same effect; the test compares them.
+ * The fast path of the state machine: applies plain puts and transactions straight from the entry's bytes. It handles
+ * success only. An entry that might fail or take long is declined before anything changes, and takes the general path.
+ * Members may decline different entries, so both paths must have exactly the same effect; the test compares them.
  */
 import { type Budget, keyRange, rowUnits, type Store, WRITE_UNITS, type WriteTxn } from "@quorate/mvcc";
 import { newRangeRequest } from "@quorate/proto";

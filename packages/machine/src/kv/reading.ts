@@ -1,6 +1,6 @@
 /**
- * Reads of the KV service in slices: ranges, and transactions of nothing else. All of one read is at the revision at which it began; between
- * slices its host holds the store (mvcc, `Store.hold`), and begins again where another store took its place.
+ * Reads in slices: ranges, and read-only transactions. A read sees the revision at which it began. Between slices its
+ * host holds the store (mvcc, `Store.hold`), and restarts the read if the store was replaced.
  */
 import { assert } from "@quorate/base";
 import { type Budget, endless, type RangeQuery, type ReadView, type RowSink, type Store } from "@quorate/mvcc";
@@ -29,12 +29,12 @@ class PlainBuffer implements RowBuffer {
   }
 }
 
-/** For who takes rows as they are. */
+/** For callers that take unencoded rows. */
 export function newPlainRows(): RowBuffer {
   return new PlainBuffer();
 }
 
-/** Reads at once; whether this member is up to date is the caller's business. @throws MvccError `Compacted`, `FutureRev`. */
+/** Reads at once. The caller ensures that this member is up to date. @throws MvccError `Compacted`, `FutureRev`. */
 export function readRange(store: Store, request: RangeQuery): RangeOutcome {
   const { rows, more, count } = store.range(request);
   return { kind: "range", revision: store.currentRev, rows, more, count };

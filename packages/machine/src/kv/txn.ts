@@ -1,6 +1,6 @@
 /**
- * Transactions. Three passes, the first two over the state before it: which branches run, whether anything in them would fail, and
- * only then the changes. So a transaction has its whole effect in one revision, or none.
+ * Transactions. Three passes, the first two over the state before it: which branches run, whether anything in them
+ * would fail, and only then the changes. So a transaction has its whole effect in one revision, or none.
  *
  *     if mod(a) = 3 then [put b, txn(if ... )] else [...]
  *     1 choose   compares of the transaction and of all nested ones on the chosen path
@@ -25,15 +25,15 @@ import { allHold } from "./compare.ts";
 import type { DeleteRangeOutcome, OpOutcome, PutOutcome, RangeOutcome, TxnOutcome } from "./outcome.ts";
 import { finish, type Work } from "./work.ts";
 
-/** Who knows which leases there are. */
+/** Knows which leases exist. */
 export type LeaseLookup = { has(id: bigint): boolean };
 
 export type ApplyContext = {
   readonly store: Store;
   readonly leases: LeaseLookup;
-  /** Somebody waits for the result here; otherwise nothing is read for it. It never changes the effect. */
+  /** A local caller waits for the result; otherwise nothing is read for it. It never changes the effect. */
   readonly wanted: boolean;
-  /** What may be done before others have their turn. */
+  /** The work allowed before yielding. */
   readonly budget: Budget;
 };
 
@@ -62,7 +62,7 @@ export function* applyingTxn(context: ApplyContext, request: TxnRequest): Work<T
 }
 
 /**
- * What `applyTxn` would refuse a transaction for, if it were applied now; for the proposer, who is up to date.
+ * What `applyTxn` would refuse a transaction for, if it were applied now; for the proposer, which is up to date.
  * @throws MachineError
  */
 export function preflightTxn(store: Store, leases: LeaseLookup, request: TxnRequest): void {
@@ -77,7 +77,7 @@ export function isReadOnlyTxn({ success, failure }: TxnRequest): boolean {
   return success.every(isRange) && failure.every(isRange);
 }
 
-/** True where no other member need be asked before reading: every range says so, and no range is vacuously every range. */
+/** True if the read needs no read index: every range is serializable, or there are none. */
 export function isSerializableTxn({ success, failure }: TxnRequest): boolean {
   const isStale = ({ request }: RequestOp): boolean => request?.kind === "requestRange" && request.value.serializable;
   return success.every(isStale) && failure.every(isStale);
@@ -97,9 +97,9 @@ function* choosing(view: ReadView, { compare, success, failure }: TxnRequest, bu
 }
 
 /**
- * What may fail of puts. @param deleted intervals that operations before have deleted. A request may delete everything from a key
- * on and then keep the value of a key in there (the hole of kv/check.ts).
- * Divergence: that stops etcd; here it is a key that is not found.
+ * Checks the puts. @param deleted the ranges that earlier operations deleted. A request may delete everything from a
+ * key on, and then keep the value of a key in that range (see kv/check.ts). Divergence: that crashes etcd; here the key
+ * is not found.
  */
 function checkPuts(view: ReadView, leases: LeaseLookup, path: Path, deleted: KeyRange[]): void {
   for (const op of path.ops) {
@@ -117,7 +117,7 @@ function checkPuts(view: ReadView, leases: LeaseLookup, path: Path, deleted: Key
   }
 }
 
-/** What may fail of ranges in a transaction: revisions, taken literally but for 0. */
+/** Checks the revisions of a transaction's ranges. Only 0 means the latest. */
 function checkRanges(view: ReadView, path: Path): void {
   for (const op of path.ops) {
     if (op.kind === "txn") checkRanges(view, op.path);
@@ -147,7 +147,7 @@ function* executing(txn: WriteTxn, path: Path, context: ApplyContext): Work<TxnO
   return { kind: "txn", revision: txn.currentRev, succeeded: path.succeeded, outcomes };
 }
 
-/** A range that sees what the transaction has changed; where nobody waits, nothing is read. */
+/** A range that sees the transaction's changes. Without a waiter nothing is read. */
 function* executingRange(txn: WriteTxn, request: RangeRequest, { wanted, budget }: ApplyContext): Work<RangeOutcome> {
   const revision = txn.currentRev;
   const rows: Uint8Array[] = [];

@@ -1,6 +1,6 @@
 /**
- * Work that may go on over many turns, as a generator: it stops where its budget is used up, and whoever drives it fills that before each
- * step. Done in one go it needs no more than `finish`.
+ * Work that spans turns, as a generator: it yields when its budget is used up, and its driver refills that before each
+ * step. `finish` runs it in one go.
  */
 import { fail } from "@quorate/base";
 

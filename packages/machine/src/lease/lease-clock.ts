@@ -1,7 +1,6 @@
 /**
- * The time that leases run on. It follows the host's monotonic clock but for gaps: a host that was stopped, or so late that
- * keep-alives waited unread in its sockets, did not let that time pass for its leases. A TTL is a minimum, so time may be lost and
- * must never be gained.
+ * The clock of leases. It follows the host's monotonic clock, but skips gaps in which the host was stopped, or so late
+ * that keep-alives waited unread in its sockets. A TTL is a minimum, so time may be lost but never gained.
  */
 import { assert } from "@quorate/base";
 
@@ -10,7 +9,7 @@ export class LeaseClock {
   #hostMs: number | undefined = undefined;
   #nowMs = 0;
 
-  /** @param maxStepMs the longest time between two looks at the clock that counts in full. */
+  /** @param maxStepMs the longest gap between two clock readings that counts in full. */
   constructor(maxStepMs: number) {
     assert(maxStepMs > 0, "time passes");
     this.#maxStepMs = maxStepMs;
@@ -21,7 +20,7 @@ export class LeaseClock {
     return this.#nowMs;
   }
 
-  /** Tells the host's monotonic time. False where the host was late: leadership should be confirmed before anything is revoked. */
+  /** Advances to the host's monotonic time. False if the host was late: confirm leadership before revoking anything. */
   advance(hostMs: number): boolean {
     const step = hostMs - (this.#hostMs ?? hostMs);
     this.#hostMs = hostMs;

@@ -1,7 +1,7 @@
 /**
- * Leases by the time at which somebody should look at them: a binary heap with one entry per lease. An entry may be early, never
- * late. A renewal therefore costs nothing here: whoever finds a lease before its time puts it back. Revoked leases stay until
- * their time comes or until they are the larger part.
+ * A binary heap of leases by the time at which they must be checked. An entry may be early, never late, so a renewal
+ * costs nothing here: a lease that is found too early is put back. Revoked leases stay until their time, or until they
+ * are the majority.
  */
 import type { LeaseRecord } from "./lease.ts";
 

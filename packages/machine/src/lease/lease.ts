@@ -9,9 +9,9 @@ export type LeaseRecord = {
   remainingSeconds: number;
   /** On a lessor that leads: the log says, or may come to say, that less than the whole TTL is left. */
   mayBeCheckpointed: boolean;
-  /** When it ends, on the clock of a lessor that leads; without meaning elsewhere. */
+  /** When it ends, on the clock of a lessor that leads; meaningless on others. */
   expiryMs: number;
-  /** When it is next offered for revocation, should a revocation have got lost; 0 until it has been offered once. */
+  /** When it is offered for revocation again, in case the revocation was lost; 0 until it has been offered once. */
   offeredMs: number;
   /** False once it is revoked: queues may still hold it. */
   alive: boolean;

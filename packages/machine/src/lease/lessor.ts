@@ -1,14 +1,14 @@
 /**
- * Leases: who has one, how long it lasts, which keys go with it. Grant, revoke, checkpoint and attachment are replicated and the same
- * on every member; only the leader's lessor ("primary") lets time run, and it never deletes anything: it names leases that have
+ * Leases: their TTLs and their keys. Grant, revoke, checkpoint and attachment are replicated and the same on every
+ * member; only the leader's lessor ("primary") lets time run, and it never deletes anything: it names leases that have
  * expired, and revocation goes through the log.
  *
  *     grant --> runs on the primary --expired--> offered --revoke in the log--> gone
  *                     ^  |                          |
  *                     +--+ renew                    +-- offered again after 3 s, if the revocation got lost
  *
- * A new primary gives every lease its whole TTL (or what the last checkpoint left) and one election timeout on top, because it
- * cannot know what the old one had renewed.
+ * A new primary gives every lease its whole TTL (or what the last checkpoint left) and one election timeout on top,
+ * because it cannot know what the old one had renewed.
  */
 import { assert, type Backend, bytesFromLatin1, compareIds } from "@quorate/base";
 import { type LeaseAttachments, LeaseIndex } from "@quorate/mvcc";
@@ -25,7 +25,7 @@ export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
 const OFFER_AGAIN_MS = 3_000;
 const MS = 1000;
 
-/** What is counted for metrics; it decides nothing. Shared by all lessors of a member. */
+/** Counters for metrics only. Shared by all lessors of a member. */
 export type LeaseCounts = {
   grantedTotal: number;
   revokedTotal: number;
@@ -44,9 +44,9 @@ export function newLeaseCounts(): LeaseCounts {
 export type LessorOptions = {
   /** Shorter TTLs are raised to this. */
   readonly minTtlSeconds: number;
-  /** How late the host may look at the clock without losing lease time; three heartbeats. */
+  /** How late the host may read the clock without losing lease time; three heartbeats. */
   readonly maxClockStepMs: number;
-  /** How often what is left of long leases is written to the log; undefined: never (etcd's default). */
+  /** How often the remaining TTLs of long leases are checkpointed; undefined: never (etcd's default). */
   readonly checkpointIntervalMs: number | undefined;
   /** Checkpoints are written to the backend whatever the cluster's version is. Must be the same on all members. */
   readonly persistsCheckpoints?: boolean;
@@ -60,7 +60,9 @@ export function minLeaseTtlSeconds(electionTicks: number, heartbeatMs: number): 
 
 export type Renewal = {
   readonly ttlSeconds: number;
-  /** A checkpoint says, or may soon, that less is left: the log should be told that the whole TTL is back. */
+  /**
+   * A checkpoint has recorded a shorter remaining TTL, or soon may: the log should record that the TTL is full again.
+   */
   readonly clearsCheckpoint: boolean;
 };
 
@@ -106,7 +108,7 @@ export class Lessor implements LeaseAttachments {
   }
 
   /**
-   * Grants a lease and gives back its effective TTL. @param id 0n is none: the proposer draws one.
+   * Grants a lease and returns its effective TTL. @param id 0n is none: the proposer draws one.
    * @throws MachineError `LeaseNotFound` for id 0, `LeaseTTLTooLarge`, `LeaseExist`.
    */
   grant(id: bigint, ttlSeconds: number): number {
@@ -161,8 +163,8 @@ export class Lessor implements LeaseAttachments {
   }
 
   /**
-   * What a checkpoint of the log says is left of a lease; an unknown lease is passed over.
-   * @param persist write it to the backend too, which etcd does from cluster version 3.6 on, and earlier where that was asked for.
+   * Applies a checkpoint of a lease's remaining TTL; an unknown lease is ignored.
+   * @param persist also write it to the backend, as etcd does from cluster version 3.6 on, and earlier on request.
    */
   checkpoint({ ID, remainingTTL }: LeaseCheckpoint, persist: boolean): void {
     const lease = this.#leases.get(ID);
@@ -193,21 +195,21 @@ export class Lessor implements LeaseAttachments {
     this.#checkpoints.clear();
   }
 
-  /** Tells the host's monotonic time. False where the host was late; that time does not count. */
+  /** Advances to the host's monotonic time. False if the host was late; that time does not count. */
   advance(hostMs: number): boolean {
     return this.#clock.advance(hostMs);
   }
 
   /**
-   * Starts a lease anew, on the primary. Undefined where there is none or it has expired: then it may be on its way out.
-   * The caller has confirmed that this member still leads.
+   * Renews a lease, on the primary. Undefined if it does not exist or has expired, since it may be being revoked. The
+   * caller has confirmed that this member still leads.
    */
   renew(id: bigint): Renewal | undefined {
     assert(this.#primary, "only the primary renews");
     const lease = this.#leases.get(id);
     if (lease === undefined || lease.expiryMs <= this.#clock.nowMs) return undefined;
     this.#counts.renewedTotal++;
-    // A checkpoint may be on its way: applied after this, it would have the next leader cut short what is given now.
+    // A checkpoint may be in flight: applied after this, it would make the next leader shorten the renewed lease.
     const clearsCheckpoint = lease.remainingSeconds > 0 || lease.mayBeCheckpointed;
     lease.mayBeCheckpointed = clearsCheckpoint;
     lease.remainingSeconds = 0;
@@ -233,7 +235,7 @@ export class Lessor implements LeaseAttachments {
     return [...this.#leases.values()].sort(order).map(({ id }) => id);
   }
 
-  /** Up to `limit` leases that have expired and should be revoked through the log. Looks at no more than twice as many. */
+  /** Up to `limit` expired leases that should be revoked through the log. Examines at most twice as many. */
   expired(limit: number): bigint[] {
     const found: bigint[] = [];
     if (!this.#primary) return found;
@@ -266,7 +268,7 @@ export class Lessor implements LeaseAttachments {
       if (lease === undefined) break;
       if (!lease.alive || lease.expiryMs <= now) continue;
       const remainingTTL = Math.ceil((lease.expiryMs - now) / MS);
-      // A lease that was renewed meanwhile has nothing to tell.
+      // A lease that was renewed meanwhile needs no checkpoint.
       if (remainingTTL < lease.ttlSeconds) {
         found.push({ ID: lease.id, remainingTTL });
         lease.mayBeCheckpointed = true;
@@ -284,7 +286,9 @@ export class Lessor implements LeaseAttachments {
     if (interval !== undefined && lease.ttlSeconds * MS > interval) this.#checkpoints.push(lease, now + interval);
   }
 
-  /** An old row, or one from a damaged image, may name a lease that does not exist. The key then has none, as in etcd. */
+  /**
+   * An old row, or one from a damaged image, may name a lease that does not exist. The key then has none, as in etcd.
+   */
   #ifKnown(id: bigint): bigint {
     return id !== 0n && this.#leases.has(id) ? id : 0n;
   }

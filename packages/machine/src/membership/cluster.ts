@@ -1,6 +1,6 @@
 /**
- * The members of the cluster as of the applied index, with their rows in the backend: who is in, who can never come back, what they
- * published of themselves, which version they agreed on. It changes only by entries of the log, on all members alike.
+ * The membership as of the applied index, and its rows in the backend: members, removed ids, published attributes and
+ * the cluster version. It changes only through log entries, alike on all members.
  */
 import { type Backend, bytesFromLatin1, compareIds, idFromHex, latin1FromBytes } from "@quorate/base";
 import {
@@ -25,7 +25,9 @@ import { type CheckedChange, checkChange, type MembersView } from "./validate.ts
 import { parseVersion } from "./version.ts";
 import { clusterBehavior } from "./version-table.ts";
 
-/** What became of a configuration change. A rejected one goes to raft with node id 0, which clears its pending change. */
+/**
+ * The result of a configuration change. A rejected one goes to raft with node id 0, which clears the pending change.
+ */
 export type ConfChangeOutcome =
   | {
       readonly kind: "applied";
@@ -77,7 +79,7 @@ export class Cluster implements MembersView {
     return this.#version;
   }
 
-  /** The version to which a downgrade is under way. */
+  /** The target of a downgrade in progress. */
   get downgradeTo(): string | undefined {
     return this.#downgradeTo;
   }
@@ -109,7 +111,8 @@ export class Cluster implements MembersView {
       case "promote":
         return { kind: "applied", change: "promote", member: this.#save({ ...checked.member, isLearner: false }) };
       case "update": {
-        // Divergence: etcd lets a learner whose URLs change appear as a voter, because the request does not repeat what it is.
+        // Divergence: etcd shows a learner whose URLs change as a voter, because the request omits that it is a
+        // learner.
         const member = { ...checked.member, peerUrls: checked.peerUrls };
         return { kind: "applied", change: "update", member: this.#save(member) };
       }
@@ -117,8 +120,8 @@ export class Cluster implements MembersView {
   }
 
   /**
-   * A member's own account of itself. False where there is no such member: of a removed one that is normal; of any other id it stops
-   * every etcd (Divergence: it has no effect here).
+   * Stores a member's published attributes. False if there is no such member, which is normal for a removed one.
+   * Divergence: any other unknown id crashes etcd, but has no effect here.
    */
   setAttributes(id: bigint, { name, clientUrls }: Attributes): boolean {
     const member = this.#members.get(id);
@@ -132,7 +135,7 @@ export class Cluster implements MembersView {
     if (parseVersion(version) === undefined) return false;
     this.#version = version;
     this.#backend.put("cluster", CLUSTER_VERSION_KEY, bytesFromLatin1(version));
-    // An etcd finds by it, in an image or a copy of the backend, whether it can read that.
+    // etcd uses it to decide whether it can read an image or a copy of the backend.
     if (clusterBehavior(version).storesStorageVersion)
       this.#backend.put("meta", STORAGE_VERSION_KEY, bytesFromLatin1(version));
     else this.#backend.delete("meta", STORAGE_VERSION_KEY);

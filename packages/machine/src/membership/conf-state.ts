@@ -1,4 +1,4 @@
-/** Raft's configuration in etcd's JSON. Its ids are numbers up to 2^64, which no JSON parser of ours may see as numbers. */
+/** Raft's configuration in etcd's JSON. Its ids go up to 2^64, so they must not be parsed as JavaScript numbers. */
 import { UINT64_MAX } from "@quorate/base";
 import { type ConfState, newConfState } from "@quorate/proto";
 
@@ -18,7 +18,7 @@ export function formatConfState(state: ConfState): string {
 export function parseConfState(text: string): ConfState | undefined {
   let json: unknown;
   try {
-    // Only ids stand between brackets and commas; as strings they stay whole.
+    // Only ids are between brackets and commas; as strings they keep their precision.
     json = JSON.parse(text.replace(/([[,]\s*)(\d+)(?=\s*[\],])/g, '$1"$2"'));
   } catch {
     return undefined;

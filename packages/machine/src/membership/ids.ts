@@ -1,4 +1,4 @@
-/** How etcd names members and clusters: the first eight bytes of SHA-1 sums. The sum itself is handed in. */
+/** etcd's ids of members and clusters: the first eight bytes of a SHA-1 hash. The caller provides the hash function. */
 import { assert, compareIds } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
 
@@ -12,7 +12,7 @@ export function bootstrapMemberId(peerUrls: readonly string[], token: string, sh
   return firstBytes(sha1(encodeUtf8([...peerUrls].sort().join("") + token)));
 }
 
-/** The id of a member that is added later. @param unixSeconds now, which keeps it apart from a member removed before. */
+/** The id of a member that is added later. @param unixSeconds now, which distinguishes it from a removed member. */
 export function addedMemberId(peerUrls: readonly string[], unixSeconds: number, sha1: Sha1): bigint {
   return bootstrapMemberId(peerUrls, String(unixSeconds), sha1);
 }

@@ -1,6 +1,7 @@
 /**
- * A member of the cluster and its JSON, byte for byte as Go writes it: rows of the backend, contexts of configuration changes and the
- * list that members give each other all hold it. Ids go up to 2^64 and never pass through a JavaScript number.
+ * A member of the cluster and its JSON, byte for byte as Go writes it: rows of the backend, contexts of configuration
+ * changes and the list that members give each other all hold it. Ids go up to 2^64 and never pass through a JavaScript
+ * number.
  */
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
 
@@ -60,7 +61,7 @@ export function decodeContext(bytes: Uint8Array): ConfChangeContext | undefined 
   if (text === undefined) return undefined;
   let json: unknown;
   try {
-    // Ids become strings before any parser can round them. Inside a JSON string the closing quote of "id" would be escaped.
+    // Quotes ids before the parser can round them. Inside a JSON string the closing quote of "id" would be escaped.
     json = JSON.parse(text.replace(/"id"(\s*:\s*)(\d+)/g, '"id"$1"$2"'));
   } catch {
     return undefined;

@@ -1,7 +1,7 @@
-/** Reads the list of members that a peer port tells, as `formatMember` writes each. */
+/** Parses the member list of a peer port, in the format of `formatMember`. */
 import { type ClusterMember, newMember } from "./member.ts";
 
-/** The list of members as a peer port tells it; its ids are JSON numbers up to 2^64. Undefined where it is no such list. */
+/** Undefined for an invalid list. Its ids are JSON numbers up to 2^64. */
 export function parseMembers(json: string): ClusterMember[] | undefined {
   let parsed: unknown;
   try {

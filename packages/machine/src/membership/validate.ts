@@ -1,6 +1,6 @@
 /**
- * Which changes of the configuration are legal. `checkChange` depends on replicated state only and decides at apply, on every member
- * alike; the other checks are for the member that proposes. Nothing here changes anything.
+ * Which changes of the configuration are legal. `checkChange` depends on replicated state only and decides at apply, on
+ * every member alike; the other checks are for the member that proposes. Nothing here changes anything.
  */
 import { parseMemberUrl, unreachable } from "@quorate/base";
 import { type ConfChange, ConfChangeType } from "@quorate/proto";
@@ -13,7 +13,7 @@ export type MembersView = {
   readonly maxLearners: number;
 };
 
-/** A legal change in the words of this package, or why it is none. */
+/** A legal change, or the reason why it is not. */
 export type CheckedChange =
   | { readonly kind: "add"; readonly member: ClusterMember }
   | { readonly kind: "promote"; readonly member: ClusterMember }
@@ -64,7 +64,7 @@ function checkUpdate(view: MembersView, change: ConfChange, known: ClusterMember
   return { kind: "update", member: known, peerUrls: context.member.peerUrls };
 }
 
-/** Divergence: a context that is no JSON or speaks of another member stops every etcd; here the change is rejected. */
+/** Divergence: a context that is not JSON or names another member crashes etcd; here the change is rejected. */
 function contextOf(change: ConfChange): ConfChangeContext | undefined {
   const context = change.context === undefined ? undefined : decodeContext(change.context);
   return context?.member.id === change.nodeId ? context : undefined;
@@ -81,7 +81,7 @@ function rejected(code: MachineErrorCode): CheckedChange {
   return { kind: "rejected", code };
 }
 
-/** Strict reconfiguration: would those who have started be a quorum with one more voter, which has not? */
+/** Strict reconfiguration: would the started members be a quorum with one more voter, which has not started? */
 export function mayAddVoter(members: Iterable<ClusterMember>): boolean {
   const { voters, started } = countVoters(members);
   // A cluster of one may grow: its second member can only start once it is added.
@@ -90,15 +90,15 @@ export function mayAddVoter(members: Iterable<ClusterMember>): boolean {
 }
 
 /**
- * Strict reconfiguration: would those who have started be a quorum with one learner as a voter? The learner counts as started: whether
- * it has caught up with the leader's log is asked before.
+ * Strict reconfiguration: would the started members be a quorum with one learner as a voter? The learner counts as
+ * started: whether it has caught up with the leader's log is checked before.
  */
 export function mayPromote(members: Iterable<ClusterMember>): boolean {
   const { voters, started } = countVoters(members);
   return started + 1 >= quorum(voters + 1);
 }
 
-/** Strict reconfiguration: would those who have started be a quorum without this voter? */
+/** Strict reconfiguration: would the started members be a quorum without this voter? */
 export function mayRemove(members: Iterable<ClusterMember>, id: bigint): boolean {
   const { voters, started } = countVoters([...members].filter((member) => member.id !== id));
   return started >= quorum(voters);

@@ -1,17 +1,19 @@
 /**
- * The table of what differs between the versions of etcd. Other code asks for a row by name and compares no version numbers. A difference that
- * is missing here on purpose is in docs/divergence.md.
+ * The table of what differs between the versions of etcd. Other code asks for a row by name and compares no version
+ * numbers. A difference that is missing here on purpose is in docs/divergence.md.
  */
 import { compareMinor, parseVersion } from "./version.ts";
 
 /** The minor versions of etcd 3 for which a row is true. */
 type Range = { readonly since: number } | { readonly before: number };
 
-/** Rows that follow the version that this member claims. They change only what it answers and proposes, so members may differ in them. */
+/**
+ * Rows for the version that this member claims. They affect only its responses and proposals, so members may differ.
+ */
 const BY_CLAIM = {
   /** JSON errors also carry `error`, and errors of JSON streams `grpc_code` and `http_code`. */
   hasGatewayV1Errors: { before: 6 },
-  /** "rpc not supported for learner" and "cluster version not found" have the code Unavailable, not FailedPrecondition. */
+  /** "rpc not supported for learner" and "cluster version not found" are Unavailable, not FailedPrecondition. */
   hasUnavailableRefusals: { before: 6 },
   /** An alarm in the errors of Status ends with a space. */
   padsAlarmText: { before: 7 },
@@ -19,21 +21,21 @@ const BY_CLAIM = {
   reportsStorageVersion: { since: 6 },
   /** HashKV and /members/hashkv report the revision that was hashed. */
   reportsHashRevision: { since: 6 },
-  /** Status reports whether a downgrade is under way. */
+  /** Status reports whether a downgrade is in progress. */
   reportsDowngrade: { since: 6 },
   /** Downgrade answers "3.6", not "3.6.0". */
   omitsDowngradePatch: { since: 6 },
-  /** Cancelling a downgrade succeeds although none is under way. */
+  /** Cancelling a downgrade succeeds although none is in progress. */
   cancelsAbsentDowngrade: { since: 6 },
   /** RoleGet shows the role root with read and write access to all keys, whatever was granted to it. */
   listsRootPermission: { since: 6 },
-  /** Proposes no v2 requests, even before the cluster has a version: its peers may be of 3.7, which cannot apply them. */
+  /** Proposes no v2 requests, even before the cluster has a version: its peers may be 3.7, which cannot apply them. */
   neverProposesV2: { since: 6 },
   /** AuthStatus needs no login. */
   hasOpenAuthStatus: { since: 7 },
 } as const;
 
-/** Rows that follow the cluster version. They change the log or how it is applied, so all members must agree on them at each index. */
+/** Rows for the cluster version. They affect the log or how it is applied, so all members must agree at each index. */
 const BY_CLUSTER = {
   /** Member attributes and the cluster version are proposed as v3 requests, which older members cannot apply. */
   hasV3Membership: { since: 5 },

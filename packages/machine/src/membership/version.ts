@@ -1,8 +1,8 @@
-/** The cluster version: the newest minor version that every member speaks. It never holds a patch number other than 0. */
+/** The cluster version: the newest minor version that every member supports. Its patch number is always 0. */
 
 export type Version = { readonly major: number; readonly minor: number; readonly patch: number };
 
-/** What a cluster speaks whose members have not agreed yet. */
+/** The version of a cluster whose members have not agreed yet. */
 export const MIN_CLUSTER_VERSION = "3.0.0";
 
 /** The version that "3.5.30" says, or undefined. */
@@ -29,9 +29,9 @@ export function mayServe(server: Version, cluster: Version): boolean {
 export type VersionDecision = {
   /** Undefined while none is set. */
   readonly current: string | undefined;
-  /** What each member says it is; undefined for one that did not answer. */
+  /** The version of each member; undefined for one that did not respond. */
   readonly serverVersions: readonly (string | undefined)[];
-  /** The target of a downgrade under way. */
+  /** The target of a downgrade in progress. */
   readonly downgradeTo: string | undefined;
 };
 
@@ -46,8 +46,8 @@ export function isDowngraded({ current, serverVersions, downgradeTo }: VersionDe
 }
 
 /**
- * The version that the leader should propose now, or undefined where nothing changes or somebody did not answer. It only rises,
- * but for a downgrade under way: then it goes to that target.
+ * The version that the leader should propose now; undefined if nothing changes or a member did not respond. It only
+ * rises, except during a downgrade, when it goes to the target.
  */
 export function decideClusterVersion({ current, serverVersions, downgradeTo }: VersionDecision): string | undefined {
   let lowest: Version | undefined;

@@ -1,6 +1,4 @@
-/**
- * A cluster of one member whose disk answers at once or when asked to: for tests that look at the effects of single steps.
- */
+/** A cluster of one member whose disk completes at once or on request, for tests of the effects of single steps. */
 import { MemoryBackend as Backend, type MemoryBackend, Prng } from "@quorate/base";
 import { encodeContext, type Machine, newMember, openMachine } from "@quorate/machine";
 import {
@@ -19,7 +17,7 @@ import type { MemberOptions } from "../member-options.ts";
 export const LONE_ID = 0xabcn;
 export const TICK_MS = 100;
 
-/** What a waiter was told, in order. */
+/** The responses that a waiter got, in order. */
 export type Answers = Settled[];
 
 export class LoneMember {
@@ -82,7 +80,7 @@ export class LoneMember {
     }
   }
 
-  /** The event of a request, and where its answer will be. */
+  /** The event of a request, and the list for its response. */
   request(body: InternalRaftRequestBody): { readonly event: MemberEvent<Answers>; readonly answers: Answers } {
     const id = this.member.nextId();
     const data = encodeInternalRaftRequest(newInternalRaftRequest({ header: newRequestHeader({ ID: id }), body }));
@@ -90,7 +88,7 @@ export class LoneMember {
     return { event: { kind: "propose", id, data, waiter: answers }, answers };
   }
 
-  /** Does something to the end. */
+  /** Runs sliced work to completion. */
   ask(body: InternalRaftRequestBody): Answers {
     const { event, answers } = this.request(body);
     this.settle(event);

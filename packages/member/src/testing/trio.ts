@@ -1,4 +1,4 @@
-/** Three members whose network and disks take no time. The test controls the clock, lost messages and snapshot transfers. */
+/** Three members with instant network and disks. The test controls the clock, lost messages and snapshot transfers. */
 import { assert, MemoryBackend } from "@quorate/base";
 import { type Message, newPutRequest, type SnapshotMetadata } from "@quorate/proto";
 import type { MemberEvent } from "../events.ts";

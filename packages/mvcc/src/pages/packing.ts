@@ -1,4 +1,7 @@
-/** Rewrites pages without holes and with the longest possible prefix: to make space, to split and to merge. It knows nothing of a page's parent. */
+/**
+ * Rewrites pages without holes and with the longest possible prefix: to make space, to split and to merge. It knows
+ * nothing of a page's parent.
+ */
 import { KeyBuffer } from "./key-buffer.ts";
 import { entryBytes, Page } from "./page.ts";
 import { PAGE_BYTES, type PagePool } from "./page-pool.ts";

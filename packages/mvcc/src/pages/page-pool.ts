@@ -1,4 +1,4 @@
-/** Memory for the pages of an index, cut from large buffers outside the JavaScript heap. A buffer is released when all its pages are free. */
+/** Allocates index pages from large buffers outside the JavaScript heap. A buffer is released when all are free. */
 
 export const PAGE_BYTES = 4096;
 /** Chunks start small, so that an empty store is cheap, and double up to the maximum. */

@@ -1,6 +1,6 @@
 /**
- * An ordered map from byte strings to byte strings outside the JavaScript heap: a B+ tree of pages, with one small object for each page.
- * A record weighs 0 or 1, and the weight of a key range is known without visiting it.
+ * An ordered map from byte strings to byte strings outside the JavaScript heap: a B+ tree of pages, with one small
+ * object for each page. A record weighs 0 or 1, and the weight of a key range is known without visiting it.
  *
  * The tree has one cursor. `seek` moves it to a key; `insert`, `growValue`, `setWeight` and `remove` work there.
  * Invariants: the root is a branch, and no leaf is empty unless it is the only one.
@@ -54,7 +54,7 @@ export class PageTree {
     return this.#slots[this.#leafLevel]!;
   }
 
-  /** Moves the cursor to the key `bytes[start, end)`. Returns true if it exists. Seeking the same key again costs no search. */
+  /** Moves the cursor to the key `bytes[start, end)`. True if it exists. Seeking the same key again costs no search. */
   seek(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.#key.setBytes(bytes, start, end) || this.#state === "stale") this.#descend();
     return this.#state === "found";
@@ -111,7 +111,7 @@ export class PageTree {
     return (to === undefined ? this.weight : this.#weightBelow(to)) - this.#weightBelow(from);
   }
 
-  /** Visits the records in [from, to) until `visit` returns false, and returns that record's key. The tree must not change meanwhile. */
+  /** Visits the records in [from, to) until `visit` returns false, and returns that key. The tree must not change. */
   walk(from: string, to: string | undefined, visit: (leaf: Page, slot: number) => boolean): string | undefined {
     if (to !== undefined && from >= to) return undefined;
     if (to !== undefined) this.seekLatin1(to);

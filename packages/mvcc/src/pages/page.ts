@@ -3,12 +3,12 @@
  *
  *     | slots, in key order -> |   free   | <- records, in any order | prefix |
  *
- *     slot    u32, from the highest bit: the first bits of the key (19 in 4 KiB) | offset of the record | weight (0 or 1)
+ *     slot    u32, from the highest bit: first bits of the key (19 in 4 KiB) | record offset | weight (0 or 1)
  *     record  length | key without the prefix | length | value
  *     length  one byte, or 0xff and a u32
  *
- * The key bits decide most steps of a search without a cache miss. Removing a record leaves a hole until the page is repacked.
- * Checkpoints store this layout: change their version with it.
+ * The key bits decide most steps of a search without a cache miss. Removing a record leaves a hole until the page is
+ * repacked. Checkpoints store this layout: change their version with it.
  */
 import { copySpan, type KeyBuffer, matchLength } from "./key-buffer.ts";
 import { type Chunk, PAGE_BYTES, type PagePool } from "./page-pool.ts";
@@ -143,7 +143,7 @@ export class Page {
     this.#writeSlot(slot, headOf(this.view, keyAt, length), 0);
   }
 
-  /** Lengthens a value by moving it, and the records below it, into the free space. Returns false if that is not possible. */
+  /** Lengthens a value by moving it, and the records below it, into the free space. False if that is impossible. */
   growValue(slot: number, valueLength: number): boolean {
     const { view } = this;
     const lengthAt = this.#afterKey(slot);
