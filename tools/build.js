@@ -1,6 +1,7 @@
 /**
- * `npm run build`. JavaScript, because nothing is compiled before it. It says what it does on standard error, since a first time takes a while.
- * As npm's `prepare` it builds only for a package that is being made, of a git URL too: an install in a checkout leaves it to the first command.
+ * `npm run build`. JavaScript, because nothing is compiled yet. Reports progress on stderr, since a first build is
+ * slow. As npm's `prepare` it builds only when a package is packed, also from a git URL; after an install in a checkout
+ * the first command builds.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync } from "node:fs";
@@ -9,17 +10,17 @@ import { basename, join } from "node:path";
 const ROOT = join(import.meta.dirname, "..");
 const COMPILER = join(ROOT, "node_modules/typescript/bin/tsc");
 const BUNDLER = join(ROOT, "tools/dist/bundle-main.js");
-/** What a package is made of, and with: a third of all code. */
+/** The projects needed to build the package: a third of all code. */
 const FOR_PACKAGE = ["packages/cli", "packages/raftexample", "tools"];
-/** What packing the raft library leaves where it was killed; from there Node would take old code. */
+/** Left behind if packing the raft library was killed; Node would load stale code from it. */
 const LEFT_BY_PACK = join(ROOT, "packages/raft/dist/node_modules");
 
-// npm says what a package resolves to where it packs one, and not after an install.
+// npm sets the resolved location when it packs a package, but not after an install.
 const { npm_lifecycle_event: event, npm_package_resolved: packed } = process.env;
 const isForPackage = event === "prepack" || (event === "prepare" && packed !== undefined);
 if (isForPackage || event !== "prepare") build(isForPackage ? FOR_PACKAGE : []);
 
-/** @param projects all without any. */
+/** @param projects empty for all. */
 function build(projects) {
   const { workspaces } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
   const missing = workspaces.filter((path) => !existsSync(join(ROOT, "node_modules/@quorate", basename(path))));
@@ -34,7 +35,7 @@ function build(projects) {
   run(BUNDLER);
 }
 
-/** Ends this process where the program fails, which has said why. */
+/** Exits if the program fails; it has printed the reason. */
 function run(...args) {
   const { status } = spawnSync(process.execPath, args, { cwd: ROOT, stdio: ["ignore", 2, 2] });
   if (status !== 0) process.exit(status ?? 1);

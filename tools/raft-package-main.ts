@@ -1,7 +1,7 @@
 /**
- * Runs before and after `npm pack -w @quorate/raft`. The packages that the library stands on are published nowhere, so they go along inside of
- * it, where Node and TypeScript look first; npm leaves out the folder `node_modules` at a package's root alone. Where npm is killed between the
- * two, the next build does what is left.
+ * Runs before and after `npm pack -w @quorate/raft`. The library's dependencies are not published, so they are packed
+ * inside it, where Node and TypeScript look first; npm omits `node_modules` only at a package's root. If npm is killed
+ * between the two runs, the next build cleans up.
  */
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";

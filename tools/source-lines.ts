@@ -1,15 +1,15 @@
 /**
- * Turns places in compiled files into places in their sources, for a reader of failures. Node does the same with --enable-source-maps, but
- * reads the map of every module that it loads, in every process and thread, which takes a twentieth of the time of all tests.
+ * Maps positions in compiled files to their sources, for failure reports. --enable-source-maps does the same, but reads
+ * the map of every loaded module in every process and thread, which takes a twentieth of the time of all tests.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { SourceMap, type SourceMapPayload } from "node:module";
 import { dirname, resolve } from "node:path";
 
-/** A place as a stack trace has it: path, line, column. */
+/** A position in a stack trace: path, line, column. */
 const COMPILED = /(?:file:\/\/)?(\/[^\s():]+\.js):(\d+):(\d+)/g;
 
-/** The same text; places in files without a map stay. */
+/** Positions in files without a map are unchanged. */
 export function toSourceLines(text: string): string {
   return text.replace(COMPILED, (place, path: string, line: string, column: string) => {
     const file = `${path}.map`;

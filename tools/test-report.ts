@@ -1,4 +1,4 @@
-/** Turns the events of Node's test runner into a report: a line per suite, the slowest files, skips, failures, totals. */
+/** Turns the events of Node's test runner into a report: a line per suite, slowest files, skips, failures, totals. */
 import { inspect } from "node:util";
 
 /** The part of Node's event type that is used here. */

@@ -1,4 +1,6 @@
-/** The house linter, part of `npm run check`: reads the repository, applies tidy's rules, prints findings, exits 1 on any. */
+/**
+ * The project's linter, part of `npm run check`: applies tidy's rules, prints the findings, and exits with 1 on any.
+ */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { checkPages } from "./tidy/docs.ts";

@@ -70,7 +70,7 @@ function writeIfPresent(shaped: Shaped): string {
   return guarded(shaped, lines);
 }
 
-/** The lines under the condition that there is something to write. */
+/** Wraps the lines in a check that the field is present. */
 function guarded(shaped: Shaped, lines: string[]): string {
   const condition = presence(shaped);
   if (shaped.shape.kind === "requiredMessage") return `  {\n${indent(lines, 4).join("\n")}\n  }`;
@@ -210,7 +210,7 @@ ${result}
 `;
 }
 
-/** Up to which number fields are known; where there are gaps, a table tells. */
+/** The highest known field number, or a table if the numbers have gaps. */
 function knownNumbers(name: string, shaped: readonly Shaped[]): { constant: string; known: string } {
   const numbers = shaped.map(({ field }) => field.number).sort((a, b) => a - b);
   if ((numbers.at(-1) ?? 0) === numbers.length) return { constant: "", known: String(numbers.length) };

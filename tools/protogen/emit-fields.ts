@@ -1,6 +1,6 @@
 /**
- * Writes the table of fields: what the messages of services look like, as data, for whoever turns them into another format. A line for each
- * message, and none for those that no method sends.
+ * Generates the field table: the messages of services as data, for converting them to other formats. One line for each
+ * message that a method sends.
  */
 import type { EnumDecl, Field, MessageDecl, ProtoFile } from "./parse.ts";
 
@@ -33,12 +33,12 @@ export const METHOD_MESSAGES: Readonly<Record<string, readonly [request: string,
 ${rpcs.map(({ path, request, response }) => `  "${path}": ["${request}", "${response}"],`).join("\n")}
 };
 
-/** The fields of each message: number, type, name. A \`*\` follows the type of a repeated field, a \`?\` that of a member of a oneof. */
+/** Each message's fields: number, type, name. \`*\` after a type means repeated, \`?\` a member of a oneof. */
 export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
 ${messages.map((message) => `  ${message.name}: "${describe(message)}",`).join("\n")}
 };
 
-/** The names of each enum, in the order of their numbers from 0 on. */
+/** The names of each enum's values, in the order of their numbers from 0. */
 export const ENUM_NAMES: Readonly<Record<string, string>> = {
 ${enums.map(({ name, values }) => `  ${name}: "${values.map((value) => value.name).join(" ")}",`).join("\n")}
 };

@@ -1,10 +1,11 @@
 /**
- * Writes TypeScript for a parsed .proto file: a plain object type for each message, and straight-line functions that make, size, write
- * and read it. Nothing is looked up at run time.
+ * Writes TypeScript for a parsed .proto file: a plain object type for each message, and straight-line functions that
+ * create, size, write and read it. Nothing is looked up at run time.
  *
- * Presence in proto2: `explicitZeros` has bit (field number - 1) set for each scalar that holds its default and is on the wire all the
- * same. So a message that was read is written again byte for byte, whichever etcd release wrote it, and nobody handles optional numbers.
- * In proto3 a default is not written. A oneof is a closed union `{ kind, value }`, or undefined.
+ * Presence in proto2: `explicitZeros` has bit (field number - 1) set for each scalar that holds its default and is
+ * still on the wire. So a message that was read is written again byte for byte, whichever etcd release wrote it, and no
+ * caller handles optional numbers. In proto3 a default is not written. A oneof is a closed union `{ kind, value }`, or
+ * undefined.
  */
 import { emitRead, emitSize, emitUnion, emitWrite, isSingular, type Layout } from "./emit-codec.ts";
 import type { Declaration, EnumDecl, MessageDecl, ProtoFile, Rpc, ServiceDecl } from "./parse.ts";

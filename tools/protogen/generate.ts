@@ -1,4 +1,4 @@
-/** From .proto texts to TypeScript texts, without touching a file: what main.ts writes and what the up-to-date test compares. */
+/** Converts .proto texts to TypeScript texts without file I/O, for protogen-main.ts and the up-to-date test. */
 import { emitFile } from "./emit.ts";
 import { emitFields } from "./emit-fields.ts";
 import { type ProtoFile, parseProto } from "./parse.ts";
@@ -23,7 +23,7 @@ export function generate(sources: ReadonlyMap<string, string>): Map<string, stri
   return out;
 }
 
-/** One module exports them all, so a name stands once; and so does a number in its message. */
+/** One module exports all names, so each must be unique; so must a field number in its message. */
 function refuseDuplicates(files: readonly ProtoFile[]): void {
   const seen = new Set<string>();
   const once = (what: string): void => {

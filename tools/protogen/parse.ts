@@ -1,7 +1,8 @@
 /**
- * Reads the subset of the protobuf language that this repository's .proto files use: one package a file, messages, enums at the top or
- * inside a message, oneofs, maps, services, imports, field labels, `jstype`, and the comments before each declaration. Anything else
- * is an error with file and line. What protobuf has no word for stands in comments: `@zeros`, `@saturate` and `@presence`.
+ * Reads the subset of the protobuf language that this repository's .proto files use: one package a file, messages,
+ * enums at the top or inside a message, oneofs, maps, services, imports, field labels, `jstype`, and the comments
+ * before each declaration. Anything else is an error with file and line. Directives that protobuf lacks are in
+ * comments: `@zeros`, `@saturate` and `@presence`.
  */
 
 export type Syntax = "proto2" | "proto3";
@@ -10,15 +11,15 @@ export type Syntax = "proto2" | "proto3";
 export type Field = {
   /** `plain` is a field of proto3 without a label: its default is not written. */
   readonly label: "optional" | "required" | "repeated" | "plain" | "map";
-  /** Of a map the type of its values; its keys are strings. */
+  /** For a map, the type of its values; its keys are strings. */
   readonly type: string;
   readonly name: string;
-  /** As it stands in the file. */
+  /** The name in the .proto file. */
   readonly protoName: string;
   readonly number: number;
   /** `[jstype = JS_NUMBER]`: a 64-bit field held as a checked safe number. */
   readonly isNumber: boolean;
-  /** `@saturate` on its message: what does not fit into a number becomes the nearest one that does. */
+  /** `@saturate` on its message: values beyond the safe integers are clamped. */
   readonly saturates: boolean;
   /** `@presence` on the field: bytes that were on the wire and empty read as empty, absent ones as undefined. */
   readonly hasPresence: boolean;
@@ -76,7 +77,7 @@ const MAP = /^map<string, ([\w.]+)> (\w+) = (\d+);$/;
 
 type Line = { readonly text: string; readonly number: number };
 
-/** Where the parser stands: the lines of a file, the next one, and the comments just read. */
+/** The parser's position: the lines of a file, the next one, and the comments just read. */
 type Cursor = { readonly path: string; readonly lines: readonly Line[]; at: number; doc: string[] };
 
 /** Parses one file. Throws an Error that names file and line. */

@@ -1,4 +1,4 @@
-/** What a field of a .proto file is in TypeScript and on the wire. The one table of types; the emitters only arrange what stands here. */
+/** How a field of a .proto file is represented in TypeScript and on the wire. The emitters take all types from here. */
 import type { Field } from "./parse.ts";
 
 /** How a scalar is held and coded: methods of Reader and Writer, functions of wire/writer.ts. */
@@ -17,7 +17,7 @@ export type Scalar = {
 /** How a field is held and coded. */
 export type Shape =
   | Scalar
-  /** Bytes that may be absent: of proto2, written when they are there. */
+  /** Optional bytes of proto2: written if present. */
   | { readonly kind: "optionalBytes" }
   /** Bytes of proto3: empty is absent. */
   | { readonly kind: "bytes" }
@@ -34,7 +34,7 @@ export type Shape =
 export type Shaped = {
   readonly field: Field;
   readonly shape: Shape;
-  /** Of a scalar of proto2: it has a bit in `explicitZeros`. */
+  /** A scalar of proto2 has a bit in `explicitZeros`. */
   readonly hasBit: boolean;
 };
 
@@ -43,7 +43,7 @@ export type Member =
   | { readonly kind: "field"; readonly shaped: Shaped }
   | { readonly kind: "oneof"; readonly name: string; readonly type: string; readonly members: readonly Shaped[] };
 
-/** What is known of the names that a file may use, its own and imported ones. */
+/** The names that a file may use, its own and imported ones. */
 export type Names = { readonly enums: ReadonlySet<string>; readonly messages: ReadonlySet<string> };
 
 const scalar = (type: string, zero: string, method: string, size: string): Scalar => {
@@ -135,7 +135,7 @@ export function fieldType(field: Field, shape: Shape): string {
   return isOptional ? `${valueType(field, shape)} | undefined` : valueType(field, shape);
 }
 
-/** The expression of a field's default, or undefined where absence is. */
+/** The expression of a field's default; undefined if the default is absence. */
 export function defaultOf(field: Field, shape: Shape): string | undefined {
   switch (shape.kind) {
     case "scalar":

@@ -130,7 +130,7 @@ describe("tools/tidy", () => {
       rule: "process.exit",
       path: STORAGE,
       body: "process.exit(1);\n",
-      want: "process.exit: only a main file ends the process",
+      want: "process.exit: only a main file may exit the process",
     },
     {
       rule: "Buffer",

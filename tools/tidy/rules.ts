@@ -10,23 +10,8 @@ export type Finding = { readonly path: string; readonly line: number; readonly m
 
 const MAX_FILE_LINES = 500;
 const MAX_COMMENT_COLUMNS = 120;
-/** The packages whose comments are checked for width. Add a package once its comments fit. */
-const WIDTH_CHECKED: readonly string[] = [
-  "api",
-  "client",
-  "tls",
-  "grpc",
-  "control",
-  "flags",
-  "telemetry",
-  "protojson",
-  "http",
-  "fronts",
-  "server",
-  "proxy",
-  "cli",
-  "harness",
-];
+/** The packages whose comments are not checked for width yet. Remove a package once its comments fit. */
+const WIDTH_UNCHECKED: readonly string[] = ["raft", "raftexample", "replicate", "sim", "testkit"];
 const NODE_FILE = /\/node-[^/]+\.ts$/;
 const NODE_GLOBAL = /\b(Buffer|NodeJS|process|setImmediate)\b|\.unref\(/;
 
@@ -116,7 +101,7 @@ const BANS: readonly Ban[] = [
   { pattern: /\bconsole\./g, message: "log through the Logger port", applies: isSource },
   {
     pattern: /\bprocess\.exit\b/g,
-    message: "only a main file ends the process",
+    message: "only a main file may exit the process",
     applies: (file) => isSource(file) && !isMain(file),
   },
   {
@@ -157,14 +142,14 @@ function checkShape(file: SourceFile): Finding[] {
 
 /** The formatter wraps code, but not comments. */
 function checkCommentWidth({ packageName, path, lines }: SourceFile): Finding[] {
-  if (!WIDTH_CHECKED.includes(packageName ?? "")) return [];
+  if (packageName === undefined || WIDTH_UNCHECKED.includes(packageName)) return [];
   const message = `wrap this comment at ${MAX_COMMENT_COLUMNS} columns`;
   return lines.flatMap((content, i) =>
     content.length > MAX_COMMENT_COLUMNS && /^\s*(\/\/|\/?\*)/.test(content) ? [{ path, line: i + 1, message }] : [],
   );
 }
 
-/** A source file that nothing imports and nobody starts is dead. What stands in a folder `testing` is there for tests. */
+/** A source file that is neither imported nor started is dead. Imports from tests count only for `testing/`. */
 function checkDeadFiles(files: readonly SourceFile[]): Finding[] {
   const alive = new Set<string>();
   for (const file of files) {

@@ -1,6 +1,6 @@
 /**
- * Assertions, always on. A broken invariant is a bug in this program, never a fault of its input: it throws
- * `InvariantViolation`, which no one may catch to carry on. The process that owns the state machine stops.
+ * Assertions, always on. A broken invariant is a bug, never bad input: it throws `InvariantViolation`, which must not
+ * be caught in order to continue. The process that owns the state machine stops.
  */
 
 /** Thrown when an invariant of the program does not hold. Its message names the invariant. */
@@ -8,12 +8,12 @@ export class InvariantViolation extends Error {
   override readonly name = "InvariantViolation";
 }
 
-/** Stops with `message` unless `condition` holds. Build costly messages with `fail` behind an `if`. */
+/** Throws unless `condition` holds. For a message that is costly to build, call `fail` inside an `if`. */
 export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new InvariantViolation(message);
 }
 
-/** Stops with `message`: the branch that calls it must never be reached in a correct program. */
+/** Throws `message`. A correct program never reaches the branch that calls it. */
 export function fail(message: string): never {
   throw new InvariantViolation(message);
 }

@@ -1,6 +1,4 @@
-/**
- * Byte arrays: comparison, joining, text forms, freeing. Everything is `Uint8Array`; `subarray` shares memory, `slice` copies.
- */
+/** Byte arrays: comparing, joining, hex, freeing. `subarray` shares memory, `slice` copies. */
 
 /** The one empty byte array; never written to because it has no bytes. */
 export const EMPTY_BYTES: Uint8Array = new Uint8Array(0);
@@ -35,7 +33,7 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   return out;
 }
 
-/** The first key after all that begin with `prefix`, as the end of a range; "\0" if there is none. */
+/** The range end of `prefix`: the first key after all that begin with it; "\0" if there is none. */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   const last = prefix.findLastIndex((byte) => byte < 0xff);
   if (last < 0) return new Uint8Array(1);
@@ -45,8 +43,8 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
 }
 
 /**
- * Gives the memory of `bytes` back at once, where they are a whole buffer; nobody may look at it any more. The collector would let 64 MB of such buffers pile up, and then
- * search all memory for them. Node 20 has no means for it, and leaves them to the collector.
+ * Frees `bytes` at once if they are a whole buffer; they must not be used afterwards. The garbage collector would let
+ * 64 MB of such buffers pile up and then run a full collection. Does nothing on Node 20, which has no API for it.
  */
 export function freeBytes(bytes: Uint8Array): void {
   if (bytes.length < LEAST_FREED_BYTES || bytes.length < bytes.buffer.byteLength) return;
@@ -54,7 +52,7 @@ export function freeBytes(bytes: Uint8Array): void {
 }
 
 type Detachable = { readonly transfer?: (length: number) => unknown };
-/** For less the call costs more than it saves. */
+/** Below this size the call costs more than it saves. */
 const LEAST_FREED_BYTES = 16 * 1024;
 
 const HEX: readonly string[] = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));

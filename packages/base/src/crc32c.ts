@@ -1,13 +1,13 @@
 /**
- * CRC-32C (Castagnoli, RFC 3720 appendix B.4), chainable: the checksum of `a ++ b` is `crc32c(b, crc32c(a))`. That is how
- * etcd's WAL seeds each record with the sum of all records before it. Slicing: one table look-up a byte, for 8 or 16 bytes side by side.
+ * CRC-32C (Castagnoli, RFC 3720 appendix B.4). The checksum of `a ++ b` is `crc32c(b, crc32c(a))`, which is how etcd's
+ * WAL chains its records. Uses slicing: one table lookup per byte, for 8 or 16 bytes at a time.
  */
 
 const POLYNOMIAL_REFLECTED = 0x82f63b78;
-/** Sixteen tables of 256 numbers, one behind the other: table k carries a byte on through k more bytes of zeros. */
+/** Sixteen consecutive tables of 256 numbers: table k advances a byte through k more zero bytes. */
 const TABLES: Int32Array = buildTables();
 
-/** From here on a view of whole words pays for itself. */
+/** From this length on, reading whole words pays for creating a view. */
 const LONG_BYTES = 1024;
 
 export type Crc32c = (bytes: Uint8Array, previous: number) => number;
@@ -15,13 +15,13 @@ export type Crc32c = (bytes: Uint8Array, previous: number) => number;
 let loadAccelerated = (): Crc32c | undefined => undefined;
 let longCrc32c: Crc32c | undefined;
 
-/** Installs a faster implementation for long inputs. `load` is called once, on first use, and returns undefined if there is none. */
+/** Installs a faster implementation for long inputs. `load` runs once, on first use; undefined means there is none. */
 export function accelerateCrc32c(load: () => Crc32c | undefined): void {
   loadAccelerated = load;
   longCrc32c = undefined;
 }
 
-/** CRC-32C of `bytes[start, end)` continuing from `previous` (0 at the start of a stream); an unsigned 32-bit number. */
+/** The unsigned CRC-32C of `bytes[start, end)`, continuing from `previous` (0 at the start of a stream). */
 export function crc32c(bytes: Uint8Array, previous = 0, start = 0, end: number = bytes.length): number {
   if (end - start < LONG_BYTES) return ofShort(bytes, previous, start, end);
   longCrc32c ??= loadAccelerated() ?? ofLong;

@@ -1,4 +1,4 @@
-/** Chunks of a socket without the stream in between, which spends an event and a tick on each: as much as a short request takes. */
+/** Reads a socket directly. Node's stream spends an event and a tick per chunk, as much as a short request takes. */
 
 /** What is needed of a readable stream of Node. */
 type Readable<Chunk> = {
@@ -8,7 +8,7 @@ type Readable<Chunk> = {
   on(event: "data", take: (chunk: Chunk) => void): unknown;
 };
 
-/** As `on("data", take)`, for the only reader of a socket. Its end, and what comes while it is paused, go the stream's own way. */
+/** Like `on("data", take)`, for a socket's only reader. The end, and data while paused, go through the stream. */
 export function readDirectly<Chunk>(socket: Readable<Chunk>, take: (chunk: Chunk) => void): void {
   const push = socket.push.bind(socket);
   socket.push = (chunk) => {

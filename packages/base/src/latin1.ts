@@ -1,12 +1,12 @@
 /**
- * Byte strings as latin1 strings, one character a byte. They compare with `<` exactly as the bytes do, and far faster than byte
- * arrays, so ordered indexes are keyed by them. Such a string stays inside an index: what leaves it is bytes.
+ * Byte strings as latin1 strings, one character per byte. They compare with `<` exactly as the bytes do, and far
+ * faster, so ordered indexes use them as keys. Such a string never leaves its index.
  */
 
 /** More arguments than this in one call could overflow the stack of a small thread. */
 const MAX_ARGUMENTS = 4096;
 
-/** Up to this length a string is made in one piece, from an array of codes kept for its length. */
+/** Up to this length a string is created in one call, from an array of codes that is kept for each length. */
 const MAX_PIECE = 128;
 const PIECES: number[][] = Array.from({ length: MAX_PIECE + 1 }, (_, length) => new Array<number>(length).fill(0));
 
@@ -18,14 +18,14 @@ export function latin1FromBytes(bytes: Uint8Array, start = 0, end: number = byte
   return out;
 }
 
-/** One piece: looking up with a rope of small ones costs an index a quarter of its speed. */
+/** A flat string: lookups with a rope cost an index a quarter of its speed. */
 function piece(bytes: Uint8Array, start: number, length: number): string {
   const codes = PIECES[length]!;
   for (let i = 0; i < length; i++) codes[i] = bytes[start + i]!;
   return String.fromCharCode.apply(undefined, codes);
 }
 
-/** A string of `latin1FromBytes` as one block of memory without a rope behind it: what an index keeps. */
+/** Flattens a string of `latin1FromBytes` into one block of memory, for an index to keep. */
 export function flatLatin1(key: string): string {
   if (key.length <= MAX_PIECE || key.length > MAX_ARGUMENTS) return key;
   const codes = new Array<number>(key.length);
@@ -33,7 +33,7 @@ export function flatLatin1(key: string): string {
   return String.fromCharCode.apply(undefined, codes);
 }
 
-/** Writes the bytes of `key` into `target` from `at`; there is room for `key.length` bytes. */
+/** Writes the bytes of `key` into `target` at `at`, which must have space for `key.length` bytes. */
 export function writeLatin1(target: Uint8Array, at: number, key: string): void {
   for (let i = 0; i < key.length; i++) target[at + i] = key.charCodeAt(i);
 }

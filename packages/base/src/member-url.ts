@@ -1,6 +1,7 @@
 /**
- * The URL of a member as etcd reads it, by the rules of Go's net/url. The WHATWG parser of JavaScript differs: it has no IPv6 zones, drops
- * default ports, and rewrites hosts that look like numbers. Member ids are hashes of these texts, so they must come out as etcd prints them.
+ * The URL of a member as etcd reads it, by the rules of Go's net/url. The WHATWG parser of JavaScript differs: it has
+ * no IPv6 zones, drops default ports, and rewrites hosts that look like numbers. Member ids are hashes of these texts,
+ * so they must come out as etcd prints them.
  */
 
 export type MemberUrl = {
@@ -10,7 +11,7 @@ export type MemberUrl = {
   /** Percent-decoded and without brackets. "" where the URL names none. */
   readonly host: string;
   readonly port: number;
-  /** The path of a socket, in the place of a host and a port. */
+  /** The path of a Unix socket, instead of a host and a port. */
   readonly socket?: string;
 };
 
@@ -26,7 +27,7 @@ const NOT_IN_HOST = /[^\w.~!$&'()*+,;=<>"%\u0080-\uffff-]/;
 const ASCII_ESCAPE = /%(?!25)[0-7][\da-f]/i;
 const NON_ASCII = /[\u0080-\uffff]+/g;
 
-/** The problem is etcd's sentence, where etcd has one. A URL without a usable port is refused here, and by etcd only when it is used. */
+/** Errors are etcd's where it has one. A URL without a usable port is refused here; etcd refuses it only on use. */
 export function parseMemberUrl(text: string): Parsed<MemberUrl> {
   if (CONTROL.test(text)) return unparsable(text, "net/url: invalid control character in URL");
   const [, given = "", rest = "", suffix = ""] = PARTS.exec(text) ?? [];
@@ -102,7 +103,7 @@ export function isIpv4(host: string): boolean {
 /** Without a zone. */
 export function isIpv6(host: string): boolean {
   const last = host.lastIndexOf(":") + 1;
-  // An IPv4 address at the end stands for two groups.
+  // An IPv4 address at the end counts as two groups.
   const halves = (isIpv4(host.slice(last)) ? `${host.slice(0, last)}0:0` : host).split("::");
   const groups = halves.flatMap((half) => (half === "" ? [] : half.split(":")));
   const hasAllGroups = halves.length === 1 ? groups.length === 8 : halves.length === 2 && groups.length < 8;

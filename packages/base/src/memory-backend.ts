@@ -1,6 +1,6 @@
 /**
- * A backend in memory for tests and the simulator: the same port, with commits and crashes in the caller's hand. Every change
- * remembers what it replaced, so a crash is the changes undone in reverse order.
+ * An in-memory backend for tests and the simulator; the caller controls commits and crashes. Every change records what
+ * it replaced, so a crash undoes the changes in reverse order.
  *
  *     put, delete -> buffered --startCommit--> sealed --finishCommit--> committed
  *                        crash: lost     crash: lost or kept      crash: kept
@@ -104,7 +104,7 @@ export class MemoryBackend implements HostBackend {
     return this.#commits - (this.#sealed === undefined ? 0 : 1);
   }
 
-  /** The commit under way has reached the disk. */
+  /** Marks the commit in progress as durable. */
   finishCommit(): void {
     this.#check();
     if (this.#sealed === undefined) return;
@@ -131,8 +131,8 @@ export class MemoryBackend implements HostBackend {
   }
 
   /**
-   * What the next process finds after this one died: the last finished commit, or where `sealedSurvives` also the one under
-   * way (its transaction was complete when the machine stopped). This backend is of no use afterwards.
+   * What the next process finds after a crash: the last finished commit and, with `sealedSurvives`, also the one in
+   * progress (its transaction was complete when the machine stopped). This backend is unusable afterwards.
    */
   crash(sealedSurvives: boolean): MemoryBackend {
     const next = new MemoryBackend();
@@ -143,7 +143,7 @@ export class MemoryBackend implements HostBackend {
     return next;
   }
 
-  /** A copy of all rows without the buffered changes, and where asked without the sealed ones. */
+  /** A copy of all rows without the buffered changes and, optionally, without the sealed ones. */
   #copyUndone(sealedToo: boolean): Tables {
     const tables = newTables();
     for (const bucket of BUCKETS) {

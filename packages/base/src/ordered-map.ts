@@ -1,6 +1,7 @@
 /**
- * A map ordered by string keys: a B+tree whose leaves are chained. It compares strings directly, which no general tree with a
- * comparator can, and every node is small, so no insertion moves more than a few hundred words and nothing is ever rehashed.
+ * A map ordered by string keys: a B+tree whose leaves are chained. It compares strings directly, which no general tree
+ * with a comparator can, and every node is small, so no insertion moves more than a few hundred words and nothing is
+ * ever rehashed.
  *
  *            [ f | m ]                 an inner node: child i holds keys below keys[i], child i+1 those at or above it
  *           /    |    \
@@ -8,8 +9,7 @@
  *
  * Nodes that shrink are merged with a neighbour as soon as both fit into one. The map must not change during a scan.
  *
- * The way to the leaf that was looked at last is kept, as a finger: a key that is looked up and then set, and keys that come in order, need no
- * further walk down.
+ * The last leaf visited is cached as a finger, so a set after a get, and ascending keys, need no further descent.
  */
 import { assert } from "./assert.ts";
 
@@ -36,7 +36,7 @@ function newInner<V>(keys: string[], children: Node<V>[]): Node<V> {
   return { keys, values: undefined, children, next: undefined };
 }
 
-/** The first place whose key is not below `key`. */
+/** The first position whose key is not below `key`. */
 function lowerBound(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;
@@ -48,12 +48,12 @@ function lowerBound(keys: readonly string[], key: string): number {
   return low;
 }
 
-/** `lowerBound` in a leaf, at once for a key above all others. */
+/** `lowerBound` in a leaf, with a shortcut for a key above all others. */
 function placeIn<V>({ keys }: Node<V>, key: string): number {
   return keys.length === 0 || keys[keys.length - 1]! < key ? keys.length : lowerBound(keys, key);
 }
 
-/** The child that a key belongs to: the first place whose separator is above `key`. */
+/** The child that a key belongs to: the first position whose separator is above `key`. */
 function childAt(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;
@@ -68,7 +68,7 @@ function childAt(keys: readonly string[], key: string): number {
 export class OrderedMap<V> {
   #root: Node<V> = newLeaf<V>([], [], undefined);
   #size = 0;
-  /** The leaf that was looked at last; undefined where nodes may have been split or merged since. */
+  /** The last leaf visited; undefined if nodes may have been split or merged since. */
   #finger: Node<V> | undefined = undefined;
   /** The interval of the keys that belong in the finger. */
   #from = "";
@@ -85,7 +85,7 @@ export class OrderedMap<V> {
     return at < leaf.keys.length && leaf.keys[at] === key ? leaf.values![at] : undefined;
   }
 
-  /** Sets the value of a key and gives back what it was. */
+  /** Sets the value of a key, and returns the previous one. */
   set(key: string, value: V): V | undefined {
     const leaf = this.#leafOf(key);
     return leaf.keys.length >= MAX_KEYS ? this.#setFromRoot(key, value) : this.#insert(leaf, key, value);
@@ -104,7 +104,7 @@ export class OrderedMap<V> {
     return before;
   }
 
-  /** Takes a key out and gives back its value. */
+  /** Removes a key, and returns its value. */
   delete(key: string): V | undefined {
     this.#finger = undefined;
     const before = this.#remove(this.#root, key);
@@ -119,16 +119,14 @@ export class OrderedMap<V> {
     this.#size = 0;
   }
 
-  /**
-   * Calls `visit` for each entry in [from, to) in order until it returns false. @param to undefined for no upper end.
-   */
+  /** Visits the entries in [from, to) in order until `visit` returns false. @param to undefined for no upper bound. */
   scan(from: string, to: string | undefined, visit: (key: string, value: V) => boolean): void {
     let leaf: Node<V> | undefined = this.#leafOf(from);
     let at = lowerBound(leaf.keys, from);
     while (leaf !== undefined) {
       const { keys } = leaf;
       const values = leaf.values!;
-      // One comparison tells that the whole leaf lies below the end.
+      // One comparison shows that the whole leaf is below the end.
       const last = keys.length - 1;
       const whole = to === undefined || (last >= 0 && keys[last]! < to);
       for (; at <= last; at++) {
@@ -147,7 +145,7 @@ export class OrderedMap<V> {
     return node.keys[node.keys.length - 1];
   }
 
-  /** Leaves the finger there. */
+  /** Also moves the finger to that leaf. */
   #leafOf(key: string): Node<V> {
     if (this.#finger !== undefined && key >= this.#from && (this.#to === undefined || key < this.#to))
       return this.#finger;
@@ -208,7 +206,7 @@ export class OrderedMap<V> {
   }
 }
 
-/** Puts an item at a place. Faster than `splice`, which makes an array for what it takes out. */
+/** Inserts an item. Faster than `splice`, which allocates an array for the removed items. */
 function insertAt<T>(items: T[], at: number, item: T): void {
   let i = items.length;
   items.push(item);
@@ -234,7 +232,7 @@ function split<V>(node: Node<V>): { readonly separator: string; readonly node: N
   return { separator, node: right };
 }
 
-/** Merges child `at` with the one right of it where both fit into one node; says whether it did. */
+/** Merges child `at` with its right neighbour if both fit into one node. Returns true if it did. */
 function mergeAt<V>(parent: Node<V>, at: number): boolean {
   const children = parent.children!;
   const left = children[at];

@@ -1,6 +1,6 @@
 /**
- * The interfaces through which pure code meets the world. Only interfaces live here: adapters implement them over Node,
- * the simulator and the tests implement them in memory, and the same core runs on all of them.
+ * The interfaces through which pure code does I/O. The server implements them on Node, the simulator and the tests in
+ * memory, and the same core runs on all of them.
  */
 
 /** Where log lines go. A line is one finished sentence; levels are etcd's. */
@@ -11,7 +11,7 @@ export interface Logger {
   error(line: string): void;
 }
 
-/** A logger that says nothing. */
+/** A logger that discards everything. */
 export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** A source of random whole numbers; deterministic in tests and in the simulator. */
@@ -20,7 +20,7 @@ export interface Random {
   below(bound: number): number;
 }
 
-/** Time that never goes back. Never used for decisions inside the cores, which count ticks. */
+/** Monotonic time. The cores never use it for decisions; they count ticks. */
 export interface Clock {
   /** Milliseconds since an arbitrary start, with a fraction. */
   monotonicMs(): number;
@@ -28,14 +28,14 @@ export interface Clock {
   wallMs(): number;
 }
 
-/** Prevents what was to happen later; without effect once it has. */
+/** Cancels a timer; does nothing if it has fired. */
 export type Cancel = () => void;
 
-/** Waiting, on the host's clock. Nothing that waits here keeps a process alive. */
+/** Timers on the host's clock. They do not keep a process alive. */
 export interface Timers {
-  /** Calls `wake` once, after so many milliseconds. */
+  /** Calls `wake` once, after the given milliseconds. */
   after(ms: number, wake: () => void): Cancel;
-  /** Calls `wake` again and again, so many milliseconds apart or more. */
+  /** Calls `wake` repeatedly, at least the given milliseconds apart. */
   every(ms: number, wake: () => void): Cancel;
   /** Calls `wake` once, in the next turn of the event loop. */
   nextTurn(wake: () => void): Cancel;
@@ -50,8 +50,8 @@ export type TraceFields = {
 };
 
 /**
- * Observation points along the path of a write (docs/walkthrough.md). Callers ask `active` first, so that a point costs one
- * property read when nobody listens.
+ * Trace points on the path of a write (docs/walkthrough.md). Callers check `active` first, so that a point costs one
+ * property read if there is no subscriber.
  */
 export interface TracePoints {
   readonly active: boolean;
@@ -66,13 +66,12 @@ export const silentTrace: TracePoints = { active: false, emit() {} };
 export type OpenMode = "read" | "readwrite" | "create";
 
 /**
- * One open file. All calls are synchronous: storage code runs on a thread of its own, and in the simulator. A call that
- * fails throws; the owner must then treat the file as poisoned, because after a failed sync the kernel may have dropped the
- * unsynced pages (reliability of fsync: never retry).
+ * One open file. All calls are synchronous: storage code runs on its own thread, or in the simulator. A failed call
+ * throws, and must never be retried: after a failed sync the kernel may have dropped the unsynced pages.
  */
 export interface DiskFile {
   readonly path: string;
-  /** Reads into `target` from `position`; the count of bytes read, 0 at the end of the file. May be short only at the end. */
+  /** Reads into `target` from `position`. Returns the number of bytes read, which is short only at the end. */
   read(target: Uint8Array, position: number): number;
   /** Writes all of `bytes` at `position`, or throws. */
   write(bytes: Uint8Array, position: number): void;
@@ -89,8 +88,8 @@ export interface DiskFile {
 
 /**
  * Files and directories. Paths use "/" and are joined by the caller. A created, renamed or removed name is durable only
- * after `syncDir` of its directory. Missing files throw a `CodedError` with code `NotFound`, taken names `Exists`; other failures
- * carry code `IoFailed`.
+ * after `syncDir` of its directory. Missing files throw a `CodedError` with code `NotFound`, existing names `Exists`;
+ * other failures carry code `IoFailed`.
  */
 export interface Disk {
   open(path: string, mode: OpenMode): DiskFile;
@@ -106,8 +105,8 @@ export interface Disk {
 }
 
 /**
- * etcd's buckets, in the order in which files and whole-backend hashes hold them. A bucket is an ordered map from byte strings to
- * byte strings; what the rows of each mean is etcd's schema.
+ * etcd's buckets, in the order in which files and whole-backend hashes hold them. A bucket is an ordered map from byte
+ * strings to byte strings; what the rows of each mean is etcd's schema.
  */
 export const BUCKETS = [
   "alarm",
@@ -124,15 +123,16 @@ export const BUCKETS = [
 
 export type BucketName = (typeof BUCKETS)[number];
 
-/** A place in raft's log: everything up to it is applied. */
+/** A position in raft's log up to which everything is applied. */
 export type AppliedPosition = { readonly index: number; readonly term: number };
 
-/** Reads of rows. The arrays that come out stay as they are for as long as the caller holds them, and are never written to. */
+/** Reads rows. The returned arrays stay valid while the caller holds them, and must not be modified. */
 export interface BackendReader {
-  /** The value at `key`, or undefined. Throws where the row is damaged: a wrong value is never given out. */
+  /** The value at `key`, or undefined. Throws if the row is damaged, so a wrong value is never returned. */
   get(bucket: BucketName, key: Uint8Array): Uint8Array | undefined;
   /**
-   * Calls `visit` for each row with from <= key < to, in byte order, until it returns false. No row may be changed meanwhile.
+   * Calls `visit` for each row with from <= key < to, in byte order, until it returns false. No row may be changed
+   * meanwhile.
    * @param to undefined for no upper end.
    */
   range(
@@ -143,38 +143,38 @@ export interface BackendReader {
   ): void;
 }
 
-/** All rows of a bucket in byte order: each call goes on behind the one before, visits up to `limit` rows, and is true at the end. */
+/** Scans a bucket in byte order. Each call continues the last, visits up to `limit` rows, and is true at the end. */
 export type RowScan = (limit: number, visit: (key: Uint8Array, value: Uint8Array) => void) => boolean;
 
-/** What one finished commit holds, unchanged by whatever comes after it. For streaming out; close it. */
+/** The rows of one finished commit, unaffected by later ones. Used for streaming; must be closed. */
 export interface BackendSnapshot extends BackendReader {
   readonly applied: AppliedPosition;
   close(): void;
 }
 
 /**
- * The state machine's rows, as the cores see them: reads see every change at once, and changes are only buffered. Nothing
- * waits, nothing is durable before the host has committed, and the log can bring back what was lost.
+ * The state machine's rows, as the cores see them: changes are buffered, and reads see them at once. No call blocks.
+ * Nothing is durable before the host commits, and the log can restore what was lost.
  */
 export interface Backend extends BackendReader {
-  /** Buffers a copy of a row: the caller may write to both arrays again. */
+  /** Buffers a copy of a row, so the caller may reuse both arrays. */
   put(bucket: BucketName, key: Uint8Array, value: Uint8Array): void;
-  /** Buffers the removal of a row, which need not exist. It keeps no array of the caller's. */
+  /** Buffers the removal of a row, which need not exist. Keeps no reference to `key`. */
   delete(bucket: BucketName, key: Uint8Array): void;
 }
 
 /** The same backend for its host, which decides when the buffer is written. */
 export interface HostBackend extends Backend {
-  /** Changes that no commit holds yet; the host starts a commit when they are many (etcd: 10,000) or old (etcd: 100 ms). */
+  /** The number of uncommitted changes. The host commits when they are many (etcd: 10,000) or old (etcd: 100 ms). */
   readonly bufferedChanges: number;
   /** The size of those changes, if the backend tracks it. */
   readonly bufferedBytes?: number;
-  /** What the last finished commit says. */
+  /** The applied position of the last finished commit. */
   readonly committed: AppliedPosition;
   /**
-   * Seals the buffer and writes it in one transaction with `applied`, the last entry whose changes are in it. Reads go on
-   * seeing everything. False where the commit before is still under way: then nothing was done. A commit that fails
-   * is never tried again: the process ends, and the log rebuilds.
+   * Seals the buffer and writes it in one transaction with `applied`, the last entry whose changes it holds. Reads
+   * still see everything. Returns false, and does nothing, if the previous commit is in progress. A failed commit is
+   * never retried: the process exits, and the state is rebuilt from the log.
    */
   startCommit(applied: AppliedPosition): boolean;
   /** The rows of the last finished commit. */

@@ -1,6 +1,6 @@
 /**
- * The only source of randomness in pure code: a seeded generator (sfc32) whose streams can be forked by label, so that one
- * more draw in one subsystem does not shift the draws of another.
+ * The only source of randomness in pure code: a seeded generator (sfc32) whose streams can be forked by label, so that
+ * one more draw in one subsystem does not shift the draws of another.
  */
 import type { Random } from "./ports.ts";
 

@@ -1,6 +1,6 @@
 /**
- * A bounded first-in-first-out queue without the cost of `Array.shift`. A full queue refuses; its owner decides what a
- * refusal means (drop and count, or answer "busy"), so nothing in the project can grow without a bound.
+ * A bounded FIFO queue without the cost of `Array.shift`. A full queue refuses new items, and its owner decides what
+ * that means (drop and count, or respond "busy"), so nothing can grow without a bound.
  *
  *     head          tail
  *      v             v

@@ -1,7 +1,7 @@
 /**
- * A map for what comes and goes all the time under numbers that count up: streams, requests. A `Map` that is used so builds its table anew every few
- * entries, and each old table keeps what it held alive until all memory is searched. Here a key has the slot of its low bits; one that loses it
- * to a later key goes to a `Map` after all, so no choice of keys makes this slow.
+ * A map for short-lived entries with ascending integer keys, such as streams and requests. A `Map` used this way
+ * rebuilds its table every few entries, and each old table keeps its values alive until a full collection. Here a key
+ * gets the slot of its low bits; if a later key evicts it, it moves to a `Map`, so no choice of keys makes this slow.
  */
 import { assert } from "./assert.ts";
 
@@ -11,7 +11,7 @@ type Link<V> = { readonly key: number; readonly value: V; older: Link<V> | undef
 const FIRST_SLOTS = 16;
 /** Keys may leave gaps: a client's streams have the odd numbers. */
 const SLOTS_A_KEY = 4;
-/** More are given back when the map is empty. */
+/** Slots beyond these are released when the map is empty. */
 const KEPT_SLOTS = 8192;
 
 export class SerialMap<V> {
@@ -55,7 +55,7 @@ export class SerialMap<V> {
     else older.newer = newer;
     if (newer === undefined) this.#newest = older;
     else newer.older = older;
-    // A dead link among old objects would keep all later ones alive.
+    // A dead link in the old generation would keep all later ones alive.
     link.older = undefined;
     link.newer = undefined;
     if (--this.#size === 0 && this.#slots.length > KEPT_SLOTS) this.#resize(FIRST_SLOTS);
@@ -65,7 +65,7 @@ export class SerialMap<V> {
     while (this.#oldest !== undefined) this.delete(this.#oldest.key);
   }
 
-  /** Oldest first. What is added or deleted on the way is left out. */
+  /** Oldest first. Entries that are added or deleted during the iteration are skipped. */
   *values(): Generator<V, void, void> {
     const links: Link<V>[] = [];
     for (let link = this.#oldest; link !== undefined; link = link.newer) links.push(link);
@@ -82,7 +82,7 @@ export class SerialMap<V> {
     return this.#crowded.size === 0 ? undefined : this.#crowded.get(key);
   }
 
-  /** Who has the slot makes way: it lives long, and would else be in the way once a round. */
+  /** Evicts the slot's occupant: it is long-lived, and would otherwise collide once in every round. */
   #place(link: Link<V>): void {
     const at = this.#slotOf(link.key);
     const holder = this.#slots[at];

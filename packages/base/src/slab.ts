@@ -1,7 +1,7 @@
 /**
- * Many small byte strings out of few large arrays. An array of its own for each costs the runtime more than filling it: in a
- * store of small values that is most of the cost of a write. A block is let go of once nothing taken from it is alive, so the
- * block size bounds what one survivor can hold on to.
+ * Allocates many small byte strings from few large arrays. Allocating an array costs more than filling it; with small
+ * values that is most of the cost of a write. A block is freed once no string from it is alive, so the block size
+ * bounds what one survivor can retain.
  */
 
 /** Strings longer than this part of a block get an array of their own. */
@@ -12,13 +12,13 @@ export class Slab {
   #block: ArrayBuffer;
   #used = 0;
 
-  /** @param blockBytes size of a block: small where neighbours live for different times, large where they go together. */
+  /** @param blockBytes small if the strings' lifetimes differ, large if they are freed together. */
   constructor(blockBytes: number) {
     this.#blockBytes = blockBytes;
     this.#block = new ArrayBuffer(0);
   }
 
-  /** `length` zero bytes that nobody else has. */
+  /** `length` zero bytes that the caller owns. */
   allocate(length: number): Uint8Array {
     if (length > this.#blockBytes / LARGE_FRACTION) return new Uint8Array(length);
     if (this.#used + length > this.#block.byteLength) {

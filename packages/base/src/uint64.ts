@@ -15,7 +15,7 @@ export function safeFromHalves(hi: number, lo: number): number | undefined {
   return Number.isSafeInteger(value) ? value : undefined;
 }
 
-// One word of memory seen in three ways: 2 ns to take a bigint apart and 15 to put one together, where shifts and masks take 100.
+// Three views of one word: 2 ns to split a bigint and 15 to build one, where shifts and masks take 100.
 const word = new BigUint64Array(1);
 const signedWord = new BigInt64Array(word.buffer);
 const halves = new Uint32Array(word.buffer);

@@ -1,7 +1,4 @@
-/**
- * Warns a program that passes an option which a library does not have. It is usually a typo, and would be ignored
- * silently.
- */
+/** Warns about an option that a library does not have. It is usually a typo, and would be ignored silently. */
 
 type MaybeNode = { readonly process?: { readonly emitWarning?: (message: string, options: object) => void } };
 

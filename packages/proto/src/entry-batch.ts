@@ -1,11 +1,12 @@
 /**
- * Consecutive raft entries as bytes. A member encodes an entry at most once: the same bytes go to every follower, to the WAL thread and into the
- * in-memory log, and a follower passes on the bytes that it received. The layout is that of etcd's msgappv2 stream:
+ * Consecutive raft entries as bytes. A member encodes an entry at most once: the same bytes go to every follower, to
+ * the WAL thread and into the in-memory log, and a follower passes on the bytes that it received. The layout is that of
+ * etcd's msgappv2 stream:
  *
  *   | length, big-endian u64 | raftpb.Entry | length | raftpb.Entry | ...
  *
- * Raft's API takes arrays of `Entry`, so a batch is found through its first entry for as long as that object lives. An entry must not be modified once
- * it is in a log.
+ * Raft's API takes arrays of `Entry`, so a batch is found through its first entry for as long as that object lives. An
+ * entry must not be modified once it is in a log.
  */
 import { concatBytes, Slab } from "@quorate/base";
 import { type Entry, readEntry, sizeEntry, writeEntry } from "./gen/raftpb.ts";
@@ -27,7 +28,7 @@ export type EntryBatch = {
   readonly count: number;
 };
 
-/** Identifies the last entry by its fields: a reference to a key of the WeakMap would keep it alive through minor collections. */
+/** Identifies the last entry by value: a reference to a WeakMap key would keep it alive through minor collections. */
 type KnownBatch = EntryBatch & Readonly<Pick<Entry, "index" | "term" | "data">>;
 
 const known = new WeakMap<Entry, KnownBatch>();

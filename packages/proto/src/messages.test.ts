@@ -8,8 +8,8 @@ import fc from "fast-check";
 import * as proto from "./index.ts";
 
 /**
- * Every message against a second codec, written here as slowly and plainly as the protobuf documents describe it, straight from the
- * tables of the .proto files: it shares no line with the generator.
+ * Tests every message against a second, naive codec that follows the protobuf documentation and interprets the .proto
+ * files directly. It shares no code with the generator.
  */
 
 type Field = {
@@ -187,7 +187,7 @@ function naiveEncode(name: string, x: Value): number[][] {
   return out;
 }
 
-/** What a message reads as that was written from `x`: bits of scalars that are not zero say nothing, and empty bytes are absent ones. */
+/** `x` after a round trip: the zero bits of non-zero scalars are cleared, and empty bytes are absent. */
 function settled(name: string, x: Value): Value {
   const { fields, isProto3 } = tables.get(name)!;
   const out: Value = {};

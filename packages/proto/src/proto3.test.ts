@@ -192,7 +192,7 @@ describe("proto/proto3", () => {
     const bytes = inLog(129);
     assert.equal(toHex(proto.encodeInternalRaftRequest(proto.decodeInternalRaftRequest(bytes))), toHex(bytes));
     assert.throws(() => proto.decodeInternalRaftRequest(inLog(140)), fails("TooDeep"));
-    // A bomb of nothing but beginnings.
+    // A nesting bomb: only the beginnings of messages.
     const bomb = Uint8Array.from({ length: 100_000 }, (_, i) => (i % 2 === 0 ? 0x12 : 0x22));
     assert.throws(() => proto.decodeTxnRequest(bomb), proto.ProtoError);
   });

@@ -1,5 +1,5 @@
 /**
- * The Auth service: switch, users, roles, tokens. Field-compatible with etcdserverpb.
+ * The Auth service: enabling, users, roles, tokens. Field-compatible with etcdserverpb.
  * Generated from proto/auth.proto by `npm run protogen`; do not edit.
  */
 import { EMPTY_BYTES } from "@quorate/base";
@@ -367,7 +367,7 @@ export type AuthUserAddRequest = {
   name: string;
   password: string;
   options: UserAddOptions | undefined;
-  /** Base64 of the bcrypt hash: what goes through the log instead of the password. */
+  /** Base64 of the bcrypt hash, which is logged instead of the password. */
   hashedPassword: string;
 };
 

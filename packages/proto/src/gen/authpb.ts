@@ -7,7 +7,7 @@ import { Reader } from "../wire/reader.ts";
 import { sizeInt, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
 
 export type UserAddOptions = {
-  /** The user is known by its certificate only. */
+  /** The user authenticates by certificate only. */
   noPassword: boolean;
 };
 
@@ -180,7 +180,7 @@ export function permissionTypeName(value: number): string {
   return permissionTypeNames[value] ?? String(value);
 }
 
-/** What may be done with an interval of keys. */
+/** The permitted access to a range of keys. */
 export type Permission = {
   permType: PermissionType;
   key: Uint8Array;

@@ -1,5 +1,5 @@
 /**
- * The Cluster service: who belongs to the cluster. Field-compatible with etcdserverpb.
+ * The Cluster service: membership. Field-compatible with etcdserverpb.
  * Generated from proto/cluster.proto by `npm run protogen`; do not edit.
  */
 import { type ResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from "./header.ts";

@@ -169,7 +169,7 @@ export function decodeCampaignResponse(bytes: Uint8Array): CampaignResponse {
   return readCampaignResponse(new Reader(bytes));
 }
 
-/** What proves leadership. */
+/** The proof of leadership. */
 export type LeaderKey = {
   name: Uint8Array;
   key: Uint8Array;

@@ -56,7 +56,7 @@ export const METHOD_MESSAGES: Readonly<Record<string, readonly [request: string,
   "/etcdserverpb.Watch/Watch": ["WatchRequest", "WatchResponse"],
 };
 
-/** The fields of each message: number, type, name. A `*` follows the type of a repeated field, a `?` that of a member of a oneof. */
+/** Each message's fields: number, type, name. `*` after a type means repeated, `?` a member of a oneof. */
 export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
   AuthEnableRequest: "",
   AuthEnableResponse: "1 ResponseHeader header",
@@ -171,7 +171,7 @@ export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
   WatchResponse: "1 ResponseHeader header, 2 int64 watch_id, 3 bool created, 4 bool canceled, 5 int64 compact_revision, 6 string cancel_reason, 7 bool fragment, 11 Event* events",
 };
 
-/** The names of each enum, in the order of their numbers from 0 on. */
+/** The names of each enum's values, in the order of their numbers from 0. */
 export const ENUM_NAMES: Readonly<Record<string, string>> = {
   PermissionType: "READ WRITE READWRITE",
   SortOrder: "NONE ASCEND DESCEND",

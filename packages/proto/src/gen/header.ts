@@ -1,11 +1,11 @@
 /**
- * What every response of etcdserverpb begins with.
+ * The header of every response of etcdserverpb.
  * Generated from proto/header.proto by `npm run protogen`; do not edit.
  */
 import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeInt, sizeNumber, Writer } from "../wire/writer.ts";
 
-/** Who answers, and at which point of the history. */
+/** The responding member, and its revision. */
 export type ResponseHeader = {
   clusterId: bigint;
   memberId: bigint;

@@ -54,15 +54,15 @@ export function sortTargetName(value: number): string {
 /** Reads keys at one revision. */
 export type RangeRequest = {
   key: Uint8Array;
-  /** End of the interval; absent: the key alone. etcd 3.5 takes an empty one that is on the wire as "to the end" where it serves the request as it came; what went through the log was written again, without it, and means the key alone. */
+  /** The end of the range; absent for a single key. etcd 3.5 reads an empty one on the wire as "to the end" if it serves the request directly. A request that goes through the log is encoded again without it, and means a single key. */
   rangeEnd: Uint8Array | undefined;
-  /** At most so many keys; 0: all. */
+  /** The maximum number of keys; 0: all. */
   limit: number;
   /** The revision to read at; 0 and less: the latest. */
   revision: number;
   sortOrder: SortOrder;
   sortTarget: SortTarget;
-  /** Answered by this member as it is, without asking the others. */
+  /** Served from this member's state, without consensus. */
   serializable: boolean;
   keysOnly: boolean;
   countOnly: boolean;
@@ -260,7 +260,7 @@ export type RangeResponse = {
   kvs: KeyValue[];
   /** There are keys beyond the limit. */
   more: boolean;
-  /** Keys in the interval, limit or not. */
+  /** The number of keys in the range, regardless of the limit. */
   count: number;
 };
 
@@ -429,11 +429,11 @@ export type PutRequest = {
   key: Uint8Array;
   value: Uint8Array;
   lease: bigint;
-  /** Answer with the pair as it was. */
+  /** Returns the previous key-value pair. */
   prevKv: boolean;
-  /** Keep the value that is there. */
+  /** Keeps the current value. */
   ignoreValue: boolean;
-  /** Keep the lease that is there. */
+  /** Keeps the current lease. */
   ignoreLease: boolean;
 };
 
@@ -1114,7 +1114,7 @@ export type CompareTargetUnion =
   | { readonly kind: "value"; readonly value: Uint8Array }
   | { readonly kind: "lease"; readonly value: bigint };
 
-/** A condition of a transaction: `target` of the keys stands in relation `result` to what target_union holds. */
+/** A condition of a transaction: compares `target` of the keys with target_union by `result`. */
 export type Compare = {
   result: CompareResult;
   target: CompareTarget;
@@ -1283,7 +1283,7 @@ export function decodeCompare(bytes: Uint8Array): Compare {
   return readCompare(new Reader(bytes));
 }
 
-/** If all comparisons hold the success steps, else the failure steps, as one revision. */
+/** Runs the success operations if all comparisons hold, otherwise the failure operations, as one revision. */
 export type TxnRequest = {
   compare: Compare[];
   success: RequestOp[];
@@ -1480,7 +1480,7 @@ export function decodeTxnResponse(bytes: Uint8Array): TxnResponse {
 export type CompactionRequest = {
   /** The oldest revision that stays readable. */
   revision: number;
-  /** Answer once the space is free. */
+  /** Responds once the space is freed. */
   physical: boolean;
 };
 

@@ -1,6 +1,6 @@
 /**
- * The Lease service. A lease id is a signed 64-bit number on the wire and a signed bigint here; times to live are seconds.
- * Field-compatible with etcdserverpb.
+ * The Lease service. A lease id is a signed 64-bit number on the wire and a signed bigint here; times to live are
+ * seconds. Field-compatible with etcdserverpb.
  * Generated from proto/lease.proto by `npm run protogen`; do not edit.
  */
 import { type ResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from "./header.ts";
@@ -531,7 +531,7 @@ export function decodeLeaseKeepAliveResponse(bytes: Uint8Array): LeaseKeepAliveR
 
 export type LeaseTimeToLiveRequest = {
   ID: bigint;
-  /** Answer with the keys attached to it. */
+  /** Returns the attached keys. */
   keys: boolean;
 };
 
@@ -600,7 +600,7 @@ export function decodeLeaseTimeToLiveRequest(bytes: Uint8Array): LeaseTimeToLive
 export type LeaseTimeToLiveResponse = {
   header: ResponseHeader | undefined;
   ID: bigint;
-  /** What is left; -1: there is no such lease. */
+  /** The remaining TTL; -1: there is no such lease. */
   TTL: number;
   grantedTTL: number;
   keys: Uint8Array[];

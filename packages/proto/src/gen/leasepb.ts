@@ -1,5 +1,5 @@
 /**
- * Leases as the backend holds them, and what members ask each other about them. Field-compatible with etcd's leasepb.
+ * Leases in the backend, and peers' requests about them. Field-compatible with etcd's leasepb.
  * Generated from proto/leasepb.proto by `npm run protogen`; do not edit.
  */
 import { type LeaseTimeToLiveRequest, readLeaseTimeToLiveRequest, sizeLeaseTimeToLiveRequest, writeLeaseTimeToLiveRequest, type LeaseTimeToLiveResponse, readLeaseTimeToLiveResponse, sizeLeaseTimeToLiveResponse, writeLeaseTimeToLiveResponse } from "./lease.ts";
@@ -9,7 +9,7 @@ import { sizeId, sizeInt, sizeNumber, Writer } from "../wire/writer.ts";
 export type Lease = {
   ID: bigint;
   TTL: number;
-  /** Of the last checkpoint; 0: the whole TTL. */
+  /** As of the last checkpoint; 0: the whole TTL. */
   RemainingTTL: number;
 };
 

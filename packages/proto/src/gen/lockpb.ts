@@ -10,7 +10,7 @@ import { sizeId, sizeNumber, Writer } from "../wire/writer.ts";
 
 export type LockRequest = {
   name: Uint8Array;
-  /** The lock is given up with it. */
+  /** The lock is released when this lease ends. */
   lease: bigint;
 };
 

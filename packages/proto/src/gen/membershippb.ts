@@ -5,7 +5,7 @@
 import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
 
-/** What raft needs to know of a member. */
+/** What raft needs to know about a member. */
 export type RaftAttributes = {
   peerUrls: string[];
   isLearner: boolean;
@@ -73,7 +73,7 @@ export function decodeRaftAttributes(bytes: Uint8Array): RaftAttributes {
   return readRaftAttributes(new Reader(bytes));
 }
 
-/** What a member says of itself once it has started. */
+/** What a member publishes once it has started. */
 export type Attributes = {
   name: string;
   clientUrls: string[];
@@ -141,7 +141,7 @@ export function decodeAttributes(bytes: Uint8Array): Attributes {
   return readAttributes(new Reader(bytes));
 }
 
-/** etcd's membershippb.Member; here no two messages have one name. */
+/** etcd's membershippb.Member, renamed because message names are unique here. */
 export type StoredMember = {
   ID: bigint;
   raftAttributes: RaftAttributes | undefined;

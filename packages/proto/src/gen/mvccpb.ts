@@ -1,5 +1,5 @@
 /**
- * Keys and what happens to them, field-compatible with etcd's mvccpb. A KeyValue is also what the backend stores under a revision.
+ * Keys and their events, field-compatible with etcd's mvccpb. The backend stores a KeyValue under each revision.
  * Generated from proto/mvccpb.proto by `npm run protogen`; do not edit.
  */
 import { EMPTY_BYTES } from "@quorate/base";
@@ -145,7 +145,7 @@ export function eventTypeName(value: number): string {
 /** A change of one key, as watchers see it. */
 export type Event = {
   type: EventType;
-  /** After the change; of a deletion only key and mod_revision. */
+  /** The state after the change; for a deletion only key and mod_revision. */
   kv: KeyValue | undefined;
   /** Before the change. */
   prevKv: KeyValue | undefined;

@@ -199,7 +199,7 @@ export function decodeExportTracePartialSuccess(bytes: Uint8Array): ExportTraceP
   return readExportTracePartialSuccess(new Reader(bytes));
 }
 
-/** Who made the spans, and the spans. */
+/** The spans and their source. */
 export type ResourceSpans = {
   resource: TracedResource | undefined;
   scopeSpans: ScopeSpans[];
@@ -694,7 +694,7 @@ export function spanKindName(value: number): string {
 
 export type SpanStatus = {
   message: string;
-  /** 0 unset, 1 well, 2 an error. */
+  /** 0 unset, 1 ok, 2 error. */
   code: number;
 };
 

@@ -11,11 +11,11 @@ import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
 
 export type RequestHeader = {
-  /** Tells proposals apart; the proposer waits for it. */
+  /** Identifies a proposal; the proposer waits for it. */
   ID: bigint;
-  /** Who asks, where auth is on. */
+  /** The caller, if auth is enabled. */
   username: string;
-  /** The state of auth under which the request was admitted. */
+  /** The auth revision under which the request was admitted. */
   authRevision: number;
 };
 
@@ -244,7 +244,7 @@ export type InternalRaftRequestBody =
 /** One request for all members to apply. etcd has no oneof here; on the wire it is the same, and exactly one is set. */
 export type InternalRaftRequest = {
   header: RequestHeader | undefined;
-  /** Before there was a header. */
+  /** Used by requests that have no header. */
   ID: bigint;
   body: InternalRaftRequestBody | undefined;
 };

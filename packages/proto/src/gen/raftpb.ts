@@ -273,7 +273,7 @@ export function decodeConfState(bytes: Uint8Array): ConfState {
   return readConfState(new Reader(bytes));
 }
 
-/** Where in the log a snapshot stands. */
+/** The position of a snapshot in the log. */
 export type SnapshotMetadata = {
   confState: ConfState;
   index: number;

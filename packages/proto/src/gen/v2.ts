@@ -1,6 +1,6 @@
 /**
- * The requests of the v2 API, which logs of etcd 3.4 and 3.5 hold bare as the payload of an entry. Field-compatible with
- * etcdserverpb.Request.
+ * The requests of the v2 API, which logs of etcd 3.4 and 3.5 hold bare as the payload of an entry. Field-compatible
+ * with etcdserverpb.Request.
  * Generated from proto/v2.proto by `npm run protogen`; do not edit.
  */
 import { Reader } from "../wire/reader.ts";
@@ -12,7 +12,7 @@ export type V2Request = {
   /** PUT, POST, DELETE, QGET or SYNC. */
   method: string;
   path: string;
-  /** What a client stored: text or not. */
+  /** The client's value, which need not be text. */
   val: Uint8Array | undefined;
   dir: boolean;
   prevValue: Uint8Array | undefined;

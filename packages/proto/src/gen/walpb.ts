@@ -199,7 +199,7 @@ export function decodeWalSnapshot(bytes: Uint8Array): WalSnapshot {
   return readWalSnapshot(new Reader(bytes));
 }
 
-/** Whose log this is; the same in every segment. */
+/** The member and cluster that own this log; the same in every segment. */
 export type WalMetadata = {
   nodeId: bigint;
   clusterId: bigint;

@@ -146,7 +146,7 @@ export type WatchCreateRequest = {
   rangeEnd: Uint8Array;
   /** First revision of interest; 0: from now on. */
   startRevision: number;
-  /** Say now and then how far the watcher has come, when nothing happens. */
+  /** Sends periodic progress notifications while there are no events. */
   progressNotify: boolean;
   /** What not to tell. */
   filters: FilterType[];
@@ -395,7 +395,7 @@ export type WatchResponse = {
   watchId: number;
   created: boolean;
   canceled: boolean;
-  /** The revision from which on a watcher that was cancelled by a compaction could have read. */
+  /** If a compaction cancelled the watcher: the first revision that can still be watched. */
   compactRevision: number;
   cancelReason: string;
   /** More of this response follows. */

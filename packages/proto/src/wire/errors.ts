@@ -1,4 +1,4 @@
-/** What may be wrong with encoded bytes. Decoders throw nothing else, whatever they are fed. */
+/** The errors of invalid encodings. Decoders throw nothing else, whatever their input. */
 import { CodedError } from "@quorate/base";
 
 export type ProtoErrorCode =
@@ -11,7 +11,7 @@ export type ProtoErrorCode =
   | "BadUtf8"
   | "TooLarge";
 
-/** Bytes that are no valid message. */
+/** Bytes that are not a valid message. */
 export class ProtoError extends CodedError<{ readonly code: ProtoErrorCode }> {
   override readonly name = "ProtoError";
 

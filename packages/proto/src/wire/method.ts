@@ -1,8 +1,8 @@
-/** What both ends of a call know of its method: the path, who streams, and how messages become bytes. Nothing of a transport. */
+/** A method as both ends of a call know it: its path, which sides stream, and its codecs. Independent of transports. */
 import type { Writer } from "./writer.ts";
 
 export type Method<Request, Response> = {
-  /** "/package.Service/Method", as it stands on the wire. */
+  /** "/package.Service/Method", as on the wire. */
   readonly path: string;
   readonly isClientStreaming: boolean;
   readonly isServerStreaming: boolean;

@@ -1,6 +1,6 @@
 /**
- * Reads the protobuf wire format from one byte array, never past its end, and never allocates on account of a length it has
- * not checked. Byte fields come out as views of the input.
+ * Reads the protobuf wire format from one byte array. It never reads past the end, and never allocates for an unchecked
+ * length. Byte fields are views of the input.
  */
 import { bigFromHalves, EMPTY_BYTES, safeFromHalves, signedFromHalves } from "@quorate/base";
 import { ProtoError } from "./errors.ts";
@@ -10,8 +10,8 @@ import { decodeUtf8 } from "./utf8.ts";
 export const WireType = { Varint: 0, Fixed64: 1, Bytes: 2, Fixed32: 5 } as const;
 
 /**
- * Messages inside messages inside messages: deeper than this is refused. A transaction in a transaction is two levels, and the default
- * of `--max-txn-ops` allows 129 of them; the rest is for what they stand in.
+ * The limit of nesting. A transaction in a transaction is two levels, and the default of `--max-txn-ops` allows 129 of
+ * them; the rest is for the enclosing messages.
  */
 export const MAX_DEPTH = 264;
 
@@ -23,9 +23,9 @@ export class Reader {
   /** End of the message being read; nested messages move it in and out. */
   end: number;
   depth = 0;
-  /** Of `bytes`, once a view is asked for: the runtime gives a small array a buffer only then, and that costs more than reading it. */
+  /** Read from `bytes` at the first view: V8 creates a small array's buffer lazily, which costs more than decoding. */
   #buffer: ArrayBufferLike | undefined = undefined;
-  /** The last varint, as signed halves: these the runtime keeps without an object for each. */
+  /** The last varint as signed halves, which V8 stores without allocating. */
   #lo = 0;
   #hi = 0;
 
@@ -77,7 +77,7 @@ export class Reader {
     return value;
   }
 
-  /** A signed number that a client chose: what a number cannot hold becomes the nearest safe one. */
+  /** A signed number from a client, clamped to the safe integers. */
   clampedInt(): number {
     const first = this.pos < this.end ? this.bytes[this.pos]! : 0x80;
     if (first < 0x80) {
@@ -89,7 +89,7 @@ export class Reader {
     return Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, value));
   }
 
-  /** A signed 32-bit number; higher bits are dropped, as protobuf has it. */
+  /** A signed 32-bit number; higher bits are dropped, as protobuf specifies. */
   int32(): number {
     this.#varint();
     return this.#lo;
@@ -119,7 +119,7 @@ export class Reader {
     return bigFromHalves(high >>> 0, low >>> 0);
   }
 
-  /** A 32-bit unsigned number; higher bits are dropped, as protobuf has it. */
+  /** A 32-bit unsigned number; higher bits are dropped, as protobuf specifies. */
   uint32(): number {
     this.#varint();
     return this.#lo >>> 0;
@@ -161,7 +161,7 @@ export class Reader {
     return length;
   }
 
-  /** Steps into a nested message; give what it returns to `leave`. */
+  /** Enters a nested message. Pass the result to `leave`. */
   enter(): number {
     const length = this.length();
     if (++this.depth > MAX_DEPTH) throw new ProtoError("TooDeep", `messages are nested more than ${MAX_DEPTH} deep`);
@@ -175,7 +175,7 @@ export class Reader {
     this.end = outer;
   }
 
-  /** Steps over a field that is not known. A known field of another wire type is an error. */
+  /** Skips an unknown field. A known field with another wire type is an error. */
   skip(tag: number, known: number): void {
     if (tag >>> 3 <= known) throw new ProtoError("WrongWireType", `field ${tag >>> 3} has wire type ${tag & 7}`);
     switch (tag & 7) {

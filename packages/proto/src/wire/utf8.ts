@@ -1,6 +1,7 @@
 /**
- * UTF-8 in plain JavaScript, because pure packages have no TextDecoder. Decoding is strict (RFC 3629): overlong forms, surrogates and
- * cut sequences are no text. Encoding never fails: half a surrogate pair becomes U+FFFD, as everywhere on the web.
+ * UTF-8 in plain JavaScript, because pure packages have no TextDecoder. Decoding is strict (RFC 3629): overlong forms,
+ * surrogates and truncated sequences are invalid. Encoding never fails: half a surrogate pair becomes U+FFFD, as
+ * everywhere on the web.
  */
 
 const REPLACEMENT = 0xfffd;
@@ -37,7 +38,7 @@ export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.len
   return units.length === 0 ? text : text + String.fromCharCode.apply(undefined, units);
 }
 
-/** Eight bytes as text where all of them are ASCII, or "": nearly every string that members exchange is. */
+/** Decodes eight bytes if all are ASCII, as nearly every string between members is; otherwise returns "". */
 function asciiAt(bytes: Uint8Array, at: number): string {
   const a = bytes[at]!;
   const b = bytes[at + 1]!;
@@ -80,7 +81,7 @@ export function sizeUtf8(text: string): number {
   return size;
 }
 
-/** Writes the text from `at` on, where there is room for `sizeUtf8(text)` bytes. @returns the position behind it. */
+/** Writes the text at `at`, where `sizeUtf8(text)` bytes must fit. @returns the position after it. */
 export function writeUtf8(bytes: Uint8Array, at: number, text: string): number {
   let pos = at;
   for (let i = 0; i < text.length; i++) {

@@ -1,6 +1,6 @@
 /**
- * Writes the protobuf wire format into one array of exactly the right size: messages are sized first, then written, so that
- * nothing grows and nothing is copied twice.
+ * Writes the protobuf wire format into one array of exactly the right size: messages are sized first, then written, so
+ * that nothing grows and nothing is copied twice.
  */
 import { highHalf, lowHalf } from "@quorate/base";
 import { sizeUtf8, writeUtf8 } from "./utf8.ts";
@@ -9,7 +9,7 @@ const TWO_32 = 2 ** 32;
 const FIXED64_BYTES = 8;
 /** Length of every negative number: they are written as 64-bit two's complement. */
 const NEGATIVE_SIZE = 10;
-/** Up to here a byte loop beats `set`, which has to look at its argument first. */
+/** Up to this length a byte loop beats `set`, which must inspect its argument first. */
 const SHORT_COPY = 24;
 
 /** Encoded length of a non-negative safe integer. */
