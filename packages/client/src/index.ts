@@ -1,12 +1,13 @@
 /** Public surface of client: the API of `quorate/client`, and the core for the proxy and the simulator. */
-export { ClientCore } from "./core/client-core.ts";
+export { type Caller, ClientCore } from "./core/client-core.ts";
 export { classify } from "./core/failures.ts";
 export { acquireLock, type Hold, tryLock } from "./core/lock.ts";
 export type { Credentials } from "./core/login.ts";
+export { kindOf } from "./core/methods.ts";
 export { Mirror } from "./core/mirror.ts";
 export { type Translation, translationsInto } from "./core/namespace.ts";
 export { Pages } from "./core/pages.ts";
-export { EndpointPool } from "./core/pool.ts";
+export { EndpointPool, type Picked } from "./core/pool.ts";
 export type {
   CallHeaders,
   Channel,
@@ -18,7 +19,7 @@ export type {
   StreamListener,
   UnaryEnd,
 } from "./core/ports.ts";
-export { persist, persistentCall } from "./core/rpc.ts";
+export { persist, persistentCall, type Rpc } from "./core/rpc.ts";
 export { grantLease, LeaseSession } from "./core/session.ts";
 export {
   attempt,
@@ -33,8 +34,10 @@ export {
   type Task,
   Waiters,
 } from "./core/task.ts";
-export type { StreamControl } from "./core/watch.ts";
+export { parseEndpoint } from "./core/urls.ts";
+export type { StreamControl, WatchControl } from "./core/watch.ts";
 export { realHost } from "./host.ts";
 export * from "./library.ts";
 export { resolveSrv } from "./node-connect.ts";
 export { GrpcChannel, grpcDial } from "./node-grpc.ts";
+export { promiseOf } from "./scope.ts";

@@ -22,8 +22,13 @@ export type ClientOptions = {
   readonly namespace?: Bytes | undefined;
   /** For a call with all its retries. Default: 10 s. */
   readonly timeoutMs?: number | undefined;
-  /** How long `connect` waits for a first endpoint. Default: 5 s. */
+  /** How long `connect` waits for a first endpoint, and how long a connection attempt may take. Default: 5 s. */
   readonly connectTimeoutMs?: number | undefined;
+  /**
+   * `connect` and calls fail as soon as each endpoint is down or has failed the call, instead of waiting for one to
+   * recover. For commands and health checks. Watches still wait.
+   */
+  readonly failFast?: boolean | undefined;
   /**
    * Whether the client follows the member list. By default it adds the other voters if one of `endpoints` is an address
    * that a member advertises. `true` always replaces `endpoints` with the advertised addresses, and `false` never does.
@@ -47,6 +52,7 @@ const OPTIONS: readonly (keyof ClientOptions)[] = [
   "namespace",
   "timeoutMs",
   "connectTimeoutMs",
+  "failFast",
   "sync",
   "syncIntervalMs",
   "onEndpointChange",
@@ -62,7 +68,6 @@ export const DEFAULT_CONNECT_TIMEOUT_MS = 5_000;
 export function coreOptionsOf(options: ClientOptions, isTls: boolean, more: readonly string[]): CoreOptions {
   checkOptions(options, OPTIONS, more);
   const { endpoints = DEFAULT_ENDPOINT, onEndpointChange } = options;
-  checkTimeout(options.connectTimeoutMs, "connectTimeoutMs");
   const texts = typeof endpoints === "string" ? endpoints.split(",") : endpoints;
   if (!Array.isArray(texts) || texts.length === 0 || texts.some((text) => typeof text !== "string"))
     throw invalidArgument('endpoints must be one or more strings, such as ["127.0.0.1:2379"]');
@@ -71,6 +76,8 @@ export function coreOptionsOf(options: ClientOptions, isTls: boolean, more: read
     credentials: credentialsOf(options),
     timeoutMs: checkTimeout(options.timeoutMs) ?? DEFAULT_TIMEOUT_MS,
     sync: syncOf(options),
+    dialTimeoutMs: checkTimeout(options.connectTimeoutMs, "connectTimeoutMs"),
+    failsFast: options.failFast === true,
     // In a microtask, so that an exception of the user's code cannot reach the connection.
     onEndpointChange: onEndpointChange && ((status) => queueMicrotask(() => onEndpointChange(status))),
   };

@@ -7,12 +7,12 @@ import type { EndpointStatus } from "./endpoint.ts";
 import { ClientError } from "./errors.ts";
 import { type Credentials, Login } from "./login.ts";
 import { EndpointPool } from "./pool.ts";
-import type { Dial, Host, RpcMethod } from "./ports.ts";
+import type { Channel, Dial, Host, RpcMethod } from "./ports.ts";
 import { Retries } from "./retries.ts";
 import type { Rpc } from "./rpc.ts";
 import { type SyncOptions, syncEndpoints } from "./sync.ts";
 import { DONE, ignore, type Operation, operationOf, type Task, Waiters } from "./task.ts";
-import { ResumingWatch, type StreamControl, type WatchListener } from "./watch.ts";
+import { ResumingWatch, type StreamControl, type WatchControl, type WatchListener } from "./watch.ts";
 import { WatchBarrier } from "./watch-barrier.ts";
 
 export type CoreOptions = {
@@ -22,29 +22,34 @@ export type CoreOptions = {
   /** The default for a call with all its attempts. */
   readonly timeoutMs: number;
   readonly sync: SyncOptions | undefined;
+  /** For a connection and the answer to its first probe. */
+  readonly dialTimeoutMs?: number | undefined;
+  /** A call fails once each endpoint is down or has failed it, instead of waiting for one to recover. */
+  readonly failsFast?: boolean | undefined;
   readonly onEndpointChange?: ((status: EndpointStatus) => void) | undefined;
 };
+
+/** The calls and watches of one user. */
+export type Caller = Pick<ClientCore, "call" | "watch">;
 
 const MAX_PENDING_CALLS = 100_000;
 const NO_OPTIONS: RequestOptions = {};
 
-export class ClientCore implements Rpc {
+export class ClientCore<C extends Channel = Channel> implements Rpc {
   readonly host: Host;
-  readonly pool: EndpointPool;
+  readonly pool: EndpointPool<C>;
   readonly login: Login;
   readonly #deps: CallDeps;
   readonly #stopSync: Cancel;
   readonly #idle = new Waiters();
   #pendingCalls = 0;
 
-  constructor(options: CoreOptions, host: Host, dial: Dial) {
-    const { endpoints, timeoutMs, sync, onEndpointChange: onChange = ignore } = options;
+  constructor(options: CoreOptions, host: Host, dial: Dial<C>) {
+    const { endpoints, timeoutMs, sync, dialTimeoutMs, failsFast, onEndpointChange: onChange = ignore } = options;
     this.host = host;
-    this.pool = new EndpointPool(endpoints, { host, dial, onChange });
-    this.login = new Login(options.credentials, (request) =>
-      operationOf(call(this.#deps, AuthService.authenticate, request, NO_OPTIONS)),
-    );
-    this.#deps = { host, pool: this.pool, login: this.login, barrier: new WatchBarrier(), timeoutMs };
+    this.pool = new EndpointPool(endpoints, { host, dial, onChange, dialTimeoutMs });
+    this.login = this.#loginWith(options.credentials);
+    this.#deps = { host, pool: this.pool, login: this.login, barrier: new WatchBarrier(), timeoutMs, failsFast };
     this.#stopSync = sync === undefined ? ignore : operationOf(syncEndpoints(this, this.pool, endpoints, sync))(ignore);
   }
 
@@ -58,10 +63,17 @@ export class ClientCore implements Rpc {
     return operationOf(this.#counted(call(this.#deps, method, request, options)));
   }
 
-  watch(request: WatchCreateRequest, listener: WatchListener): StreamControl {
-    const watch = new ResumingWatch(this.#deps, request, listener);
-    watch.start();
-    return watch;
+  watch(request: WatchCreateRequest, listener: WatchListener): WatchControl {
+    return startWatch(this.#deps, request, listener);
+  }
+
+  /** Acts for another user over the same connections, as a proxy does. */
+  actAs(credentials: Credentials): Caller {
+    const deps = { ...this.#deps, login: this.#loginWith(credentials), barrier: new WatchBarrier() };
+    return {
+      call: (method, request, options = NO_OPTIONS) => operationOf(this.#counted(call(deps, method, request, options))),
+      watch: (request, listener) => startWatch(deps, request, listener),
+    };
   }
 
   download<Req, Res>(method: RpcMethod<Req, Res>, request: Req, listener: DownloadListener<Res>): StreamControl {
@@ -79,6 +91,12 @@ export class ClientCore implements Rpc {
     }
   }
 
+  #loginWith(credentials: Credentials): Login {
+    return new Login(credentials, (request) =>
+      operationOf(call(this.#deps, AuthService.authenticate, request, NO_OPTIONS)),
+    );
+  }
+
   *#counted<T>(task: Task<T>): Task<T> {
     if (this.#pendingCalls >= MAX_PENDING_CALLS)
       throw new ClientError("Overloaded", `${MAX_PENDING_CALLS} calls of this client are pending already`);
@@ -89,4 +107,10 @@ export class ClientCore implements Rpc {
       if (--this.#pendingCalls === 0) this.#idle.wake(DONE);
     }
   }
+}
+
+function startWatch(deps: CallDeps, request: WatchCreateRequest, listener: WatchListener): WatchControl {
+  const watch = new ResumingWatch(deps, request, listener);
+  watch.start();
+  return watch;
 }

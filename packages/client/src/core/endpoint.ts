@@ -28,6 +28,7 @@ export type EndpointDeps<C extends Channel> = {
   readonly host: Host;
   readonly dial: Dial<C>;
   readonly onChange: (status: EndpointStatus) => void;
+  readonly dialTimeoutMs?: number | undefined;
 };
 
 /** The interval of `tick`. */
@@ -96,7 +97,7 @@ export class Endpoint<C extends Channel = Channel> {
       });
       this.#channel = channel;
       this.#channels.add(channel);
-      this.#probe(channel, DIAL_TIMEOUT_MS);
+      this.#probe(channel, this.#deps.dialTimeoutMs ?? DIAL_TIMEOUT_MS);
     } catch (error) {
       this.#lose(messageOf(error));
     }

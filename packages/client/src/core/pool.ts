@@ -9,6 +9,7 @@ export type Picked<C extends Channel = Channel> = { readonly endpoint: Endpoint<
 export class EndpointPool<C extends Channel = Channel> {
   readonly #deps: EndpointDeps<C>;
   readonly #changes = new Waiters();
+  readonly #losses = new Waiters();
   #endpoints: readonly Endpoint<C>[] = [];
   /** Removed endpoints whose calls have not finished. */
   #retired: Endpoint<C>[] = [];
@@ -18,11 +19,14 @@ export class EndpointPool<C extends Channel = Channel> {
 
   /** Ends when `pick` may have another result. */
   readonly changed: Operation<undefined> = this.#changes.next;
+  /** Ends when an endpoint loses its connection, or fails to connect. */
+  readonly lost: Operation<undefined> = this.#losses.next;
 
   constructor(urls: readonly string[], deps: EndpointDeps<C>) {
     const onChange = (status: EndpointStatus): void => {
       deps.onChange(status);
       if (status.state === "ready") this.#changes.wake(DONE);
+      if (status.state === "down") this.#losses.wake(DONE);
     };
     this.#deps = { ...deps, onChange };
     this.#turn = deps.host.random.below(urls.length);
@@ -54,8 +58,11 @@ export class EndpointPool<C extends Channel = Channel> {
     }
   }
 
-  /** The next ready voter. One that recently failed a request, or a learner if it is accepted, is the last resort. */
-  pick(acceptsLearner: boolean): Picked<C> | undefined {
+  /**
+   * The next ready voter. One that recently failed a request, or a learner if it is accepted, is the last resort.
+   * `accepts` can rule out connections.
+   */
+  pick(acceptsLearner: boolean, accepts?: (channel: C) => boolean): Picked<C> | undefined {
     const endpoints = this.#endpoints;
     const nowMs = this.#deps.host.now();
     let lastResort: Picked<C> | undefined;
@@ -63,7 +70,7 @@ export class EndpointPool<C extends Channel = Channel> {
       const turn = (this.#turn + i) % endpoints.length;
       const endpoint = endpoints[turn]!;
       const channel = endpoint.channel();
-      if (channel === undefined || (endpoint.isLearner && !acceptsLearner)) continue;
+      if (channel === undefined || (endpoint.isLearner && !acceptsLearner) || accepts?.(channel) === false) continue;
       if (!endpoint.isLearner && !endpoint.isAvoided(nowMs)) {
         this.#turn = turn;
         return { endpoint, channel };

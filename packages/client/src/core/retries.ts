@@ -6,7 +6,12 @@ import type { EndpointPool, Picked } from "./pool.ts";
 import type { CallHeaders, Host } from "./ports.ts";
 import { attempt, backoffMs, delay, type Operation, type Result, race, type Task } from "./task.ts";
 
-export type RetryDeps = { readonly host: Host; readonly pool: EndpointPool; readonly login: Login };
+export type RetryDeps = {
+  readonly host: Host;
+  readonly pool: EndpointPool;
+  readonly login: Login;
+  readonly failsFast?: boolean | undefined;
+};
 
 export type Needs = {
   /** The member answers alone, so it may be a learner or lack a leader. */
@@ -24,6 +29,8 @@ export class Retries {
   readonly #needs: Needs;
   readonly #deadlineMs: number;
   #failures = 0;
+  /** The endpoints that have failed this request, if it fails fast. */
+  #failedUrls: Set<string> | undefined;
   #hasWaited = false;
   #hasTriedFirstToken = false;
   /** The latest reason for a retry: it explains a timeout better than the timeout itself. */
@@ -40,6 +47,11 @@ export class Retries {
     return this.#hasWaited ? Math.max(0, this.#deadlineMs - this.#deps.host.now()) : this.#needs.timeoutMs;
   }
 
+  /** A request without a deadline, such as a watch, always waits. */
+  get #failsFast(): boolean {
+    return this.#deps.failsFast === true && Number.isFinite(this.#needs.timeoutMs);
+  }
+
   /** Waits for a token and a ready endpoint. */
   *route(): Task<Route> {
     const { pool, login } = this.#deps;
@@ -50,9 +62,9 @@ export class Retries {
       const picked = headers === undefined ? undefined : pool.pick(isLocal);
       if (headers !== undefined && picked !== undefined)
         return { ...picked, headers: isLocal ? headers.local : headers.withLeader };
-      const { error } = yield* this.wait(headers === undefined ? login.renew : pool.changed);
+      const { error } = yield* this.wait(headers === undefined ? login.renew : this.#endpointChange());
       if (error === undefined) continue;
-      if (!isTransient(error)) throw error;
+      if (!isTransient(error) || this.#failsFast) throw error;
       yield* this.#pause(error);
     }
   }
@@ -81,7 +93,7 @@ export class Retries {
       this.#hasTriedFirstToken = true;
       return isFirst && this.#deps.login.reject(headers);
     }
-    return remedy !== "none";
+    return remedy !== "none" && (!this.#failsFast || this.#hasUntriedAfter(endpoint.url));
   }
 
   /** Waits before the next attempt, except before the second. Throws `error` if the time is up. */
@@ -97,6 +109,22 @@ export class Retries {
   reset(): void {
     this.#failures = 0;
     this.#hasTriedFirstToken = false;
+  }
+
+  #hasUntriedAfter(failedUrl: string): boolean {
+    this.#failedUrls ??= new Set();
+    const failed = this.#failedUrls.add(failedUrl);
+    const { statuses } = this.#deps.pool;
+    return statuses.some(({ url, state, isLearner }) => state !== "down" && !isLearner && !failed.has(url));
+  }
+
+  /** What to wait for while no endpoint can be picked. Throws if the request fails fast and none is worth the wait. */
+  #endpointChange(): Operation<undefined> {
+    const { pool } = this.#deps;
+    if (!this.#failsFast) return pool.changed;
+    if (pool.statuses.every(({ state }) => state === "down" || state === "ready"))
+      throw new ClientError("Unavailable", pool.describe());
+    return race(pool.changed, pool.lost);
   }
 
   *#pause(error: ClientError): Task<void> {

@@ -1,5 +1,6 @@
 /** Keeps the endpoints in line with the cluster's voting members. */
 import { ClusterService, type Member } from "@quorate/proto";
+import type { ClientError } from "./errors.ts";
 import type { EndpointPool } from "./pool.ts";
 import type { Rpc } from "./rpc.ts";
 import { attempt, delay, perform, type Task } from "./task.ts";
@@ -12,13 +13,15 @@ export type SyncOptions = {
    * is among them: otherwise the client is behind a proxy or a port mapping, where they lead nowhere or elsewhere.
    */
   readonly mode: "replace" | "extend";
+  /** Called after each round, with the error if the member list could not be read. */
+  readonly onSynced?: ((error: ClientError | undefined) => void) | undefined;
 };
 
 export function* syncEndpoints(
   rpc: Rpc,
   pool: EndpointPool,
   configured: readonly string[],
-  { intervalMs, mode }: SyncOptions,
+  { intervalMs, mode, onSynced }: SyncOptions,
 ): Task<never> {
   const seeds = configured.map(parseEndpoint);
   const isTls = seeds.every(({ secure }) => secure);
@@ -35,6 +38,7 @@ export function* syncEndpoints(
     const result = yield* attempt(rpc.call(ClusterService.memberList, { linearizable: true }));
     const urls = result.error === undefined ? urlsOf(result.value.members) : [];
     if (urls.length > 0) pool.use(urls);
+    onSynced?.(result.error);
     yield* perform(delay(rpc.host, intervalMs));
   }
 }

@@ -28,11 +28,21 @@ export type WatchListener = {
   readonly onEvents: (events: readonly Event[], revision: number) => void;
   /** The watch cannot continue. */
   readonly onError: (error: ClientError) => void;
+  /**
+   * For a proxy: the members' responses, before the watch acts on them. Those with events come only when their last
+   * fragment has arrived, and without duplicates.
+   */
+  readonly onResponse?: ((response: WatchResponse) => void) | undefined;
   /** How often an idle watch asks how far the store has advanced. */
   readonly progressIntervalMs?: number | undefined;
 };
 
 export type StreamControl = { pause(): void; resume(): void; close(): void };
+
+export type WatchControl = StreamControl & {
+  /** Asks the member for a progress response. It may send none. */
+  requestProgress(): void;
+};
 
 /** An idle watch keeps its revision recent, so that a compaction does not prevent its resumption. */
 const PROGRESS_INTERVAL_MS = 10_000;
@@ -40,7 +50,7 @@ const PROGRESS_REQUEST: WatchRequest = { requestUnion: { kind: "progressRequest"
 const ENDED: Status = { code: 14, message: "the member ended the watch" };
 const NEEDS = { isLocal: false, isAnonymous: false, timeoutMs: Number.POSITIVE_INFINITY } as const;
 
-export class ResumingWatch implements StreamControl {
+export class ResumingWatch implements WatchControl {
   readonly #deps: CallDeps;
   readonly #request: WatchCreateRequest;
   readonly #listener: WatchListener;
@@ -50,7 +60,7 @@ export class ResumingWatch implements StreamControl {
   #nextRevision: number;
   /** The revision of the latest progress response, if no event has followed it. */
   #progress = 0;
-  #fragments: (readonly Event[])[] = [];
+  #fragments: WatchResponse[] = [];
   #clusterId: bigint | undefined;
   #isIdle = false;
   #fatal: ClientError | undefined;
@@ -81,6 +91,10 @@ export class ResumingWatch implements StreamControl {
 
   resume(): void {
     this.#slot.resume();
+  }
+
+  requestProgress(): void {
+    if (!this.#slot.isPaused) this.#slot.write(PROGRESS_REQUEST);
   }
 
   close(): void {
@@ -114,6 +128,7 @@ export class ResumingWatch implements StreamControl {
 
   #receive(response: WatchResponse): Status | undefined {
     const { header, compactRevision, cancelReason } = response;
+    if (response.events.length === 0) this.#listener.onResponse?.(response);
     if (compactRevision > 0) {
       const message = `revision ${this.#nextRevision} has been compacted; the oldest one is ${compactRevision}`;
       return this.#fail(new ClientError("Compacted", message, { compactRevision }));
@@ -138,14 +153,17 @@ export class ResumingWatch implements StreamControl {
   }
 
   /** A revision may span fragments, and is delivered whole or not at all. */
-  #receiveEvents({ events, fragment }: WatchResponse): void {
+  #receiveEvents(response: WatchResponse): void {
     this.#isIdle = false;
     this.#progress = 0;
-    this.#fragments.push(events);
-    if (fragment) return;
+    this.#fragments.push(response);
+    if (response.fragment) return;
     const next = this.#nextRevision;
-    const all = this.#fragments.flat().filter(({ kv }) => (kv?.modRevision ?? 0) >= next);
+    const isNew = ({ kv }: Event): boolean => (kv?.modRevision ?? 0) >= next;
+    const parts = this.#fragments.map((part) => ({ ...part, events: part.events.filter(isNew) }));
     this.#fragments = [];
+    for (const part of parts) if (part.events.length > 0) this.#listener.onResponse?.(part);
+    const all = parts.flatMap(({ events }) => events);
     const revision = all.at(-1)?.kv?.modRevision;
     if (revision !== undefined) this.#advance(all, revision);
   }
@@ -166,7 +184,7 @@ export class ResumingWatch implements StreamControl {
 
   #askForProgress(): void {
     this.#cancelProgress = this.#deps.host.after(this.#listener.progressIntervalMs ?? PROGRESS_INTERVAL_MS, () => {
-      if (this.#isIdle && !this.#slot.isPaused) this.#slot.write(PROGRESS_REQUEST);
+      if (this.#isIdle) this.requestProgress();
       this.#isIdle = true;
       this.#askForProgress();
     });
