@@ -280,11 +280,11 @@ describe("cli/process-proxy with failures", () => {
       await proxy.stop();
     });
     await client.ok(KVService.put, put("a", "1"));
-    const watcher = client.stream(WatchService.watch);
+    const watcher = client.stream(WatchService.watch, Metadata.of([["hasleader", "true"]]));
     watcher.call.write(watchPrefix("a"));
     await watcher.until(1);
     await member?.stop();
-    // Clients watch on elsewhere, or here, when they read this.
+    // A client that requires a leader then resumes its watches, at another proxy if it has one.
     assert.equal((await watcher.ended).code, StatusCode.Unavailable);
     assert.equal(await client.failure(KVService.put, put("a", "2")), "14 there is no connection available");
   });

@@ -1,46 +1,67 @@
-/** /health and /proxy/health: whether requests through the proxy succeed. */
-import { messageOf } from "@quorate/base";
+/**
+ * /health and /proxy/health: whether requests through the proxy succeed. The proxy has no credentials, so with auth
+ * enabled its checks are refused. That counts as healthy, because a member without a leader fails them before auth.
+ */
+import {
+  attempt,
+  type ClientError,
+  delay,
+  type Operation,
+  operationOf,
+  perform,
+  type Rpc,
+  race,
+  type Task,
+} from "@quorate/client";
 import { healthResponse } from "@quorate/fronts";
-import { StatusCode } from "@quorate/grpc";
 import { getOnly, type Handler } from "@quorate/http";
-import { KVService, newRangeRequest, newWatchCreateRequest, newWatchRequest, WatchService } from "@quorate/proto";
-import { CallFailed, type MemberClient } from "./member-client.ts";
+import { KVService, newRangeRequest, newWatchCreateRequest } from "@quorate/proto";
 
-const READ_MS = 1_000;
+/** One member that is frozen or cut off must leave time for another. */
+const READ = { timeoutMs: 2_000, attemptMs: 600 };
 const WATCH_MS = 3_000;
 
 /** Checks a read of `key`, which can be any key in the clients' namespace. */
-export function readHealth(client: MemberClient, key: Uint8Array): Handler {
+export function readHealth(client: Rpc, key: Uint8Array): Handler {
   return healthHandler(() => readError(client, key));
 }
 
 /** Checks a read and a watch. */
-export function fullHealth(client: MemberClient, key: Uint8Array): Handler {
-  return healthHandler(async () => (await readError(client, key)) || (await watchError(client, key)));
+export function fullHealth(client: Rpc, key: Uint8Array): Handler {
+  return healthHandler(function* () {
+    return (yield* readError(client, key)) || (yield* watchError(client, key));
+  });
 }
 
-function healthHandler(check: () => Promise<string>): Handler {
-  return getOnly((_request, respond) => void check().then((error) => respond(healthResponse(error))));
+function healthHandler(check: () => Task<string>): Handler {
+  return getOnly((_request, respond) => {
+    operationOf(check())((result) =>
+      respond(healthResponse(result.error === undefined ? result.value : result.error.message)),
+    );
+  });
 }
 
 /** Returns the error, or "" if healthy. So does `watchError`. */
-async function readError(client: MemberClient, key: Uint8Array): Promise<string> {
-  try {
-    await client.call(KVService.range, newRangeRequest({ key }), { timeoutMs: READ_MS });
-    return "";
-  } catch (error) {
-    const isRefused = error instanceof CallFailed && error.detail.status === StatusCode.PermissionDenied;
-    return isRefused ? "" : `GET ERROR:${messageOf(error)}`;
-  }
+function* readError(client: Rpc, key: Uint8Array): Task<string> {
+  const { error } = yield* attempt(client.call(KVService.range, newRangeRequest({ key }), READ));
+  return error === undefined || isAuthError(error) ? "" : `GET ERROR:${error.message}`;
 }
 
-async function watchError(client: MemberClient, key: Uint8Array): Promise<string> {
-  const value = newWatchCreateRequest({ key });
-  const request = newWatchRequest({ requestUnion: { kind: "createRequest", value } });
-  try {
-    await client.firstResponse(WatchService.watch, request, WATCH_MS);
-    return "";
-  } catch {
-    return "WATCH TIMEOUT";
-  }
+function* watchError(client: Rpc, key: Uint8Array): Task<string> {
+  const created: Operation<boolean | undefined> = (done) => {
+    const watch = client.watch(newWatchCreateRequest({ key }), {
+      onConnected: () => {
+        watch.close();
+        done({ value: true });
+      },
+      onEvents: () => {},
+      onError: (error) => done({ value: isAuthError(error) }),
+    });
+    return () => watch.close();
+  };
+  return (yield* perform(race(created, delay(client.host, WATCH_MS)))) === true ? "" : "WATCH TIMEOUT";
+}
+
+function isAuthError({ code }: ClientError): boolean {
+  return code === "Unauthenticated" || code === "PermissionDenied";
 }

@@ -5,6 +5,7 @@
  */
 
 import { prefixEnd } from "@quorate/base";
+import { type ClientCore, promiseOf } from "@quorate/client";
 import type { Metadata } from "@quorate/grpc";
 import {
   ClusterService,
@@ -16,14 +17,14 @@ import {
   newMemberListResponse,
   newRangeRequest,
 } from "@quorate/proto";
-import type { MemberClient } from "./member-client.ts";
+import { credentialsOf } from "./caller.ts";
 import type { LocalHandler } from "./router.ts";
 
 export type MemberListDeps = {
   readonly self: RegisteredProxy;
   /** The key prefix of registered proxies; undefined without registration. */
   readonly prefix: string | undefined;
-  readonly client: MemberClient;
+  readonly client: Pick<ClientCore, "actAs">;
 };
 
 const TIMEOUT_MS = 2_000;
@@ -31,7 +32,7 @@ const TIMEOUT_MS = 2_000;
 export function ownMemberList(deps: MemberListDeps): ReadonlyMap<string, LocalHandler> {
   const { path, encodeResponse } = ClusterService.memberList;
   const handler: LocalHandler = (_request, call) => {
-    void registeredProxies(deps, call.metadata.own).then((listed) => {
+    void registeredProxies(deps, call.metadata).then((listed) => {
       const members = (listed.length > 0 ? listed : [deps.self]).map(memberOf);
       call.respond(encodeResponse(newMemberListResponse({ members })));
     });
@@ -39,13 +40,14 @@ export function ownMemberList(deps: MemberListDeps): ReadonlyMap<string, LocalHa
   return new Map([[path, handler]]);
 }
 
-/** Empty if the read fails. Uses the caller's `metadata`, because the proxy has no credentials. */
+/** Empty if the read fails. Uses the caller's token, because the proxy has no credentials. */
 async function registeredProxies({ prefix, client }: MemberListDeps, metadata: Metadata): Promise<RegisteredProxy[]> {
   if (prefix === undefined) return [];
   const key = registrationKey(prefix, "");
   const request = newRangeRequest({ key, rangeEnd: prefixEnd(key), serializable: true });
   try {
-    const { kvs } = await client.call(KVService.range, request, { timeoutMs: TIMEOUT_MS, metadata });
+    const caller = client.actAs(credentialsOf(metadata));
+    const { kvs } = await promiseOf(caller.call(KVService.range, request, { timeoutMs: TIMEOUT_MS }));
     return kvs.flatMap(({ value }) => decodeRegistration(value) ?? []);
   } catch {
     return [];

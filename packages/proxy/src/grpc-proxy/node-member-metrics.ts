@@ -4,7 +4,7 @@ import { get as getSecure } from "node:https";
 import type { MemberUrl } from "@quorate/flags";
 import { type Handler, textLine } from "@quorate/http";
 import { clientOptions, lookup } from "@quorate/tls";
-import type { MemberCredentials } from "./node-member-link.ts";
+import type { MemberCredentials } from "./node-members.ts";
 
 const TIMEOUT_MS = 5_000;
 const MAX_BYTES = 64 * 1024 * 1024;
@@ -39,8 +39,12 @@ async function firstMetrics(
   return undefined;
 }
 
-async function fetchMetrics({ secure, host, port }: MemberUrl, credentials: MemberCredentials): Promise<Uint8Array> {
-  const options = { host, port, lookup, path: "/metrics", agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
+async function fetchMetrics(
+  { secure, host, port, socket }: MemberUrl,
+  credentials: MemberCredentials,
+): Promise<Uint8Array> {
+  const address = socket === undefined ? { host, port, lookup } : { socketPath: socket };
+  const options = { ...address, path: "/metrics", agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const tls = secure ? credentials() : {};
     const request = secure

@@ -1,70 +1,94 @@
 import assert from "node:assert/strict";
-import { describe, it } from "node:test";
-import { bytesMethod, GrpcClient, GrpcServer, Router, type ServerCall, type Status, StatusCode } from "@quorate/grpc";
-import { type EndpointPicker, ProxiedCall } from "./proxied-call.ts";
+import { describe, it, type TestContext } from "node:test";
+import { EndpointPool, grpcDial, ignore, realHost } from "@quorate/client";
+import { bytesMethod, GrpcClient, GrpcServer, Router, type ServerCall, StatusCode } from "@quorate/grpc";
+import { ClusterService, KVService, newMemberListResponse } from "@quorate/proto";
+import { until } from "@quorate/testkit";
+import { MemberPicker } from "./member-picker.ts";
+import { ProxiedCall } from "./proxied-call.ts";
 
 const HOST = "127.0.0.1";
-const ECHO = bytesMethod("/test.Echo/Unary", { isClientStreaming: false, isServerStreaming: false });
+const UNARY = { isClientStreaming: false, isServerStreaming: false };
+const NO_LEADER = "etcdserver: no leader";
 
 type Handler = (request: Uint8Array, call: ServerCall<Uint8Array, Uint8Array>) => void;
+type Served = { readonly url: string; readonly port: number; readonly server: GrpcServer };
+type Method = { readonly path: string; readonly decodeRequest: (bytes: Uint8Array) => unknown };
 
-async function serve(handler: Handler, maxConcurrentStreams = 100): Promise<{ port: number; server: GrpcServer }> {
-  const server = new GrpcServer({ router: new Router().handle(ECHO, handler), limits: { maxConcurrentStreams } });
+async function serve(t: TestContext, { path }: Method, handler: Handler, maxConcurrentStreams = 100): Promise<Served> {
+  const router = new Router()
+    .handle(bytesMethod(path, UNARY), handler)
+    .handle(ClusterService.memberList, (_, call) => call.respond(newMemberListResponse()));
+  const server = new GrpcServer({ router, limits: { maxConcurrentStreams } });
   const { port } = await server.listen(0, HOST);
-  return { port, server };
+  t.after(() => server.close(0));
+  return { url: `http://${HOST}:${port}`, port, server };
 }
 
-/** A client whose server answered. */
-function connect(port: number): Promise<GrpcClient> {
-  return new Promise((resolve) => {
-    const client: GrpcClient = new GrpcClient({ host: HOST, port, onReady: () => resolve(client) });
+/** A proxy of one method that is connected to `first`. `use` returns when it is connected to all the given members. */
+async function startProxy(t: TestContext, method: Method, first: Served) {
+  const pool = new EndpointPool([first.url], { host: realHost, dial: grpcDial(), onChange: ignore });
+  const deps = { members: new MemberPicker(pool, realHost), now: realHost.now };
+  const upstream = bytesMethod(method.path, UNARY);
+  const counts = { begun: 0 };
+  const proxy = await serve(t, method, (request, call) => {
+    new ProxiedCall({ upstream, decodeRequest: method.decodeRequest }, call, request, deps).begin();
+    counts.begun++;
   });
-}
-
-/** The status of a call that is offered to the members in this order. */
-async function callThrough(members: readonly GrpcClient[], onMade: () => void): Promise<Status> {
-  const picker: EndpointPicker = {
-    next: (tried, receive) => {
-      receive(members.find((client) => !tried.has(client)));
-      onMade();
-      return () => {};
-    },
+  const client = new GrpcClient({ host: HOST, port: proxy.port });
+  t.after(() => {
+    client.close();
+    pool.close();
+  });
+  const use = async (...members: readonly Served[]): Promise<void> => {
+    pool.use(members.map(({ url }) => url));
+    await until(() => pool.statuses.at(-1)?.state === "ready", "the last member is connected");
   };
-  const deps = { members: picker, now: () => performance.now() };
-  const proxy = await serve((request, call) => new ProxiedCall(ECHO, call, request, deps).begin());
-  const client = await connect(proxy.port);
-  const status = await new Promise<Status>((resolve) =>
-    client.unary(ECHO, new Uint8Array([7]), { timeoutMs: 60_000 }, resolve),
-  );
-  client.close();
-  await proxy.server.close(0);
-  return status;
+  const call = (): Promise<string> =>
+    new Promise((done) =>
+      client.unary(upstream, new Uint8Array(), {}, ({ code, message }) => done(`${code} ${message}`)),
+    );
+  await use(first);
+  return { use, call, counts };
 }
 
 describe("proxy/grpc-proxy/proxied-call", () => {
-  it("retries a call on the next member if the first one has not seen it", async () => {
-    // It allows no streams.
-    const busy = await serve(() => assert.fail("no call gets here"), 0);
-    const good = await serve((request, call) => call.respond(request));
-    const members = [await connect(busy.port), await connect(good.port)];
-    const status = await callThrough(members, () => members[0]?.close());
-    assert.equal(status.code, StatusCode.OK);
-    for (const client of members) client.close();
-    await Promise.all([busy.server.close(0), good.server.close(0)]);
-  });
-
-  it("never retries a call that a member may have seen", async () => {
-    let seen = 0;
-    const members: GrpcClient[] = [];
-    const lost = await serve(() => {
-      seen++;
-      members[0]?.close();
+  for (const [method, seenStatus, repeats] of [
+    [KVService.put, StatusCode.Unavailable, 1],
+    [KVService.range, StatusCode.OK, 2],
+  ] as const) {
+    it(`repeats ${method.path} if the lost member has not seen it, or if it is a read`, async (t) => {
+      const seen = { lost: 0, good: 0 };
+      // It takes one call at a time, and never responds.
+      const lost = await serve(
+        t,
+        method,
+        (_, call) => {
+          seen.lost++;
+          call.onCancel = ignore;
+        },
+        1,
+      );
+      const good = await serve(t, method, (request, call) => {
+        seen.good++;
+        call.respond(request);
+      });
+      const { use, call, counts } = await startProxy(t, method, lost);
+      const results = [call(), call()];
+      await until(() => counts.begun === 2 && seen.lost === 1, "both calls are forwarded");
+      await use(lost, good);
+      await lost.server.close(0);
+      const codes = (await Promise.all(results)).map((result) => Number.parseInt(result, 10));
+      assert.deepEqual([codes, seen], [[seenStatus, StatusCode.OK], { lost: 1, good: repeats }]);
     });
-    const other = await serve(() => assert.fail("the call was made again"));
-    members.push(await connect(lost.port), await connect(other.port));
-    const { code } = await callThrough(members, () => {});
-    assert.deepEqual([code, seen], [StatusCode.Unavailable, 1]);
-    for (const client of members) client.close();
-    await Promise.all([lost.server.close(0), other.server.close(0)]);
+  }
+
+  it("takes a refused write to another member, and reports the refusal if there is none", async (t) => {
+    const cutOff = await serve(t, KVService.put, (_, call) => call.fail(StatusCode.Unavailable, NO_LEADER));
+    const good = await serve(t, KVService.put, (request, call) => call.respond(request));
+    const [alone, both] = [await startProxy(t, KVService.put, cutOff), await startProxy(t, KVService.put, cutOff)];
+    assert.equal(await alone.call(), `14 ${NO_LEADER}`);
+    await both.use(cutOff, good);
+    assert.deepEqual(await Promise.all([both.call(), both.call()]), ["0 ", "0 "]);
   });
 });

@@ -1,6 +1,6 @@
 /** Assembles and starts the gRPC proxy. */
 import { hostname } from "node:os";
-import { translationsInto } from "@quorate/client";
+import { type ClientCore, parseEndpoint, translationsInto } from "@quorate/client";
 import { type MemberUrl, parseEndpoints } from "@quorate/flags";
 import { route } from "@quorate/fronts";
 import { Turn } from "@quorate/grpc";
@@ -12,15 +12,13 @@ import { discoverEndpoints } from "../gateway/node-discover.ts";
 import { findOwnAddress } from "../gateway/node-own-address.ts";
 import type { RunningProxy } from "../node-program.ts";
 import { fullHealth, readHealth } from "./health.ts";
-import { MemberClient } from "./member-client.ts";
 import { ownMemberList, type RegisteredProxy } from "./member-list.ts";
+import { MemberPicker } from "./member-picker.ts";
 import { ownMetrics } from "./metrics.ts";
-import { syncEndpoints } from "./node-endpoint-sync.ts";
-import { type MemberCredentials, memberCredentials, memberDial } from "./node-member-link.ts";
 import { memberMetrics } from "./node-member-metrics.ts";
-import { MemberPool } from "./node-member-pool.ts";
+import { connectMembers, type MemberCredentials, memberCredentials } from "./node-members.ts";
 import { ProxyPorts } from "./node-proxy-ports.ts";
-import { Registrar } from "./node-registration.ts";
+import { register } from "./registration.ts";
 import type { ProxyRequest } from "./request.ts";
 import { proxyRouter } from "./router.ts";
 
@@ -29,14 +27,13 @@ const GRACE_MS = 500;
 
 /** @throws if the proxy cannot start. The members need not be reachable yet. */
 export async function startProxy(request: ProxyRequest, logger: StructuredLogger): Promise<RunningProxy> {
-  const { namespace, advertiseUrl, syncIntervalMs } = request;
+  const { namespace, advertiseUrl } = request;
   const endpoints = await endpointsFor(request, logger);
   const own = await findOwnAddress(endpoints, request.clients.listen).catch(() => undefined);
   if (own !== undefined) throw new Error(`the endpoint ${own.text} is the address that the proxy listens on`);
   const turn = new Turn();
   const credentials = memberCredentials(request.members, logger);
-  const members = new MemberPool(endpoints, { dialOf: memberDial(request.members, credentials, turn), logger });
-  const client = new MemberClient(members);
+  const client = connectMembers(endpoints, request, { credentials, turn, logger });
   const registration = request.registration && {
     ...request.registration,
     prefix: `${namespace}${request.registration.prefix}`,
@@ -44,13 +41,14 @@ export async function startProxy(request: ProxyRequest, logger: StructuredLogger
   const self: RegisteredProxy = { address: advertiseUrl, name: hostname() };
   const calls = new GrpcMetrics(false);
   const router = proxyRouter({
-    members,
+    client,
+    members: new MemberPicker(client.pool, client.host),
     now: turn.now,
     metrics: calls,
     translations: namespace === "" ? new Map() : translationsInto(encodeUtf8(namespace)),
     own: advertiseUrl === "" ? new Map() : ownMemberList({ self, prefix: registration?.prefix, client }),
   });
-  const handlers = handlersOf(request, { members, client, credentials, calls });
+  const handlers = handlersOf(request, { client, credentials, calls });
   const ports = new ProxyPorts(request.clients, {
     router,
     handler: route(new Map([...handlers, ...profilesFor(request, logger)])),
@@ -59,13 +57,12 @@ export async function startProxy(request: ProxyRequest, logger: StructuredLogger
     logger,
   });
   const address = await ports.listen();
-  if (syncIntervalMs > 0) syncEndpoints(syncIntervalMs, { members, client, logger });
-  const registrar = registration && new Registrar(self, registration, { client, logger });
+  const deregister = registration && register(self, registration, { client, logger });
   logger.info("started gRPC proxy", { address });
   return {
     ready: Promise.resolve(),
     stop: async () => {
-      await Promise.all([registrar?.end(), ports.close(GRACE_MS)]);
+      await Promise.all([deregister?.(), ports.close(GRACE_MS)]);
     },
   };
 }
@@ -86,20 +83,16 @@ function urlOf({ host, port, isSecure }: { host: string; port: number; isSecure:
 }
 
 type HandlersDeps = {
-  readonly members: MemberPool;
-  readonly client: MemberClient;
+  readonly client: ClientCore;
   readonly credentials: MemberCredentials;
   readonly calls: GrpcMetrics;
 };
 
-function handlersOf(
-  { namespace }: ProxyRequest,
-  { members, client, credentials, calls }: HandlersDeps,
-): Map<string, Handler> {
+function handlersOf({ namespace }: ProxyRequest, { client, credentials, calls }: HandlersDeps): Map<string, Handler> {
   const key = encodeUtf8(`${namespace}a`);
   const figures = new ProcessReader();
   return new Map([
-    ["/metrics", memberMetrics(() => members.endpoints, credentials)],
+    ["/metrics", memberMetrics(() => client.pool.statuses.map(({ url }) => parseEndpoint(url)), credentials)],
     ["/health", readHealth(client, key)],
     ["/proxy/metrics", ownMetrics(calls, () => figures.read())],
     ["/proxy/health", fullHealth(client, key)],

@@ -1,111 +1,138 @@
 /**
- * Forwards one call between a client and a member as bytes, with backpressure in both directions. A call that no member
- * has seen is retried on the next one. Any other call ends with the member's status, or when its connection is lost.
+ * Forwards a call with one request between a client and a member as bytes, with backpressure. It is sent to another
+ * member only if that is safe: it had no effect, or is a read. Otherwise it ends with the member's status.
  */
+import type { Cancel } from "@quorate/base";
+import { classify, type GrpcChannel, ignore, kindOf } from "@quorate/client";
 import {
   type ClientCall,
-  type GrpcClient,
+  type Metadata,
   type MethodDescriptor,
+  NO_METADATA,
   type ServerCall,
   type Status,
   StatusCode,
 } from "@quorate/grpc";
+import { NOT_SENT } from "./caller.ts";
+import type { Member, MemberNeeds, MemberPicker } from "./member-picker.ts";
 
-/** Picks the connection for a call. */
-export type EndpointPicker = {
-  /** Returns a function that cancels the wait. */
-  readonly next: (tried: ReadonlySet<GrpcClient>, receive: (client: GrpcClient | undefined) => void) => () => void;
+export type ProxiedCallDeps = { readonly members: MemberPicker; readonly now: () => number };
+
+export type ForwardedMethod = {
+  readonly upstream: MethodDescriptor<Uint8Array, Uint8Array>;
+  /** Used only after a failure. */
+  readonly decodeRequest: (bytes: Uint8Array) => unknown;
 };
 
-export type ProxiedCallDeps = { readonly members: EndpointPicker; readonly now: () => number };
-
-type BytesMethod = MethodDescriptor<Uint8Array, Uint8Array>;
 type BytesCall = ServerCall<Uint8Array, Uint8Array>;
 
-/** clientv3 retries even a write after this message, because it means that nothing was sent. */
-const NOT_SENT: Status = { code: StatusCode.Unavailable, message: "there is no connection available" };
+const MAX_ATTEMPTS = 5;
+/** What a learner serves: of the ranges only serializable ones. */
+const ON_LEARNER = /\/(Range|Status|Snapshot)$/;
+/** Streams without an end, which would never notice that their member is frozen. */
+const ENDLESS = /\/(Observe|Watch)$/;
+const LEFT: Status = { code: StatusCode.Unavailable, message: "the member does not respond, or is no longer used" };
 
-export class ProxiedCall {
-  readonly #method: BytesMethod;
+export class ProxiedCall implements MemberNeeds {
+  readonly tried: GrpcChannel[] = [];
+  readonly #method: ForwardedMethod;
   readonly #call: BytesCall;
+  readonly #request: Uint8Array;
   readonly #deps: ProxiedCallDeps;
-  /** Set if the client sends a single message. */
-  readonly #request: Uint8Array | undefined;
-  readonly #tried = new Set<GrpcClient>();
   /** Set if the member sends a single message. */
   #response: Uint8Array | undefined;
   #upstream: ClientCall<Uint8Array, Uint8Array> | undefined;
-  #stopWaiting: (() => void) | undefined;
+  #hasResponded = false;
+  #hasLeft = false;
+  #stopWaiting: Cancel = ignore;
 
-  /** `request` is undefined for a client stream. */
-  constructor(method: BytesMethod, call: BytesCall, request: Uint8Array | undefined, deps: ProxiedCallDeps) {
+  constructor(method: ForwardedMethod, call: BytesCall, request: Uint8Array, deps: ProxiedCallDeps) {
     this.#method = method;
     this.#call = call;
     this.#request = request;
     this.#deps = deps;
   }
 
+  readonly acceptsLearner = (): boolean => ON_LEARNER.test(this.#method.upstream.path) && this.#kind() === "local";
+
   begin(): void {
-    const call = this.#call;
-    call.onCancel = () => {
-      this.#stopWaiting?.();
+    this.#call.onCancel = () => {
+      this.#stopWaiting();
       this.#upstream?.cancel();
     };
-    call.onDrain = () => this.#upstream?.resume();
-    if (this.#request === undefined) {
-      // Paused until a member is picked.
-      call.pause();
-      call.onMessage = (message) => {
-        if (this.#upstream?.write(message) === false) call.pause();
-      };
-      call.onEnd = () => this.#upstream?.end();
-    }
-    this.#pickMember();
+    this.#call.onDrain = () => this.#upstream?.resume();
+    this.#sendOrWait();
   }
 
-  #pickMember(): void {
-    this.#stopWaiting = this.#deps.members.next(this.#tried, (client) => {
-      if (client === undefined) this.#call.fail(NOT_SENT.code, NOT_SENT.message);
-      else this.#send(client);
-    });
+  #sendOrWait(): void {
+    const { members } = this.#deps;
+    const member = members.pick(this);
+    if (member !== undefined) return this.#send(member);
+    this.#stopWaiting = members.wait(this, (late) => (late === undefined ? this.#end(NOT_SENT) : this.#send(late)));
   }
 
-  #send(client: GrpcClient): void {
+  #send(member: Member): void {
+    const { endpoint, channel } = member;
     const call = this.#call;
     const { deadlineMs } = call;
     const metadata = call.metadata.own;
     const timeoutMs = Math.max(1, deadlineMs - this.#deps.now());
-    const upstream = client.stream(this.#method, Number.isFinite(deadlineMs) ? { metadata, timeoutMs } : { metadata }, {
-      onHead: (head) => call.sendHead(head.own),
-      onMessage: (message) => this.#onResponse(message),
-      onDrain: () => call.resume(),
+    const options = Number.isFinite(deadlineMs) ? { metadata, timeoutMs } : { metadata };
+    const untrack = this.#method.upstream.isServerStreaming ? ignore : endpoint.trackCall();
+    const stay = endpoint.onLeave(() => this.#leave());
+    this.#hasLeft = false;
+    this.#upstream = channel.client.stream(this.#method.upstream, options, {
+      onHead: (head) => {
+        this.#hasResponded = true;
+        call.sendHead(head.own);
+      },
+      onMessage: (message) => {
+        endpoint.responded();
+        if (!this.#method.upstream.isServerStreaming) this.#response = message;
+        else if (!call.write(message)) this.#upstream?.pause();
+      },
       onStatus: (status, trailers) => {
-        if (
-          status.code === StatusCode.Unavailable &&
-          this.#upstream?.isUnseen === true &&
-          this.#request !== undefined
-        ) {
-          this.#tried.add(client);
-          this.#pickMember();
-          return;
-        }
-        call.setTrailers(trailers.own);
-        this.#end(status);
+        untrack();
+        stay();
+        if (this.#hasLeft) this.#onUnavailable(member, LEFT, NO_METADATA);
+        else if (status.code === StatusCode.Unavailable) this.#onUnavailable(member, status, trailers);
+        else this.#end(status, trailers);
       },
     });
-    this.#upstream = upstream;
-    if (this.#request === undefined) call.resume();
-    else upstream.send(this.#request);
+    this.#upstream.send(this.#request);
   }
 
-  #onResponse(message: Uint8Array): void {
-    if (!this.#method.isServerStreaming) this.#response = message;
-    else if (!this.#call.write(message)) this.#upstream?.pause();
+  /** The member has left the rotation. Writes and downloads stay, because they may still complete. */
+  #leave(): void {
+    if (!ENDLESS.test(this.#method.upstream.path) && (this.#hasResponded || this.#kind() === "write")) return;
+    this.#hasLeft = true;
+    this.#upstream?.cancel();
   }
 
-  #end({ code, message }: Status): void {
+  #onUnavailable({ endpoint, channel }: Member, status: Status, trailers: Metadata): void {
+    const { remedy, mayHaveApplied } = classify(this.#method.upstream.path, status);
+    if (remedy === "otherMember") endpoint.avoid();
+    if (this.tried.push(channel) >= MAX_ATTEMPTS || this.#hasResponded || remedy === "later")
+      return this.#end(status, trailers);
+    if (this.#upstream?.isUnseen === true) return this.#sendOrWait();
+    const other = mayHaveApplied && this.#kind() === "write" ? undefined : this.#deps.members.pick(this);
+    if (other === undefined) this.#end(status, trailers);
+    else this.#send(other);
+  }
+
+  #kind(): ReturnType<typeof kindOf> {
+    try {
+      return kindOf(this.#method.upstream.path, this.#method.decodeRequest(this.#request));
+    } catch {
+      // A malformed request is for the member to reject.
+      return "write";
+    }
+  }
+
+  #end({ code, message }: Status, trailers: Metadata = NO_METADATA): void {
+    this.#call.setTrailers(trailers.own);
     if (code !== StatusCode.OK) this.#call.fail(code, message);
-    else if (this.#method.isServerStreaming) this.#call.end();
+    else if (this.#method.upstream.isServerStreaming) this.#call.end();
     else if (this.#response !== undefined) this.#call.respond(this.#response);
     else this.#call.fail(StatusCode.Internal, "cardinality violation: no response");
   }

@@ -1,45 +1,67 @@
 /** Routes all of a member's methods: each is forwarded as bytes, unless the proxy handles it itself. */
-
-import type { Translation } from "@quorate/client";
+import type { Caller, ClientCore, Translation } from "@quorate/client";
 import { bytesMethod, type MethodObserver, Router, type ServerCall } from "@quorate/grpc";
-import type { Method } from "@quorate/proto";
+import { LeaseService, type Method, type WatchRequest, type WatchResponse, WatchService } from "@quorate/proto";
 import { ALL_SERVICES, type GrpcMetrics } from "@quorate/telemetry";
+import { credentialsOf } from "./caller.ts";
 import { ProxiedCall, type ProxiedCallDeps } from "./proxied-call.ts";
+import { proxyKeepAlive } from "./proxied-keep-alive.ts";
+import { ProxiedWatches } from "./proxied-watches.ts";
 
 /** Handles a call in the proxy itself. */
 export type LocalHandler = (request: Uint8Array, call: ServerCall<Uint8Array, Uint8Array>) => void;
 
 export type RouterDeps = ProxiedCallDeps & {
+  readonly client: Pick<ClientCore, "actAs" | "host">;
   readonly metrics: GrpcMetrics;
   /** Both maps are keyed by method path. */
   readonly translations: ReadonlyMap<string, Translation>;
   readonly own: ReadonlyMap<string, LocalHandler>;
 };
 
+type Decoder = "decodeRequest" | "decodeResponse";
+type AnyMethod = Pick<Method<unknown, unknown>, "path" | "isClientStreaming" | "isServerStreaming" | "decodeRequest">;
+
 export function proxyRouter(deps: RouterDeps): Router {
   const router = new Router();
-  for (const service of ALL_SERVICES) {
-    for (const method of Object.values(service) as Pick<Method<never, never>, Shape>[]) add(router, method, deps);
-  }
+  addStreams(router, deps);
+  const methods = ALL_SERVICES.flatMap((service) => Object.values(service) as AnyMethod[]);
+  for (const method of methods) if (!method.isClientStreaming) addForwarded(router, method, deps);
   return router;
 }
 
-type Decoder = "decodeRequest" | "decodeResponse";
-type Shape = "path" | "isClientStreaming" | "isServerStreaming";
+/** The two methods whose clients stream. Their streams end in the proxy, so that they outlive a member. */
+function addStreams(router: Router, { client, metrics, translations }: RouterDeps): void {
+  const callerOf = ({ metadata }: Pick<ServerCall, "metadata">): Caller => client.actAs(credentialsOf(metadata));
+  const { watch } = WatchService;
+  const { leaseKeepAlive } = LeaseService;
+  const translation = translations.get(watch.path) as Translation<WatchRequest, WatchResponse> | undefined;
+  const translated = translation && {
+    ...watch,
+    decodeRequest: (bytes: Uint8Array) => translation.request(watch.decodeRequest(bytes)),
+    encodeResponse: (response: WatchResponse) => watch.encodeResponse(translation.response(response)),
+  };
+  router.handleStream(
+    translated ?? watch,
+    (call) => new ProxiedWatches(call, callerOf(call), client.host).begin(),
+    observerOf(watch.path, metrics),
+  );
+  router.handleStream(
+    leaseKeepAlive,
+    (call) => proxyKeepAlive(call, callerOf(call)),
+    observerOf(leaseKeepAlive.path, metrics),
+  );
+}
 
-function add(router: Router, method: Pick<Method<never, never>, Shape>, deps: RouterDeps): void {
-  const { path, isClientStreaming } = method;
+function addForwarded(router: Router, method: AnyMethod, deps: RouterDeps): void {
+  const { path } = method;
   const plain = bytesMethod(path, method);
   const translation = deps.translations.get(path);
   // Translate in the decoders, where a malformed message fails only its own call.
   const { decodeRequest, decodeResponse } = translation === undefined ? plain : decodersOf(translation);
-  const served = { ...plain, decodeRequest };
-  const upstream = { ...plain, decodeResponse };
-  const observer = observerOf(path, deps.metrics);
-  const forward = (request: Uint8Array | undefined, call: ServerCall<Uint8Array, Uint8Array>): void =>
-    new ProxiedCall(upstream, call, request, deps).begin();
-  if (isClientStreaming) router.handleStream(served, (call) => forward(undefined, call), observer);
-  else router.handle(served, deps.own.get(path) ?? forward, observer);
+  const forwarded = { upstream: { ...plain, decodeResponse }, decodeRequest: method.decodeRequest };
+  const forward: LocalHandler = (request, call) => new ProxiedCall(forwarded, call, request, deps).begin();
+  router.handle({ ...plain, decodeRequest }, deps.own.get(path) ?? forward, observerOf(path, deps.metrics));
 }
 
 function decodersOf({ method, request, response }: Translation): Record<Decoder, (bytes: Uint8Array) => Uint8Array> {

@@ -1,0 +1,51 @@
+/**
+ * Serves a client's LeaseKeepAlive stream. Each renewal is a call of its own that fails over between members, so the
+ * stream does not depend on any of them. Responses keep the order of the requests.
+ */
+import type { Cancel } from "@quorate/base";
+import { type Caller, ignore, type Result } from "@quorate/client";
+import type { ServerCall } from "@quorate/grpc";
+import { type LeaseKeepAliveRequest, type LeaseKeepAliveResponse, LeaseService } from "@quorate/proto";
+import { statusOf } from "./caller.ts";
+
+type Renewal = { result: Result<LeaseKeepAliveResponse> | undefined; cancel: Cancel };
+
+/** With so many pending renewals, no further requests are read. */
+const MAX_PENDING = 128;
+const OPTIONS = { attemptMs: 1_000 };
+
+export function proxyKeepAlive(call: ServerCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse>, caller: Caller): void {
+  const pending: Renewal[] = [];
+  let hasEnded = false;
+  const cancelAll = (): void => {
+    for (const { cancel } of pending.splice(0)) cancel();
+  };
+  const flush = (): void => {
+    for (let result = pending[0]?.result; result !== undefined; result = pending[0]?.result) {
+      pending.shift();
+      if (result.error !== undefined) {
+        const { code, message } = statusOf(result.error);
+        cancelAll();
+        return call.fail(code, message);
+      }
+      // The call itself stops reading requests from a client that does not read its responses.
+      call.write(result.value);
+    }
+    if (hasEnded && pending.length === 0) call.end();
+    else if (pending.length < MAX_PENDING) call.resume();
+  };
+  call.onCancel = cancelAll;
+  call.onEnd = () => {
+    hasEnded = true;
+    flush();
+  };
+  call.onMessage = (request) => {
+    const renewal: Renewal = { result: undefined, cancel: ignore };
+    if (pending.push(renewal) >= MAX_PENDING) call.pause();
+    const renew = caller.call(LeaseService.leaseKeepAlive, request, OPTIONS);
+    renewal.cancel = renew((result) => {
+      renewal.result = result;
+      flush();
+    });
+  };
+}

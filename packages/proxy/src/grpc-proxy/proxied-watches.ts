@@ -1,0 +1,248 @@
+/**
+ * Serves a client's Watch stream. Each of its watches is a resuming watch of the client library, so it continues on
+ * another member without a gap or a duplicate. This file does what a member does for the stream as a whole: watch ids,
+ * the order of `created` responses, cancellation, progress requests and backpressure.
+ */
+import { type Cancel, unreachable } from "@quorate/base";
+import type { Caller, ClientError, Host, WatchControl } from "@quorate/client";
+import { type ServerCall, type Status, StatusCode } from "@quorate/grpc";
+import {
+  newResponseHeader,
+  newWatchResponse,
+  type ResponseHeader,
+  type WatchCreateRequest,
+  type WatchRequest,
+  type WatchResponse,
+} from "@quorate/proto";
+import { NOT_SENT } from "./caller.ts";
+
+type WatchCall = ServerCall<WatchRequest, WatchResponse>;
+
+type Watch = {
+  readonly request: WatchCreateRequest;
+  /** Unset only while it starts. */
+  control: WatchControl | undefined;
+  /** Set when `created` is sent. */
+  id: number | undefined;
+  /** The client has all events up to this revision; 0 if that is not known of any. */
+  revision: number;
+  /** The parts of one response, for a client that does not accept fragments. */
+  fragments: WatchResponse[];
+  /** While it has no member and the stream requires a leader: why, and the timer that ends the stream. */
+  outage: { status: Status; readonly cancel: Cancel } | undefined;
+};
+
+/** In place of a watch id: refusals, and progress of the whole stream. */
+const NO_WATCH_ID = -1;
+const DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
+const NO_LEADER: Status = { code: StatusCode.Unavailable, message: "etcdserver: no leader" };
+/** How long a watch of a stream with `hasleader` looks for a member that has a leader. */
+const LEADER_WAIT_MS = 5_000;
+/** A member drops a progress request if the watch is catching up, or was resumed and nothing was written since. */
+const PROGRESS_WAIT_MS = 1_000;
+
+export class ProxiedWatches {
+  readonly #call: WatchCall;
+  readonly #caller: Caller;
+  readonly #host: Host;
+  readonly #watches = new Map<number, Watch>();
+  /** The watches that wait for the client to read. */
+  readonly #paused = new Set<Watch>();
+  /** No request is read while a watch is being created, because clients match `created` responses by their order. */
+  #creating: Watch | undefined;
+  #progress: { readonly awaited: Set<Watch>; readonly cancel: Cancel; isAskedAgain: boolean } | undefined;
+  /** The latest header from a member, for the proxy's own responses. */
+  #header: ResponseHeader = newResponseHeader();
+  #nextId = 0;
+  #isBlocked = false;
+
+  constructor(call: WatchCall, caller: Caller, host: Host) {
+    this.#call = call;
+    this.#caller = caller;
+    this.#host = host;
+  }
+
+  begin(): void {
+    this.#call.onMessage = (request) => this.#onRequest(request);
+    this.#call.onDrain = () => this.#onDrain();
+    this.#call.onCancel = () => this.#close();
+  }
+
+  #onRequest({ requestUnion: request }: WatchRequest): void {
+    switch (request?.kind) {
+      case "createRequest":
+        return this.#create(request.value);
+      case "cancelRequest":
+        return this.#cancel(request.value.watchId);
+      case "progressRequest":
+        return this.#requestProgress();
+      case undefined:
+        return;
+      default:
+        unreachable(request);
+    }
+  }
+
+  #create(request: WatchCreateRequest): void {
+    if (request.watchId !== 0 && this.#watches.has(request.watchId))
+      return this.#sendOwn({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason: DUPLICATE_ID });
+    const watch: Watch = { request, control: undefined, id: undefined, revision: 0, fragments: [], outage: undefined };
+    this.#creating = watch;
+    this.#call.pause();
+    this.#onOutage(watch, undefined);
+    watch.control = this.#caller.watch(
+      { ...request, watchId: 0 },
+      {
+        onResponse: (response) => this.#onResponse(watch, response),
+        onInterrupted: (error) => this.#onOutage(watch, error),
+        onEvents: () => {},
+        // Typically the token has expired. Only the client can renew it, which it does when it opens a new stream.
+        onError: ({ message }) =>
+          this.#fail({ code: StatusCode.Unavailable, message: `cannot resume a watch: ${message}` }),
+      },
+    );
+  }
+
+  #cancel(watchId: number): void {
+    const watch = this.#watches.get(watchId);
+    if (watch === undefined) return;
+    this.#sendOwn({ watchId, canceled: true });
+    this.#remove(watch);
+  }
+
+  #onResponse(watch: Watch, response: WatchResponse): void {
+    const { header, created, canceled, cancelReason, compactRevision, events } = response;
+    if (header !== undefined && header.revision >= this.#header.revision) this.#header = header;
+    if (created) this.#onCreated(watch, response);
+    else if (events.length > 0) this.#onEvents(watch, response);
+    else if (!canceled) this.#onProgress(watch, response);
+    // After a cancellation without a cause the watch is resumed.
+    else if (compactRevision > 0 || cancelReason !== "") {
+      this.#forward(watch, response);
+      this.#remove(watch);
+    }
+  }
+
+  #onCreated(watch: Watch, response: WatchResponse): void {
+    if (!response.canceled) this.#endOutage(watch);
+    if (watch !== this.#creating) return;
+    this.#creating = undefined;
+    if (response.canceled) this.#remove(watch);
+    else {
+      watch.id = watch.request.watchId || this.#freeId();
+      this.#watches.set(watch.id, watch);
+      if (watch.request.startRevision === 0) watch.revision = response.header?.revision ?? 0;
+    }
+    this.#send({ ...response, watchId: watch.id ?? NO_WATCH_ID });
+    this.#call.resume();
+  }
+
+  #onEvents(watch: Watch, response: WatchResponse): void {
+    watch.revision = response.events.at(-1)?.kv?.modRevision ?? watch.revision;
+    if (watch.request.fragment) return this.#forward(watch, response);
+    watch.fragments.push(response);
+    if (!response.fragment)
+      this.#forward(watch, { ...response, events: watch.fragments.splice(0).flatMap(({ events }) => events) });
+  }
+
+  /** Responses to the client library's own progress requests, and unwanted notifications, end here. */
+  #onProgress(watch: Watch, response: WatchResponse): void {
+    const revision = response.header?.revision ?? 0;
+    if (revision < watch.revision) return;
+    watch.revision = revision;
+    if (response.watchId === NO_WATCH_ID) this.#stopAwaiting(watch);
+    else if (watch.request.progressNotify) this.#forward(watch, response);
+  }
+
+  #requestProgress(): void {
+    if (this.#progress !== undefined) this.#progress.isAskedAgain = true;
+    if (this.#progress !== undefined || this.#watches.size === 0) return;
+    const cancel = this.#host.after(PROGRESS_WAIT_MS, () => this.#answerProgress());
+    this.#progress = { awaited: new Set(this.#watches.values()), cancel, isAskedAgain: false };
+    for (const { control } of this.#watches.values()) control?.requestProgress();
+  }
+
+  #stopAwaiting(watch: Watch): void {
+    const awaited = this.#progress?.awaited;
+    if (awaited?.delete(watch) === true && awaited.size === 0) this.#answerProgress();
+  }
+
+  /**
+   * Clients resume all their watches after the revision of a response for the whole stream. If the watches are at
+   * different revisions, no single one is right for all, so each gets its own response.
+   */
+  #answerProgress(): void {
+    const progress = this.#progress;
+    this.#progress = undefined;
+    progress?.cancel();
+    const known = [...this.#watches].map(([watchId, { revision }]) => ({ watchId, revision }));
+    const [first] = known;
+    const isCommon = first !== undefined && known.every(({ revision }) => revision === first.revision);
+    for (const { watchId, revision } of isCommon ? [{ ...first, watchId: NO_WATCH_ID }] : known)
+      if (revision > 0 && !this.#isBlocked) this.#sendOwn({ watchId, header: { ...this.#header, revision } });
+    if (progress?.isAskedAgain === true) this.#requestProgress();
+  }
+
+  /** Without `hasleader` a watch waits for a member however long that takes. */
+  #onOutage(watch: Watch, error: ClientError | undefined): void {
+    if (this.#call.metadata.get("hasleader") !== "true") return;
+    const expire = (): void => this.#fail(watch.outage?.status ?? NOT_SENT);
+    watch.outage ??= { status: NOT_SENT, cancel: this.#host.after(LEADER_WAIT_MS, expire) };
+    if (error?.message === NO_LEADER.message) watch.outage.status = NO_LEADER;
+  }
+
+  #endOutage(watch: Watch): void {
+    watch.outage?.cancel();
+    watch.outage = undefined;
+  }
+
+  #forward(watch: Watch, response: WatchResponse): void {
+    this.#send({ ...response, watchId: watch.id ?? NO_WATCH_ID });
+    if (!this.#isBlocked) return;
+    this.#paused.add(watch);
+    watch.control?.pause();
+  }
+
+  #sendOwn(response: Partial<WatchResponse>): void {
+    this.#send(newWatchResponse({ header: this.#header, ...response }));
+  }
+
+  #send(response: WatchResponse): void {
+    if (!this.#call.write(response)) this.#isBlocked = true;
+  }
+
+  /** A watch that blocks the stream again goes to the end of the queue. */
+  #onDrain(): void {
+    this.#isBlocked = false;
+    for (const watch of this.#paused) {
+      if (this.#isBlocked) return;
+      this.#paused.delete(watch);
+      watch.control?.resume();
+    }
+  }
+
+  #freeId(): number {
+    while (this.#watches.has(this.#nextId)) this.#nextId++;
+    return this.#nextId++;
+  }
+
+  #remove(watch: Watch): void {
+    watch.control?.close();
+    this.#endOutage(watch);
+    this.#paused.delete(watch);
+    if (watch.id !== undefined) this.#watches.delete(watch.id);
+    this.#stopAwaiting(watch);
+  }
+
+  #fail({ code, message }: Status): void {
+    this.#call.fail(code, message);
+    this.#close();
+  }
+
+  #close(): void {
+    this.#progress?.cancel();
+    this.#progress = undefined;
+    if (this.#creating !== undefined) this.#remove(this.#creating);
+    for (const watch of this.#watches.values()) this.#remove(watch);
+  }
+}
