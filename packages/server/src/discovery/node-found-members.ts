@@ -8,7 +8,7 @@ import type { Config } from "../config/config.ts";
 import type { DiscoveryService } from "./discovery.ts";
 import { joinCluster } from "./join.ts";
 import { type DiscoveryHost, discoverCluster } from "./node-cluster.ts";
-import { ServiceClient } from "./node-service-client.ts";
+import { openRegistry } from "./node-registry-client.ts";
 import { refusal, registrationOf } from "./registry.ts";
 
 /** Returns the configuration with the discovered members, if it uses discovery. @throws StartError. */
@@ -42,7 +42,7 @@ async function joinByService(
     "discovery-token": token,
     "discovery-endpoints": textsOf(service.endpoints).join(","),
   });
-  const client = new ServiceClient(service);
+  const client = openRegistry(service);
   try {
     const found = await joinCluster(client, own, { logger, pause: (ms) => after(ms) });
     logger.info("discovery joined cluster successfully", { cluster: found });

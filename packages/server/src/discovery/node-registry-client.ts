@@ -1,0 +1,148 @@
+/** Reads and writes one cluster's keys in a discovery service. */
+import { readFileSync } from "node:fs";
+import type { ConnectionOptions } from "node:tls";
+import { messageOf, StartError } from "@quorate/base";
+import {
+  ClientCore,
+  ClientError,
+  type ClientErrorCode,
+  grpcDial,
+  promiseOf,
+  type RpcMethod,
+  realHost,
+} from "@quorate/client";
+import { textsOf } from "@quorate/flags";
+import {
+  CompareResult,
+  CompareTarget,
+  decodeUtf8,
+  encodeUtf8,
+  KVService,
+  newCompare,
+  newPutRequest,
+  newRangeRequest,
+  newRequestOp,
+  newTxnRequest,
+  newWatchCreateRequest,
+  type RangeResponse,
+  type TxnRequest,
+} from "@quorate/proto";
+import { readKeyPair } from "@quorate/tls";
+import type { DiscoveryService } from "./discovery.ts";
+import { type RegistryClient, RetryableError } from "./join.ts";
+import { memberRange, type Registration, type Registry, refusal, sizeKey } from "./registry.ts";
+
+/** gRPC servers refuse more frequent keepalive pings. */
+const MIN_KEEPALIVE_MS = 10_000;
+/** Errors that a retry would not change. */
+const FINAL: readonly ClientErrorCode[] = [
+  "InvalidArgument",
+  "RequestTooLarge",
+  "NotFound",
+  "AuthFailed",
+  "Unauthenticated",
+  "PermissionDenied",
+  "FailedPrecondition",
+  "Unimplemented",
+];
+
+/** @throws StartError `BadTls` if a file cannot be used. */
+export function openRegistry(service: DiscoveryService): RegistryClient & { readonly close: () => void } {
+  const core = connectTo(service);
+  const members = memberRange(service.token);
+  const call = <Req, Res>(method: RpcMethod<Req, Res>, request: Req): Promise<Res> =>
+    promiseOf(core.call(method, request, { isIdempotent: true })).catch((error: unknown) => {
+      const isFinal = error instanceof ClientError && FINAL.includes(error.reason);
+      throw isFinal ? refusal(error.message) : new RetryableError(messageOf(error));
+    });
+  return {
+    read: async () => {
+      const size = await call(KVService.range, newRangeRequest({ key: encodeUtf8(sizeKey(service.token)) }));
+      return registryOf(size, await call(KVService.range, newRangeRequest(members)));
+    },
+    register: async (own) => void (await call(KVService.txn, putIfAbsent(own))),
+    changedAfter: (revision) =>
+      new Promise((resolve, reject) => {
+        const fail = ({ message }: ClientError): void => {
+          watch.close();
+          reject(new RetryableError(message));
+        };
+        const watch = core.watch(newWatchCreateRequest({ ...members, startRevision: revision + 1 }), {
+          onEvents: (events) => {
+            if (events.length === 0) return;
+            watch.close();
+            resolve();
+          },
+          onInterrupted: fail,
+          onError: fail,
+        });
+      }),
+    close: () => core.pool.close(),
+  };
+}
+
+/** The client fails fast, so that an unreachable service shows in the log instead of being waited for in silence. */
+function connectTo(service: DiscoveryService): ClientCore {
+  const { endpoints, user, password, dialTimeoutMs, requestTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs } = service;
+  const tls = endpoints.some(({ secure }) => secure) ? tlsOf(service) : {};
+  const keepalive = { intervalMs: Math.max(keepaliveTimeMs, MIN_KEEPALIVE_MS), timeoutMs: keepaliveTimeoutMs };
+  return new ClientCore(
+    {
+      endpoints: textsOf(endpoints),
+      credentials: user === "" ? { kind: "none" } : { kind: "password", user, password },
+      timeoutMs: requestTimeoutMs,
+      dialTimeoutMs,
+      failsFast: true,
+      sync: undefined,
+    },
+    realHost,
+    grpcDial({ tls: () => tls, keepalive }),
+  );
+}
+
+function putIfAbsent({ key: keyText, text }: Registration): TxnRequest {
+  const key = encodeUtf8(keyText);
+  const isFree = newCompare({
+    key,
+    target: CompareTarget.CREATE,
+    result: CompareResult.EQUAL,
+    targetUnion: { kind: "createRevision", value: 0 },
+  });
+  const put = newRequestOp({ request: { kind: "requestPut", value: newPutRequest({ key, value: encodeUtf8(text) }) } });
+  return newTxnRequest({ compare: [isFree], success: [put] });
+}
+
+function registryOf(size: RangeResponse, members: RangeResponse): Registry & { readonly revision: number } {
+  const [first] = size.kvs;
+  return {
+    size: first === undefined ? undefined : textIn(first.value),
+    members: members.kvs.map(({ key, value, createRevision }) => ({
+      key: textIn(key),
+      text: textIn(value),
+      createRevision,
+    })),
+    revision: members.header?.revision ?? 0,
+  };
+}
+
+/** Trims the newline that a shell may leave. Invalid UTF-8 can match nothing, and becomes "". */
+function textIn(bytes: Uint8Array): string {
+  return decodeUtf8(bytes)?.trim() ?? "";
+}
+
+function tlsOf({ certFile, keyFile, caFile, skipsVerification }: DiscoveryService): ConnectionOptions {
+  const ca = caFile === "" ? {} : { ca: textOf("cacert", caFile) };
+  const options = { ...ca, rejectUnauthorized: !skipsVerification };
+  if (certFile === "" && keyFile === "") return options;
+  const pair = readKeyPair(textOf("cert", certFile), textOf("key", keyFile));
+  if (!("fault" in pair)) return { ...options, ...pair };
+  throw new StartError("BadTls", `--discovery-${pair.in}: ${pair.in === "cert" ? certFile : keyFile} ${pair.fault}`);
+}
+
+function textOf(flag: string, path: string): string {
+  try {
+    return readFileSync(path, "latin1");
+  } catch (error) {
+    throw new StartError("BadTls", `--discovery-${flag} cannot be read: ${messageOf(error)}`);
+  }
+}
