@@ -1,7 +1,7 @@
 /** Inspects a cluster as a client: finds its members and queries them concurrently. Changes nothing but for a login. */
 import { idToHex } from "@quorate/base";
+import type { Credentials } from "@quorate/client";
 import { type MemberUrl, parseUrls } from "@quorate/flags";
-import { Metadata, NO_METADATA } from "@quorate/grpc";
 import {
   AuthService,
   ClusterService,
@@ -24,6 +24,8 @@ import { compareData } from "./compare-data.ts";
 import { clusterVersionIn, flagsIn, hasV2Keys, isQuorate, quotaIn } from "./http-info.ts";
 import { MemberClient } from "./node-member-client.ts";
 
+const ANONYMOUS: Credentials = { kind: "none" };
+
 /** @throws if the cluster cannot be inspected, with a line for each endpoint. */
 export async function inspectCluster({
   endpoints,
@@ -31,7 +33,12 @@ export async function inspectCluster({
   user,
 }: Pick<CheckRequest, "endpoints" | "connection" | "user">): Promise<ClusterView> {
   const token = user === undefined ? undefined : await login(endpoints, connection, user);
-  const inspector = new Inspector(connection, token === undefined ? NO_METADATA : Metadata.of([["token", token]]));
+  // With the password, the client logs in again at a member that does not know the token.
+  const credentials: Credentials =
+    user === undefined || token === undefined
+      ? ANONYMOUS
+      : { kind: "password", user: user.name, password: user.password, token };
+  const inspector = new Inspector(connection, credentials);
   try {
     const cluster = await inspector.inspect(endpoints);
     return { ...cluster, users: authStateOf(cluster.members, user, token) };
@@ -42,12 +49,12 @@ export async function inspectCluster({
 
 class Inspector {
   readonly #connection: Connection;
-  readonly #metadata: Metadata;
+  readonly #credentials: Credentials;
   readonly #opened: MemberClient[] = [];
 
-  constructor(connection: Connection, metadata: Metadata) {
+  constructor(connection: Connection, credentials: Credentials) {
     this.#connection = connection;
-    this.#metadata = metadata;
+    this.#credentials = credentials;
   }
 
   close(): void {
@@ -82,7 +89,7 @@ class Inspector {
   }
 
   async #contact(url: MemberUrl): Promise<Result<Contacted>> {
-    const client = new MemberClient(url, this.#connection, this.#metadata);
+    const client = new MemberClient(url, this.#connection, this.#credentials);
     this.#opened.push(client);
     const status = await client.call(MaintenanceService.status, newStatusRequest());
     return "value" in status ? { value: { client, status: status.value } } : status;
@@ -137,7 +144,7 @@ async function login(
 ): Promise<string | undefined> {
   const errors: string[] = [];
   for (const url of endpoints) {
-    const client = new MemberClient(url, connection);
+    const client = new MemberClient(url, connection, ANONYMOUS);
     const result = await client.call(AuthService.authenticate, newAuthenticateRequest({ name, password }));
     client.close();
     if ("value" in result) return result.value.token;

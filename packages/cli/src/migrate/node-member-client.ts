@@ -1,10 +1,9 @@
-/** The client of `quorate migrate check` for one member: gRPC calls and HTTP requests, each with a timeout. */
+/** How `quorate migrate check` queries one member: with the client library, and with HTTP GET. Errors become text. */
 import { get as getPlain, type IncomingMessage } from "node:http";
 import { get as getSecure } from "node:https";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { ConnectionOptions } from "node:tls";
+import { ClientCore, type ClientError, type Credentials, grpcDial, type RpcMethod, realHost } from "@quorate/client";
 import { formatGoDuration, type MemberUrl } from "@quorate/flags";
-import { GrpcClient, type Metadata, type MethodDescriptor, NO_METADATA, StatusCode } from "@quorate/grpc";
 import { clientOptions, lookup } from "@quorate/tls";
 import type { ClockRange, Result } from "./cluster-view.ts";
 import type { Connection } from "./command.ts";
@@ -12,60 +11,40 @@ import type { Connection } from "./command.ts";
 export type HttpResponse = { readonly status: number; readonly text: string; readonly clock: ClockRange | undefined };
 
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
-/** A member accepts a new token once it has applied the login, which may be later than the member that issued it. */
-const TOKEN_UNKNOWN = /invalid auth token/;
-const TOKEN_TRIES = 20;
-const TOKEN_PAUSE_MS = 100;
 /** The resolution of the Date header. */
 const DATE_STEP_MS = 1_000;
+/** Adds this command's flags to the client's explanations. */
+const FLAG_HINTS: readonly (readonly [from: string, to: string])[] = [
+  ["a trusted client certificate", "a trusted certificate: see --cert and --key"],
+  ["a trusted CA", "a CA in --cacert"],
+];
 
 export class MemberClient {
   readonly url: MemberUrl;
   readonly #connection: Connection;
-  readonly #metadata: Metadata;
   readonly #tls: ConnectionOptions | undefined;
-  readonly #client: GrpcClient;
-  #lost = "";
+  readonly #core: ClientCore;
 
-  /** `metadata` carries the auth token. */
-  constructor(url: MemberUrl, connection: Connection, metadata: Metadata = NO_METADATA) {
-    const { host, port, secure } = url;
+  constructor(url: MemberUrl, connection: Connection, credentials: Credentials) {
+    const { dialTimeoutMs, commandTimeoutMs: timeoutMs } = connection;
+    const tls = tlsOf(connection);
     this.url = url;
     this.#connection = connection;
-    this.#metadata = metadata;
-    this.#tls = secure ? credentialsOf(connection) : undefined;
-    this.#client = new GrpcClient({
-      host,
-      port,
-      ...(this.#tls === undefined ? {} : { tls: this.#tls }),
-      connectMs: connection.dialTimeoutMs,
-      onClosed: (why) => {
-        this.#lost = why;
-      },
-    });
+    this.#tls = url.secure ? tls : undefined;
+    const options = { endpoints: [url.text], credentials, timeoutMs, dialTimeoutMs, failsFast: true, sync: undefined };
+    this.#core = new ClientCore(options, realHost, grpcDial({ tls: () => tls }));
   }
 
-  async call<Req, Res>(
-    method: MethodDescriptor<Req, Res>,
+  call<Req, Res>(
+    method: RpcMethod<Req, Res>,
     request: Req,
     timeoutMs: number = this.#connection.commandTimeoutMs,
   ): Promise<Result<Res>> {
-    for (let tries = 1; ; tries++) {
-      const result = await this.#callOnce(method, request, timeoutMs);
-      if ("value" in result || !TOKEN_UNKNOWN.test(result.error) || tries === TOKEN_TRIES) return result;
-      await sleep(TOKEN_PAUSE_MS);
-    }
-  }
-
-  #callOnce<Req, Res>(method: MethodDescriptor<Req, Res>, request: Req, timeoutMs: number): Promise<Result<Res>> {
-    const options = { metadata: this.#metadata, timeoutMs };
+    const call = this.#core.call(method, request, { timeoutMs });
     return new Promise((resolve) => {
-      this.#client.unary(method, request, options, ({ code, message }, response) => {
-        if (response !== undefined) resolve({ value: response });
-        else if (code === StatusCode.DeadlineExceeded)
-          resolve({ error: `no response within ${formatGoDuration(timeoutMs)}` });
-        else resolve({ error: explainError(this.#lost || message || `gRPC status ${code}`) });
-      });
+      call((result) =>
+        resolve(result.error === undefined ? result : { error: this.#explain(result.error, timeoutMs) }),
+      );
     });
   }
 
@@ -92,11 +71,22 @@ export class MemberClient {
   }
 
   close(): void {
-    this.#client.close();
+    this.#core.pool.close();
+  }
+
+  /** The report names the member itself, so the error need not. */
+  #explain({ code, reason, message, cause }: ClientError, timeoutMs: number): string {
+    const [endpoint] = this.#core.pool.statuses;
+    if (endpoint?.state === "down")
+      return FLAG_HINTS.reduce((text, [from, to]) => text.replace(from, to), endpoint.problem);
+    const isUnsent = code === "Unavailable" && cause === undefined;
+    if (isUnsent && endpoint?.state === "ready" && endpoint.isLearner)
+      return "etcdserver: rpc not supported for learner";
+    return isUnsent || reason === "Timeout" ? `no response within ${formatGoDuration(timeoutMs)}` : message;
   }
 }
 
-function credentialsOf({ tls, skipsVerification }: Connection): ConnectionOptions {
+function tlsOf({ tls, skipsVerification }: Connection): ConnectionOptions {
   const rejectUnauthorized = !skipsVerification;
   return tls === undefined ? { rejectUnauthorized } : { cert: tls.cert, key: tls.key, ca: tls.ca, rejectUnauthorized };
 }
@@ -119,19 +109,4 @@ async function textOf(result: AsyncIterable<Buffer>): Promise<string> {
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString("utf8");
-}
-
-const CAUSES: readonly (readonly [pattern: RegExp, words: string])[] = [
-  [/^frame of /, "not an etcd endpoint: it does not speak gRPC"],
-  [/^the other end closed the connection$/, "it closed the connection: check whether it uses http or https"],
-  [/RST_STREAM with error code: CANCEL$/, "timed out"],
-  [/wrong version number/, "it does not use TLS: use http"],
-  [/alert certificate required|alert bad certificate/, "it requires a trusted certificate: see --cert and --key"],
-  [/issuer certificate|self-signed|verify the first/, "its certificate is not signed by a CA in --cacert"],
-];
-
-/** Rewords a connection error to say what to do. Other errors are returned unchanged. */
-function explainError(message: string): string {
-  const bare = message.replace(/^connection lost: /, "");
-  return CAUSES.find(([pattern]) => pattern.test(bare))?.[1] ?? bare;
 }
