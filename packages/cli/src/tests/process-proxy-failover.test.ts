@@ -1,4 +1,4 @@
-/** The gRPC proxy while its members restart, freeze, lose their quorum, are learners, or require a login. */
+/** The gRPC proxy while its members restart, freeze, are cut off, lose their quorum, are learners, or require a login. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
@@ -13,6 +13,7 @@ import {
   type OpenStream,
   put,
   putOp,
+  urlOf,
   watchPrefix,
 } from "@quorate/harness";
 import {
@@ -37,7 +38,8 @@ import {
   type WatchResponse,
   WatchService,
 } from "@quorate/proto";
-import { request, skipWithoutLinux, waitUntil } from "@quorate/testkit";
+import { startCluster } from "@quorate/server";
+import { request, skipWithoutLinux, tempFolder, waitUntil } from "@quorate/testkit";
 
 type WatchStream = OpenStream<WatchRequest, WatchResponse>;
 
@@ -49,8 +51,9 @@ const HEALTHY = '200 {"health":"true","reason":""}';
 
 let proxies = 0;
 
-async function startProxy(t: TestContext, root: string, members: readonly LabMember[], ...flags: string[]) {
-  const endpoints = `--endpoints=${members.map(({ place }) => `127.0.0.1:${place.clientPort}`).join()}`;
+async function startProxy(t: TestContext, root: string, members: readonly (LabMember | string)[], ...flags: string[]) {
+  const urls = members.map((member) => (typeof member === "string" ? member : urlOf(member.place.clientPort)));
+  const endpoints = `--endpoints=${urls.join()}`;
   const proxy = await LabProxy.start([endpoints, ...flags], join(root, `proxy${proxies++}.log`));
   const client = proxy.client();
   t.after(async () => {
@@ -244,6 +247,20 @@ describe("cli/process-proxy-failover with three members", () => {
     );
   });
 
+  it("answers many renewals in the order of their requests", async (t) => {
+    const { client } = await startProxy(t, cluster.root, cluster.members);
+    const { ID: granted } = await client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL }));
+    const ids = Array.from({ length: 300 }, (_, i) => (i % 2 === 0 ? granted : BigInt(i)));
+    const renewals = client.stream(LeaseService.leaseKeepAlive);
+    for (const ID of ids) renewals.call.write({ ID });
+    renewals.call.end();
+    assert.equal((await renewals.ended).code, StatusCode.OK);
+    assert.deepEqual(
+      renewals.messages,
+      ids.map((ID, i) => ({ header: renewals.messages[i]?.header, ID, TTL: ID === granted ? TTL : 0 })),
+    );
+  });
+
   it("without a quorum is unhealthy, and ends only the watches that require a leader", async (t) => {
     const { proxy, client } = await startProxy(t, cluster.root, cluster.members);
     const [patient, strict] = [client.stream(WatchService.watch), client.stream(WatchService.watch, HAS_LEADER)];
@@ -256,6 +273,39 @@ describe("cli/process-proxy-failover with three members", () => {
     await cluster.boot(back);
     await write(cluster, "quorum/a");
     assert.equal((await eventsOf(patient, 0, 1)).length, 1);
+  });
+});
+
+describe("cli/process-proxy-failover with a partition", () => {
+  it("moves watches away from a member that is cut off, also while their client does not read", async (t) => {
+    const cluster = await startCluster({ size: 3 });
+    t.after(() => cluster.close());
+    const leader = await cluster.leader();
+    const { client } = await startProxy(
+      t,
+      tempFolder(),
+      cluster.members.map(({ clientUrl }) => clientUrl),
+    );
+    const stream = client.stream(WatchService.watch);
+    await create(stream, "k", {}, {}, {});
+    stream.call.pause();
+    const db = leader.client({ sync: false, timeoutMs: WITHIN_MS });
+    const keys = Array.from({ length: 20 }, (_, i) => `k${i}`);
+    for (const key of keys) {
+      if (key === "k10") cluster.partition(cluster.members.filter((member) => member !== leader).slice(0, 1));
+      await db.put(key, "x".repeat(100_000));
+    }
+    stream.call.resume();
+    for (const id of [0, 1, 2])
+      assert.deepEqual(
+        (await eventsOf(stream, id, keys.length)).map(({ kv }) => textOf(kv?.key)),
+        keys,
+      );
+    const { revision } = await db.put("other", "1");
+    await whileOpen(stream, "the progress of the whole stream is reported", () => {
+      stream.call.write(PROGRESS);
+      return stream.messages.find(({ watchId, header }) => watchId === -1 && header?.revision === revision);
+    });
   });
 });
 
