@@ -1,6 +1,4 @@
-/**
- * The project's linter, part of `npm run check`: applies tidy's rules, prints the findings, and exits with 1 on any.
- */
+/** The project's linter, part of `npm run check`: applies tidy's rules, prints findings, exits with 1 on any. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { checkPages } from "./tidy/docs.ts";

@@ -1,6 +1,4 @@
-/**
- * Raised alarms and their rows. NOSPACE and CORRUPT disable parts of the API on every member until they are disarmed.
- */
+/** Raised alarms and their rows. NOSPACE and CORRUPT disable parts of the API on all members until disarmed. */
 import { type Backend, EMPTY_BYTES } from "@quorate/base";
 import {
   AlarmAction,

@@ -213,9 +213,7 @@ export class Machine {
     if (cost > 0 && alarms.has(AlarmType.NOSPACE) && !this.#isOverlooked(body)) throw new MachineError("NoSpace");
   }
 
-  /**
-   * etcd 3.5 applies it despite NOSPACE, so every member of its cluster must. A downgrade begins with newer members.
-   */
+  /** etcd 3.5 applies it despite NOSPACE, so every member of its cluster must. A downgrade starts with newer ones. */
   #isOverlooked(body: InternalRaftRequestBody): boolean {
     const { version, downgradeTo } = this.#parts.cluster;
     if (clusterBehavior(version).refusesNestedPutsOnNoSpace || downgradeTo !== undefined) return false;

@@ -133,9 +133,7 @@ export class Applier<W> {
     return this.#installing !== undefined;
   }
 
-  /**
-   * The budget of one step. The founders are applied together: with only some, a restart would see a smaller cluster.
-   */
+  /** One step's budget. Founders are applied together: with only some, a restart would see a smaller cluster. */
   newBudget(units: number = APPLY_BUDGET): Budget {
     return { left: this.#index === 0 ? APPLY_BUDGET : units };
   }

@@ -319,9 +319,7 @@ export class RaftDriver {
     return { softState, readStates, committed: apply };
   }
 
-  /**
-   * The commit index has advanced. The leader applies nothing before its own sync, so it is always in the next quorum.
-   */
+  /** The commit index advanced. The leader applies nothing before its own sync, so it is always in the next quorum. */
   #findSpareFollowers(): void {
     let missing = Math.floor(this.#node.basicStatus().config.voters.incoming.size / 2);
     this.#node.withProgress((id, { match, state, isLearner }) => {

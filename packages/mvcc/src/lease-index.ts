@@ -1,6 +1,4 @@
-/**
- * Keys and their leases, in two page trees outside the JavaScript heap: key -> lease id, and the set of lease id + key.
- */
+/** Keys and their leases, in two page trees outside the heap: key -> lease id, and the set of lease id + key. */
 import { KeyBuffer } from "./pages/key-buffer.ts";
 import type { Page } from "./pages/page.ts";
 import { PagePool } from "./pages/page-pool.ts";

@@ -138,9 +138,7 @@ export class WatchStream implements WatcherQueue {
     );
   }
 
-  /**
-   * True while little is queued: time to serve a starved watcher. Not sooner, so each retry brings several responses.
-   */
+  /** True while little is queued: time to serve a starved watcher. No sooner, so a retry brings many responses. */
   get isLow(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
     return (

@@ -14,9 +14,7 @@ const MAX_ERROR_BODY_BYTES = 1024;
 
 /** Opens requests to peers, over HTTP/1.1 only, on connections that are reused for short requests. */
 export type Dialer = {
-  /**
-   * The agent for short requests, or a new connection for a stream. @param url the peer's; the options hold the path.
-   */
+  /** The agent for short requests, or a new connection for a stream. @param url the peer's; options hold the path. */
   readonly open: (url: string, options: http.RequestOptions, own: boolean) => http.ClientRequest;
   readonly close: () => void;
 };

@@ -78,9 +78,7 @@ export class MemberStorage {
     while (save());
   }
 
-  /**
-   * The same in pieces: each call of the result writes one, and returns whether more remain. Appends may interleave.
-   */
+  /** The same in pieces: each call of the result writes one, and says if more remain. Appends may interleave. */
   beginSnapshot(snapshot: Snapshot): () => boolean {
     const writer = this.#snapshotter.write(snapshot);
     return () => {
@@ -114,9 +112,7 @@ export class MemberStorage {
 
 type SnapshotAndLog = { readonly snapshot: Snapshot | undefined; readonly read: WalRead };
 
-/**
- * The usual start, which skips the segments before the newest snapshot file. Undefined if the log does not open there.
- */
+/** The usual start, which skips the segments before the newest snapshot file. Undefined if it cannot open there. */
 function readFromNewestSnapshot(disk: Disk, dir: DataDir, snapshotter: Snapshotter): SnapshotAndLog | undefined {
   const newest = disk
     .list(dir.snap)

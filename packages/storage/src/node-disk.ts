@@ -10,9 +10,7 @@ import { syncPathNow } from "./node-files.ts";
 
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
-/**
- * Linux sizes a page cache folio by the write that creates it; later small writes and syncs cost more in a large one.
- */
+/** Linux sizes a page cache folio by the write that creates it; small writes and syncs cost more in a large one. */
 const MAX_WRITE_BYTES = 32 * 1024;
 const FLAGS: Readonly<Record<OpenMode, string>> = { read: "r", readwrite: "r+", create: "wx+" };
 const NO_SPACE: ReadonlySet<string> = new Set(["ENOSPC", "EDQUOT"]);

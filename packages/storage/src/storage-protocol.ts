@@ -34,9 +34,7 @@ export type StorageRequest =
 /** The durations of a reply's work in seconds; undefined for what was not done. */
 export type DiskTimes = { readonly write: number | undefined; readonly sync: number | undefined };
 
-/**
- * All requests up to `id` are done, except unfinished snapshots. An array: it follows each write, and clones faster.
- */
+/** All requests up to `id` are done, except unfinished snapshots. An array clones faster, after each write. */
 export type DoneReply = [
   id: number,
   writeSeconds: number | undefined,

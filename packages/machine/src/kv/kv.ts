@@ -29,9 +29,7 @@ export function* applyingDeleteRange(context: ApplyContext, request: DeleteRange
   return outcome;
 }
 
-/**
- * Deletes a lease's keys in one revision. @param keys in byte order, so that all members number the deletions alike.
- */
+/** Deletes a lease's keys in one revision. @param keys in byte order, so all members number the deletions alike. */
 export function* deletingKeys({ store, budget }: ApplyContext, keys: ReadonlySet<string>): Work<void> {
   if (keys.size === 0) return;
   const txn = store.write();

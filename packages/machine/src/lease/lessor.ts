@@ -60,9 +60,7 @@ export function minLeaseTtlSeconds(electionTicks: number, heartbeatMs: number): 
 
 export type Renewal = {
   readonly ttlSeconds: number;
-  /**
-   * A checkpoint has recorded a shorter remaining TTL, or soon may: the log should record that the TTL is full again.
-   */
+  /** A checkpoint has recorded a shorter remaining TTL, or soon may: the log should record the full TTL again. */
   readonly clearsCheckpoint: boolean;
 };
 
@@ -286,9 +284,7 @@ export class Lessor implements LeaseAttachments {
     if (interval !== undefined && lease.ttlSeconds * MS > interval) this.#checkpoints.push(lease, now + interval);
   }
 
-  /**
-   * An old row, or one from a damaged image, may name a lease that does not exist. The key then has none, as in etcd.
-   */
+  /** An old row, or one of a damaged image, may name an unknown lease. The key then has none, as in etcd. */
   #ifKnown(id: bigint): bigint {
     return id !== 0n && this.#leases.has(id) ? id : 0n;
   }

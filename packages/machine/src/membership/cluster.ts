@@ -25,9 +25,7 @@ import { type CheckedChange, checkChange, type MembersView } from "./validate.ts
 import { parseVersion } from "./version.ts";
 import { clusterBehavior } from "./version-table.ts";
 
-/**
- * The result of a configuration change. A rejected one goes to raft with node id 0, which clears the pending change.
- */
+/** The result of a configuration change. A rejected one goes to raft with node id 0, to clear the pending change. */
 export type ConfChangeOutcome =
   | {
       readonly kind: "applied";

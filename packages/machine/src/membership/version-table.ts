@@ -7,9 +7,7 @@ import { compareMinor, parseVersion } from "./version.ts";
 /** The minor versions of etcd 3 for which a row is true. */
 type Range = { readonly since: number } | { readonly before: number };
 
-/**
- * Rows for the version that this member claims. They affect only its responses and proposals, so members may differ.
- */
+/** Rows for this member's claimed version. They affect only its responses and proposals, so members may differ. */
 const BY_CLAIM = {
   /** JSON errors also carry `error`, and errors of JSON streams `grpc_code` and `http_code`. */
   hasGatewayV1Errors: { before: 6 },

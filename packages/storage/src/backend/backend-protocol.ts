@@ -21,9 +21,7 @@ export type BackendStats = {
 };
 
 export type BackendRequest =
-  /**
-   * Write these changes in one transaction. A copy that is not open yet replies "followed", and has them when it opens.
-   */
+  /** Write these changes in one transaction. An unopened copy replies "followed", and has them when it opens. */
   | { readonly kind: "commit"; readonly chunks: Chunk[] }
   /** The file has been renamed. */
   | { readonly kind: "renamed"; readonly file: string }

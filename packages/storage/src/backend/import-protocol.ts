@@ -12,9 +12,7 @@ export type ImportRow = {
 export type ImportOptions = {
   /** Path of the bbolt image, without a digest. It stays as it is. */
   readonly image: string;
-  /**
-   * The path of the backend's file, which must not be open. An existing file is replaced once the new one is complete.
-   */
+  /** The backend's file, which must not be open. An existing file is replaced once the new one is complete. */
   readonly file: string;
   /** As for opening it. */
   readonly mapSizeBytes: number;

@@ -1,6 +1,4 @@
-/**
- * One branch or leaf of an LMDB tree, and the rules that LMDB assumes. A page that breaks one can crash the process.
- */
+/** A branch or leaf of an LMDB tree, and the rules LMDB assumes. A page that breaks one can crash the process. */
 import {
   even,
   NODE_HEADER_BYTES,

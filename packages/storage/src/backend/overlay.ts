@@ -9,9 +9,7 @@ import { ChangeRun } from "./change-run.ts";
 
 /** A buffered row; without a value it is a removal. */
 export type Change = { readonly key: Uint8Array; readonly value: Uint8Array | undefined };
-/**
- * Ascending puts; over them ascending removals, as from a compaction; over both, the changes that came out of order.
- */
+/** Ascending puts; over them ascending removals, as from a compaction; over both, the out-of-order changes. */
 type Rows = { readonly puts: ChangeRun; readonly removals: ChangeRun; readonly others: OrderedMap<Change> };
 /** Only the buckets that have changes. */
 type Layer = Map<BucketName, Rows>;

@@ -86,9 +86,7 @@ export class TreeLayout {
     this.#push(0, keyBytes, ELEMENT_BYTES + keyBytes + valueBytes);
   }
 
-  /**
-   * The size of the only leaf if it can be inlined, else undefined. Call it before `finish`, which it then replaces.
-   */
+  /** The size of the only leaf if it can be inlined, else undefined. Call it before, and instead of, `finish`. */
   inlineBytes(): number | undefined {
     const leaves = this.#levels[0]!;
     return !leaves.written && leaves.bytes <= inlineLimit(this.#ids.pageSize) ? leaves.bytes : undefined;

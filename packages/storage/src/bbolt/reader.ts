@@ -82,9 +82,7 @@ export class BucketReader {
     this.#open = open;
   }
 
-  /**
-   * The pairs in order. Iterable once; get the bucket again to repeat. Keys and values are views of the source's bytes.
-   */
+  /** The pairs in order. Iterable once; get the bucket again to repeat. Keys and values are views of the source. */
   *pairs(): Generator<Pair, void, void> {
     assert(this.#open !== undefined, "a bucket that was taken from an image is read once");
     const walk = this.#open();
