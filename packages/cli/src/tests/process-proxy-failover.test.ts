@@ -1,4 +1,6 @@
-/** The gRPC proxy while its members restart, freeze, are cut off, lose their quorum, are learners, or require a login. */
+/**
+ * The gRPC proxy while its members restart, freeze, are cut off, lose their quorum, are learners, or require a login.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
