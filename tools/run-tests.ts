@@ -82,8 +82,10 @@ async function runFile(file: string): Promise<void> {
     signal: patience.signal,
     ...(values.name === undefined ? {} : { testNamePatterns: [values.name] }),
   });
-  stream.on("test:pass", (event) => report.passed(event));
-  stream.on("test:fail", (event) => report.failed(event));
+  // Node names the file that calls `describe`, which may be a helper.
+  const own = TOUCHES_NODE.test(file) ? { file } : {};
+  stream.on("test:pass", (event) => report.passed({ ...event, ...own }));
+  stream.on("test:fail", (event) => report.failed({ ...event, ...own }));
   stream.on("test:stdout", (event) => report.printed(event.message));
   stream.on("test:stderr", (event) => report.printed(event.message));
   stream.resume();
