@@ -10,6 +10,7 @@ import { messageOf } from "@quorate/base";
 import { drawSeed } from "@quorate/testkit";
 import { Bite } from "./bite.ts";
 import { cleanUpAtExit } from "./children.ts";
+import { judgeClientSuite } from "./client-suite.ts";
 import { judgeClientv3 } from "./clientv3.ts";
 import { judgeDifferential } from "./differential.ts";
 import { judgeEtcd3 } from "./etcd3.ts";
@@ -35,6 +36,7 @@ const PARTS: Readonly<Record<string, (part: Part) => Promise<Judgement>>> = {
   kubernetes: judgeKubernetes,
   jetcd: judgeJetcd,
   manual: judgePages,
+  client: judgeClientSuite,
 };
 
 const SUBJECT = join(import.meta.dirname, "../../bin/quorate");
