@@ -19,6 +19,7 @@ jobs:
           - test:clients -- --slow
           - test:mixed
           - test:install
+          - test:failover
           - sim -- --seeds 2000
           - sim:mutants
           - damage

@@ -1,0 +1,118 @@
+/**
+ * `npm run test:failover [-- --kills N] [--without-lock]`: installs the packed tarball in an empty folder. There, three
+ * processes share a lock-protected counter and a watch while the leader of three members is killed and restarted 20
+ * times. Exits with 1 on a lost update, a gap or a duplicate, as it must `--without-lock`.
+ */
+import { type ChildProcess, fork } from "node:child_process";
+import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { connect } from "@quorate/client";
+import { LabCluster, urlOf } from "@quorate/harness";
+import { endWithTest } from "@quorate/testkit";
+import { type Attempt, type Change, type Observations, problemsOf, summaryOf } from "./package/counter-check.ts";
+import type { WorkerReport } from "./package/counter-worker-main.ts";
+import { npm, ownToolchain } from "./package/trial.ts";
+
+const ROOT = join(import.meta.dirname, "../..");
+/** Each worker must succeed this often before and after each kill. */
+const INCREMENTS = 5;
+
+const { values } = parseArgs({
+  options: { kills: { type: "string", default: "20" }, "without-lock": { type: "boolean", default: false } },
+});
+const kills = Number(values.kills);
+if (!Number.isSafeInteger(kills) || kills < 0) throw new Error("--kills needs a whole number");
+
+class Worker {
+  readonly child: ChildProcess;
+  readonly attempts: Attempt[] = [];
+  readonly seen: Change[] = [];
+  acknowledged = 0;
+  isDone = false;
+
+  constructor(folder: string, name: string, endpoints: readonly string[]) {
+    const mode = values["without-lock"] ? "without-lock" : "with-lock";
+    this.child = fork(join(folder, "worker.mjs"), [name, endpoints.join(), mode], { cwd: folder });
+    endWithTest(this.child);
+    this.child.on("message", (report: WorkerReport) => {
+      if ("change" in report) this.seen.push(report.change);
+      else if ("isDone" in report) this.isDone = true;
+      else this.attempts.push(report.attempt);
+      if ("attempt" in report && report.attempt.outcome === "acknowledged") this.acknowledged++;
+    });
+  }
+}
+
+function install(folder: string): void {
+  const packed = npm(ownToolchain(), ["pack", "--ignore-scripts", "--silent", "--pack-destination", folder], ROOT);
+  const quietly = ["--prefer-offline", "--no-audit", "--no-fund"];
+  npm(ownToolchain(), ["install", "--prefix", folder, ...quietly, join(folder, packed.trim())], folder);
+  copyFileSync(join(import.meta.dirname, "package/counter-worker-main.js"), join(folder, "worker.mjs"));
+}
+
+/** Reads the history from a quiet cluster. */
+async function historyAt(endpoints: readonly string[]): Promise<Change[]> {
+  const db = await connect({ endpoints, connectTimeoutMs: 60_000, timeoutMs: 60_000 });
+  const last = (await db.get("counter"))?.modRevision;
+  const history: Change[] = [];
+  for await (const event of db.watch({ key: "counter", fromRevision: 1 })) {
+    history.push({ ...event.json<Change>(), version: event.version, revision: event.modRevision });
+    if (event.modRevision === last) break;
+  }
+  await db.close();
+  return history;
+}
+
+async function run(folder: string, cluster: LabCluster, workers: Worker[]): Promise<Observations> {
+  const endpoints = cluster.members.map(({ place }) => urlOf(place.clientPort));
+  workers.push(...["a", "b", "c"].map((name) => new Worker(folder, name, endpoints)));
+  const untilAll = (what: string, holds: (worker: Worker, i: number) => boolean): Promise<boolean> =>
+    cluster.wait(what, () => {
+      if (workers.some(({ child }) => !child.connected)) throw new Error("a worker has exited");
+      return workers.every(holds) || undefined;
+    });
+  const progress = (): Promise<boolean> => {
+    const goals = workers.map(({ acknowledged }) => acknowledged + INCREMENTS);
+    return untilAll("each worker increments the counter", ({ acknowledged }, i) => acknowledged >= goals[i]!);
+  };
+  await progress();
+  for (let kill = 1; kill <= kills; kill++) {
+    const leader = await cluster.leader();
+    await progress();
+    const killedMs = performance.now();
+    await leader.kill();
+    await progress();
+    const seconds = ((performance.now() - killedMs) / 1_000).toFixed(1);
+    say(`kill ${kill}: ${leader.place.name}; all workers continued after ${seconds} s`);
+    await cluster.boot(leader);
+    await leader.ready();
+  }
+  for (const { child } of workers) child.send("stop");
+  await untilAll("the workers stop", ({ isDone }) => isDone);
+  const history = await historyAt(endpoints);
+  await untilAll("each watch is complete", ({ seen }) => (seen.at(-1)?.version ?? 0) >= history.length);
+  return { history, attempts: workers.flatMap(({ attempts }) => attempts), watches: workers.map(({ seen }) => seen) };
+}
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
+const folder = mkdtempSync(join(tmpdir(), "quorate-failover-"));
+const workers: Worker[] = [];
+let cluster: LabCluster | undefined;
+try {
+  install(folder);
+  cluster = await LabCluster.start({ mode: "spawned", size: 3, program: [join(folder, "node_modules/.bin/quorate")] });
+  const observations = await run(folder, cluster, workers);
+  const problems = problemsOf(observations);
+  say(summaryOf(observations));
+  say(problems.length === 0 ? "no lost update, gap or duplicate" : `FAILED:\n${problems.slice(0, 20).join("\n")}`);
+  process.exitCode = problems.length === 0 ? 0 : 1;
+} finally {
+  for (const { child } of workers) child.kill("SIGKILL");
+  await cluster?.stop();
+  rmSync(folder, { recursive: true, force: true });
+}
