@@ -8,6 +8,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:
 import { homedir, tmpdir } from "node:os";
 import { delimiter, dirname, join, relative } from "node:path";
 import { freePort } from "@quorate/testkit";
+import { codeBlocksOf, isForShell } from "./code-blocks.ts";
 
 type Block = { readonly line: number; readonly script: string; readonly tools: readonly string[] };
 
@@ -31,7 +32,6 @@ export const PAGES: readonly string[] = ["operate.md", "embed.md", "clients.md"]
 );
 /** Ports as the pages name them. */
 const PORTS = /\b(?:[123]?2379|[123]?2380)\b/g;
-const FENCE = /^```(\w+)(?: (\S+))?\n([\s\S]*?)^```$/gm;
 /** For a page that starts a member with default URLs: sets them explicitly, so that their ports are replaced too. */
 const PLACES = `
 export ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:2379 ETCD_ADVERTISE_CLIENT_URLS=http://127.0.0.1:2379
@@ -94,11 +94,10 @@ async function runInFolder(script: string, etcdctlFolder: string): Promise<Ended
 
 function blocksOf(page: string): Block[] {
   const blocks: Block[] = [];
-  for (const { 1: language, 2: name, 3: text = "", index } of page.matchAll(FENCE)) {
-    const line = page.slice(0, index).split("\n").length + 1;
+  for (const { line, language, name, text } of codeBlocksOf(page).filter(isForShell)) {
     const write = `mkdir -p ${dirname(name ?? "")}\ncat > ${name} <<'${END}'\n${text}${END}\n`;
     if (language === "sh") blocks.push({ line, script: text, tools: name?.split(",") ?? [] });
-    else if (name !== undefined) blocks.push({ line, script: write, tools: [] });
+    else blocks.push({ line, script: write, tools: [] });
   }
   return blocks;
 }
