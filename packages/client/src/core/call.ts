@@ -2,6 +2,7 @@
  * One request, sent until it succeeds, fails for good, or its time is up. A read is repeated after any transient
  * failure. A write is repeated only if it certainly had no effect; otherwise it ends with OutcomeUnknown.
  */
+import type { CallWindow } from "./call-window.ts";
 import { ClientError, outcomeUnknown } from "./errors.ts";
 import { classify } from "./failures.ts";
 import { kindOf } from "./methods.ts";
@@ -22,7 +23,11 @@ export type RequestOptions = {
   readonly isIdempotent?: boolean | undefined;
 };
 
-export type CallDeps = RetryDeps & { readonly barrier: WatchBarrier; readonly timeoutMs: number };
+export type CallDeps = RetryDeps & {
+  readonly barrier: WatchBarrier;
+  readonly window: CallWindow;
+  readonly timeoutMs: number;
+};
 
 const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
 const UNAVAILABLE = 14;
@@ -38,13 +43,23 @@ export function* call<Req, Res>(
   const kind = kindOf(path, request);
   const isRepeatable = kind !== "write" || isIdempotent;
   const retries = new Retries(deps, { isLocal: kind === "local", isAnonymous: path === AUTHENTICATE, timeoutMs });
+  // Renewals and the steps of a lock must not wait behind a burst, and the calls of a burst may wait for the login.
+  const isUrgent = Number.isFinite(attemptMs) || path === AUTHENTICATE;
+  let isInWindow = false;
+  const leaveWindow = (): void => {
+    if (!isInWindow) return;
+    isInWindow = false;
+    deps.window.leave();
+  };
   let mayHaveApplied = false;
   let limitMs = attemptMs;
   try {
     if (kind === "write" && !deps.barrier.isClear) yield* retries.wait(deps.barrier.passed);
+    if (!isUrgent && !deps.window.tryEnter()) yield* retries.wait(deps.window.entered);
+    isInWindow = !isUrgent;
     for (;;) {
       const route = yield* retries.route();
-      const options = { timeoutMs: Math.min(limitMs, retries.remainingMs), isRepeatable };
+      const options = { timeoutMs: Math.min(limitMs, retries.remainingMs), isRepeatable, onStuck: leaveWindow };
       const end = yield* perform(send(route, method, request, options));
       if (end.kind === "ok") return end.response;
       const failure = classify(path, end.status);
@@ -59,15 +74,25 @@ export function* call<Req, Res>(
     }
   } catch (error) {
     throw mayHaveApplied && error instanceof ClientError ? outcomeUnknown(error) : error;
+  } finally {
+    leaveWindow();
   }
 }
 
-/** One attempt. If it may be repeated, it does not wait for a member that has stopped responding. */
+type SendOptions = {
+  readonly timeoutMs: number;
+  /** The attempt does not wait for a member that has stopped responding. */
+  readonly isRepeatable: boolean;
+  /** Called if it does wait for one, while others could serve further calls. */
+  readonly onStuck: () => void;
+};
+
+/** One attempt. */
 function send<Req, Res>(
   { endpoint, channel, headers }: Route,
   method: RpcMethod<Req, Res>,
   request: Req,
-  { timeoutMs, isRepeatable }: { readonly timeoutMs: number; readonly isRepeatable: boolean },
+  { timeoutMs, isRepeatable, onStuck }: SendOptions,
 ): Operation<UnaryEnd<Res>> {
   return (done) => {
     let isOver = false;
@@ -89,8 +114,8 @@ function send<Req, Res>(
     if (isOver) return ignore;
     const cancel = (): void => void (finish() && cancelCall());
     untrack = endpoint.trackCall();
-    if (!isRepeatable) return cancel;
     stay = endpoint.onLeave(() => {
+      if (!isRepeatable) return onStuck();
       cancel();
       const status = { code: UNAVAILABLE, message: `${endpoint.url} does not respond` };
       done({ value: { kind: "failed", status, isUnsent: false } });

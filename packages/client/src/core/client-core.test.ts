@@ -13,7 +13,8 @@ import {
   newWatchResponse,
 } from "@quorate/proto";
 import { ScriptedMembers } from "../testing/scripted-members.ts";
-import { grantLease, LeaseSession } from "./session.ts";
+import { MAX_CALLS_IN_FLIGHT } from "./call-window.ts";
+import { grantLease, LeaseSession, renewLease } from "./session.ts";
 import { operationOf } from "./task.ts";
 
 const key = encodeUtf8("k");
@@ -102,6 +103,36 @@ describe("client/calls", () => {
     members.advance(2_000);
     for (let i = 0; i < 2; i++) put(members);
     assert.deepEqual([urls(members).slice(5).sort(), outcome(write)], [["a", "b"], "ok"]);
+  });
+
+  it("keeps a slow write's connection although the probe times out", () => {
+    const members = new ScriptedMembers({ a: "up" }, { timeoutMs: 60_000 });
+    const write = put(members);
+    members.conditions.set("a", "frozen");
+    members.advance(30_000);
+    members.last.respond({});
+    assert.equal(outcome(write), "ok");
+  });
+
+  it("sends a burst a part at a time, lets renewals pass it, and knows that the rest was not applied", () => {
+    const members = new ScriptedMembers(TWO);
+    const burst = Array.from({ length: 20_000 }, () => put(members));
+    assert.equal(members.received.length, MAX_CALLS_IN_FLIGHT);
+    members.last.respond({});
+    members.start(operationOf(renewLease(members.core, 1n, { attemptMs: 1_000 })));
+    assert.deepEqual(methods(members).slice(MAX_CALLS_IN_FLIGHT), ["Put", "LeaseKeepAlive"]);
+    members.core.pool.close();
+    const outcomes = burst.map(outcome);
+    assert.equal(outcomes.filter((text) => text === "OutcomeUnknown/Unavailable").length, MAX_CALLS_IN_FLIGHT);
+    assert.deepEqual(new Set(outcomes.slice(MAX_CALLS_IN_FLIGHT + 1)), new Set(["Closed/Closed"]));
+  });
+
+  it("does not let writes that are stuck at a frozen member hold back others", () => {
+    const members = new ScriptedMembers({ a: "up", b: "down" });
+    for (let i = 0; i <= MAX_CALLS_IN_FLIGHT; i++) put(members);
+    members.conditions.set("a", "frozen").set("b", "up");
+    members.advance(2_100);
+    assert.deepEqual(urls(members).slice(MAX_CALLS_IN_FLIGHT), ["b"]);
   });
 
   it("logs in once for all calls, and once again when their token has expired", () => {

@@ -2,6 +2,7 @@
 import type { Cancel } from "@quorate/base";
 import { AuthService, type WatchCreateRequest } from "@quorate/proto";
 import { type CallDeps, call, type RequestOptions } from "./call.ts";
+import { CallWindow } from "./call-window.ts";
 import { type DownloadListener, download } from "./download.ts";
 import type { EndpointStatus } from "./endpoint.ts";
 import { ClientError } from "./errors.ts";
@@ -49,7 +50,15 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
     this.host = host;
     this.pool = new EndpointPool(endpoints, { host, dial, onChange, dialTimeoutMs });
     this.login = this.#loginWith(options.credentials);
-    this.#deps = { host, pool: this.pool, login: this.login, barrier: new WatchBarrier(), timeoutMs, failsFast };
+    this.#deps = {
+      host,
+      pool: this.pool,
+      login: this.login,
+      barrier: new WatchBarrier(),
+      window: new CallWindow(),
+      timeoutMs,
+      failsFast,
+    };
     this.#stopSync = sync === undefined ? ignore : operationOf(syncEndpoints(this, this.pool, endpoints, sync))(ignore);
   }
 

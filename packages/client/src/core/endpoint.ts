@@ -182,7 +182,9 @@ export class Endpoint<C extends Channel = Channel> {
     // A member that is still answering other calls is only slow.
     else if (this.#state !== "ready") {
       this.#lose(`no response within ${timeoutMs / 1000} s`);
-      channel.close();
+      // Pending calls keep their own deadlines: closing would make the outcome of a merely slow write unknown.
+      if (this.#calls === 0) channel.close();
+      else this.#moveAll();
     }
   }
 
