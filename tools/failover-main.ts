@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { connect } from "@quorate/client";
-import { LabCluster, urlOf } from "@quorate/harness";
+import { LabCluster, type LabMember, urlOf } from "@quorate/harness";
 import { endWithTest } from "@quorate/testkit";
 import { type Attempt, type Change, type Observations, problemsOf, summaryOf } from "./package/counter-check.ts";
 import type { WorkerReport } from "./package/counter-worker-main.ts";
@@ -31,6 +31,7 @@ class Worker {
   readonly seen: Change[] = [];
   acknowledged = 0;
   isDone = false;
+  onWrite: (() => void) | undefined;
 
   constructor(folder: string, name: string, endpoints: readonly string[]) {
     const mode = values["without-lock"] ? "without-lock" : "with-lock";
@@ -38,8 +39,9 @@ class Worker {
     endWithTest(this.child);
     this.child.on("message", (report: WorkerReport) => {
       if ("change" in report) this.seen.push(report.change);
-      else if ("isDone" in report) this.isDone = true;
-      else this.attempts.push(report.attempt);
+      else if ("attempt" in report) this.attempts.push(report.attempt);
+      else if (report.step === "done") this.isDone = true;
+      else this.onWrite?.();
       if ("attempt" in report && report.attempt.outcome === "acknowledged") this.acknowledged++;
     });
   }
@@ -65,6 +67,12 @@ async function historyAt(endpoints: readonly string[]): Promise<Change[]> {
   return history;
 }
 
+async function killAtNextWrite(leader: LabMember, worker: Worker): Promise<void> {
+  const { child } = leader.process;
+  worker.onWrite = () => child.kill("SIGKILL");
+  await leader.wait("a worker writes", () => child.killed || undefined);
+}
+
 async function run(folder: string, cluster: LabCluster, workers: Worker[]): Promise<Observations> {
   const endpoints = cluster.members.map(({ place }) => urlOf(place.clientPort));
   workers.push(...["a", "b", "c"].map((name) => new Worker(folder, name, endpoints)));
@@ -81,6 +89,8 @@ async function run(folder: string, cluster: LabCluster, workers: Worker[]): Prom
   for (let kill = 1; kill <= kills; kill++) {
     const leader = await cluster.leader();
     await progress();
+    // Every second kill aims at an increment, because few others would make an outcome unknown.
+    if (kill % 2 === 0) await killAtNextWrite(leader, workers[0]!);
     const killedMs = performance.now();
     await leader.kill();
     await progress();

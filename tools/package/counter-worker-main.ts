@@ -5,7 +5,10 @@
 import type * as Library from "@quorate/client";
 import type { Attempt, Change } from "./counter-check.ts";
 
-export type WorkerReport = { readonly attempt: Attempt } | { readonly change: Change } | { readonly isDone: true };
+export type WorkerReport =
+  | { readonly attempt: Attempt }
+  | { readonly change: Change }
+  | { readonly step: "writing" | "done" };
 
 /** In a variable, because the name resolves only where the package is installed. */
 const INSTALLED = "quorate/client";
@@ -22,6 +25,7 @@ async function increment(id: string, guard: readonly Library.Comparison[]): Prom
   try {
     const count = ((await db.get("counter"))?.json<Change>().count ?? 0) + 1;
     const put = op.put("counter", JSON.stringify({ id, count }));
+    report({ step: "writing" });
     const { succeeded, revision } = await db.txn({ compare: guard, success: [put] });
     return succeeded ? { id, outcome: "acknowledged", revision } : { id, outcome: "refused" };
   } catch (error) {
@@ -37,7 +41,7 @@ async function count(): Promise<void> {
     // From here on the guard fails, so a write with an unknown outcome cannot be applied later.
     await lock?.release();
   }
-  report({ isDone: true });
+  report({ step: "done" });
 }
 
 async function watch(): Promise<void> {
