@@ -36,6 +36,7 @@ export {
 } from "./core/task.ts";
 export { parseEndpoint } from "./core/urls.ts";
 export type { StreamControl, WatchControl } from "./core/watch.ts";
+export { connect as connectWithFetch } from "./fetch-library.ts";
 export { realHost } from "./host.ts";
 export * from "./library.ts";
 export { resolveSrv } from "./node-connect.ts";

@@ -6,7 +6,7 @@ import { certificatesFault, readKeyPair, systemCas } from "@quorate/tls";
 import { type Bytes, bytesOf, checkOptions, textOf } from "./bytes.ts";
 import { Client } from "./client.ts";
 import { invalidArgument } from "./core/errors.ts";
-import { grpcDial } from "./node-grpc.ts";
+import { checkNoPath, grpcDial } from "./node-grpc.ts";
 import { discover, type SrvOptions } from "./node-srv.ts";
 import { type ClientOptions, coreOptionsOf } from "./options.ts";
 
@@ -41,6 +41,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Client> {
 export function createClient(options: ConnectOptions = {}): Client {
   const core = coreOptionsOf(options, options?.tls !== undefined, ["tls", "srv"]);
   const { tls, namespace, srv } = options;
+  core.endpoints.forEach(checkNoPath);
   if (srv !== undefined) throw invalidArgument("createClient cannot wait for SRV records: use connect");
   if (tls !== undefined && core.endpoints.every(isPlain))
     throw invalidArgument("TLS options were given, but no endpoint uses TLS: write https:// or leave the scheme out");

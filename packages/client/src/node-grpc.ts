@@ -2,8 +2,9 @@
 import type { ConnectionOptions } from "node:tls";
 import type { Cancel } from "@quorate/base";
 import { GrpcClient, type GrpcClientOptions, Metadata, Turn } from "@quorate/grpc";
+import { invalidArgument } from "./core/errors.ts";
 import type { CallHeaders, Channel, Dial, RpcMethod, Stream, StreamListener, UnaryEnd } from "./core/ports.ts";
-import { parseEndpoint } from "./core/urls.ts";
+import { parseEndpoint, splitPath } from "./core/urls.ts";
 
 export type GrpcDialOptions = Pick<GrpcClientOptions, "keepalive" | "limits" | "maxReceiveBytes" | "turn"> & {
   /** Called for each TLS connection, so that it can return renewed certificates. */
@@ -24,6 +25,7 @@ const metadataOfHeaders = new WeakMap<CallHeaders, Metadata>();
 
 export function grpcDial({ tls, turn = new Turn(), ...options }: GrpcDialOptions = {}): Dial<GrpcChannel> {
   return (url, onClosed) => {
+    checkNoPath(url);
     const { host, port, socket, secure } = parseEndpoint(url);
     const address =
       socket === undefined
@@ -32,6 +34,11 @@ export function grpcDial({ tls, turn = new Turn(), ...options }: GrpcDialOptions
     const security = secure ? { tls: tls?.() ?? {} } : {};
     return new GrpcChannel({ ...options, ...address, ...security, turn }, onClosed);
   };
+}
+
+export function checkNoPath(url: string): void {
+  if (splitPath(url)[1] !== "")
+    throw invalidArgument(`invalid endpoint: URL must not contain a path: ${url} (quorate/client/fetch accepts one)`);
 }
 
 export class GrpcChannel implements Channel {

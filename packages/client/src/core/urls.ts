@@ -13,20 +13,27 @@ export function endpointUrl(text: string, isTls: boolean): string {
   const given = text.trim();
   if (/^unixs?:/i.test(given)) return parseEndpoint(given.replace(/^(unixs?:)(?!\/)/i, "$1//")).text;
   const hasScheme = SCHEME.test(given);
-  const url = (hasScheme ? given : `${isTls ? "https" : "http"}://${given}`).replace(/\/$/, "");
+  const [url, path] = splitPath(hasScheme ? given : `${isTls ? "https" : "http"}://${given}`);
   const schemePort = /^https/i.test(url) ? 443 : 80;
-  const hasPortOrPath = /\/\/(.*:[^\]]*$|.*\/)/.test(url);
-  const parsed = parseEndpoint(hasPortOrPath ? url : `${url}:${hasScheme ? schemePort : DEFAULT_PORT}`);
+  const hasPort = /\/\/.*:[^\]]*$/.test(url);
+  const parsed = parseEndpoint(hasPort ? url : `${url}:${hasScheme ? schemePort : DEFAULT_PORT}`);
   if (parsed.host === "") throw invalidArgument(`the endpoint ${JSON.stringify(text)} has no host`);
-  return parsed.text;
+  return parsed.text + path.replace(/\/+$/, "");
 }
 
+/** The address of an endpoint. A path, which leads to a JSON gateway behind a reverse proxy, is left out. */
 export function parseEndpoint(url: string): MemberUrl {
   // Checked first, so that no message repeats a password.
   if (/^https?:\/\/[^/]*@/i.test(url)) throw invalidArgument("an endpoint must not contain a user name or password");
-  const parsed = parseMemberUrl(url);
+  const parsed = parseMemberUrl(splitPath(url)[0]);
   if ("problem" in parsed) throw invalidArgument(`invalid endpoint: ${parsed.problem}`);
   return parsed.value;
+}
+
+/** The path is empty for a unix socket. */
+export function splitPath(url: string): [address: string, path: string] {
+  const [, address = url, path = ""] = /^(https?:\/\/[^/]*)(.*)$/is.exec(url) ?? [];
+  return [address, path];
 }
 
 /** The client URLs of the voters that have started. */

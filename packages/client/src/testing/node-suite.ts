@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { ETCD_RELEASES, LabCluster, type LabMember, urlOf } from "@quorate/harness";
 import { type Client, ClientError, type ClientErrorCode, type ClientOptions } from "../api.ts";
+import { connect as connectWithFetch } from "../fetch-connect.ts";
 import { connect } from "../node-connect.ts";
 
 type Server = { readonly name: string; readonly program?: readonly string[]; readonly skip: string | false };
@@ -34,7 +35,10 @@ const SERVERS: readonly Server[] = [
   { name: "quorate", skip: false },
   ...ETCD_RELEASES.filter(({ minor }) => minor !== "3.6").map(({ minor, ...rest }) => ({ name: minor, ...rest })),
 ];
-const TRANSPORTS: readonly Transport[] = [{ name: "gRPC", connect }];
+const TRANSPORTS: readonly Transport[] = [
+  { name: "gRPC", connect },
+  { name: "fetch", connect: connectWithFetch },
+];
 
 export const PATIENT_MS = 60_000;
 /** The TTL of what must not expire during a test. */

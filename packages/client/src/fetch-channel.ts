@@ -1,0 +1,271 @@
+/**
+ * The client's transport for browsers and edge runtimes: etcd's JSON gateway through `fetch`. The runtime owns the
+ * connections, so it is never known whether a failed request was sent.
+ */
+import { type Cancel, messageOf } from "@quorate/base";
+import { ClusterService } from "@quorate/proto";
+import { JsonValues } from "@quorate/protojson";
+import type { CallHeaders, Channel, RpcMethod, Status, Stream, StreamListener, UnaryEnd } from "./core/ports.ts";
+import { ignore } from "./core/task.ts";
+import { Code, decoderOf, errorOf, requestOf, StatusError } from "./gateway.ts";
+import { realHost } from "./host.ts";
+
+export type FetchChannelOptions = {
+  readonly url: string;
+  readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
+  /** The origin of the web page or worker, if the client runs in a browser. */
+  readonly pageOrigin: string | undefined;
+  readonly onClosed: (why: string) => void;
+};
+
+/** A call that has not ended. `isSent` is set when its request is given to `fetch`. */
+type Exchange = { readonly signal: AbortSignal; isSent: boolean; readonly end: (status: Status) => void };
+
+/** Each takes a socket, or a place in the browser's queue. Further calls wait here, and the client bounds them. */
+const MAX_CALLS_IN_FLIGHT = 32;
+/** Probes and lease renewals do not wait for other calls. */
+const URGENT = /\/(MemberList|LeaseKeepAlive)$/;
+/** A browser opens six HTTP/1.1 connections to a host. If streams took them all, every other call would hang. */
+const MAX_PLAIN_STREAMS = 5;
+const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
+const HAS_LEADER = "Grpc-Metadata-Hasleader";
+const OK: Status = { code: Code.ok, message: "" };
+
+/** The open streams of all clients of this page, by the origin that they go to. */
+const streamsByOrigin = new Map<string, number>();
+
+export class FetchChannel implements Channel {
+  readonly #options: FetchChannelOptions;
+  readonly #origin: string;
+  readonly #isCrossOrigin: boolean;
+  readonly #open = new Set<Exchange>();
+  /** Starts the calls that wait for `MAX_CALLS_IN_FLIGHT`, oldest first. */
+  readonly #waiting = new Set<() => void>();
+  readonly #lifetime = new AbortController();
+  #callsInFlight = 0;
+  #acceptsHasLeader: Promise<boolean> | undefined;
+  /** Why it takes no more calls. */
+  #closing: string | undefined;
+
+  constructor(options: FetchChannelOptions) {
+    this.#options = options;
+    this.#origin = new URL(options.url).origin;
+    this.#isCrossOrigin = options.pageOrigin !== undefined && options.pageOrigin !== this.#origin;
+  }
+
+  get isClosing(): boolean {
+    return this.#closing !== undefined;
+  }
+
+  unary<Req, Res>(
+    method: RpcMethod<Req, Res>,
+    request: Req,
+    { headers, timeoutMs }: { readonly headers: CallHeaders; readonly timeoutMs: number },
+    done: (end: UnaryEnd<Res>) => void,
+  ): Cancel {
+    let response: Res | undefined;
+    let isStarted = false;
+    const start = (): void => {
+      isStarted = true;
+      this.#callsInFlight++;
+      this.#run(exchange, async () => {
+        const body = await (await this.#send(exchange, method, request, headers)).arrayBuffer();
+        response = decoderOf(method)(new Uint8Array(body));
+      });
+    };
+    const exchange = this.#begin((status) => {
+      cancelTimer();
+      this.#waiting.delete(start);
+      if (isStarted) this.#callsInFlight--;
+      this.#startWaiting();
+      done(response === undefined ? { kind: "failed", status, isUnsent: !exchange.isSent } : { kind: "ok", response });
+    });
+    const expire = (): void => exchange.end({ code: Code.deadlineExceeded, message: "context deadline exceeded" });
+    const cancelTimer = Number.isFinite(timeoutMs) ? realHost.after(timeoutMs, expire) : ignore;
+    if (this.#callsInFlight < MAX_CALLS_IN_FLIGHT || URGENT.test(method.path)) start();
+    else this.#waiting.add(start);
+    return () => exchange.end(unavailable("the call was cancelled"));
+  }
+
+  stream<Req, Res>(
+    method: RpcMethod<Req, Res>,
+    request: Req,
+    headers: CallHeaders,
+    { onMessage, onEnd }: StreamListener<Res>,
+  ): Stream<Req> {
+    const valve = new Valve();
+    const count = this.#countStreams(1);
+    const exchange = this.#begin((status) => {
+      this.#countStreams(-1);
+      valve.open();
+      onEnd(status);
+    });
+    this.#run(exchange, async () => {
+      if (count > MAX_PLAIN_STREAMS && this.#options.pageOrigin !== undefined && this.#origin.startsWith("http:"))
+        throw tooManyStreams(this.#origin);
+      const decode = decoderOf(method);
+      for await (const json of valuesIn(await this.#send(exchange, method, request, headers))) {
+        while (valve.opened !== undefined) await valve.opened;
+        if (exchange.signal.aborted) return;
+        onMessage(decode(json));
+      }
+    });
+    return {
+      write: ignore,
+      pause: () => valve.shut(),
+      resume: () => valve.open(),
+      cancel: () => exchange.end(unavailable("the call was cancelled")),
+    };
+  }
+
+  drain(): void {
+    this.#closing ??= "the connection was closed";
+    this.#reportIfClosed();
+  }
+
+  close(): void {
+    this.drain();
+    this.#waiting.clear();
+    for (const exchange of [...this.#open]) exchange.end(unavailable("the connection was closed"));
+  }
+
+  /** `onEnd` is called once. */
+  #begin(onEnd: (status: Status) => void): Exchange {
+    const controller = new AbortController();
+    const end = (status: Status): void => {
+      if (!this.#open.delete(exchange)) return;
+      if (status !== OK) controller.abort();
+      onEnd(status);
+      this.#reportIfClosed();
+    };
+    const exchange: Exchange = { signal: controller.signal, isSent: false, end };
+    this.#open.add(exchange);
+    return exchange;
+  }
+
+  #run(exchange: Exchange, work: () => Promise<void>): void {
+    work().then(
+      () => exchange.end(OK),
+      (error: unknown) => {
+        if (exchange.signal.aborted) return;
+        if (error instanceof StatusError) return exchange.end({ code: error.code, message: error.message });
+        // Further writes wait for a successful probe, instead of ending with an unknown outcome too.
+        const why = this.#explain(error);
+        this.#closing ??= why;
+        exchange.end(unavailable(why));
+      },
+    );
+  }
+
+  /** Resolves to a response with the status 200. */
+  async #send<Req, Res>(
+    exchange: Exchange,
+    method: RpcMethod<Req, Res>,
+    request: Req,
+    { token, requiresLeader }: CallHeaders,
+  ): Promise<Response> {
+    const message = requestOf(method, request);
+    const headers: Record<string, string> = token === undefined ? {} : { Authorization: token };
+    if (requiresLeader && (!this.#isCrossOrigin || (await this.#maySendHasLeader()))) headers[HAS_LEADER] = "true";
+    if (this.#closing !== undefined) throw new StatusError(Code.unavailable, this.#closing);
+    exchange.signal.throwIfAborted();
+    exchange.isSent = true;
+    const response = await this.#post(message, headers, exchange.signal);
+    if (response.status === 200) return response;
+    const error = errorOf(response.status, await response.text());
+    // The reverse proxy has lost its member.
+    if (response.status === 502) this.#closing ??= error.message;
+    throw error;
+  }
+
+  #post(
+    { path, body }: { readonly path: string; readonly body: Uint8Array },
+    more: Readonly<Record<string, string>>,
+    signal: AbortSignal,
+  ): Promise<Response> {
+    const { url, fetch } = this.#options;
+    const headers = { "Content-Type": "application/json", ...more };
+    // A redirect could carry a password to another host, or turn the POST into a GET.
+    return fetch(url + path, { method: "POST", headers, body, signal, redirect: "manual" });
+  }
+
+  /** Quorate lets pages of other origins send the header, and etcd does not. A refusal looks like any other failure. */
+  #maySendHasLeader(): Promise<boolean> {
+    const ask = async (headers: Readonly<Record<string, string>>): Promise<boolean> => {
+      const request = requestOf(ClusterService.memberList, { linearizable: false });
+      await (await this.#post(request, headers, this.#lifetime.signal)).arrayBuffer();
+      return HAS_LEADER in headers;
+    };
+    this.#acceptsHasLeader ??= ask({ [HAS_LEADER]: "false" }).catch(() => ask({}));
+    return this.#acceptsHasLeader;
+  }
+
+  #startWaiting(): void {
+    for (const start of this.#waiting) {
+      if (this.#callsInFlight >= MAX_CALLS_IN_FLIGHT) return;
+      this.#waiting.delete(start);
+      start();
+    }
+  }
+
+  #countStreams(change: number): number {
+    const count = (streamsByOrigin.get(this.#origin) ?? 0) + change;
+    if (count === 0) streamsByOrigin.delete(this.#origin);
+    else streamsByOrigin.set(this.#origin, count);
+    return count;
+  }
+
+  #reportIfClosed(): void {
+    const why = this.#closing;
+    if (why === undefined || this.#open.size > 0 || this.#lifetime.signal.aborted) return;
+    this.#lifetime.abort();
+    queueMicrotask(() => this.#options.onClosed(why));
+  }
+
+  /** Node names the cause. A browser names it only in its console. */
+  #explain(error: unknown): string {
+    const cause = error instanceof Error && error.cause instanceof Error ? error.cause.message : "";
+    const hint = this.#isCrossOrigin ? ` (is it running, and does its --cors allow ${this.#options.pageOrigin}?)` : "";
+    return (cause || messageOf(error)) + hint;
+  }
+}
+
+/** Holds a stream's reader while its consumer is paused. */
+class Valve {
+  /** Undefined while it is open. */
+  opened: Promise<void> | undefined;
+  #release: () => void = ignore;
+
+  shut(): void {
+    this.opened ??= new Promise((resolve) => {
+      this.#release = resolve;
+    });
+  }
+
+  open(): void {
+    this.opened = undefined;
+    this.#release();
+  }
+}
+
+/** The JSON values of a body. The next chunk is read only when all earlier values were taken. */
+async function* valuesIn({ body }: Response): AsyncGenerator<Uint8Array, void> {
+  // Safari cannot iterate over a stream.
+  const reader = body?.getReader();
+  const values = new JsonValues(MAX_MESSAGE_BYTES);
+  for (let isLast = false; !isLast; ) {
+    const chunk: Uint8Array | undefined = (await reader?.read())?.value;
+    if (chunk === undefined) isLast = true;
+    else values.push(chunk);
+    for (let json = values.next(isLast); json !== undefined; json = values.next(isLast)) yield json;
+  }
+}
+
+function unavailable(message: string): Status {
+  return { code: Code.unavailable, message };
+}
+
+function tooManyStreams(origin: string): StatusError {
+  const limit = `a page can have at most ${MAX_PLAIN_STREAMS} watches open at ${origin}`;
+  return new StatusError(Code.failedPrecondition, `${limit}: watch a common prefix, or use https with HTTP/2`);
+}

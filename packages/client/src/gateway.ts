@@ -1,0 +1,106 @@
+/** Requests and responses as etcd's JSON gateway takes and gives them. */
+import { Reader } from "@quorate/proto";
+import { JSON_PATHS, jsonOf, messagesOf, streamedMessage, wireOf } from "@quorate/protojson";
+import { textOf } from "./bytes.ts";
+import type { RpcMethod, Status } from "./core/ports.ts";
+
+export const Code = {
+  ok: 0,
+  unknown: 2,
+  invalidArgument: 3,
+  deadlineExceeded: 4,
+  notFound: 5,
+  permissionDenied: 7,
+  resourceExhausted: 8,
+  failedPrecondition: 9,
+  unimplemented: 12,
+  unavailable: 14,
+  unauthenticated: 16,
+} as const;
+
+/** Ends a call with a status that was received, or that stands for what was received. */
+export class StatusError extends Error {
+  readonly code: number;
+
+  constructor(code: number, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** For responses that the gateway did not write, such as those of a reverse proxy. Others leave a write in doubt. */
+const CODES_BY_HTTP_STATUS: Readonly<Record<number, number>> = {
+  401: Code.unauthenticated,
+  403: Code.permissionDenied,
+  404: Code.unimplemented,
+  405: Code.unimplemented,
+  429: Code.resourceExhausted,
+  502: Code.unavailable,
+  503: Code.unavailable,
+  504: Code.unavailable,
+};
+const TOO_LARGE = 413;
+const MAX_QUOTED_CHARACTERS = 200;
+
+/** The first path of a method is its current one. */
+const PATHS = new Map([...JSON_PATHS].reverse().map(([path, method]) => [method.path, path]));
+
+/** @throws StatusError if the gateway lacks the method. */
+export function requestOf<Req, Res>(method: RpcMethod<Req, Res>, request: Req): { path: string; body: Uint8Array } {
+  const path = PATHS.get(method.path);
+  if (path === undefined) throw new StatusError(Code.unimplemented, `the JSON gateway lacks ${method.path}`);
+  return { path, body: jsonOf(method.encodeRequest(request), messagesOf(method.path).request) };
+}
+
+/** Returns a function that decodes one JSON value of a successful response. That function throws StatusError. */
+export function decoderOf<Req, Res>(method: RpcMethod<Req, Res>): (json: Uint8Array) => Res {
+  const { path, isServerStreaming } = method;
+  const message = isServerStreaming ? streamedMessage(path) : messagesOf(path).response;
+  const decode = (json: Uint8Array): Res => {
+    const wire = wireOf(json, message);
+    if (!isServerStreaming) return method.decodeResponse(wire);
+    const reader = new Reader(wire);
+    if (reader.tag() === 0) throw new Error("it has no result");
+    return method.decodeResponse(reader.view());
+  };
+  return (json) => {
+    try {
+      return decode(json);
+    } catch (error) {
+      const { code, message } = statusIn(textOf(json)) ?? {
+        code: Code.unknown,
+        message: `not a response of etcd's JSON gateway: ${(error as Error).message}`,
+      };
+      throw new StatusError(code, message);
+    }
+  };
+}
+
+/** The error of a response whose HTTP status is not 200. */
+export function errorOf(httpStatus: number, body: string): StatusError {
+  const status = statusIn(body);
+  // The gateway of etcd 3.6 reports an unknown path like an unknown key.
+  if (status !== undefined && !(status.code === Code.notFound && status.message === "Not Found"))
+    return new StatusError(status.code, status.message);
+  if (httpStatus === TOO_LARGE)
+    return new StatusError(Code.invalidArgument, "etcdserver: request is too large (HTTP status 413)");
+  // A browser hides the status of a redirect.
+  if (httpStatus < 400) return new StatusError(Code.unknown, "the response is a redirect, which is not followed");
+  const code = CODES_BY_HTTP_STATUS[httpStatus] ?? Code.unknown;
+  const text = body.trim().slice(0, MAX_QUOTED_CHARACTERS);
+  const quoted = text === "" || text.startsWith("<") ? "" : ` ${JSON.stringify(text)}`;
+  const hint = code === Code.unimplemented ? ": no JSON gateway of etcd at this URL" : "";
+  return new StatusError(code, `HTTP status ${httpStatus}${hint || quoted}`);
+}
+
+/** A stream wraps its status in `error`, and etcd 3.5 calls the code `grpc_code` there. */
+function statusIn(text: string): Status | undefined {
+  try {
+    const outer = JSON.parse(text);
+    const { grpc_code, code = grpc_code, message } = typeof outer.error === "object" ? outer.error : outer;
+    const isStatus = Number.isInteger(code) && code > Code.ok && code <= Code.unauthenticated;
+    return isStatus && typeof message === "string" ? { code, message } : undefined;
+  } catch {
+    return undefined;
+  }
+}

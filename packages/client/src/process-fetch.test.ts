@@ -1,0 +1,90 @@
+import assert from "node:assert/strict";
+import { createServer, type ServerResponse } from "node:http";
+import { describe, it, type TestContext } from "node:test";
+import { listenOnLoopback, until } from "@quorate/testkit";
+import { type Client, connect, createClient } from "./fetch-library.ts";
+
+const PATIENT = { timeoutMs: 60_000, connectTimeoutMs: 60_000, sync: false };
+
+/** A client of a server under the path /etcd, which answers probes and leaves all other requests to `serve`. */
+async function behindProxy(t: TestContext, serve: (response: ServerResponse) => void): Promise<Client> {
+  const server = createServer((request, response) => {
+    request.resume().on("end", () => {
+      if (request.url === "/etcd/v3/cluster/member/list") response.end("{}");
+      else serve(response);
+    });
+  });
+  t.after(() => server.close().closeAllConnections());
+  const db = await connect({ ...PATIENT, endpoints: `127.0.0.1:${await listenOnLoopback(server)}/etcd/` });
+  t.after(() => db.close({ force: true }));
+  return db;
+}
+
+describe("client/fetch-channel", () => {
+  it("sends a write once, and says what a reverse proxy's response means for it", async (t) => {
+    let respond: (response: ServerResponse) => void;
+    let requests = 0;
+    const db = await behindProxy(t, (response) => {
+      requests++;
+      respond(response);
+    });
+    const cases: [respond: (response: ServerResponse) => void, code: string, message: RegExp][] = [
+      [(response) => response.destroy(), "OutcomeUnknown", /may or may not/],
+      [(response) => response.writeHead(502).end("<html>"), "OutcomeUnknown", /HTTP status 502$/],
+      [(response) => response.end("<html>"), "OutcomeUnknown", /not a response of etcd's JSON gateway/],
+      [(response) => response.writeHead(307, { location: "/other" }).end(), "OutcomeUnknown", /redirect/],
+      [(response) => response.writeHead(413).end(), "RequestTooLarge", /413/],
+      [(response) => response.writeHead(403).end("no\x1b"), "PermissionDenied", /403 "no\\u001b"/],
+      [
+        (response) => response.writeHead(404).end('{"code":5,"message":"Not Found"}'),
+        "Unimplemented",
+        /no JSON gateway/,
+      ],
+    ];
+    for (const [serve, code, message] of cases) {
+      [respond, requests] = [serve, 0];
+      await assert.rejects(db.put("key", "value"), { code, message });
+      assert.equal(requests, 1);
+    }
+  });
+
+  it("bounds the requests in flight, and knows that a waiting write was not sent", async (t) => {
+    const held: ServerResponse[] = [];
+    const db = await behindProxy(t, (response) => held.push(response));
+    const puts = Array.from({ length: 33 }, () => db.put("key", "value"));
+    await until(() => held.length === 32, "32 requests");
+    await assert.rejects(db.put("key", "late", { timeoutMs: 20 }), { code: "Timeout" });
+    assert.equal(held.length, 32);
+    for (const response of held.splice(0)) response.end("{}");
+    await until(() => held.length === 1, "the last request");
+    held[0]?.end("{}");
+    await Promise.all(puts);
+  });
+
+  it("reads a stream only as fast as its consumer, and reports one that breaks off", async (t) => {
+    const [blobBytes, blobs] = [300_000, 150];
+    const line = `{"result":{"blob":"${"A".repeat((blobBytes / 3) * 4)}"}}\n`;
+    let sent = 0;
+    const db = await behindProxy(t, (response) => {
+      const next = (): void => void (++sent > blobs ? response.destroy() : response.write(line, next));
+      next();
+    });
+    let [received, mostAhead] = [0, 0];
+    const read = async (): Promise<void> => {
+      for await (const _ of db.maintenance.snapshot()) {
+        mostAhead = Math.max(mostAhead, sent - ++received);
+        // A slow consumer: each round trip would let the transport read several more blobs.
+        if (received < 10) for (let i = 0; i < 10; i++) await db.cluster.members();
+      }
+    };
+    await assert.rejects(read(), { code: "Unavailable" });
+    assert.ok(mostAhead < blobs / 2, `${mostAhead} blobs were read ahead`);
+  });
+
+  it("refuses endpoints and options that fetch cannot use", () => {
+    assert.throws(() => createClient({ endpoints: "unix:///run/etcd.sock" }), /unix socket/);
+    assert.throws(() => createClient({ endpoints: "http://127.0.0.1:1/etcd?a" }), /query/);
+    assert.throws(() => createClient({ endpoints: "/etcd" }), /no host/);
+    assert.throws(() => createClient({ tls: {} } as object), /unknown option "tls"/);
+  });
+});
