@@ -8,7 +8,7 @@ import { basename, join, relative } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { withLazyBuiltins } from "./package/builtins.ts";
 import { withConstants } from "./package/constants.ts";
-import { standaloneDeclarations } from "./package/declarations.ts";
+import { entryDeclarations, standaloneDeclarations } from "./package/declarations.ts";
 import { withPlainFields } from "./package/fields.ts";
 import { replaceFolder } from "./package/replace-folder.ts";
 
@@ -35,6 +35,7 @@ const programs = {
 const libraries = {
   index: "server/embed",
   client: "client/library",
+  "client-fetch": "client/fetch-library",
   raft: "raft/index",
   replicate: "replicate/library",
 };
@@ -77,6 +78,19 @@ const foreign = Object.keys(metafile.inputs).filter((path) => path.includes("nod
 if (foreign.length > 0)
   throw new Error(`these are others' work, whose licences the package lacks: ${foreign.join(", ")}`);
 
+/** Node can require an ES module, but Jest cannot. The other libraries find their threads through `import.meta`. */
+const { outputFiles: forJest } = await build({
+  stdin: { contents: outputFiles.find(({ path }) => path === join(outdir, "client.js"))?.text ?? "" },
+  format: "cjs",
+  platform: "node",
+  logLevel: "warning",
+  write: false,
+});
+const commonJs = Object.keys(libraries).map((name) => {
+  const text = name === "client" ? forJest[0]!.text : `module.exports = require("./${name}.js");\n`;
+  return [`${name}.cjs`, text] as const;
+});
+
 const types = standaloneDeclarations(
   Object.values(libraries).map((module) => `${module}.d.ts`),
   (path) => readFileSync(fileOf(path.slice(0, -".d.ts".length), "d.ts"), "utf8"),
@@ -87,6 +101,8 @@ replaceFolder(
   new Map<string, string | Uint8Array>([
     ...outputFiles.map(({ path, text }) => [relative(outdir, path), tuned(basename(path, ".js"), text)] as const),
     ...[...types].map(([path, text]) => [join("types", path), text] as const),
+    ...entryDeclarations(libraries),
+    ...commonJs,
   ]),
 );
 

@@ -1,6 +1,7 @@
 /**
  * `npm run test:install [-- NODE...]`: makes the packages in a fresh clone of the last commit, and has them installed by each generation of Node
- * with its npm, as tarballs and from git. Prints a line for each; the exit code is 1 where one failed. Takes some minutes and a registry.
+ * with its npm, as tarballs and from git; then tries Bun, Deno, pnpm, esbuild and TypeScript 5.
+ * Prints a line for each; the exit code is 1 where one failed. Takes some minutes and a registry.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
@@ -8,6 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { messageOf } from "@quorate/base";
+import { tryConsumers } from "./package/consumers.ts";
 import { commandsOf, stagesOf } from "./package/dockerfile.ts";
 import {
   compileAgainst,
@@ -39,6 +41,7 @@ try {
     if (existsSync(join(clone, "packages/raft/dist/node_modules"))) throw new Error("it left something behind");
   });
   await tell("the Dockerfile's commands", () => buildAsDocker(own));
+  await tryConsumers(packed("quorate-0"), folder, tell);
   for (const version of asked.length === 0 ? Object.keys(GENERATIONS) : asked) await tryGeneration(version);
 } finally {
   rmSync(folder, { recursive: true, force: true });

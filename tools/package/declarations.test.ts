@@ -23,6 +23,14 @@ describe("tools/package/declarations", () => {
     });
   });
 
+  it("leaves out what is marked internal", () => {
+    const kept = ["export declare class A {\n", "    /** Public. */\n    get(): void;\n", "}\n"];
+    const constructs = "    /** @internal */\n    constructor(deps: {\n        a: 1;\n    });\n";
+    const call = "    /**\n     * @internal Long.\n     */\n    call(): void;\n";
+    const text = `${kept[0]}${constructs}${kept[1]}${call}${kept[2]}/** @internal */\nexport declare function f(): void;\n`;
+    assert.equal(standaloneDeclarations(["a/index.d.ts"], () => text).get("a/index.d.ts"), kept.join(""));
+  });
+
   it("fails where a declaration that is named was not written", () => {
     const read = (): string => assert.fail("not there");
     assert.throws(() => standaloneDeclarations(["raft/index.d.ts"], read), /not there/);

@@ -9,6 +9,8 @@ const SPECIFIERS = /(\bfrom |\bimport\(|\bimport )"([^"\n]+)"/g;
 const WORKSPACE = /^@quorate\/([^/]+)$/;
 /** It names sources that are not in the package. */
 const SOURCE_MAP = /\n\/\/# sourceMappingURL=.*\s*$/;
+/** A comment that begins with the tag, and the declaration after it, whose further lines are indented or close it. */
+const INTERNAL = /^( *)\/\*\*[\s*]*@internal\b[\s\S]*?\*\/\n\1\S.*\n(?:\1[ }].*\n)*/gm;
 
 /**
  * Texts by path, which begins with the name of the package: `raft/index.d.ts`.
@@ -23,7 +25,7 @@ export function standaloneDeclarations(
   for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
     if (found.has(path)) continue;
     const from = path;
-    const text = read(path).replace(SPECIFIERS, (whole, keyword: string, specifier: string) => {
+    const text = withoutInternals(read(path)).replace(SPECIFIERS, (whole, keyword: string, specifier: string) => {
       const target = targetOf(from, specifier);
       if (target === undefined) return whole;
       waiting.push(target);
@@ -32,6 +34,25 @@ export function standaloneDeclarations(
     found.set(path, text.replace(SOURCE_MAP, "\n"));
   }
   return found;
+}
+
+/**
+ * The files that give each library its types, by their path in `dist/`. The folder `types` is declared CommonJS, which both kinds of module can
+ * import, so both see the same classes. @param libraries the module of each, such as `raft/index`.
+ */
+export function entryDeclarations(libraries: Readonly<Record<string, string>>): [path: string, text: string][] {
+  const entries = Object.entries(libraries).flatMap(([name, module]) =>
+    ["d.ts", "d.cts"].map((extension): [string, string] => [
+      `${name}.${extension}`,
+      `export * from "./types/${module}.js";\n`,
+    ]),
+  );
+  return [...entries, ["types/package.json", '{ "type": "commonjs" }\n']];
+}
+
+/** The compiler's `stripInternal` would hide them from the other packages of the workspace too. */
+function withoutInternals(text: string): string {
+  return text.replace(INTERNAL, "");
 }
 
 /** The declarations that a specifier means; undefined for what others publish. */

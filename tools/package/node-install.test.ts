@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { checkLinks } from "../tidy/docs.ts";
+import { requireLibraries } from "./consumers.ts";
 import {
   compileAgainst,
   embedMember,
@@ -65,7 +66,9 @@ describe("tools/package/node-install", () => {
     const others = paths.filter(
       (path) =>
         !BESIDE.includes(path) &&
-        !/^(bin\/[a-z.]+|contrib\/[a-z.]+|dist\/[a-z-]+\.js|dist\/types\/.+\.d\.ts|docs\/.+\.md)$/.test(path),
+        !/^(bin\/[a-z.]+|contrib\/[a-z.]+|dist\/[a-z-]+\.(c?js|d\.c?ts)|dist\/types\/(.+\.d\.ts|package\.json)|docs\/.+\.md)$/.test(
+          path,
+        ),
     );
     assert.deepEqual(others, []);
     assert.deepEqual(
@@ -109,6 +112,8 @@ describe("tools/package/node-install", () => {
   withPackages("gives members to programs", () => {
     assert.deepEqual(JSON.parse(embedMember(toolchain, installed)), { health: "true", reason: "" });
   });
+
+  withPackages("gives every library to require", () => requireLibraries(toolchain, installed));
 
   withPackages("gives types that stand alone", () => {
     compileAgainst(
