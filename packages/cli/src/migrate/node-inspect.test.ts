@@ -9,6 +9,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { LabCluster, LabMember, SERVER_MAIN, startEtcd } from "@quorate/harness";
+import { ClusterService, newMemberAddRequest } from "@quorate/proto";
 import { createCertificateAuthority, freePort, skipWithoutEtcd, tempFolder, waitUntil } from "@quorate/testkit";
 
 const WITHIN_MS = 60_000;
@@ -71,6 +72,18 @@ describe("cli/migrate", () => {
     const { code, stdout } = await check(`127.0.0.1:${cluster.members[0].place.clientPort}`);
     assert.equal(code, 1);
     assert.match(stdout, /^ {2}health: m3 is unreachable: .*ECONNREFUSED/m);
+  });
+
+  it("accepts a learner, and compares the data of the voters", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1 });
+    const [voter, learner] = [await cluster.leader(), await cluster.place()];
+    const add = newMemberAddRequest({ peerURLs: [learner.peerUrl], isLearner: true });
+    await voter.client.ok(ClusterService.memberAdd, add);
+    await cluster.join(learner, [voter]);
+    await learner.ready();
+    const report = await passingReport(`127.0.0.1:${voter.place.clientPort}`);
+    assert.equal(textOf(report, "learner"), "m2 is a learner; migrate it like the others");
+    assert.match(textOf(report, "data"), /^equal on m1 at/);
   });
 
   it("reports the error of each endpoint within the timeout", async (t) => {

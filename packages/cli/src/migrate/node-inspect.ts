@@ -67,7 +67,8 @@ class Inspector {
     const found = await Promise.all(members.map((member) => this.#find(member, [first, ...others])));
     const views = await Promise.all(members.map((member, i) => viewOf(member, found[i]!)));
     const [alarms, downgrade] = await Promise.all([alarmsAt(first.client), downgradeAt(first)]);
-    const reachable = found.flatMap((one) => ("value" in one ? [one.value.client] : []));
+    // A learner does not serve hashes.
+    const reachable = found.flatMap((one) => ("value" in one && !one.value.status.isLearner ? [one.value.client] : []));
     return { members: views, alarms, downgrade, data: await compareData(reachable) };
   }
 
@@ -174,15 +175,19 @@ async function viewOf(member: Member, found: Result<Contacted>): Promise<MemberV
   const { client } = found.value;
   const [status, read, http] = await Promise.all([
     client.call(MaintenanceService.status, newStatusRequest()),
-    readAt(client),
+    readAt(found.value),
     httpInfoOf(client, found.value.status),
   ]);
   if ("error" in status) return { member, seen: status };
   return { member, seen: { value: { url: client.url.text, status: status.value, read, http } } };
 }
 
-async function readAt(client: MemberClient): Promise<MemberState["read"]> {
-  const result = await client.call(KVService.range, newRangeRequest({ key: HEALTH_KEY }));
+/** A learner serves only serializable reads. */
+async function readAt({ client, status }: Contacted): Promise<MemberState["read"]> {
+  const result = await client.call(
+    KVService.range,
+    newRangeRequest({ key: HEALTH_KEY, serializable: status.isLearner }),
+  );
   if ("value" in result) return { value: "done" };
   return NOT_ALLOWED.test(result.error) ? { value: "refused" } : result;
 }
