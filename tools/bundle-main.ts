@@ -39,6 +39,8 @@ const libraries = {
   raft: "raft/index",
   replicate: "replicate/library",
 };
+/** Imported on first use, from beside the importing file. */
+const lazy = { "node-service-connection": "server/discovery/node-service-connection" };
 /** Threads are found beside the file that starts them, by the name of their module. */
 const threads = ["storage", "server"].flatMap((name) =>
   readdirSync(join(PACKAGES, name, "src"), { recursive: true, encoding: "utf8" })
@@ -58,7 +60,7 @@ const sharedClient: Plugin = {
 const outdir = join(ROOT, "dist");
 const { outputFiles, metafile } = await build({
   entryPoints: Object.fromEntries(
-    [...Object.entries({ ...programs, ...libraries }), ...threads].map(([name, module]) => [
+    [...Object.entries({ ...programs, ...libraries, ...lazy }), ...threads].map(([name, module]) => [
       name,
       fileOf(module, "js"),
     ]),

@@ -81,6 +81,19 @@ describe("server/discovery/node-found-members", () => {
     assert.deepEqual(await find("a", "--discovery-token=next", endpoints), ["a=http://127.0.0.1:97"]);
   });
 
+  it("as a process, logs why a service is unreachable, and joins through one that responds", async (t) => {
+    const own = new LabCluster({ mode: "spawned", size: 1 });
+    t.after(() => own.stop());
+    const member = await own.place();
+    await member.start(service("bundle", await freePort()));
+    await member.logged("retry connecting to discovery service");
+    assert.match(member.log, /ECONNREFUSED/);
+    await member.kill();
+    await declare(port, "bundle", "1");
+    await member.start(service("bundle", port));
+    await member.ready();
+  });
+
   it("refuses to join a cluster that exists", async () => {
     const join = find("a", "--initial-cluster-state=existing", ...service("abc", port));
     await assert.rejects(join, { code: "JoinFailed" });

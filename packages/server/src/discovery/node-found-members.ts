@@ -42,7 +42,7 @@ async function joinByService(
     "discovery-token": token,
     "discovery-endpoints": textsOf(service.endpoints).join(","),
   });
-  const client = openRegistry(service);
+  const client = await openRegistry(service);
   try {
     const found = await joinCluster(client, own, { logger, pause: (ms) => after(ms) });
     logger.info("discovery joined cluster successfully", { cluster: found });

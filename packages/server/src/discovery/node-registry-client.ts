@@ -2,16 +2,7 @@
 import { readFileSync } from "node:fs";
 import type { ConnectionOptions } from "node:tls";
 import { messageOf, StartError } from "@quorate/base";
-import {
-  ClientCore,
-  ClientError,
-  type ClientErrorCode,
-  grpcDial,
-  promiseOf,
-  type RpcMethod,
-  realHost,
-} from "@quorate/client";
-import { textsOf } from "@quorate/flags";
+import type { ClientError, ClientErrorCode, RpcMethod } from "@quorate/client";
 import {
   CompareResult,
   CompareTarget,
@@ -30,10 +21,11 @@ import {
 import { readKeyPair } from "@quorate/tls";
 import type { DiscoveryService } from "./discovery.ts";
 import { type RegistryClient, RetryableError } from "./join.ts";
+import type * as Connection from "./node-service-connection.ts";
 import { memberRange, type Registration, type Registry, refusal, sizeKey } from "./registry.ts";
 
-/** gRPC servers refuse more frequent keepalive pings. */
-const MIN_KEEPALIVE_MS = 10_000;
+/** Not a literal in `import`, which the bundler would follow. */
+const CONNECTION_MODULE = "./node-service-connection.js";
 /** Errors that a retry would not change. */
 const FINAL: readonly ClientErrorCode[] = [
   "InvalidArgument",
@@ -47,13 +39,21 @@ const FINAL: readonly ClientErrorCode[] = [
 ];
 
 /** @throws StartError `BadTls` if a file cannot be used. */
-export function openRegistry(service: DiscoveryService): RegistryClient & { readonly close: () => void } {
-  const core = connectTo(service);
+export async function openRegistry(
+  service: DiscoveryService,
+): Promise<RegistryClient & { readonly close: () => void }> {
+  const tls = service.endpoints.some(({ secure }) => secure) ? tlsOf(service) : {};
+  const { connectTo } = (await import(new URL(CONNECTION_MODULE, import.meta.url).href)) as typeof Connection;
+  const core = connectTo(service, tls);
   const members = memberRange(service.token);
   const call = <Req, Res>(method: RpcMethod<Req, Res>, request: Req): Promise<Res> =>
-    promiseOf(core.call(method, request, { isIdempotent: true })).catch((error: unknown) => {
-      const isFinal = error instanceof ClientError && FINAL.includes(error.reason);
-      throw isFinal ? refusal(error.message) : new RetryableError(messageOf(error));
+    new Promise((resolve, reject) => {
+      const operation = core.call(method, request, { isIdempotent: true });
+      operation((result) => {
+        if (result.error === undefined) return resolve(result.value);
+        const { reason, message } = result.error;
+        reject(FINAL.includes(reason) ? refusal(message) : new RetryableError(message));
+      });
     });
   return {
     read: async () => {
@@ -79,25 +79,6 @@ export function openRegistry(service: DiscoveryService): RegistryClient & { read
       }),
     close: () => core.pool.close(),
   };
-}
-
-/** The client fails fast, so that an unreachable service shows in the log instead of being waited for in silence. */
-function connectTo(service: DiscoveryService): ClientCore {
-  const { endpoints, user, password, dialTimeoutMs, requestTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs } = service;
-  const tls = endpoints.some(({ secure }) => secure) ? tlsOf(service) : {};
-  const keepalive = { intervalMs: Math.max(keepaliveTimeMs, MIN_KEEPALIVE_MS), timeoutMs: keepaliveTimeoutMs };
-  return new ClientCore(
-    {
-      endpoints: textsOf(endpoints),
-      credentials: user === "" ? { kind: "none" } : { kind: "password", user, password },
-      timeoutMs: requestTimeoutMs,
-      dialTimeoutMs,
-      failsFast: true,
-      sync: undefined,
-    },
-    realHost,
-    grpcDial({ tls: () => tls, keepalive }),
-  );
 }
 
 function putIfAbsent({ key: keyText, text }: Registration): TxnRequest {

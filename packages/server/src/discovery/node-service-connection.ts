@@ -1,0 +1,28 @@
+/**
+ * The client of a discovery service. The build makes this file a bundle of its own, so that only a member that uses a
+ * service loads the client. That bundle has its own copy of every class, so compare its errors by code.
+ */
+import type { ConnectionOptions } from "node:tls";
+import { ClientCore, grpcDial, realHost } from "@quorate/client";
+import type { DiscoveryService } from "./discovery.ts";
+
+/** gRPC servers refuse more frequent keepalive pings. */
+const MIN_KEEPALIVE_MS = 10_000;
+
+/** The client fails fast, so that an unreachable service shows in the log instead of being waited for in silence. */
+export function connectTo(service: DiscoveryService, tls: ConnectionOptions): ClientCore {
+  const { endpoints, user, password, dialTimeoutMs, requestTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs } = service;
+  const keepalive = { intervalMs: Math.max(keepaliveTimeMs, MIN_KEEPALIVE_MS), timeoutMs: keepaliveTimeoutMs };
+  return new ClientCore(
+    {
+      endpoints: endpoints.map(({ text }) => text),
+      credentials: user === "" ? { kind: "none" } : { kind: "password", user, password },
+      timeoutMs: requestTimeoutMs,
+      dialTimeoutMs,
+      failsFast: true,
+      sync: undefined,
+    },
+    realHost,
+    grpcDial({ tls: () => tls, keepalive }),
+  );
+}
