@@ -44,7 +44,8 @@ export function* tolerate<T>(task: Task<T>): Script<T | undefined> {
 export function rethrowBug<T>(result: Result<T>): Result<T> {
   let cause: unknown = result.error;
   while (cause instanceof ClientError) cause = cause.cause;
-  if (cause !== undefined) throw cause;
+  // Any other cause is the status that a member sent.
+  if (cause instanceof Error) throw cause;
   return result;
 }
 
@@ -53,7 +54,8 @@ export function run<T>(script: Script<T>, timeline: Timeline, ended?: (value: T)
   operationOf(script)((result) => {
     if (result.error === undefined) return ended?.(result.value);
     timeline.after(0, () => {
-      throw result.error.cause ?? result.error;
+      rethrowBug(result);
+      throw result.error;
     });
   });
 }
