@@ -56,6 +56,24 @@ describe("client/calls", () => {
     }
   });
 
+  it("repeats a request without a token once if auth was enabled meanwhile", () => {
+    const members = new ScriptedMembers(TWO);
+    const result = put(members);
+    members.last.fail(3, "etcdserver: user name is empty");
+    members.last.fail(3, "etcdserver: user name is empty");
+    assert.deepEqual([outcome(result), members.received.length], ["Unauthenticated/Unauthenticated", 2]);
+  });
+
+  it("moves a watch that its member holds without creating it", () => {
+    const members = new ScriptedMembers(TWO);
+    members.core.watch(newWatchCreateRequest({ key }), { onEvents() {}, onError: assert.ifError });
+    members.advance(6_000);
+    assert.deepEqual(urls(members).sort(), ["a", "b"]);
+    members.last.respond(newWatchResponse({ created: true }));
+    members.advance(60_000);
+    assert.equal(members.received.length, 2);
+  });
+
   it("backs off, and reports the members' reason when the time is up", () => {
     const members = new ScriptedMembers(TWO);
     const result = put(members);

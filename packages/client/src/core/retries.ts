@@ -80,7 +80,7 @@ export class Retries {
   }
 
   /** Applies what a failure says about the endpoint or the token. Returns whether another attempt may succeed. */
-  learn({ endpoint, headers }: Route, { remedy }: Failure): boolean {
+  learn({ endpoint, headers }: Route, { code, remedy }: Failure): boolean {
     if (remedy === "otherMember") endpoint.avoid();
     else if (remedy === "voter") {
       endpoint.markLearner();
@@ -91,7 +91,10 @@ export class Retries {
       // Only once: the message also means that a request to add a user has no name.
       const isFirst = !this.#hasTriedFirstToken;
       this.#hasTriedFirstToken = true;
-      return isFirst && this.#deps.login.reject(headers);
+      // A client with a certificate gets this error if auth is enabled during its request, and needs no token.
+      return (
+        isFirst && (this.#deps.login.reject(headers) || (code === "Unauthenticated" && headers.token === undefined))
+      );
     }
     return remedy !== "none" && (!this.#failsFast || this.#hasUntriedAfter(endpoint.url));
   }

@@ -17,7 +17,7 @@ import { classify, type Failure, statusOfReason } from "./failures.ts";
 import type { Status } from "./ports.ts";
 import { Retries } from "./retries.ts";
 import { StreamSlot } from "./stream.ts";
-import { ignore, operationOf, perform, type Task } from "./task.ts";
+import { ignore, type Operation, operationOf, perform, race, type Task } from "./task.ts";
 
 export type WatchListener = {
   /** The watch is established, for the first time or again. `revision` is the last one before its next event. */
@@ -48,6 +48,12 @@ export type WatchControl = StreamControl & {
 const PROGRESS_INTERVAL_MS = 10_000;
 const PROGRESS_REQUEST: WatchRequest = { requestUnion: { kind: "progressRequest", value: {} } };
 const ENDED: Status = { code: 14, message: "the member ended the watch" };
+/**
+ * A member that has just started and has no leader answers probes, but holds a new stream for a long time. The limit
+ * doubles each time that it is reached, in case the members are only slow.
+ */
+const FIRST_CREATE_LIMIT_MS = 5_000;
+const NOT_CREATED: Status = { code: 14, message: "the member did not create the watch in time" };
 const NEEDS = { isLocal: false, isAnonymous: false, timeoutMs: Number.POSITIVE_INFINITY } as const;
 
 export class ResumingWatch implements WatchControl {
@@ -62,6 +68,8 @@ export class ResumingWatch implements WatchControl {
   #progress = 0;
   #fragments: WatchResponse[] = [];
   #clusterId: bigint | undefined;
+  #createLimitMs = FIRST_CREATE_LIMIT_MS;
+  #cancelCreateLimit: Cancel = ignore;
   #isIdle = false;
   #fatal: ClientError | undefined;
   #releaseWrites: Cancel = ignore;
@@ -109,14 +117,13 @@ export class ResumingWatch implements WatchControl {
       this.#fragments = [];
       this.#progress = 0;
       const value = { ...this.#request, startRevision: this.#nextRevision, progressNotify: true, fragment: true };
-      const status = yield* perform(
-        this.#slot.open(route, {
-          method: WatchService.watch,
-          request: { requestUnion: { kind: "createRequest", value } },
-          onMessage: (response) => this.#receive(response),
-          isMovable: true,
-        }),
-      );
+      const stream = this.#slot.open(route, {
+        method: WatchService.watch,
+        request: { requestUnion: { kind: "createRequest", value } },
+        onMessage: (response) => this.#receive(response),
+        isMovable: true,
+      });
+      const status = yield* perform(race(this.#createLimit(), stream));
       if (this.#fatal !== undefined) throw this.#fatal;
       const failure = failureOf(status);
       const error = new ClientError(failure.code, status.message || ENDED.message);
@@ -124,6 +131,21 @@ export class ResumingWatch implements WatchControl {
       if (error.code !== "Unauthenticated") this.#listener.onInterrupted?.(error);
       yield* this.#retries.backOff(error);
     }
+  }
+
+  /** Ends the attempt unless the watch is created first. A paused stream may not have delivered the response yet. */
+  #createLimit(): Operation<Status> {
+    return (done) => {
+      const wait = (): void => {
+        this.#cancelCreateLimit = this.#deps.host.after(this.#createLimitMs, () => {
+          if (this.#slot.isPaused) return wait();
+          this.#createLimitMs *= 2;
+          done({ value: NOT_CREATED });
+        });
+      };
+      wait();
+      return () => this.#cancelCreateLimit();
+    };
   }
 
   #receive(response: WatchResponse): Status | undefined {
@@ -146,6 +168,8 @@ export class ResumingWatch implements WatchControl {
     if (clusterId && clusterId !== this.#clusterId)
       return this.#fail(new ClientError("ClusterChanged", "the endpoints now belong to another cluster"));
     if (this.#nextRevision === 0) this.#nextRevision = revision + 1;
+    this.#cancelCreateLimit();
+    this.#createLimitMs = FIRST_CREATE_LIMIT_MS;
     this.#retries.reset();
     this.#releaseWrites();
     this.#listener.onConnected?.(this.#nextRevision - 1);
