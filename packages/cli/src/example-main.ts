@@ -1,18 +1,11 @@
-/** `npm start [-- DIR]` and `npm run example [-- DIR]`: three members on this machine. */
-import { RECIPES } from "./cluster/recipes.ts";
-import { runCluster } from "./cluster/supervisor.ts";
+/** `npm run example [-- DIR]`: three members of the raft example on this machine. It is not part of the package. */
+import { join } from "node:path";
+import { printableLines } from "@quorate/flags";
+import { exampleRecipe } from "./dev/node-recipes.ts";
+import { runCluster } from "./dev/node-supervisor.ts";
+import { runCommand } from "./node-command.ts";
 
-const [name = "quorate", dataDir = name === "quorate" ? "data" : `data-${name}`] = process.argv.slice(2);
-const recipe = RECIPES[name];
-if (recipe === undefined) {
-  process.stderr.write(`start: there is no cluster called ${name}\n`);
-  process.exit(1);
-}
-
-runCluster(recipe, dataDir).then(
-  (code) => process.exit(code),
-  (error: unknown) => {
-    process.stderr.write(`start: ${error instanceof Error ? error.message : String(error)}\n`);
-    process.exit(1);
-  },
-);
+const [, , dataDir = "data-raftexample"] = process.argv;
+const recipe = exampleRecipe(join(import.meta.dirname, "../../.."));
+const say = (text: string): void => void process.stdout.write(`${printableLines(text)}\n`);
+await runCommand(async () => void (await runCluster(recipe, dataDir, { say })));

@@ -9,12 +9,12 @@ import type { EndpointStatus } from "./core/endpoint.ts";
 import { clientClosed, invalidArgument } from "./core/errors.ts";
 import { inNamespace } from "./core/namespace.ts";
 import type { Dial, RpcMethod } from "./core/ports.ts";
-import { operationOf } from "./core/task.ts";
+import { ignore, operationOf } from "./core/task.ts";
 import { endpointUrl, parseEndpoint } from "./core/urls.ts";
 import { realHost } from "./host.ts";
 import { Keyspace } from "./keyspace.ts";
-import { Maintenance } from "./maintenance.ts";
-import { type ClientOptions, DEFAULT_CONNECT_TIMEOUT_MS } from "./options.ts";
+import { type BriefWork, Maintenance } from "./maintenance.ts";
+import { type ClientOptions, DEFAULT_CONNECT_TIMEOUT_MS, deferred } from "./options.ts";
 import { CALL_OPTIONS, type CallOptions, promiseOf, Scope } from "./scope.ts";
 
 export type ClientSetup = { readonly core: CoreOptions; readonly dial: Dial; readonly namespace: Bytes | undefined };
@@ -75,13 +75,20 @@ export class Client extends Keyspace {
   }
 
   /** A new client with the same login and TLS settings that talks to only one endpoint. Close it after use. */
-  at(endpoint: string): Client {
+  at(endpoint: string, options: Pick<ClientOptions, "onEndpointChange"> = {}): Client {
+    checkOptions(options, ["onEndpointChange"]);
     if (typeof endpoint !== "string") throw invalidArgument("the endpoint must be a string");
     const { core } = this.#setup;
     const isTls = core.endpoints.every((url) => parseEndpoint(url).secure);
     const { credentials } = this.#core.login;
     const endpoints = [endpointUrl(endpoint, isTls)];
-    return new Client({ ...this.#setup, core: { endpoints, credentials, timeoutMs: core.timeoutMs, sync: undefined } });
+    const own = {
+      endpoints,
+      credentials,
+      timeoutMs: core.timeoutMs,
+      onEndpointChange: deferred(options.onEndpointChange),
+    };
+    return new Client({ ...this.#setup, core: { ...own, sync: undefined } });
   }
 
   /** @internal Any unary method of `@quorate/proto`, with the usual failover and retries. */
@@ -108,12 +115,17 @@ export class Client extends Keyspace {
     await promiseOf(operationOf(this.#core.close()));
   }
 
-  async #briefly<T>(endpoint: string, work: (scope: Scope) => Promise<T>): Promise<T> {
+  async #briefly<T>(endpoint: string, work: BriefWork<T>): Promise<T> {
     if (this.#closing !== undefined) throw clientClosed();
-    const client = this.at(endpoint);
+    let onDown: (problem: string) => void = ignore;
+    const client = this.at(endpoint, { onEndpointChange: ({ state, problem }) => state === "down" && onDown(problem) });
+    const nextDown = (): Promise<string> =>
+      new Promise((resolve) => {
+        onDown = resolve;
+      });
     const forget = this.#scope.add(() => client.close({ force: true }));
     try {
-      return await work(client.#scope);
+      return await work(client.#scope, nextDown);
     } finally {
       forget();
       await client.close({ force: true });

@@ -36,6 +36,16 @@ export {
 } from "./core/task.ts";
 export { parseEndpoint } from "./core/urls.ts";
 export type { StreamControl, WatchControl } from "./core/watch.ts";
+export {
+  diagnose,
+  lagOf,
+  type MemberState,
+  NEARLY_FULL,
+  type Observations,
+  type ObservedCertificate,
+  type ObservedMember,
+  type Problem,
+} from "./diagnosis.ts";
 export { connect as connectWithFetch } from "./fetch-library.ts";
 export { realHost } from "./host.ts";
 export * from "./library.ts";

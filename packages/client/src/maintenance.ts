@@ -41,8 +41,11 @@ export type MaintenanceDeps = {
   readonly scope: Scope;
   readonly core: ClientCore;
   /** Runs `work` with a temporary client for one endpoint. */
-  readonly at: <T>(endpoint: string, work: (scope: Scope) => Promise<T>) => Promise<T>;
+  readonly at: <T>(endpoint: string, work: BriefWork<T>) => Promise<T>;
 };
+
+/** `nextDown` resolves to the reason when the connection is next lost. */
+export type BriefWork<T> = (scope: Scope, nextDown: () => Promise<string>) => Promise<T>;
 
 const ALARMS = { NOSPACE: AlarmType.NOSPACE, CORRUPT: AlarmType.CORRUPT };
 const DOWNGRADES = {
@@ -82,10 +85,16 @@ export class Maintenance {
   /** Returns the free pages of one member's backend to the file system. By default it waits as long as that takes. */
   async defragment(endpoint: string, options: CallOptions = {}): Promise<void> {
     const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
-    await this.#deps.at(endpoint, async (scope) => {
+    await this.#deps.at(endpoint, async (scope, nextDown) => {
       // With the usual timeout, so that an unreachable member is reported.
-      await scope.call(MaintenanceService.status, {}, options);
-      await scope.call(MaintenanceService.defragment, {}, { signal, timeoutMs });
+      const { isLearner } = await scope.call(MaintenanceService.status, {}, options);
+      // Without a deadline, the retries at a learner or at a member that has died would never end.
+      if (isLearner) throw new ClientError("FailedPrecondition", "a learner refuses to defragment");
+      const end = await Promise.race([
+        scope.call(MaintenanceService.defragment, {}, { signal, timeoutMs }),
+        nextDown(),
+      ]);
+      if (typeof end === "string") throw new ClientError("Unavailable", `${endpoint}: ${end}`);
     });
   }
 

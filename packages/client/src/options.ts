@@ -78,9 +78,13 @@ export function coreOptionsOf(options: ClientOptions, isTls: boolean, more: read
     sync: syncOf(options),
     dialTimeoutMs: checkTimeout(options.connectTimeoutMs, "connectTimeoutMs"),
     failsFast: options.failFast === true,
-    // In a microtask, so that an exception of the user's code cannot reach the connection.
-    onEndpointChange: onEndpointChange && ((status) => queueMicrotask(() => onEndpointChange(status))),
+    onEndpointChange: deferred(onEndpointChange),
   };
+}
+
+/** Calls the listener in a microtask, so that an exception of the user's code cannot reach the connection. */
+export function deferred(listener: ClientOptions["onEndpointChange"]): CoreOptions["onEndpointChange"] {
+  return listener && ((status) => queueMicrotask(() => listener(status)));
 }
 
 function credentialsOf({ user, password, token }: ClientOptions): Credentials {

@@ -123,17 +123,17 @@ describe("raftexample/processes, started", { concurrency: 4 }, () => {
 
   it("runs three members with one command, stops on Ctrl-C, and goes on from the data", async () => {
     const data = join(root, "three");
-    const main = join(MEMBER_MAIN, "../../tools/dist/cluster-main.js");
-    const first = track(spawnNode([main, "raftexample", data], join(root, "three-1.log")));
+    const main = join(MEMBER_MAIN, "../../packages/cli/dist/example-main.js");
+    const first = track(spawnNode([main, data], join(root, "three-1.log")));
     const [put, get, status] = await welcomed(first);
     assert.match(await curl(put), /^HTTP\/1\.1 204 /);
     assert.equal(await curl(get), "hello, quorum");
     assert.equal(JSON.parse(await curl(status)).members["3"] !== undefined, true);
     first.child.kill("SIGINT");
     assert.deepEqual(await first.exited, { code: 0, signal: null });
-    assert.match(first.output(), /stopping \.\.\.\nstopped; the data stays, the next start goes on from it\n$/);
+    assert.match(first.output(), /stopping \.\.\.\nstopped; the data is kept for the next start\n$/);
 
-    const second = track(spawnNode([main, "raftexample", data], join(root, "three-2.log")));
+    const second = track(spawnNode([main, data], join(root, "three-2.log")));
     const [, again] = await welcomed(second);
     assert.equal(again, get);
     assert.equal(await curl(again), "hello, quorum");

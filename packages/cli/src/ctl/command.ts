@@ -1,5 +1,6 @@
 /** The rows of the command table, from which parsing, help and completion are generated, and what a command gets. */
 import type { Client, ConnectOptions } from "@quorate/client";
+import type { Globals } from "./global-flags.ts";
 import type { Output } from "./output.ts";
 
 /** Reads a flag's value or an argument. `name` is for the message of the usage error that it throws. */
@@ -27,6 +28,8 @@ export type Context = {
   connect(options?: { readonly follow?: boolean }): Promise<Client>;
   /** What the connection flags say, for a command that makes its own clients. */
   connectOptions(): Promise<ConnectOptions & { readonly endpoints: readonly string[] }>;
+  /** The connection and output flags of the command line, without those from variables. */
+  readonly givenFlags: Partial<Globals>;
   /** `--command-timeout`, if it was given. Clients apply it already; long calls use it to replace their own limit. */
   readonly timeoutMs: number | undefined;
   /**

@@ -1,6 +1,7 @@
 /** The command table. */
 import { PROGRAMS } from "../dispatch.ts";
 import { VERSION } from "../version.ts";
+import { CLUSTER_COMMANDS } from "./admin/node-commands.ts";
 import { type Command, command, findCommand } from "./command.ts";
 import { completionCommand } from "./completion.ts";
 import { dump } from "./data/dump.ts";
@@ -17,7 +18,10 @@ import { parseCommandLine } from "./node-parse.ts";
 
 const DATA_COMMANDS: readonly Command[] = [get, put, del, ls, watch, history, txn, dump, load, lease, lock, elect];
 
-const SECTIONS: Sections = [["Data", DATA_COMMANDS]];
+const SECTIONS: Sections = [
+  ["Data", DATA_COMMANDS],
+  ["Cluster", CLUSTER_COMMANDS],
+];
 const LISTED = SECTIONS.flatMap(([, commands]) => commands);
 
 const help = command({

@@ -48,6 +48,7 @@ async function run(line: Invocation, words: readonly string[], { stdout, stderr,
       return client;
     },
     connectOptions: options,
+    givenFlags: line.globals,
     timeoutMs: globals.commandTimeout,
     interruption: once(() => {
       abortOnSignals(stop);

@@ -1,111 +1,96 @@
 /**
- * Three members on loopback under one supervisor. It picks ports (and keeps them in the data folder, because peer URLs are part of the
- * replicated state), starts the members as processes, says how to try them, and stops them cleanly. What a member is, a recipe says.
+ * Runs a cluster on loopback: starts the members as processes, says how to try them, and stops them gracefully. A
+ * recipe says what a member is.
  */
-import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import type { ChildProcess } from "node:child_process";
+import { closeSync, openSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { canListen, freePort } from "@quorate/testkit";
+import { type Layout, type Ports, portsFor } from "./node-ports.ts";
 
-const MEMBERS = 3;
-const READY_WITHIN_MS = 30_000;
+const SLOW_START_MS = 30_000;
 const POLL_MS = 50;
 /** A member that does not stop within this time after SIGTERM is killed. */
 const STOP_WITHIN_MS = 10_000;
+/** SIGHUP comes from a closed terminal. The members have process groups of their own, and would keep running. */
+const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
-export type Ports = { readonly client: readonly number[]; readonly peer: readonly number[] };
-
-/** What is started. */
 export type Recipe = {
-  /** Tried first; others are taken where these are in use. */
+  /** Tried first, unless the user chooses ports. */
   readonly preferred: Ports;
-  /** The command line of member `i`, whose data belongs in `dataDir`. */
+  /** The command line of member `i`. */
   readonly command: (i: number, ports: Ports, dataDir: string) => string[];
-  /** True once the member with this client port serves and knows a leader. */
+  /** Whether the member with this client port serves and knows a leader. Rejects while it does not listen. */
   readonly isReady: (port: number) => Promise<boolean>;
-  /** What to try, as lines. */
-  readonly welcome: (ports: Ports, dataDir: string) => string;
+  /** What to try. */
+  readonly welcome: (ports: Ports) => string;
 };
 
-/** Runs until a signal comes or a member ends; the exit code. */
-export async function runCluster(recipe: Recipe, folder: string): Promise<number> {
-  const dataDir = resolve(folder);
-  mkdirSync(dataDir, { recursive: true });
-  const ports = await loadPorts(dataDir, recipe.preferred);
-  process.stdout.write("starting three members ...\n");
-  const children = Array.from({ length: MEMBERS }, (_, i) => startMember(recipe, dataDir, ports, i));
-  const stopped = new Promise<void>((done) => {
-    // A closed terminal hangs up: members are in groups of their own and would stay behind.
-    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => done());
+export type RunOptions = Layout & { readonly say: Say };
+type Say = (text: string) => void;
+
+/** `ended` says how the process ended. */
+type Member = { readonly child: ChildProcess; readonly ended: Promise<string> };
+
+/** Runs until a signal arrives. If a member exits, it stops the others and rejects. */
+export async function runCluster(recipe: Recipe, directory: string, { say, ...layout }: RunOptions): Promise<void> {
+  const dataDir = resolve(directory);
+  const ports = await portsFor(dataDir, layout, recipe.preferred);
+  const count = ports.client.length === 1 ? "1 member" : `${ports.client.length} members`;
+  const members: Member[] = [];
+  const polling = new AbortController();
+  const interrupted = new Promise<undefined>((done) => {
+    for (const signal of SIGNALS) process.on(signal, () => done(undefined));
   });
-  const failed = firstExit(children);
-  const ready = await Promise.race([
-    waitForMembers(recipe, ports),
-    stopped.then(() => false),
-    failed.then(() => false),
-  ]);
-  if (ready) process.stdout.write(`\n${recipe.welcome(ports, dataDir)}\n\nCtrl-C stops them.\n`);
-  const failure = await Promise.race([stopped.then(() => undefined), failed]);
-  if (failure === undefined) process.stdout.write("\nstopping ...\n");
-  else process.stderr.write(`\n${failure}; see ${dataDir}/member-*.log\n`);
-  await Promise.all(children.map(stopMember));
-  process.stdout.write("stopped; the data stays, the next start goes on from it\n");
-  return failure === undefined ? 0 : 1;
-}
-
-/** Ports of an earlier start, or free ones; the well-known numbers where they are free. */
-async function loadPorts(dataDir: string, preferred: Ports): Promise<Ports> {
-  const file = join(dataDir, "cluster.json");
-  if (existsSync(file)) return JSON.parse(readFileSync(file, "utf8")) as Ports;
-  const ports: Ports = { client: await freePorts(preferred.client), peer: await freePorts(preferred.peer) };
-  writeFileSync(`${file}.tmp`, JSON.stringify(ports));
-  renameSync(`${file}.tmp`, file);
-  return ports;
-}
-
-async function freePorts(preferred: readonly number[]): Promise<number[]> {
-  const ports: number[] = [];
-  for (const port of preferred) ports.push((await canListen(port)) ? port : await freePort());
-  return ports;
-}
-
-function startMember(recipe: Recipe, dataDir: string, ports: Ports, i: number): ChildProcess {
-  const log = openSync(join(dataDir, `member-${i + 1}.log`), "a");
-  const [program = "", ...args] = recipe.command(i, ports, join(dataDir, `member-${i + 1}`));
-  // A group of its own: Ctrl-C reaches the supervisor alone, which then stops the members in good order.
-  return spawn(program, args, { stdio: ["ignore", log, log], detached: true });
-}
-
-/** The sentence about the first member that ends by itself. */
-function firstExit(children: readonly ChildProcess[]): Promise<string> {
-  return new Promise((done) => {
-    children.forEach((child, i) => {
-      child.once("exit", (code, signal) => done(`member ${i + 1} ended (${signal ?? `exit code ${code}`})`));
-    });
+  // This process can also end abruptly, as when its output is closed.
+  process.once("exit", () => {
+    for (const { child } of members) child.kill("SIGTERM");
   });
-}
-
-/** True once all are ready. */
-async function waitForMembers({ isReady }: Recipe, ports: Ports): Promise<boolean> {
-  const deadline = performance.now() + READY_WITHIN_MS;
-  while (performance.now() < deadline) {
-    // One that does not listen yet throws: that is what is being waited for.
-    const ready = await Promise.all(ports.client.map((port) => isReady(port).catch(() => false)));
-    if (ready.every((is) => is)) return true;
-    await new Promise((next) => setTimeout(next, POLL_MS));
+  try {
+    say(`starting ${count} ...`);
+    for (const i of ports.client.keys()) members.push(startMember(recipe, dataDir, ports, i));
+    const ended = Promise.race([interrupted, ...members.map((member) => member.ended)]);
+    const aborted = ended.then(() => polling.abort());
+    if (await Promise.race([allReady(recipe, ports, polling.signal, say), aborted]))
+      say(`\nrunning ${count}; data and logs are in ${dataDir}\n\n${recipe.welcome(ports)}\n\nCtrl-C stops them.`);
+    const failure = await ended;
+    if (failure !== undefined) throw new Error(failure);
+    say("\nstopping ...");
+  } finally {
+    await Promise.all(members.map(stopMember));
   }
-  process.stderr.write(`not all members were ready within ${READY_WITHIN_MS / 1000} s\n`);
-  return false;
+  say("stopped; the data is kept for the next start");
 }
 
-function stopMember(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve();
-  return new Promise((done) => {
-    const timer = setTimeout(() => child.kill("SIGKILL"), STOP_WITHIN_MS);
-    child.once("exit", () => {
-      clearTimeout(timer);
-      done();
-    });
-    child.kill("SIGTERM");
+function startMember(recipe: Recipe, dataDir: string, ports: Ports, i: number): Member {
+  const memberDir = join(dataDir, `member-${i + 1}`);
+  const log = openSync(`${memberDir}.log`, "a");
+  const [program = "", ...args] = recipe.command(i, ports, memberDir);
+  const { spawn } = process.getBuiltinModule("node:child_process");
+  // In a process group of its own, so that Ctrl-C reaches only the supervisor.
+  const child = spawn(program, args, { stdio: ["ignore", log, log], detached: true });
+  closeSync(log);
+  const ended = new Promise<string>((done) => {
+    child.on("error", (error) => done(`member ${i + 1} did not start: ${error.message}`));
+    child.once("exit", (code, signal) =>
+      done(`member ${i + 1} ended (${signal ?? `exit code ${code}`}); see ${memberDir}.log`),
+    );
   });
+  return { child, ended };
+}
+
+/** False if `signal` fires first. */
+async function allReady({ isReady }: Recipe, ports: Ports, signal: AbortSignal, say: Say): Promise<boolean> {
+  const slow = setTimeout(() => say("not all members are ready yet; their logs may say why"), SLOW_START_MS).unref();
+  for (const port of ports.client)
+    while (!signal.aborted && !(await isReady(port).catch(() => false)))
+      await new Promise((next) => setTimeout(next, POLL_MS));
+  clearTimeout(slow);
+  return !signal.aborted;
+}
+
+async function stopMember({ child, ended }: Member): Promise<void> {
+  const timer = setTimeout(() => child.kill("SIGKILL"), STOP_WITHIN_MS);
+  child.kill("SIGTERM");
+  await ended;
+  clearTimeout(timer);
 }

@@ -92,7 +92,7 @@ async function lock(dir: string): Promise<DataDirLock> {
   } catch (error) {
     if (!hasCode(error, "Locked")) throw error;
     throw badData(
-      `${messageOf(error)}: stop the member first; to back up a running member, use \`etcdctl snapshot save\``,
+      `${messageOf(error)}: stop the member first; to back up a running member, use \`quorate snapshot save\``,
     );
   }
 }

@@ -59,7 +59,6 @@ describe("cli/snapshot/command", () => {
       assert.match(refusalOf("restore", "a", ...alone), /^128 --mark-compacted required/);
     }
     assert.match(refusalOf("restore", "a", "--initial-cluster", "m=ftp://a:1"), /^1 URL scheme must be http/);
-    assert.match(refusalOf("save", "a"), /^128 .*etcdctl snapshot save/);
     assert.equal(refusalOf("load"), '1 unknown command "load" for "quorate snapshot"');
   });
 

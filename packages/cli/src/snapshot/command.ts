@@ -56,12 +56,15 @@ const RESTORE_FLAGS: readonly Flag[] = [
 
 const SNAPSHOT: Command = {
   name: "quorate snapshot",
-  about: ["Works with the files that `etcdctl snapshot save` writes, from etcd 3.4 to 3.7 and from Quorate."],
+  about: [
+    "Works with the files of `quorate snapshot save` and `etcdctl snapshot save`, from Quorate and etcd 3.4 to 3.7.",
+  ],
   usage: [
+    ["quorate snapshot save FILE [flags]", "Save a snapshot of a running cluster."],
     ["quorate snapshot restore FILE [flags]", "Create a new member's data directory from a snapshot."],
     ["quorate snapshot status FILE [flags]", "Print a snapshot's hash, revision, number of keys and size."],
   ],
-  notes: ["Each command has its own --help. To save a snapshot, use `etcdctl snapshot save FILE`."],
+  notes: ["Each command has its own --help."],
   hidden: [WRITE_OUT],
 };
 
@@ -95,9 +98,6 @@ export function readSnapshotCommand(argv: readonly string[]): SnapshotCommand {
       return refuse(`snapshot ${first} requires exactly one argument`, EXIT_BAD_ARGUMENTS);
     }
     return first === "restore" ? readRestore(file, line.values) : readStatus(file, line.values.text("write-out"));
-  }
-  if (first === "save") {
-    return refuse("to save a snapshot of a running member, use `etcdctl snapshot save FILE`", EXIT_BAD_ARGUMENTS);
   }
   if (!first.startsWith("-")) return usageError(SNAPSHOT, unknownCommand(SNAPSHOT, first));
   const line = readCommand(SNAPSHOT, argv);

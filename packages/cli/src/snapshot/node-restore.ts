@@ -86,7 +86,7 @@ async function chooseSource({ request: { file, skipHashCheck }, progress }: Work
     if (!(await isRunning(member))) return member;
     const advice =
       `the member of ${member.dir.root} is running: ` +
-      "stop it, or use `etcdctl snapshot save`, to get all of its data";
+      "stop it, or use `quorate snapshot save`, to get all of its data";
     if (!existsSync(file)) throw new BadFileError(`${file} does not exist, and ${advice}`);
     progress.say(`Warning: ${advice}`);
   }

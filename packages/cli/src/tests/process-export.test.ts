@@ -105,7 +105,7 @@ describe("cli/process-export", () => {
     refuses(
       [...own, "--to", to],
       FAILED,
-      /one is in use by another process: stop the member first.*etcdctl snapshot save/,
+      /one is in use by another process: stop the member first.*quorate snapshot save/,
     );
     await member.stop();
     const empty = join(root, "empty");

@@ -92,7 +92,7 @@ export class EtcdCopy {
     const { dir, logger, hasSpace } = this.#deps;
     const reason = hasSpace() ? "the database is larger than 256 MiB" : "the disk is low";
     await removeEtcdBackend(dir);
-    logger.info("keeping no member/snap/db; back up with etcdctl snapshot save", { reason });
+    logger.info("keeping no member/snap/db; back up with quorate snapshot save", { reason });
   }
 
   async #write(bytes: number): Promise<void> {

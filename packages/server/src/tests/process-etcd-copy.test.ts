@@ -116,7 +116,7 @@ describe("server/the copy for etcd", () => {
     await waitUntil("the copy has the write", BEFORE_BUSY_COPY_MS, isCopied);
     const written = await contentOf(member);
     const live = await restore(t, copyIn(place));
-    assert.match(live.stderr, /is running: stop it, or use `etcdctl snapshot save`/);
+    assert.match(live.stderr, /is running: stop it, or use `quorate snapshot save`/);
     await member.kill();
     const lone = `${place.dataDir}.db`;
     cpSync(copyIn(place), lone);

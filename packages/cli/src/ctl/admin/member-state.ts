@@ -1,0 +1,48 @@
+/** Reads a member's state from its Status response and from its metrics. Does no I/O. */
+import { idFromHex } from "@quorate/base";
+import type { Alarm, MemberState, MemberStatus } from "@quorate/client";
+import { gaugeIn, labelIn, quotaIn } from "../../metrics-text.ts";
+
+const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
+
+export type Identified = { readonly id: bigint; readonly isLearner: boolean; readonly state: MemberState };
+
+/** Metrics need no login, so they stand in for a status that the member refuses. Undefined if both are missing. */
+export function stateOf(status: MemberStatus | undefined, metrics: string): Identified | undefined {
+  const gauge = (name: string): number => gaugeIn(metrics, name) ?? 0;
+  // etcd 3.5 has its quota only in the metrics. A negative one means that there is none.
+  const quota = status?.dbSizeQuota ?? quotaIn(metrics) ?? 0;
+  const common = {
+    quota: quota > 0 ? quota : undefined,
+    compactRevision: gaugeIn(metrics, "etcd_debugging_mvcc_compact_revision"),
+    memory: MEMORY_LEVELS[gaugeIn(metrics, "quorate_memory_level") ?? -1],
+  };
+  if (status !== undefined) {
+    const { memberId: id, isLearner, leader, version, revision, dbSize, dbSizeInUse } = status;
+    const raft = { isLeader: leader === id, hasLeader: leader !== undefined };
+    const log = { commitIndex: status.raftIndex, appliedIndex: status.raftAppliedIndex };
+    return { id, isLearner, state: { version, revision, ...raft, ...log, dbSize, dbSizeInUse, ...common } };
+  }
+  const id = idFromHex(labelIn(metrics, "etcd_server_id") ?? "");
+  if (id === undefined) return undefined;
+  const state = {
+    version: labelIn(metrics, "etcd_server_version") ?? "",
+    revision: gauge("etcd_debugging_mvcc_current_revision"),
+    isLeader: gauge("etcd_server_is_leader") === 1,
+    hasLeader: gauge("etcd_server_has_leader") === 1,
+    commitIndex: gauge("etcd_server_proposals_committed_total"),
+    appliedIndex: gauge("etcd_server_proposals_applied_total"),
+    dbSize: gauge("etcd_mvcc_db_total_size_in_bytes"),
+    dbSizeInUse: gauge("etcd_mvcc_db_total_size_in_use_in_bytes"),
+    ...common,
+  };
+  return { id, isLearner: gauge("etcd_server_is_learner") === 1, state };
+}
+
+/** The alarms among the errors of a status. Unlike the Alarm call, these need no quorum. */
+export function alarmsIn({ errors }: MemberStatus): Alarm[] {
+  return errors.flatMap((error) => {
+    const [, id = "0", type] = /^(?:memberID:\s*(\d+)\s+)?alarm:\s*(\w+)/.exec(error) ?? [];
+    return type === "NOSPACE" || type === "CORRUPT" ? [{ memberId: BigInt(id), type }] : [];
+  });
+}

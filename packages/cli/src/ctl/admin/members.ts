@@ -1,0 +1,113 @@
+/** Finds members: by the name or id that a user gives, and at an endpoint. */
+import { idFromHex, idToHex, messageOf, parseMemberUrl } from "@quorate/base";
+import { type Client, ClientError, type Member, type MemberStatus } from "@quorate/client";
+import { quote } from "@quorate/flags";
+import { EXIT, Failure, hasCode, usageError } from "../failure.ts";
+
+/** A client for one endpoint. `down` fires when a connection attempt fails, so calls need not wait for a timeout. */
+export type Direct = { readonly client: Client; readonly down: AbortSignal };
+export type Located = { readonly url: string; readonly status: MemberStatus };
+
+export function memberLabel({ name, id }: Member): string {
+  return name === "" ? idToHex(id) : `${name} (${idToHex(id)})`;
+}
+
+export function findMember(members: readonly Member[], word: string): Member {
+  const found = members.filter(({ id, name }) => id === idFromHex(word) || (name === word && word !== ""));
+  if (found.length === 1) return found[0]!;
+  if (found.length > 1) throw usageError(`${quote(word)} is ambiguous: ${found.map(memberLabel).join(", ")}`);
+  throw usageError(`there is no member ${quote(word)}; the members are ${members.map(memberLabel).join(", ")}`);
+}
+
+/** The member's client URLs. A user who gave only TLS endpoints never has a token sent in plain text. */
+export function advertisedUrls(db: Client, { clientUrls }: Member): string[] {
+  const isSecure = (url: string): boolean => /^(https|unixs):/.test(url);
+  const needsTls = db.endpoints.every(({ url }) => isSecure(url));
+  return clientUrls.filter((url) => "value" in parseMemberUrl(url) && (isSecure(url) || !needsTls));
+}
+
+export function direct(db: Client, url: string): Direct {
+  const down = new AbortController();
+  const client = db.at(url, {
+    onEndpointChange: ({ state, problem }) => state === "down" && down.abort(new ClientError("Unavailable", problem)),
+  });
+  return { client, down: down.signal };
+}
+
+export function statusOf({ client, down }: Direct): Promise<MemberStatus> {
+  return client.maintenance.status({ signal: down }).catch((error: unknown) => {
+    if (hasCode(error, "Aborted")) throw down.reason;
+    const isSilent = client.endpoints.every(({ state }) => state !== "ready");
+    throw isSilent ? new ClientError("Unavailable", "it does not respond") : error;
+  });
+}
+
+export function statusAt(db: Client, url: string): Promise<MemberStatus> {
+  return firstOf(db, [url], () => undefined).then(({ status }) => status);
+}
+
+/** One of the given endpoints whose member is a voter with a leader, and is not `except`. */
+export function healthyEndpoint(db: Client, except?: bigint): Promise<string | undefined> {
+  const objection = ({ isLearner, leader, memberId }: MemberStatus): string | undefined =>
+    isLearner || leader === undefined || memberId === except ? "it is not suitable" : undefined;
+  return firstOf(db, givenUrls(db), objection).then(
+    ({ url }) => url,
+    () => undefined,
+  );
+}
+
+/**
+ * Where `member` responds. Behind a port mapping, its advertised URLs lead nowhere or to another member, so the given
+ * endpoints are tried too. They come second, because they may be load balancers.
+ */
+export async function locate(db: Client, member: Member): Promise<Located> {
+  const objection = ({ memberId }: MemberStatus): string | undefined =>
+    memberId === member.id ? undefined : `member ${idToHex(memberId)} responds there`;
+  try {
+    return await firstOf(db, advertisedUrls(db, member), objection);
+  } catch (error) {
+    return firstOf(db, givenUrls(db), objection).catch(() => {
+      if (error instanceof ClientError) throw error;
+      throw new Failure(`cannot reach ${memberLabel(member)}: ${messageOf(error)}`, EXIT.unavailable);
+    });
+  }
+}
+
+export function givenUrls(db: Client): string[] {
+  return db.endpoints.map(({ url }) => url);
+}
+
+/** The first of the endpoints to respond with a status against which there is no objection. */
+async function firstOf(
+  db: Client,
+  urls: readonly string[],
+  objection: (status: MemberStatus) => string | undefined,
+): Promise<Located> {
+  const clients = urls.map((url) => direct(db, url));
+  const ask = async (url: string, i: number): Promise<Located> => {
+    const status = await statusOf(clients[i]!).catch((error: unknown) => {
+      throw hasCode(error, "Unavailable") ? new Failure(`${url}: ${error.message}`, EXIT.unavailable) : error;
+    });
+    const why = objection(status);
+    if (why !== undefined) throw new Failure(`${url}: ${why}`);
+    return { url, status };
+  };
+  try {
+    return await Promise.any(urls.map(ask));
+  } catch (error) {
+    throw (error as AggregateError).errors[0] ?? new Failure("it has no usable client URL");
+  } finally {
+    await Promise.all(clients.map(({ client }) => client.close({ force: true })));
+  }
+}
+
+/** Runs `work` with a client for `url`, or with `db` if there is no URL. */
+export async function via<T>(db: Client, url: string | undefined, work: (client: Client) => Promise<T>): Promise<T> {
+  if (url === undefined) return work(db);
+  const client = db.at(url);
+  try {
+    return await work(client);
+  } finally {
+    await client.close({ force: true });
+  }
+}

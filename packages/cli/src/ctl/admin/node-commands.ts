@@ -1,0 +1,13 @@
+/** The commands that administer a cluster, in the order of `quorate help`. */
+import type { Command } from "../command.ts";
+import { auth, role, user } from "./auth.ts";
+import { alarm, compact, defrag } from "./maintenance.ts";
+import { member, moveLeader } from "./member.ts";
+import { dev } from "./node-dev.ts";
+import { snapshot } from "./node-snapshot.ts";
+import { status } from "./node-status.ts";
+
+export const CLUSTER_COMMANDS: readonly Command[] = [
+  ...[dev, status, member, moveLeader, snapshot, alarm],
+  ...[compact, defrag, user, role, auth],
+];

@@ -1,0 +1,35 @@
+/** `dev`, which `npm start` also runs. */
+import { join } from "node:path";
+import { serverRecipe } from "../../dev/node-recipes.ts";
+import { runCluster } from "../../dev/node-supervisor.ts";
+import { type Command, command } from "../command.ts";
+import { usageError } from "../failure.ts";
+import { option, text, whole } from "../values.ts";
+
+const MAX_MEMBERS = 9;
+
+export const dev: Command = command({
+  name: "dev",
+  summary: "start a local cluster",
+  about:
+    "Runs a cluster on 127.0.0.1 until Ctrl-C. Its data and logs are in the directory, by default ./data, and " +
+    "the next start continues with them. Without --port it starts at 2379, and avoids ports that are in use.",
+  args: "[dir]",
+  flags: {
+    dataDir: option("DIR", "the same as the argument", text),
+    members: option("N", "the number of members; default 3", whole),
+    port: option("PORT", "the first client port; each member takes two ports from there", whole),
+  },
+  examples: ["quorate dev", "quorate dev /tmp/scratch --members 1 --port 4000"],
+  async run({ out }, [dir], { dataDir, members, port }) {
+    if (dir !== undefined && dataDir !== undefined) throw usageError("give the directory only once");
+    if ((dir ?? dataDir) === "") throw usageError("the directory's name is empty");
+    if (members === 0 || (members ?? 0) > MAX_MEMBERS) throw usageError(`--members must be 1 to ${MAX_MEMBERS}`);
+    if (port === 0) throw usageError("--port must not be 0; leave it out to get free ports");
+    // After `npm start` or `npx`, the command is not on the user's PATH.
+    const { npm_command: npmCommand } = process.env;
+    // This file is bundled into dist/.
+    const recipe = serverRecipe(join(import.meta.dirname, ".."), npmCommand === undefined ? "quorate" : "npx quorate");
+    await runCluster(recipe, dir ?? dataDir ?? "data", { members, basePort: port, say: (lines) => out.value(lines) });
+  },
+});

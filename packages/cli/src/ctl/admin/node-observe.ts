@@ -1,0 +1,166 @@
+/** Collects what `status` shows. No call needs a quorum, and a member that fails or hangs hides no other. */
+import { idToHex, type MemberUrl, messageOf, parseMemberUrl } from "@quorate/base";
+import {
+  type Client,
+  type ConnectOptions,
+  createClient,
+  type Member,
+  type MemberStatus,
+  type Observations,
+  type ObservedCertificate,
+  type ObservedMember,
+  type TlsOptions,
+} from "@quorate/client";
+import { httpGet } from "../../node-http-get.ts";
+import { hasCode } from "../failure.ts";
+import { alarmsIn, type Identified, stateOf } from "./member-state.ts";
+import { advertisedUrls, type Direct, direct, givenUrls, statusOf } from "./members.ts";
+import { certificatesAt, clientCertificateOf, type Dialing } from "./node-certificates.ts";
+
+/** What one endpoint has reported. */
+type Probe = {
+  readonly url: string;
+  readonly connection: Direct;
+  readonly metrics: string;
+  readonly certificates: readonly ObservedCertificate[];
+  readonly error: unknown;
+  status: MemberStatus | undefined;
+};
+
+type Listing = { readonly db: Client; readonly members: readonly Member[] | undefined; readonly error: unknown };
+
+const DEFAULT_TIMEOUT_MS = 5_000;
+
+export async function observe(options: ConnectOptions): Promise<Observations> {
+  const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+  const first = await listMembers({ ...options, timeoutMs });
+  // A password login needs a leader. Members may still respond without one.
+  const retriesAnonymously = first.members === undefined && options.user !== undefined && isConnected(first.db);
+  const { db, members, error } = retriesAnonymously
+    ? await listMembers({ ...options, timeoutMs, user: undefined, password: undefined })
+    : first;
+  const dialing = { tls: connectionOptionsOf(options.tls as TlsOptions | undefined), timeoutMs };
+  const urls = new Set([...(members ?? []).flatMap((member) => advertisedUrls(db, member)), ...givenUrls(db)]);
+  const [probes, peerCertificates] = await Promise.all([
+    Promise.all([...urls].map((url) => probe(db, url, dialing))),
+    Promise.all((members ?? []).map((member) => peerCertificatesOf(member, dialing))),
+  ]);
+  await resample(probes);
+  const clients = [first.db, db, ...probes.map(({ connection }) => connection.client)];
+  await Promise.all(clients.map((client) => client.close({ force: true })));
+  const refusal = [error, ...probes.map((one) => one.error)].find(isRefusal);
+  const own = probes.filter(({ status }) => members?.some(({ id }) => id === status?.memberId) ?? status !== undefined);
+  const statuses = own.map(({ status }) => status!).sort((a, b) => b.raftAppliedIndex - a.raftAppliedIndex);
+  const [latest] = statuses;
+  const isForeign = ({ status }: Probe): boolean => Boolean(latest && status && status.clusterId !== latest.clusterId);
+  return {
+    nowMs: Date.now(),
+    members:
+      members?.map((member, i) => listed(member, advertisedUrls(db, member), probes, peerCertificates[i]!)) ??
+      probes.map(unlisted),
+    hasMemberList: members !== undefined,
+    alarms: latest && alarmsIn(latest),
+    authError: refusal === undefined ? undefined : messageOf(first.error ?? refusal),
+    foreignEndpoints: probes.filter(isForeign).flatMap(({ url }) => (givenUrls(db).includes(url) ? [url] : [])),
+    clientCertificate: clientCertificateOf(dialing.tls),
+  };
+}
+
+async function listMembers(options: ConnectOptions): Promise<Listing> {
+  const hopeless = new AbortController();
+  const db: Client = createClient({
+    ...options,
+    onEndpointChange(status) {
+      options.onEndpointChange?.(status);
+      if (db.endpoints.every(({ state, isLearner }) => state === "down" || isLearner)) hopeless.abort();
+    },
+  });
+  try {
+    const members = await db.cluster.members({ serializable: true, signal: hopeless.signal });
+    return { db, members: members.sort((a, b) => (a.name < b.name ? -1 : 1)), error: undefined };
+  } catch (error) {
+    return { db, members: undefined, error };
+  }
+}
+
+function isConnected(db: Client): boolean {
+  return db.endpoints.some(({ state }) => state === "ready");
+}
+
+function isRefusal(error: unknown): boolean {
+  return hasCode(error, "Unauthenticated") || hasCode(error, "PermissionDenied") || hasCode(error, "AuthFailed");
+}
+
+async function probe(db: Client, url: string, dialing: Dialing): Promise<Probe> {
+  const connection = direct(db, url);
+  const [address] = parsed(connection.client.endpoints.map((endpoint) => endpoint.url));
+  const [answer, reply, certificates] = await Promise.all([
+    statusOf(connection).then(
+      (status) => ({ status, error: undefined }),
+      (error: unknown) => ({ status: undefined, error }),
+    ),
+    httpGet(address!, "/metrics", dialing),
+    certificatesAt(address!, "server", dialing),
+  ]);
+  // A member that serves metrics but no gRPC is of no use to a client, and must count as unreachable.
+  const metrics = reply?.status === 200 && isConnected(connection.client) ? reply.text : "";
+  return { url, connection, ...answer, metrics, certificates };
+}
+
+/** Asks the leader again and then the others, so that the time between the responses does not count as lag. */
+async function resample(probes: readonly Probe[]): Promise<void> {
+  const refresh = async (one: Probe): Promise<void> => {
+    one.status = await statusOf(one.connection).catch(() => one.status);
+  };
+  const responding = probes.filter(({ status }) => status !== undefined);
+  const leaders = responding.filter(({ status }) => status?.leader === status?.memberId);
+  await Promise.all(leaders.map(refresh));
+  await Promise.all(responding.filter((one) => !leaders.includes(one)).map(refresh));
+}
+
+async function peerCertificatesOf({ peerUrls }: Member, dialing: Dialing): Promise<ObservedCertificate[]> {
+  return (await Promise.all(parsed(peerUrls).map((url) => certificatesAt(url, "peer", dialing)))).flat();
+}
+
+function listed(
+  { id, name, peerUrls, clientUrls, isLearner }: Member,
+  urls: readonly string[],
+  probes: readonly Probe[],
+  peerCertificates: readonly ObservedCertificate[],
+): ObservedMember {
+  const found = probes.find((one) => identify(one)?.id === id);
+  const asked = found ?? probes.find(({ url }) => urls.includes(url));
+  return {
+    ...{ id, name, peerUrls, isLearner },
+    endpoint: asked?.url ?? clientUrls[0],
+    state: found && identify(found)?.state,
+    error: found === undefined ? whyMissing(asked) : undefined,
+    certificates: [...(asked?.certificates ?? []), ...peerCertificates],
+  };
+}
+
+function unlisted(one: Probe): ObservedMember {
+  const { id, isLearner = false, state } = identify(one) ?? {};
+  const error = state === undefined ? whyMissing(one) : undefined;
+  return { id, name: "", peerUrls: [], isLearner, endpoint: one.url, state, error, certificates: one.certificates };
+}
+
+function identify({ status, metrics }: Probe): Identified | undefined {
+  return stateOf(status, metrics);
+}
+
+function whyMissing(asked: Probe | undefined): string {
+  if (asked === undefined) return "it advertises no client URL that these connection flags allow";
+  const other = identify(asked);
+  return other === undefined ? messageOf(asked.error) : `member ${idToHex(other.id)} responds at its client URL`;
+}
+
+function parsed(urls: readonly string[]): MemberUrl[] {
+  return urls.map(parseMemberUrl).flatMap((url) => ("value" in url ? [url.value] : []));
+}
+
+/** The command line gives certificates as text. */
+function connectionOptionsOf({ ca, cert, key, insecureSkipVerify }: TlsOptions = {}): Dialing["tls"] {
+  const files = Object.entries({ ca, cert, key }).filter(([, pem]) => pem !== undefined);
+  return { ...Object.fromEntries(files), rejectUnauthorized: insecureSkipVerify !== true };
+}

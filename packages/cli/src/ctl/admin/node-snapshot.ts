@@ -1,0 +1,46 @@
+/** `snapshot save`. The other snapshot commands work on files, and are a separate program. */
+import { formatBytes } from "../../format-bytes.ts";
+import { saveSnapshot } from "../../snapshot/node-save.ts";
+import { type Command, command } from "../command.ts";
+import { usageError } from "../failure.ts";
+import { healthyEndpoint, via } from "./members.ts";
+
+const save = command({
+  name: "save",
+  summary: "save a snapshot of a running cluster",
+  about:
+    "Saves a snapshot from one of the endpoints, and verifies its SHA-256. Only you can read the file. " +
+    "After a failure an existing file is unchanged.",
+  args: "<file>",
+  async run({ connect, out, interruption }, [file = ""]) {
+    if (file === "-") throw usageError("a snapshot cannot go to standard output: name a file");
+    const db = await connect();
+    const url = await healthyEndpoint(db);
+    const signal = interruption();
+    const onProgress = (received: number, total: number): void =>
+      out.progress(`saving ${file}: ${formatBytes(received)} of ${formatBytes(total)}`);
+    const size = await via(db, url, async (client) => {
+      // After a linearizable read, the member has every write that was acknowledged before this command.
+      if (url !== undefined) await client.cluster.members({ signal });
+      return saveSnapshot(file, client.maintenance.snapshot({ signal, onProgress }));
+    });
+    if (url === undefined) out.note("Warning: no endpoint is a voter with a leader; the latest writes may be missing.");
+    out.result({ file, size, endpoint: url }, `Snapshot saved at ${file} (${formatBytes(size)})`);
+  },
+});
+
+/** For help and completion. */
+function elsewhere(name: string, summary: string): Command {
+  const about = `See quorate snapshot ${name} --help.`;
+  return command({ name, summary, about, args: "<file>", run: (): Promise<void> => Promise.reject(usageError(about)) });
+}
+
+export const snapshot: Command = {
+  name: "snapshot",
+  summary: "back up and restore",
+  commands: [
+    save,
+    elsewhere("restore", "create a data directory from a snapshot"),
+    elsewhere("status", "check a file"),
+  ],
+};

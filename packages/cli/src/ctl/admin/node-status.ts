@@ -1,0 +1,98 @@
+/** `status`: prints the members and the problems of a cluster, with advice. The client package judges. */
+import { idToHex } from "@quorate/base";
+import { diagnose, lagOf, type Observations, type ObservedMember, type Problem } from "@quorate/client";
+import { printable, shellWord } from "@quorate/flags";
+import { formatBytes } from "../../format-bytes.ts";
+import { type Command, command, flagName } from "../command.ts";
+import { EXIT } from "../failure.ts";
+import type { Globals } from "../global-flags.ts";
+import type { Cell, Output } from "../output.ts";
+import { observe } from "./node-observe.ts";
+
+const HEADING = ["NAME", "ID", "ENDPOINT", "ROLE", "VERSION", "LAG", "SIZE", "CERT EXPIRES"];
+/** The connection flags that advice repeats. None is a secret. */
+const REPEATED = [
+  ...(["endpoints", "user", "cacert", "cert", "key", "insecureTransport", "insecureSkipTlsVerify"] as const),
+  ...(["discoverySrv", "discoverySrvName", "insecureDiscovery"] as const),
+];
+
+export const status: Command = command({
+  name: "status",
+  summary: "check the cluster",
+  about:
+    "Shows each member's role, lag, size against its quota and certificate expiry, and says what to do about each " +
+    "problem. Works without a quorum. Exits with 1 after an error, and with 0 if there are only warnings. " +
+    "A member gets 5 seconds, or --command-timeout, to respond.",
+  async run({ connectOptions, out, givenFlags }) {
+    const options = await connectOptions();
+    const cluster = await observe(options);
+    const problems = diagnose(cluster);
+    if (out.isJson) out.json(jsonOf(cluster, problems));
+    else {
+      printMembers(out, cluster);
+      const flags = connectionFlags({ ...givenFlags, user: givenFlags.user && options.user });
+      for (const problem of problems) printProblem(out, problem, flags);
+      if (problems.length === 0) out.line("No problems found.");
+    }
+    return problems.some(({ severity }) => severity === "error") ? EXIT.no : 0;
+  },
+});
+
+function revisionOf({ members }: Observations): number | undefined {
+  return Math.max(0, ...members.map(({ state }) => state?.revision ?? 0)) || undefined;
+}
+
+function jsonOf(cluster: Observations, problems: readonly Problem[]): object {
+  const members = cluster.members.map((member) => {
+    const { state, ...rest } = member;
+    return { ...rest, ...state, lag: lagOf(member, cluster) };
+  });
+  const leader = cluster.members.find(({ state }) => state?.isLeader)?.id;
+  return { leader, revision: revisionOf(cluster), members, alarms: cluster.alarms, problems };
+}
+
+function printMembers(out: Output, cluster: Observations): void {
+  const { members, alarms } = cluster;
+  const columns = HEADING.length - Number(members.every(({ certificates }) => certificates.length === 0));
+  out.table(
+    HEADING.slice(0, columns),
+    members.map((member) => rowOf(member, cluster).slice(0, columns)),
+  );
+  const alarmText = alarms === undefined ? "unknown" : [...new Set(alarms.map(({ type }) => type))].join(", ");
+  out.line("");
+  out.line(`Revision: ${revisionOf(cluster) ?? "unknown"}. Alarms: ${alarmText || "none"}.`);
+}
+
+function rowOf(member: ObservedMember, cluster: Observations): Cell[] {
+  const { name, id, endpoint, state, certificates } = member;
+  const quota = state?.quota === undefined ? "" : ` of ${formatBytes(state.quota)}`;
+  const expiryMs = Math.min(...certificates.map(({ validToMs }) => validToMs));
+  const cells = [
+    ...[name || undefined, id && idToHex(id), endpoint, roleOf(member), state?.version, lagOf(member, cluster)],
+    state && `${formatBytes(state.dbSize)}${quota}`,
+    Number.isFinite(expiryMs) ? new Date(expiryMs).toISOString().slice(0, 10) : undefined,
+  ];
+  return cells.map((cell) => printable(`${cell ?? "-"}`));
+}
+
+function roleOf({ state, endpoint, isLearner }: ObservedMember): string {
+  if (state === undefined) return endpoint === undefined ? "unstarted" : "unreachable";
+  if (!state.hasLeader) return "leaderless";
+  if (state.isLeader) return "leader";
+  return isLearner ? "learner" : "follower";
+}
+
+/** Escaped also in a pipe, so that a member's name cannot forge a line of advice. */
+function printProblem(out: Output, { severity, summary, advice }: Problem, flags: readonly string[]): void {
+  out.line("");
+  out.line(printable(`${severity === "error" ? "Error" : "Warning"}: ${summary}`));
+  for (const { text, command: words } of advice) {
+    out.line(printable(`  - ${text}${words === undefined ? "." : ":"}`));
+    if (words !== undefined) out.line(`      quorate ${[...words, ...flags].map(shellWord).join(" ")}`);
+  }
+}
+
+/** Variables need no repeating: they are still set when the user runs the command. */
+function connectionFlags(given: Partial<Globals>): string[] {
+  return REPEATED.flatMap((key) => (given[key] === undefined ? [] : [`--${flagName(key)}=${given[key]}`]));
+}

@@ -1,0 +1,16 @@
+/** Reads single values from the body of a member's /metrics. */
+
+/** The value of a metric without labels. */
+export function gaugeIn(metrics: string, name: string): number | undefined {
+  const value = Number(new RegExp(`^${name} (\\S+)$`, "m").exec(metrics)?.[1]);
+  return Number.isFinite(value) ? value : undefined;
+}
+
+/** The value of a metric's first label. */
+export function labelIn(metrics: string, name: string): string | undefined {
+  return new RegExp(`^${name}\\{\\w+="([^"\\n]*)"`, "m").exec(metrics)?.[1];
+}
+
+export function quotaIn(metrics: string): number | undefined {
+  return gaugeIn(metrics, "etcd_server_quota_backend_bytes");
+}

@@ -1,0 +1,72 @@
+/** Writes a snapshot to a file. The file appears only when it is complete, verified and synced. */
+import { rmSync, statSync } from "node:fs";
+import type { FileHandle } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+
+const DIGEST_BYTES = 32;
+const WRITE_BYTES = 1024 * 1024;
+
+/** Resolves to the size. `chunks` end with the SHA-256 of what precedes it. After a failure, `path` is unchanged. */
+export async function saveSnapshot(path: string, chunks: AsyncIterable<Uint8Array>): Promise<number> {
+  // The rename would replace a device such as /dev/null.
+  if (path === "" || path.endsWith("/") || statSync(path, { throwIfNoEntry: false })?.isFile() === false)
+    throw new Error(`"${path}" is not a regular file`);
+  const temporary = join(dirname(path), `.${basename(path).slice(0, 40)}.${crypto.randomUUID().slice(0, 8)}.part`);
+  const fs = process.getBuiltinModule("node:fs/promises");
+  // A snapshot has all values and password hashes, so only its owner may read it.
+  const file = await fs.open(temporary, "wx", 0o600).catch((error: Error) => {
+    throw new Error(`cannot write to the directory ${dirname(path)}: ${error.message.split(", open ")[0]}`);
+  });
+  try {
+    const size = await writeVerified(file, chunks);
+    await file.close();
+    await fs.rename(temporary, path);
+    await syncDirectory(dirname(path));
+    return size;
+  } finally {
+    await file.close();
+    rmSync(temporary, { force: true });
+  }
+}
+
+async function writeVerified(file: FileHandle, chunks: AsyncIterable<Uint8Array>): Promise<number> {
+  const hash = process.getBuiltinModule("node:crypto").createHash("sha256");
+  let tail: Buffer = Buffer.alloc(0);
+  let size = 0;
+  for await (const batch of batched(chunks)) {
+    const unhashed = Buffer.concat([tail, batch]);
+    hash.update(unhashed.subarray(0, -DIGEST_BYTES));
+    tail = unhashed.subarray(-DIGEST_BYTES);
+    size += batch.length;
+    await file.writeFile(batch);
+  }
+  if (size <= DIGEST_BYTES || !hash.digest().equals(tail))
+    throw new Error("the snapshot is damaged or incomplete: its SHA-256 does not match");
+  await file.sync();
+  return size;
+}
+
+/** Members send 32 KiB at a time. */
+async function* batched(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+  let pending: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of chunks) {
+    pending.push(chunk);
+    length += chunk.length;
+    if (length < WRITE_BYTES) continue;
+    yield Buffer.concat(pending);
+    [pending, length] = [[], 0];
+  }
+  yield Buffer.concat(pending);
+}
+
+/** Not storage's function, which would load LMDB into a client command. Windows cannot sync a directory. */
+async function syncDirectory(path: string): Promise<void> {
+  if (process.platform === "win32") return;
+  const directory = await process.getBuiltinModule("node:fs/promises").open(path, "r");
+  try {
+    await directory.sync();
+  } finally {
+    await directory.close();
+  }
+}

@@ -1,0 +1,79 @@
+/** `quorate dev` as a user runs it. The raft example's test covers the choice of default ports. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import { describe, it, type TestContext } from "node:test";
+import { SERVER_MAIN } from "@quorate/harness";
+import { canListen, freePort, type Spawned, spawnNode, tempFolder, waitUntil } from "@quorate/testkit";
+
+/** The first of `count` consecutive free ports. */
+async function freeRun(count: number): Promise<number> {
+  let first = await freePort();
+  for (let length = 1; length < count; length++) {
+    const port = await freePort();
+    if (port !== first + length) [first, length] = [port, 0];
+  }
+  return first;
+}
+
+function dev(t: TestContext, dir: string, ...flags: string[]): Spawned {
+  const spawned = spawnNode([SERVER_MAIN, "dev", dir, ...flags], join(tempFolder(), "dev.log"));
+  t.after(async () => {
+    spawned.child.kill("SIGTERM");
+    await spawned.exited;
+  });
+  return spawned;
+}
+
+function welcome({ output }: Spawned): Promise<string> {
+  return waitUntil("the welcome is printed", 60_000, () => (output().includes("Ctrl-C stops") ? output() : undefined));
+}
+
+async function refuses({ exited, output }: Spawned, message: RegExp): Promise<void> {
+  assert.notEqual((await exited).code, 0);
+  assert.match(output(), message);
+}
+
+/** Runs the suggested commands whose lines match. */
+function tryOut(text: string, wanted: RegExp): string {
+  const lines = text.match(/^ {2}.*/gm)!.filter((line) => wanted.test(line));
+  const script = ['quorate() { "$NODE" "$MAIN" "$@"; }', ...lines].join("\n").replaceAll("npx ", "");
+  const env = { NODE: process.execPath, MAIN: SERVER_MAIN };
+  const { status, stdout, stderr } = spawnSync("/bin/sh", ["-ec", script], { env, encoding: "utf8" });
+  assert.equal(status, 0, stdout + stderr);
+  return stdout;
+}
+
+describe("cli/process-dev", () => {
+  it("starts a cluster whose suggested commands work, stops it on Ctrl-C, and keeps its data", async (t) => {
+    const [dir, port] = [join(tempFolder(), "data"), await freeRun(4)];
+    const first = dev(t, dir, "--members=2", `--port=${port}`);
+    assert.match(tryOut(await welcome(first), /./), /^OK\nhello, quorummember-1\t.*\nmember-2\t[\s\S]*No problems/);
+    await refuses(dev(t, dir), new RegExp(`port ${port} is in use: .* running already`));
+    await refuses(dev(t, dir, "--members=3"), /created with --members 2/);
+    first.child.kill("SIGINT");
+    assert.deepEqual(await first.exited, { code: 0, signal: null });
+    for (let i = 0; i < 4; i++) assert.ok(await canListen(port + i));
+
+    const second = dev(t, dir);
+    const text = await welcome(second);
+    assert.equal(tryOut(text, /export| get /), "hello, quorum");
+    tryOut(text.replace("quorate status", "quorate member remove member-2 || true"), /export|remove/);
+    await refuses(second, /member 2 ended .*member-2\.log/);
+    assert.match(readFileSync(join(dir, "member-1.log"), "utf8"), /received signal/);
+    assert.ok(await canListen(port));
+  });
+
+  it("names a port that is in use, and creates nothing", async (t) => {
+    const [dir, port] = [join(tempFolder(), "data"), await freeRun(2)];
+    const server = createServer();
+    await new Promise<void>((done) => server.listen(port + 1, "127.0.0.1", done));
+    t.after(() => server.close());
+    await refuses(dev(t, dir, "--members=1", `--port=${port}`), new RegExp(`port ${port + 1} is in use: .*--port`));
+    await refuses(dev(t, dir, "--port=65534"), /exceed 65535/);
+    await refuses(dev(t, dir, "--members=0"), /--members must be 1 to 9/);
+    assert.equal(existsSync(dir), false);
+  });
+});

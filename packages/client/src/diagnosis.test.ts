@@ -1,0 +1,150 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import {
+  diagnose,
+  lagOf,
+  type MemberState,
+  type Observations,
+  type ObservedCertificate,
+  type ObservedMember,
+} from "./diagnosis.ts";
+
+const DAY_MS = 86_400_000;
+const NOW_MS = Date.UTC(2030, 0, 1);
+
+function member(n: number, state: Partial<MemberState> = {}, rest: Partial<ObservedMember> = {}): ObservedMember {
+  return {
+    id: 0xa0n + BigInt(n),
+    name: `m${n}`,
+    endpoint: `http://h${n}:2379`,
+    peerUrls: [`http://h${n}:2380`],
+    isLearner: false,
+    error: undefined,
+    certificates: [],
+    state: {
+      ...{ version: "3.5.30", isLeader: n === 1, hasLeader: true, revision: 70, compactRevision: 10 },
+      ...{ commitIndex: 9_000, appliedIndex: 9_000, dbSize: 100, dbSizeInUse: 50, quota: 1_000, memory: "ok" },
+      ...state,
+    },
+    ...rest,
+  };
+}
+
+const dead = (n: number): ObservedMember => member(n, {}, { state: undefined, error: "refused" });
+const leaderless = (n: number): ObservedMember => member(n, { isLeader: false, hasLeader: false });
+const withThird = (third: ObservedMember) => ({ members: [member(1), member(2), third] });
+const alarms = (type: "NOSPACE" | "CORRUPT", ...ids: bigint[]) => ({
+  alarms: ids.map((memberId) => ({ memberId, type })),
+});
+
+function certificate(use: ObservedCertificate["use"], fromDay: number, toDay: number): ObservedCertificate {
+  return { use, subject: "CN=x", validFromMs: NOW_MS + fromDay * DAY_MS, validToMs: NOW_MS + toDay * DAY_MS };
+}
+
+function certified(...args: Parameters<typeof certificate>): Partial<Observations> {
+  return withThird(member(3, {}, { certificates: [certificate(...args)] }));
+}
+
+function cluster(changes: Partial<Observations>): Observations {
+  const healthy = { nowMs: NOW_MS, hasMemberList: true, alarms: [], foreignEndpoints: [], ...withThird(member(3)) };
+  return { ...healthy, authError: undefined, clientCertificate: undefined, ...changes };
+}
+
+/** Each problem is "severity code", followed by its commands. */
+const CASES: readonly (readonly [title: string, changes: Partial<Observations>, problems: string[], first?: RegExp])[] =
+  [
+    ["a healthy cluster", {}, []],
+    ["a dead member", withThird(dead(3)), ["error MemberUnreachable; member remove a3"], /^m3 .*: refused$/],
+    [
+      "a lost quorum, without commands that need one",
+      { members: [leaderless(1), dead(2), dead(3)] },
+      ["error NoLeader", "error MemberUnreachable", "error MemberUnreachable"],
+      /1 of 3 voters respond, and a quorum is 2/,
+    ],
+    [
+      "a learner, which does not count for the quorum",
+      { members: [leaderless(1), dead(2), { ...leaderless(3), isLearner: true }] },
+      ["error NoLeader", "error MemberUnreachable"],
+      /1 of 2 voters/,
+    ],
+    ["an election", { members: [1, 2, 3].map(leaderless) }, ["error NoLeader"], /3 of 3/],
+    ["no response", { members: [dead(1)], hasMemberList: false }, ["error Unreachable", "error MemberUnreachable"]],
+    ["a member that is cut off", withThird(leaderless(3)), ["error MemberCutOff"]],
+    [
+      "a member that has not started",
+      withThird({ ...dead(3), name: "", endpoint: undefined }),
+      ["error MemberNotStarted; member remove a3"],
+      /^a3 /,
+    ],
+    ["a member that is joining", withThird(member(3, {}, { name: "" })), ["error MemberNotStarted"], /joining/],
+    ["the greatest tolerated lag", withThird(member(3, { appliedIndex: 4_000 })), []],
+    ["more lag", withThird(member(3, { appliedIndex: 3_999 })), ["warning MemberLags"], /5001 entries/],
+    ["a learner in sync", withThird(member(3, {}, { isLearner: true })), ["warning Learner; member promote a3"]],
+    ["a learner that lags", withThird(member(3, { appliedIndex: 1 }, { isLearner: true })), ["warning MemberLags"]],
+    ["80% of the quota", withThird(member(3, { dbSize: 800 })), []],
+    ["no quota", withThird(member(3, { dbSize: 1e12, quota: undefined })), []],
+    [
+      "90% of the quota",
+      withThird(member(3, { dbSize: 900 })),
+      ["warning NearQuota; compact 70 --physical; defrag --cluster"],
+      /^m3 uses 90% of the quota$/,
+    ],
+    [
+      "NOSPACE",
+      alarms("NOSPACE", 0xa1n, 0xa2n),
+      ["error NoSpace; compact 70 --physical; defrag --cluster; alarm disarm"],
+    ],
+    [
+      "NOSPACE after a compaction",
+      { ...alarms("NOSPACE", 0xa1n), members: [member(1, { compactRevision: 70 })] },
+      ["error NoSpace; defrag --cluster; alarm disarm"],
+    ],
+    [
+      "one corrupt member",
+      alarms("CORRUPT", 0xa3n),
+      ["error Corrupt; member remove a3; alarm disarm; member add m3 --peer-urls http://h3:2380"],
+    ],
+    ["a corrupt member that was removed", alarms("CORRUPT", 0xffn), ["error Corrupt; alarm disarm"]],
+    ["corruption without a majority", alarms("CORRUPT", 0n), ["error Corrupt"], /no majority/],
+    ["two corrupt members", alarms("CORRUPT", 0xa1n, 0xa2n), ["error Corrupt"], /no majority/],
+    [
+      "memory, with the error first",
+      { members: [member(1, { memory: "high" }), member(2, { memory: "exhausted" })] },
+      ["error Memory", "warning Memory"],
+      /^m2 has reached/,
+    ],
+    ["a certificate with 31 days left", certified("server", -334, 31), []],
+    ["one with 29 days left", certified("peer", -336, 29), ["warning Certificate"], /peer .* m3 expires at 2030-01-30/],
+    ["a short-lived certificate", certified("server", -1, 1), []],
+    ["a short-lived one near its end", certified("server", -9, 1), ["warning Certificate"]],
+    ["an expired certificate", certified("server", -9, -1), ["error Certificate"], /expired at 2029-12-31 00:00 UTC/],
+    ["a certificate from the future", certified("server", 1, 99), ["error Certificate"], /not valid before/],
+    ["the client's certificate", { clientCertificate: certificate("client", -9, -1) }, ["error Certificate"], /^Your/],
+    [
+      "a CA, once",
+      { members: [1, 2].map((n) => member(n, {}, { certificates: [certificate("ca", -999, 5)] })) },
+      ["warning Certificate"],
+      /CA certificate CN=x/,
+    ],
+    ["a refused login", { authError: "permission denied" }, ["error AccessDenied"], /permission denied/],
+    ["an endpoint of another cluster", { foreignEndpoints: ["http://x:1"] }, ["error ForeignEndpoint"], /x:1/],
+  ];
+
+describe("client/diagnosis", () => {
+  for (const [title, changes, expected, first] of CASES) {
+    it(`judges ${title}`, () => {
+      const problems = diagnose(cluster(changes));
+      const found = problems.map(({ severity, code, advice }) =>
+        [`${severity} ${code}`, ...advice.flatMap(({ command }) => command?.join(" ") ?? [])].join("; "),
+      );
+      assert.deepEqual(found, expected);
+      for (const { advice } of problems) assert.notEqual(advice.length, 0);
+      if (first !== undefined) assert.match(problems[0]!.summary, first);
+    });
+  }
+
+  it("knows the lag only with a leader, and never reports a negative one", () => {
+    assert.equal(lagOf(member(2), cluster({ members: [dead(1), member(2)] })), undefined);
+    assert.equal(lagOf(member(2, { appliedIndex: 9_001 }), cluster({})), 0);
+  });
+});

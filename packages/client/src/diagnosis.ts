@@ -1,0 +1,291 @@
+/**
+ * Turns what was observed of a cluster into problems, each with advice. It is pure and runs in a browser. Texts contain
+ * names and errors from the cluster as they are, so whoever shows them must escape them.
+ */
+import { idToHex } from "@quorate/base";
+import type { Alarm } from "./maintenance.ts";
+
+/** What a member reports about itself. */
+export type MemberState = {
+  readonly version: string;
+  readonly isLeader: boolean;
+  readonly hasLeader: boolean;
+  readonly revision: number;
+  readonly compactRevision: number | undefined;
+  readonly commitIndex: number;
+  readonly appliedIndex: number;
+  readonly dbSize: number;
+  readonly dbSizeInUse: number;
+  /** Undefined if it is unknown, or there is none. */
+  readonly quota: number | undefined;
+  /** Only Quorate reports it. */
+  readonly memory: "ok" | "high" | "exhausted" | undefined;
+};
+
+export type ObservedCertificate = {
+  /** Of a member's client port or peer port, of the observer, or of a CA that signed one of these. */
+  readonly use: "server" | "peer" | "client" | "ca";
+  readonly subject: string;
+  readonly validFromMs: number;
+  readonly validToMs: number;
+};
+
+export type ObservedMember = {
+  /** Undefined for an endpoint that does not respond, if the member list is unknown. */
+  readonly id: bigint | undefined;
+  /** Empty if it is unknown. */
+  readonly name: string;
+  /** Where it was asked. Undefined if it has never started, and so has no client URL. */
+  readonly endpoint: string | undefined;
+  readonly peerUrls: readonly string[];
+  readonly isLearner: boolean;
+  readonly state: MemberState | undefined;
+  /** Why there is no state. */
+  readonly error: string | undefined;
+  readonly certificates: readonly ObservedCertificate[];
+};
+
+export type Observations = {
+  readonly nowMs: number;
+  readonly members: readonly ObservedMember[];
+  /** If not, `members` has only the endpoints that the observer was given. */
+  readonly hasMemberList: boolean;
+  /** Undefined if no member has reported them. */
+  readonly alarms: readonly Alarm[] | undefined;
+  /** Why members refused the observer's login or calls. */
+  readonly authError: string | undefined;
+  /** Given endpoints that belong to another cluster. */
+  readonly foreignEndpoints: readonly string[];
+  readonly clientCertificate: ObservedCertificate | undefined;
+};
+
+/** `command` has the arguments of `quorate`, without those for the connection. */
+export type Step = { readonly text: string; readonly command?: readonly string[] };
+
+export type Problem = {
+  readonly code:
+    | "Unreachable"
+    | "NoLeader"
+    | "MemberUnreachable"
+    | "MemberNotStarted"
+    | "MemberCutOff"
+    | "MemberLags"
+    | "Learner"
+    | "NoSpace"
+    | "NearQuota"
+    | "Corrupt"
+    | "Memory"
+    | "Certificate"
+    | "AccessDenied"
+    | "ForeignEndpoint";
+  /** An error needs action now. */
+  readonly severity: "error" | "warning";
+  readonly summary: string;
+  readonly advice: readonly Step[];
+};
+
+/** The fraction of its quota from which a database is nearly full. */
+export const NEARLY_FULL = 0.8;
+/** In entries. With such a backlog of its own, a member refuses writes. */
+const MAX_LAG = 5_000;
+const DAY_MS = 86_400_000;
+/** A certificate is due for renewal in its last 30 days or, if it is short-lived, in the last fifth of its life. */
+const RENEW_WITHIN_MS = 30 * DAY_MS;
+const RENEW_WITHIN_FRACTION = 0.2;
+const DISARM: Step = { text: "Allow writes again", command: ["alarm", "disarm"] };
+
+/** Errors come first. */
+export function diagnose(cluster: Observations): Problem[] {
+  const problems = [
+    ...checkLeader(cluster),
+    ...checkAccess(cluster),
+    ...checkCorruption(cluster),
+    ...checkSpace(cluster),
+    ...cluster.members.flatMap((member) => [...checkMember(member, cluster), ...checkMemory(member)]),
+    ...checkCertificates(cluster),
+  ];
+  return problems.sort((a, b) => Number(b.severity === "error") - Number(a.severity === "error"));
+}
+
+/** The committed entries that a member has not applied yet. Undefined unless it and the leader have responded. */
+export function lagOf({ state }: ObservedMember, { members }: Observations): number | undefined {
+  const commits = members.flatMap((member) => (member.state?.isLeader === true ? [member.state.commitIndex] : []));
+  if (state === undefined || commits.length === 0) return undefined;
+  return Math.max(0, Math.max(...commits) - state.appliedIndex);
+}
+
+/** The best name that is known. */
+export function labelOf({ name, id, endpoint }: ObservedMember): string {
+  return name || (id === undefined ? (endpoint ?? "") : idToHex(id));
+}
+
+function hasLeader({ members }: Observations): boolean {
+  return members.some(({ state }) => state?.hasLeader);
+}
+
+function checkLeader(cluster: Observations): Problem[] {
+  const { members, hasMemberList, authError } = cluster;
+  if (hasLeader(cluster)) return [];
+  if (members.every(({ state }) => state === undefined)) {
+    if (authError !== undefined) return [];
+    const advice = [{ text: "Check that the members are running, and that the endpoints and TLS settings are right" }];
+    return [{ code: "Unreachable", severity: "error", summary: "No member responds", advice }];
+  }
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const up = voters.filter(({ state }) => state !== undefined).length;
+  const quorum = Math.floor(voters.length / 2) + 1;
+  const count = hasMemberList ? `: ${up} of ${voters.length} voters respond, and a quorum is ${quorum}` : "";
+  const advice =
+    hasMemberList && up >= quorum
+      ? [{ text: "An election takes seconds. If this lasts, check that the members reach each other's peer URLs" }]
+      : [
+          { text: "Start the members that are down. The cluster recovers by itself when a majority is connected" },
+          {
+            text:
+              "Only if a majority is lost for good: restore a snapshot, or restart one surviving member with " +
+              "--force-new-cluster and add new members to it. Both can lose the latest writes",
+          },
+        ];
+  const summary = `The cluster has no leader and accepts no writes${count}`;
+  return [{ code: "NoLeader", severity: "error", summary, advice }];
+}
+
+function checkAccess({ authError, foreignEndpoints }: Observations): Problem[] {
+  const problems = foreignEndpoints.map(
+    (endpoint): Problem => ({
+      code: "ForeignEndpoint",
+      severity: "error",
+      summary: `${endpoint} belongs to another cluster`,
+      advice: [{ text: "Remove it from the endpoints: a client that uses both clusters splits its data" }],
+    }),
+  );
+  if (authError === undefined) return problems;
+  const summary = `This report is incomplete without a login: ${authError}`;
+  const advice = [{ text: "Log in as root, with --user or a client certificate. A password login needs a leader" }];
+  return [...problems, { code: "AccessDenied", severity: "error", summary, advice }];
+}
+
+function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
+  const { state, endpoint, peerUrls } = member;
+  const label = labelOf(member);
+  // Changes of membership need a leader.
+  const command = (text: string, verb: string): Step[] =>
+    member.id !== undefined && cluster.hasMemberList && hasLeader(cluster)
+      ? [{ text, command: ["member", verb, idToHex(member.id)] }]
+      : [];
+  if (state === undefined && endpoint === undefined) {
+    const start = { text: `Start it with --initial-cluster-state existing and the peer URL ${peerUrls.join(",")}` };
+    const advice = [start, ...command("Or, if it was added by mistake, remove it", "remove")];
+    return [{ code: "MemberNotStarted", severity: "error", summary: `${label} was added but has not started`, advice }];
+  }
+  if (state === undefined) {
+    const summary = `${label} cannot be reached: ${member.error}`;
+    const check = { text: `Start it if it is down. If it is running, read its log and check the path to ${endpoint}` };
+    const advice = [check, ...command("Only if its data is lost, remove it, and then add a new member", "remove")];
+    return [{ code: "MemberUnreachable", severity: "error", summary, advice }];
+  }
+  if (!state.hasLeader) {
+    if (!hasLeader(cluster)) return [];
+    const advice = [{ text: "Check the network and the peer certificates between it and the other members" }];
+    return [{ code: "MemberCutOff", severity: "error", summary: `${label} has no contact with the leader`, advice }];
+  }
+  if (cluster.hasMemberList && member.name === "") {
+    const advice = [{ text: "Wait until it has received the cluster's data" }];
+    return [{ code: "MemberNotStarted", severity: "error", summary: `${label} is still joining`, advice }];
+  }
+  const lag = lagOf(member, cluster);
+  if (lag !== undefined && lag > MAX_LAG) {
+    const advice = [{ text: "A member that has just started catches up. Otherwise check its disk, CPU and network" }];
+    return [{ code: "MemberLags", severity: "warning", summary: `${label} is ${lag} entries behind`, advice }];
+  }
+  if (!member.isLearner || lag === undefined) return [];
+  const summary = `${label} is a learner that has caught up; it does not vote`;
+  return [{ code: "Learner", severity: "warning", summary, advice: command("Make it a voter", "promote") }];
+}
+
+function checkCorruption({ alarms = [], members }: Observations): Problem[] {
+  const ids = alarms.filter(({ type }) => type === "CORRUPT").map(({ memberId }) => memberId);
+  const [id] = ids;
+  if (id === undefined) return [];
+  const problem = (what: string, ...advice: Step[]): Problem[] => [
+    { code: "Corrupt", severity: "error", summary: `The CORRUPT alarm blocks all writes: ${what}`, advice },
+  ];
+  const damaged = members.find((member) => member.id === id);
+  if (id === 0n || ids.length > 1 || (damaged !== undefined && members.length === 1))
+    return problem("no majority agrees on the data", { text: "Restore every member from a snapshot" });
+  if (damaged === undefined) return problem(`it names ${idToHex(id)}, which is no longer a member`, DISARM);
+  const label = labelOf(damaged);
+  return problem(
+    `the data of ${label} differs from the others'`,
+    { text: `Stop ${label} and move its data directory aside` },
+    { text: "Remove it", command: ["member", "remove", idToHex(id)] },
+    DISARM,
+    {
+      text: "Add it again, and start it with an empty directory",
+      command: ["member", "add", label, "--peer-urls", damaged.peerUrls.join(",")],
+    },
+  );
+}
+
+function checkSpace({ alarms = [], members }: Observations): Problem[] {
+  const states = members.flatMap(({ state }) => state ?? []);
+  const full = members.flatMap((member) => {
+    const { dbSize = 0, quota = Number.POSITIVE_INFINITY } = member.state ?? {};
+    return dbSize > quota * NEARLY_FULL ? [`${labelOf(member)} uses ${Math.round((100 * dbSize) / quota)}%`] : [];
+  });
+  const usage = full.length === 0 ? "" : `${full.join(", ")} of the quota`;
+  const isAlarmed = alarms.some(({ type }) => type === "NOSPACE");
+  if (!isAlarmed && full.length === 0) return [];
+  const revision = Math.max(0, ...states.map((state) => state.revision));
+  // A second compaction at the same revision would fail.
+  const hasHistory = states.every(({ compactRevision = 0 }) => compactRevision < revision);
+  const compact = { text: "Discard the history", command: ["compact", `${revision}`, "--physical"] };
+  const free = [...(hasHistory ? [compact] : []), { text: "Release the space", command: ["defrag", "--cluster"] }];
+  const more = { text: "If that is not enough, delete keys and repeat, or raise --quota-backend-bytes on each member" };
+  if (!isAlarmed) return [{ code: "NearQuota", severity: "warning", summary: usage, advice: [...free, more] }];
+  const cause = usage || "a database reached its quota, or a disk was full";
+  const summary = `The NOSPACE alarm blocks all writes except deletions: ${cause}`;
+  return [{ code: "NoSpace", severity: "error", summary, advice: [...free, DISARM, more] }];
+}
+
+function checkMemory(member: ObservedMember): Problem[] {
+  const { memory = "ok" } = member.state ?? {};
+  if (memory === "ok") return [];
+  const advice = [{ text: "Delete keys and compact, revoke leases, or restart the member with more memory" }];
+  const [severity, what] = memory === "high" ? (["warning", "is near"] as const) : (["error", "has reached"] as const);
+  return [{ code: "Memory", severity, summary: `${labelOf(member)} ${what} its memory limit`, advice }];
+}
+
+const RENEWALS: Readonly<Record<ObservedCertificate["use"], string>> = {
+  server: "Replace the files of its --cert-file and --key-file; no restart is needed",
+  peer: "Replace the files of its --peer-cert-file and --peer-key-file; no restart is needed",
+  client: "Get a new client certificate from the cluster's CA",
+  ca: "Give all members and clients a file with the old CA and a new one, then renew every certificate",
+};
+
+function checkCertificates({ members, clientCertificate, nowMs }: Observations): Problem[] {
+  // By title, so that a CA is reported once.
+  const all = new Map<string, ObservedCertificate>();
+  for (const member of members) {
+    for (const certificate of member.certificates) {
+      const { use, subject, validToMs } = certificate;
+      const title = use === "ca" ? `The CA certificate ${subject}` : `The ${use} certificate of ${labelOf(member)}`;
+      if (validToMs < (all.get(title)?.validToMs ?? Number.POSITIVE_INFINITY)) all.set(title, certificate);
+    }
+  }
+  if (clientCertificate !== undefined) all.set("Your client certificate", clientCertificate);
+  return [...all].flatMap(([title, { use, validFromMs, validToMs }]): Problem[] => {
+    const problem = (severity: Problem["severity"], what: string, text = RENEWALS[use]): Problem[] => [
+      { code: "Certificate", severity, summary: `${title} ${what}`, advice: [{ text }] },
+    ];
+    if (nowMs > validToMs) return problem("error", `expired at ${timeOf(validToMs)}`);
+    if (nowMs < validFromMs)
+      return problem("error", `is not valid before ${timeOf(validFromMs)}`, "Check the clocks here and at the CA");
+    const dueMs = Math.min(RENEW_WITHIN_MS, (validToMs - validFromMs) * RENEW_WITHIN_FRACTION);
+    return validToMs - nowMs < dueMs ? problem("warning", `expires at ${timeOf(validToMs)}`) : [];
+  });
+}
+
+function timeOf(ms: number): string {
+  return `${new Date(ms).toISOString().slice(0, 16).replace("T", " ")} UTC`;
+}
