@@ -77,7 +77,7 @@ describe("cli/process-ctl-usage", () => {
   symlinkSync(INSTALLED, join(folder, "quorate"));
   const SCRIPTS = {
     bash: `eval "$(quorate completion bash)"; COMP_LINE=$LINE COMP_POINT=\${#LINE} _quorate; printf '%s\\n' "\${COMPREPLY[@]}"`,
-    zsh: `compdef() {}; _describe() { print -l $found }; eval "$(quorate completion zsh)"
+    zsh: `compdef() {}; _describe() { print -l -- $found }; eval "$(quorate completion zsh)"
       words=("\${(@s: :)LINE}"); CURRENT=$#words; _quorate`,
     fish: 'quorate completion fish | source; complete -C "$LINE"',
   };
