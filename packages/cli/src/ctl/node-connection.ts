@@ -1,7 +1,14 @@
 /** Turns the connection flags into a connected client. */
 import { readFileSync } from "node:fs";
 import { messageOf } from "@quorate/base";
-import { type Client, type ConnectOptions, connect, type EndpointStatus, type TlsOptions } from "@quorate/client";
+import {
+  type Client,
+  type ConnectOptions,
+  connect,
+  type EndpointStatus,
+  resolveSrv,
+  type TlsOptions,
+} from "@quorate/client";
 import type { Context } from "./command.ts";
 import { EXIT, Failure, hasCode, usageError } from "./failure.ts";
 import type { Globals } from "./global-flags.ts";
@@ -15,15 +22,23 @@ const TLS_FLAGS: Readonly<Record<string, string>> = { ca: "--cacert", cert: "--c
 export async function connectOptionsOf(globals: Globals, { askSecret, out }: Context): Promise<Options> {
   const report = ({ url, state, problem }: EndpointStatus): void => out.note(`${url}: ${state} ${problem}`.trim());
   if (globals.endpoints?.length === 0) throw usageError("--endpoints is empty");
+  const { endpoints = DEFAULT_ENDPOINTS, tls } = await endpointsOf(globals);
   return {
-    endpoints: globals.endpoints ?? DEFAULT_ENDPOINTS,
-    tls: tlsOf(globals),
+    endpoints: typeof endpoints === "string" ? [endpoints] : endpoints,
+    tls,
     ...(await loginOf(globals, askSecret)),
     timeoutMs: globals.commandTimeout,
     connectTimeoutMs: globals.dialTimeout,
     sync: false,
     onEndpointChange: globals.debug ? report : undefined,
   };
+}
+
+function endpointsOf(globals: Globals): Promise<ConnectOptions> {
+  const { endpoints, discoverySrv: domain, discoverySrvName: serviceName, insecureDiscovery: insecure } = globals;
+  if (domain && endpoints !== undefined) throw usageError("give only one of --endpoints and --discovery-srv");
+  const srv = domain ? { domain, serviceName, insecure } : undefined;
+  return resolveSrv({ endpoints, srv, tls: tlsOf(globals), connectTimeoutMs: globals.dialTimeout });
 }
 
 /** Without --dial-timeout, gives up as soon as every endpoint has failed once. */

@@ -73,6 +73,10 @@ describe("cli/process-ctl-usage", () => {
     assert.match(wrong.err, /ETCDCTL_DIAL_TIMEOUT must be a duration/);
   });
 
+  it("hands --discovery-srv to the client, in place of ETCDCTL_ENDPOINTS", async () => {
+    assert.match((await ctl.run("get", "a", "-d", "not/a/domain")).err, /must be a domain name/);
+  });
+
   const folder = tempFolder();
   symlinkSync(INSTALLED, join(folder, "quorate"));
   const SCRIPTS = {
