@@ -4,8 +4,7 @@
 // do that, and go on without. A client command needs no flags, and must start quickly.
 import { dispatch } from "../dist/dispatch.js";
 
-if (dispatch(process.argv.slice(2)).program === "ctl") await import("../dist/ctl-main.js");
-else {
+if (dispatch(process.argv.slice(2)).program !== "ctl") {
   const { readFileSync } = process.getBuiltinModule("node:fs");
   const [, , , ...flags] = readFileSync(new URL("quorate", import.meta.url), "utf8")
     .split("\n", 1)[0]
@@ -14,5 +13,5 @@ else {
   // This file runs again, by the path that it was called with: that path names the process.
   if (!hasFlags && process.execve !== undefined && process.platform !== "win32")
     process.execve(process.execPath, [process.execPath, ...flags, ...process.argv.slice(1)]);
-  await import("../dist/quorate.js");
 }
+await import("../dist/quorate.js");

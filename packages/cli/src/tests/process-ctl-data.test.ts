@@ -1,7 +1,7 @@
 // @ts-nocheck: a test needs no annotations.
 /** The data commands as processes, against a member. */
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { type Client, connect } from "@quorate/client";
@@ -217,6 +217,18 @@ describe("cli/process-ctl-data", () => {
     await Promise.all([listener.shows(/\ntwo\n/), second.shows(/\ntwo\n/)]);
     await Promise.all([listener.stop("SIGINT"), second.stop("SIGINT")]);
     assert.equal((await ctl.run("elect", "el")).code, 1);
+  });
+
+  it("keeps its compiled code in the user's cache, and replaces a damaged one", async () => {
+    const cached = ctl.with({ HOME: folder });
+    assert.deepEqual(await cached.run("put", "cached", "v"), ok("OK\n"));
+    const file = join(folder, ".cache/quorate", ...readdirSync(join(folder, ".cache/quorate")));
+    const { ino } = statSync(file);
+    assert.deepEqual(await cached.run("get", "cached"), ok("v"));
+    assert.equal(statSync(file).ino, ino);
+    truncateSync(file, 1_000);
+    assert.deepEqual(await cached.run("get", "cached"), ok("v"));
+    assert.ok(statSync(file).size > 1_000);
   });
 
   it("connects with TLS, and says what is missing without", async () => {
