@@ -7,6 +7,8 @@ import type { TreeIndex } from "./tree-index.ts";
 export type RangeQuery = Omit<RangeRequest, "serializable"> & {
   /** The caller knows the count, so none is computed. */
   readonly uncounted?: boolean;
+  /** In key order only: the range ends, as at its limit, with the row that brings it to this size. */
+  readonly maxBytes?: number;
 };
 
 export type RangeResult = {

@@ -29,16 +29,17 @@ export class RangeRun {
   readonly #sink: RowSink;
   readonly #rev: number;
   readonly #range: KeyRange;
-  readonly #limit: number;
+  #limit: number;
   readonly #isFiltered: boolean;
   /** Keys that pass the filters and matter: the first so many in key order. */
-  readonly #wanted: number;
+  #wanted: number;
   /** Undefined where rows go out in key order. */
   readonly #selection: Selection<Order> | undefined;
   /** The count is known only when all keys were looked at. */
   #mustCount: boolean;
   #count = 0;
   #passed = 0;
+  #givenBytes = 0;
   /** The key that is looked at next; undefined when the walk is over. */
   #cursor: string | undefined;
   #done = false;
@@ -140,6 +141,15 @@ export class RangeRun {
   #give(main: number, sub: number, budget: Budget): void {
     const row = this.#rowAt(main, sub, budget);
     this.#sink.push(this.#query.keysOnly ? withoutValue(row) : row);
+    if (this.#query.maxBytes !== undefined) this.#limitBytes(row.length, this.#query.maxBytes);
+  }
+
+  /** Lowers the limit to the rows given so far, once they are large enough. */
+  #limitBytes(rowBytes: number, maxBytes: number): void {
+    this.#givenBytes += rowBytes;
+    if (this.#givenBytes < maxBytes) return;
+    this.#limit = this.#passed;
+    this.#wanted = this.#passed + 1;
   }
 
   #rowAt(main: number, sub: number, budget: Budget): Uint8Array {

@@ -3,6 +3,7 @@
  * it, and open streams stay open. Only after that do they fail with "no leader", which makes clients such as
  * kube-apiserver drop their watches and caches.
  */
+import type { Cancel } from "@quorate/base";
 import type { Call } from "../call/call.ts";
 import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
@@ -32,6 +33,8 @@ export class LeaderGate {
   #hasSeenLeader = false;
   /** Polls without a leader until no election is expected any more. */
   #pollsLeft = MAX_POLLS_AFTER_START;
+  #pollsWithoutLeader = 0;
+  readonly #quorumObservers = new Set<(isLost: boolean) => void>();
   #isStopped = false;
 
   constructor(server: Pick<EtcdServer, "raft" | "timers">) {
@@ -41,6 +44,18 @@ export class LeaderGate {
 
   get #hasLeader(): boolean {
     return this.#server.raft.lead !== 0n;
+  }
+
+  /** Longer without a leader than an election takes. */
+  get #isQuorumLost(): boolean {
+    return this.#pollsWithoutLeader >= MAX_POLLS_WITHOUT_LEADER;
+  }
+
+  /** Reports when this member loses its quorum, at once if it has, and when it has a leader again. */
+  observeQuorum(observer: (isLost: boolean) => void): Cancel {
+    this.#quorumObservers.add(observer);
+    if (this.#isQuorumLost) observer(true);
+    return () => void this.#quorumObservers.delete(observer);
   }
 
   /** Calls `serve` once there is a leader, or fails the call. A stream also fails later if the leader stays lost. */
@@ -64,6 +79,7 @@ export class LeaderGate {
   /** To be called after each step of the member. */
   update(): void {
     if (!this.#hasLeader) return;
+    if (this.#pollsWithoutLeader > 0) this.#setPollsWithoutLeader(0);
     this.#hasSeenLeader = true;
     this.#pollsLeft = MAX_POLLS_WITHOUT_LEADER;
     if (this.#waiters.length === 0) return;
@@ -76,6 +92,7 @@ export class LeaderGate {
   poll(): void {
     this.#streams.sweep();
     if (this.#hasLeader) return this.update();
+    this.#setPollsWithoutLeader(this.#pollsWithoutLeader + 1);
     if (--this.#pollsLeft > 0) return this.#fail("Timeout", ({ isGone }) => isGone());
     this.#fail("NoLeader");
     this.#streams.endAll("NoLeader");
@@ -85,6 +102,12 @@ export class LeaderGate {
   stop(): void {
     this.#isStopped = true;
     this.#fail("Stopped");
+  }
+
+  #setPollsWithoutLeader(polls: number): void {
+    const wasLost = this.#isQuorumLost;
+    this.#pollsWithoutLeader = polls;
+    if (this.#isQuorumLost !== wasLost) for (const observer of this.#quorumObservers) observer(!wasLost);
   }
 
   #hold(waiter: Waiter): void {

@@ -12,6 +12,7 @@ import {
   SortOrder,
   SortTarget,
 } from "@quorate/proto";
+import { until } from "@quorate/testkit";
 import { StatusCode } from "../call/status-code.ts";
 import { ServiceLab, SingleMember } from "../testing/index.ts";
 import type { LabCall } from "../testing/lab-call.ts";
@@ -21,8 +22,8 @@ const bytes = bytesFromLatin1;
 const KEYS = 500;
 const ALL = { key: bytes("\0"), rangeEnd: bytes("\0") };
 
-async function start(valueBytes: number): Promise<{ lab: ServiceLab; server: SingleMember }> {
-  const server = new SingleMember({ limits: { maxRequestBytes: 20_000 } });
+async function start(valueBytes: number, maxRequestBytes = 20_000): Promise<{ lab: ServiceLab; server: SingleMember }> {
+  const server = new SingleMember({ limits: { maxRequestBytes } });
   const service = new KvService(server);
   const value = new Uint8Array(valueBytes).fill(7);
   for (let i = 0; i < KEYS; i++) {
@@ -55,6 +56,23 @@ function merge(stream: Stream): RangeResponse {
 }
 
 describe("api/kv-range-stream", () => {
+  it("bounds a piece whose values are much larger than those before it", async () => {
+    const { lab, server } = await start(1, 1536 * 1024);
+    const value = new Uint8Array(1024 * 1024);
+    for (let i = 0; i < 40; i++) {
+      const put = newPutRequest({ key: bytes(`l${10 + i}`), value });
+      await new Promise((done) => server.propose(NOBODY, { kind: "put", value: put }, done));
+    }
+    const stream = open(lab, ALL);
+    await until(() => stream.messages.at(-1)?.rangeResponse?.header !== undefined, "the last piece");
+    const large = stream.messages.map(({ rangeResponse }) => rangeResponse?.kvs.filter((kv) => kv.value.length > 1));
+    assert.equal(Math.max(...large.map((kvs) => kvs?.length ?? 0)), 16);
+    assert.deepEqual(
+      merge(stream).kvs.map(({ modRevision }) => modRevision),
+      Array.from({ length: KEYS + 40 }, (_, i) => i + 2),
+    );
+  });
+
   it("streams the same result as Range for any request", async () => {
     const { lab } = await start(300);
     const requests: Partial<RangeRequest>[] = [

@@ -15,6 +15,8 @@ import { type KvReads, mayRange } from "./reads.ts";
 
 /** Keys of the first piece. */
 const FIRST_KEYS = 10;
+/** A piece ends here whatever its number of keys, which was chosen for the rows before it. */
+const MAX_PIECE_BYTES = 16 * 1024 * 1024;
 const NUL: Uint8Array = bytesFromLatin1("\0");
 
 type StreamCall = Call<RangeRequest, Uint8Array>;
@@ -86,7 +88,7 @@ export class RangeStreams {
     const { request, first, key } = progress;
     const revision = first === undefined || request.revision > 0 ? request.revision : first.revision;
     const limit = Math.min(progress.ask, progress.left);
-    const query = { ...request, key, revision, limit, uncounted: first !== undefined };
+    const query = { ...request, key, revision, limit, maxBytes: MAX_PIECE_BYTES, uncounted: first !== undefined };
     const piece = yield* readingRange(store, query, { budget: this.#reads.budget, newBuffer: newPlainRows });
     progress.first ??= piece;
     const { rows } = piece;

@@ -8,6 +8,7 @@ import {
   type Client,
   type Identities,
   MessageCall,
+  type MethodRegistry,
   type ServedMethod,
   type StatusCode as ServiceCode,
 } from "@quorate/api";
@@ -160,11 +161,16 @@ export class HttpCall extends MessageCall {
 
   /** Ends the call when the client's deadline passes. @param timeoutMs Infinity for no deadline. */
   expireAfter(timeoutMs: number, timers: Timers): Cancel {
-    if (!Number.isFinite(timeoutMs)) return () => {};
-    return timers.after(Math.min(timeoutMs, MAX_TIMER_MS), () => {
-      this.refuse(StatusCode.DeadlineExceeded, "context deadline exceeded");
-    });
+    return expireAfter(timeoutMs, timers, this);
   }
+}
+
+/** Refuses a request when the client's deadline passes. @param timeoutMs Infinity for no deadline. */
+export function expireAfter(timeoutMs: number, timers: Timers, request: Pick<HttpCall, "refuse">): Cancel {
+  if (!Number.isFinite(timeoutMs)) return () => {};
+  return timers.after(Math.min(timeoutMs, MAX_TIMER_MS), () => {
+    request.refuse(StatusCode.DeadlineExceeded, "context deadline exceeded");
+  });
 }
 
 /** Wraps a method so that a call is counted when its service receives it. Malformed requests are not counted. */
@@ -195,6 +201,9 @@ export type HttpMethods = {
   readonly identities: Pick<Identities, "areAsked" | "confirm" | "identify">;
   /** The current users and roles. */
   readonly authStore: AuthStore;
+  readonly leaderGate: Pick<MethodRegistry["leaderGate"], "observeQuorum">;
+  /** Whether keys are attached to a lease, on this member. */
+  hasKeys(lease: bigint): boolean;
 };
 
 /** Reports one HTTP call to the gRPC metrics observer: its start, its responses, and its status, exactly once. */

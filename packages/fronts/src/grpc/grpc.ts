@@ -47,6 +47,11 @@ export class ServiceRouter extends MethodRegistry {
     return this.#server.machine.parts.auth;
   }
 
+  hasKeys(lease: bigint): boolean {
+    const { lessor } = this.#server.machine.parts;
+    return lessor.has(lease) && lessor.attachedTo(lease).size > 0;
+  }
+
   /** The observer of a method's calls. */
   observerOf(path: string): MethodObserver | undefined {
     return this.#observers.get(path);
@@ -96,7 +101,7 @@ export type ServicesDeps = ServicesOfApiDeps & {
 /** All services of a member, served by gRPC. */
 export class Services extends ServicesOfApi {
   /** The methods, for the other fronts. */
-  readonly served: Pick<ServiceRouter, "find" | "observerOf" | "identities" | "authStore">;
+  readonly served: Pick<ServiceRouter, "find" | "observerOf" | "identities" | "authStore" | "leaderGate" | "hasKeys">;
 
   constructor(router: Router, server: EtcdServer, deps: ServicesDeps) {
     const registry = new ServiceRouter(router, server, deps.observer, deps.tracing);

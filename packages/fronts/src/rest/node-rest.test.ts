@@ -189,7 +189,13 @@ describe("fronts/node-rest", () => {
       ["GET", "/kv/a", 400, /a quoted ETag/, { "If-None-Match": "5" }],
       ["GET", "/kv/a?watch", 400, /Last-Event-ID/, { "Last-Event-ID": "x" }],
       ["GET", "/kv/a", 400, /Grpc-Timeout/, { "Grpc-Timeout": "5" }],
-      ["PUT", "/kv/a?prefix", 400, /unknown parameter "prefix"; expected lease$/],
+      ["PUT", "/kv/a?prefix", 400, /unknown parameter "prefix"; expected lease, ttl$/],
+      ["PUT", "/kv/a?ttl=0", 400, /ttl must be a positive integer/],
+      ["PUT", "/kv/a?ttl=30s", 400, /ttl must be a positive integer/],
+      ["PUT", "/kv/a?ttl=99999999999", 400, /too large lease TTL/],
+      ["PUT", "/kv/a?ttl=5&lease=7", 400, /either lease or ttl/],
+      ["GET", "/kv/a?initial", 400, /unknown parameter "initial"/],
+      ["GET", "/kv/a?watch&initial&rev=1", 400, /either initial or rev/],
       ["PUT", "/kv/a?lease=7fff", 400, /hexadecimal with 0x/],
       ["PUT", "/kv/a?lease=7", 404, /lease not found/],
       ["PUT", "/kv/a", 400, /one ETag/, { "If-Match": '"1", "2"' }],
@@ -294,6 +300,115 @@ describe("fronts/node-rest", () => {
     );
   });
 
+  it("puts a key with a TTL, and leaves no lease if the put is refused", async (t) => {
+    const { lab, ask } = await open(t);
+    const { lessor } = lab.member.machine.parts;
+    const { status, headers } = await ask("PUT", "/kv/a?ttl=30", { body: "1", "If-None-Match": "*" });
+    assert.deepEqual([status, headers.get("etag"), headers.get("kv-ttl")], [204, '"2"', "30"]);
+    assert.equal((await ask("GET", "/kv/a")).headers.get("kv-lease"), headers.get("kv-lease"));
+    assert.equal((await ask("PUT", "/kv/a?ttl=30", { body: "2", "If-None-Match": "*" })).status, 412);
+    assert.equal((await ask("PUT", "/kv/?ttl=30", { body: "2" })).status, 400);
+    lab.member.isHeld = true;
+    assert.equal((await ask("PUT", "/kv/a?ttl=30", { body: "2", "Grpc-Timeout": "5m" })).status, 504);
+    lab.member.release();
+    await until(() => lab.member.proposed.at(-1) === "leaseRevoke" && lessor.size === 1, "the late lease's revocation");
+    assert.equal((await ask("GET", "/kv/a")).text, "1");
+    await lab.ok("/v3/lease/revoke", { ID: headers.get("kv-lease") });
+    assert.equal((await ask("GET", "/kv/a")).status, 404);
+  });
+
+  it("keeps the lease of a failed put that was or may be applied", async (t) => {
+    const { lab, ask } = await open(t);
+    const { member } = lab;
+    const propose = member.propose.bind(member);
+    const failPuts = (code, isApplied) => {
+      member.propose = (caller, body, settle) => {
+        const fail = () => settle({ kind: "failed", code, revision: 2 });
+        if (body.kind !== "put") propose(caller, body, settle);
+        else if (isApplied) propose(caller, body, fail);
+        else fail();
+      };
+    };
+    failPuts("NoSpace", true);
+    assert.equal((await ask("PUT", "/kv/a?ttl=30", { body: "1" })).status, 507);
+    failPuts("Timeout", false);
+    assert.equal((await ask("PUT", "/kv/a?ttl=30", { body: "2" })).status, 503);
+    assert.deepEqual([(await ask("GET", "/kv/a")).text, member.machine.parts.lessor.size], ["1", 2]);
+  });
+
+  it("begins a watch with the current values, and again after a compaction", async (t) => {
+    const { lab, put } = await open(t);
+    const summary = ({ events }) => events.map(({ event, value, revision }) => `${event} ${value ?? revision ?? ""}`);
+    for (const key of ["a/2", "a/1", "b"]) await put(`/kv/${key}`, key);
+    const path = "/kv/a/?prefix&watch&initial";
+    const [source, missing] = [listen(t, lab, path), listen(t, lab, "/kv/a?watch&initial")];
+    await until(() => source.lastEventId === "4" && missing.lastEventId === "4", "the current values");
+    await put("/kv/a/1", "new");
+    lab.services.afterStep();
+    await until(() => source.lastEventId === "5", "the change");
+    assert.deepEqual(summary(source), ["reset ", "put a/1", "put a/2", "synced 4", "put new"]);
+    assert.deepEqual(summary(missing), ["reset ", "synced 4"]);
+
+    const resumed = listen(t, lab, path, { "Last-Event-ID": "4" });
+    await until(() => resumed.lastEventId === "5", "only the change");
+    assert.deepEqual(summary(resumed), ["put new"]);
+    await lab.ok("/v3/kv/compaction", { revision: "5" });
+    const late = listen(t, lab, path, { "Last-Event-ID": "2" });
+    await until(() => late.isOver, "the end");
+    assert.deepEqual([summary(late), late.lastEventId], [["compacted "], ""]);
+  });
+
+  it("reads a large prefix at one revision as the client reads, with no id before its end", async (t) => {
+    const { lab, put } = await open(t);
+    // Many small values make the pieces long, and then large ones follow.
+    const keys = Array.from({ length: 1_000 }, (_, i) => `k${1_000 + i}`);
+    const values = keys.map((_, i) => "x".repeat(i < 640 ? 1 : 150_000));
+    for (const [i, key] of keys.entries())
+      lab.member.propose(NOBODY, { kind: "put", value: putRequest(key, values[i]) }, () => {});
+    const outgoing = http.get({ host: HOST, port: lab.port, path: "/kv/k?prefix&watch&initial", agent: false });
+    t.after(() => outgoing.destroy());
+    const [response] = await once(outgoing, "response");
+    await put("/kv/k1999", "later");
+    lab.services.afterStep();
+    assert.equal(lab.services.pump.size, 0, "the values wait for the client");
+    let text = "";
+    response.setEncoding("latin1").on("data", (chunk) => (text += chunk.replace(/x+/g, "")));
+    await until(() => text.includes("later"), "the change");
+    const [initial, changes] = text.split("event: synced\nid: 1001\n");
+    assert.deepEqual(initial.match(/k\d+/g), keys);
+    assert.doesNotMatch(initial, /^id:|later/m);
+    assert.deepEqual(changes.match(/k\d+/g), ["k1999"]);
+  });
+
+  it("reports the loss of the quorum and its return, but no election", async (t) => {
+    const { lab, put } = await open(t);
+    const names = ({ events }) => events.map(({ event }) => event);
+    const loseLeader = (polls) => {
+      lab.member.follow(0n);
+      for (let i = 0; i < polls; i++) lab.services.pollLeader();
+    };
+    const regainLeader = () => {
+      lab.member.follow(lab.member.memberId);
+      lab.services.afterStep();
+    };
+    const early = listen(t, lab, "/kv/a?watch");
+    await until(() => early.lastEventId !== "", "the watch");
+    loseLeader(2);
+    regainLeader();
+    loseLeader(5);
+    lab.member.isHeld = true;
+    const [late, listing] = [listen(t, lab, "/kv/a?watch"), listen(t, lab, "/kv/a?watch&initial")];
+    await until(() => [early, late, listing].every(({ events }) => events.length > 0), "the loss");
+    regainLeader();
+    lab.member.release();
+    await until(() => listing.lastEventId !== "", "the current values");
+    await put("/kv/a", "1");
+    lab.services.afterStep();
+    await until(() => [early, late, listing].every(({ lastEventId }) => lastEventId === "2"), "the put");
+    for (const source of [early, late]) assert.deepEqual(names(source), ["quorum-lost", "quorum-restored", "put"]);
+    assert.deepEqual(names(listing), ["quorum-lost", "quorum-restored", "reset", "synced", "put"]);
+  });
+
   it("ends the watches of a server that stops", async (t) => {
     const { lab, ask } = await open(t);
     const source = listen(t, lab, "/kv/a?watch");
@@ -332,11 +447,15 @@ describe("fronts/node-rest", () => {
         ["GET", "/kv/b"],
         ["GET", "/kv/?prefix"],
         ["PUT", "/kv/a/1"],
+        ["PUT", "/kv/a/1?ttl=60"],
         ["DELETE", "/kv/a/1"],
         ["GET", "/kv/b?watch"],
+        ["GET", "/kv/?prefix&watch&initial"],
       ])
         assert.equal((await ask(method, path, headers)).status, 403, `${method} ${path}`);
     }
+    assert.equal((await ask("PUT", "/kv/a/1?ttl=60")).status, 401);
+    assert.equal(lab.member.machine.parts.lessor.size, 0);
     assert.equal(lab.verified.length, 1);
     await Promise.all([1, 2, 3].map(() => ask("GET", "/kv/b", basic("root:r"))));
     assert.equal(lab.verified.length, 2);
@@ -441,7 +560,9 @@ describe("fronts/node-rest", () => {
       ["HEAD", "/kv/a", 0],
       ["HEAD", "/kv/?prefix", 0],
       ["HEAD", "/kv/a?watch", 0],
+      ["HEAD", "/kv/a?watch&initial", 0],
       ["PUT", "/kv/b", 0],
+      ["PUT", "/kv/b?ttl=60", 0],
     ]) {
       const stream = session.request({ ":method": method, ":path": path }, { endStream: method !== "PUT" });
       if (method === "PUT") stream.end("2");

@@ -5,10 +5,28 @@
 
 import { concatBytes } from "@quorate/base";
 import { NODE_BASE64 } from "@quorate/http";
-import { type Event, EventType, encodeKeyValue, encodeUtf8, type WatchResponse } from "@quorate/proto";
+import { EventType, encodeKeyValue, encodeUtf8, type KeyValue, type WatchResponse } from "@quorate/proto";
 import { JsonPrinter, jsonMessage } from "@quorate/protojson";
 
 const EVENT_END: Uint8Array = encodeUtf8("\n\n");
+const VALUE_HEAD: Uint8Array = encodeUtf8("event: put\ndata: ");
+
+/** Precedes the current values: the client discards those that it has. Browsers drop an event without data. */
+export const RESET_EVENT: Uint8Array = encodeUtf8("event: reset\ndata: {}\n\n");
+
+/** Current values, as puts without ids. */
+export function* encodeValues(kvs: readonly KeyValue[]): Generator<Uint8Array, void> {
+  for (const kv of kvs) yield concatBytes([VALUE_HEAD, jsonOf(kv), EVENT_END]);
+}
+
+/** Follows the current values, which are those of `revision`. */
+export function syncedEvent(revision: number): Uint8Array {
+  return encodeUtf8(`event: synced\nid: ${revision}\ndata: {"revision":"${revision}"}\n\n`);
+}
+
+export function quorumEvent(isLost: boolean): Uint8Array {
+  return encodeUtf8(`event: ${isLost ? "quorum-lost" : "quorum-restored"}\ndata: {}\n\n`);
+}
 
 /** The events of a response, one piece each. Only a fragment's last revision may continue in the next response. */
 export function* encodeEvents({
@@ -21,7 +39,7 @@ export function* encodeEvents({
     const continues = next === undefined ? fragment : next.kv?.modRevision === revision;
     const id = continues ? "" : `id: ${revision}\n`;
     const head = encodeUtf8(`event: ${event.type === EventType.DELETE ? "delete" : "put"}\n${id}data: `);
-    yield concatBytes([head, jsonOf(event), EVENT_END]);
+    yield concatBytes([head, jsonOf(event.kv), EVENT_END]);
   }
 }
 
@@ -30,13 +48,16 @@ export function resumeId(revision: number): Uint8Array {
   return encodeUtf8(`id: ${revision}\n\n`);
 }
 
-/** The requested revision was compacted. The client's next connection starts at the oldest remaining one. */
-export function compactedEvent(compactRevision: number): Uint8Array {
+/**
+ * The requested revision was compacted. The client's next connection starts at the oldest remaining one, or with
+ * `restarts` from the beginning: an empty id clears Last-Event-ID.
+ */
+export function compactedEvent(compactRevision: number, restarts: boolean): Uint8Array {
   const data = `{"compact_revision":"${compactRevision}"}`;
-  return encodeUtf8(`event: compacted\nid: ${compactRevision - 1}\ndata: ${data}\n\n`);
+  return encodeUtf8(`event: compacted\nid: ${restarts ? "" : compactRevision - 1}\ndata: ${data}\n\n`);
 }
 
-function jsonOf({ kv }: Event): Uint8Array {
+function jsonOf(kv: KeyValue | undefined): Uint8Array {
   if (kv === undefined) return encodeUtf8("{}");
   const wire = encodeKeyValue(kv);
   const response = new JsonPrinter(jsonMessage("KeyValue"), wire.length, { hasText: true, base64: NODE_BASE64 });

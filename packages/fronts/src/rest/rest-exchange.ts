@@ -1,18 +1,19 @@
-/** One request under /kv/, from start to end: reads the body, authenticates, and makes the call. */
-import { type Client, StatusCode, statusOf } from "@quorate/api";
+/** One request under /kv/, from start to end: reads the body, authenticates, and starts its task. */
+import { type Client, StatusCode } from "@quorate/api";
 import { type Cancel, EMPTY_BYTES, type Timers } from "@quorate/base";
 import { type RequestHead, type ResponseStream, respondTo, type StreamListener } from "@quorate/http";
-import { watchedRange } from "@quorate/mvcc";
-import { encodeWatchRequest, newWatchProgressRequest, newWatchRequest, type WatchCreateRequest } from "@quorate/proto";
 import { type BasicLogins, basicUserOf } from "../calls/basic-logins.ts";
-import { HttpCall, type HttpMethods, type ResponseWriter } from "../calls/http-call.ts";
+import { expireAfter, type HttpMethods } from "../calls/http-call.ts";
 import type { ResponseBudget } from "../calls/response-budget.ts";
 import { jsonClientOf } from "../json/json-client.ts";
 import { BufferedBody } from "./buffered-body.ts";
-import type { Grant, WatchGrants } from "./rest-access.ts";
+import type { WatchGrants } from "./rest-access.ts";
 import { callOf } from "./rest-calls.ts";
+import { ExpiringPut } from "./rest-expiring-put.ts";
 import type { RestOperation } from "./rest-operation.ts";
 import { httpError, restFailure } from "./rest-status.ts";
+import { CallTask, type RestTask } from "./rest-task.ts";
+import { RestWatch } from "./rest-watch.ts";
 
 export type RestDeps = {
   readonly methods: HttpMethods;
@@ -32,23 +33,14 @@ export type ParsedRequest = {
   readonly timeoutMs: number;
 };
 
-/** The interval of progress requests on a watch. Proxies often close connections that are idle for a minute. */
-const PROGRESS_MS = 25_000;
-const PROGRESS: Uint8Array = encodeWatchRequest(
-  newWatchRequest({ requestUnion: { kind: "progressRequest", value: newWatchProgressRequest() } }),
-);
-
 export class RestExchange implements StreamListener {
   readonly #parsed: ParsedRequest;
   readonly #deps: RestDeps;
   readonly #grants: WatchGrants;
-  #grant: Grant | undefined;
   readonly #body: BufferedBody | undefined;
-  #call: HttpCall | undefined;
-  #writer: ResponseWriter | undefined;
+  #task: RestTask | undefined;
   #cancelLogin: Cancel = () => {};
   #cancelExpiry: Cancel = () => {};
-  #stopProgress: Cancel = () => {};
   #isClosed = false;
 
   constructor(parsed: ParsedRequest, deps: RestDeps, grants: WatchGrants) {
@@ -66,17 +58,14 @@ export class RestExchange implements StreamListener {
 
   readonly end = (): void => this.#body?.end();
 
-  readonly drained = (): void => this.#writer?.drained();
+  readonly drained = (): void => this.#task?.drained();
 
   readonly over = (): void => {
     this.#isClosed = true;
     this.#cancelLogin();
     this.#cancelExpiry();
-    this.#stopProgress();
-    this.#grant?.close();
     this.#body?.over();
-    this.#call?.over();
-    this.#writer?.drop();
+    this.#task?.over();
   };
 
   #take(value: Uint8Array | undefined): void {
@@ -100,51 +89,19 @@ export class RestExchange implements StreamListener {
   }
 
   #dispatch(client: Client, value: Uint8Array): void {
-    const { operation } = this.#parsed;
-    if (operation.kind === "watch") this.#watch(client, operation.request);
-    else this.#openCall(client, value);
+    const task = this.#taskOf(client, value);
+    this.#task = task;
+    this.#cancelExpiry = expireAfter(this.#parsed.timeoutMs, this.#deps.timers, task);
+    task.start();
   }
 
-  /** Resolves the watch's user, so that the watch ends when that user loses access. */
-  #watch(client: Client, { key, rangeEnd }: WatchCreateRequest): void {
-    this.#deps.methods.identities.identify(client, (caller) => {
-      if (this.#isClosed) return;
-      if (caller === undefined) {
-        const { code, message } = statusOf("InvalidAuthToken");
-        return respondTo(this.#parsed.stream, restFailure(code, message));
-      }
-      const range = watchedRange({ key, rangeEnd: rangeEnd.length === 0 ? undefined : rangeEnd });
-      const watcher = { user: caller.user, usesPassword: client.credentials.token !== undefined, range };
-      this.#grant = this.#grants.open(watcher, () => {
-        const { code, message } = statusOf("PermissionDenied");
-        this.#call?.refuse(code, message);
-      });
-      this.#openCall(client, EMPTY_BYTES);
-    });
-  }
-
-  #openCall(client: Client, value: Uint8Array): void {
-    const { operation, head, stream, timeoutMs } = this.#parsed;
+  #taskOf(client: Client, value: Uint8Array): RestTask {
+    const { operation, head, stream } = this.#parsed;
     const { methods, timers, budget } = this.#deps;
-    const { path, request, newWriter } = callOf(operation, value);
-    const method = methods.find(path);
-    if (method === undefined) return respondTo(stream, restFailure(StatusCode.Unimplemented, `unknown method ${path}`));
-    const observer = methods.observerOf?.(path);
-    const isPermitted = (): boolean => this.#grant?.check() ?? true;
-    const writer = newWriter({ stream, timers, observer, isPermitted, isHeadOnly: head.method === "HEAD" });
-    const call = new HttpCall(method, writer, { client, budget });
-    this.#writer = writer;
-    this.#call = call;
-    this.#cancelExpiry = call.expireAfter(timeoutMs, timers);
-    const take = (): void => {
-      observer?.received(request.length);
-      call.take(request);
-    };
-    if (operation.kind !== "watch") return call.start(stream, request.length, take);
-    this.#stopProgress = timers.every(PROGRESS_MS, () => {
-      if (!call.isPaused) call.take(PROGRESS);
-    });
-    call.open();
-    take();
+    const context = { client, stream, methods, timers, budget };
+    if (operation.kind === "watch")
+      return new RestWatch({ ...context, grants: this.#grants, isHeadOnly: head.method === "HEAD" }, operation);
+    if (operation.kind === "put" && operation.ttl > 0) return new ExpiringPut(context, operation, value);
+    return new CallTask(context, callOf(operation, value, context));
   }
 }

@@ -25,7 +25,7 @@ export class RestFront implements HttpFront {
   readonly acceptsWebSockets = false;
   readonly corsHeaders: CorsHeaders = {
     sent: ["if-match", "if-none-match"],
-    read: ["etag", "kv-revision", "kv-create-revision", "kv-mod-revision", "kv-version", "kv-lease"],
+    read: ["etag", "kv-revision", "kv-create-revision", "kv-mod-revision", "kv-version", "kv-lease", "kv-ttl"],
   };
   readonly #deps: RestDeps;
   readonly #grants: WatchGrants;

@@ -18,10 +18,28 @@ import { RestError } from "./rest-status.ts";
 export type RestOperation =
   | { readonly kind: "get"; readonly request: RangeRequest; readonly conditions: Conditions }
   | { readonly kind: "list"; readonly request: RangeRequest }
-  | { readonly kind: "watch"; readonly request: WatchCreateRequest }
-  | { readonly kind: "put"; readonly key: Uint8Array; readonly lease: bigint; readonly compare: Compare[] }
+  | Watch
+  | Put
   | { readonly kind: "delete"; readonly key: Uint8Array; readonly compare: Compare[] }
   | { readonly kind: "deleteAll"; readonly request: DeleteRangeRequest };
+
+export type Watch = {
+  readonly kind: "watch";
+  readonly request: WatchCreateRequest;
+  /** Reads the values that are sent first. Its revision then decides where the watch starts. */
+  readonly initial: RangeRequest | undefined;
+  /** Whether the same URL without Last-Event-ID begins with the current values. */
+  readonly canRestart: boolean;
+};
+
+export type Put = {
+  readonly kind: "put";
+  readonly key: Uint8Array;
+  readonly lease: bigint;
+  /** The seconds of a new lease for the key; 0 for none. */
+  readonly ttl: number;
+  readonly compare: Compare[];
+};
 
 /** A write of one key, applied if all comparisons hold. */
 export type Write = Extract<RestOperation, { readonly kind: "put" | "delete" }>;
@@ -50,7 +68,9 @@ function parserFor(method: string): Parser {
 }
 
 const parsePut: Parser = (key, query, header) => {
-  return { kind: "put", key, lease: query.lease("lease"), compare: comparesOf(conditionsOf(header), key) };
+  const [lease, ttl] = [query.lease("lease"), query.count("ttl")];
+  if (lease !== 0n && ttl > 0) throw new RestError("give either lease or ttl: ttl grants a new lease");
+  return { kind: "put", key, lease, ttl, compare: comparesOf(conditionsOf(header), key) };
 };
 
 const parseDelete: Parser = (key, query, header) => {
@@ -64,12 +84,17 @@ const parseGet: Parser = (key, query, header) => {
   const hasPrefix = query.flag("prefix");
   const revision = query.count("rev");
   if (query.flag("watch")) {
-    const startRevision = startOf(header("last-event-id")) ?? revision;
     // The Watch service would treat an empty key as the key \0.
     if (!hasPrefix && key.length === 0) throw new RestError("key is not provided: add prefix to watch all keys");
     checkWithoutEtag(conditionsOf(header));
     const range = hasPrefix ? prefixRange(key) : { key };
-    return { kind: "watch", request: newWatchCreateRequest({ ...range, startRevision, fragment: true }) };
+    const resumed = startOf(header("last-event-id"));
+    const canRestart = query.flag("initial");
+    if (canRestart && revision > 0)
+      throw new RestError("give either initial or rev: initial starts at the current revision");
+    const request = newWatchCreateRequest({ ...range, startRevision: resumed ?? revision, fragment: true });
+    const initial = canRestart && resumed === undefined ? newRangeRequest(range) : undefined;
+    return { kind: "watch", request, initial, canRestart };
   }
   const serializable = query.flag("serializable");
   if (!hasPrefix) {

@@ -40,7 +40,7 @@ export class RestQuery {
     throw new RestError(`${name} must be true, false or empty`);
   }
 
-  /** A revision or a number of keys; 0 if absent. @throws RestError */
+  /** A revision, or a number of keys or seconds; 0 if absent. @throws RestError */
   count(name: string): number {
     const text = this.#text(name);
     if (text === undefined) return 0;

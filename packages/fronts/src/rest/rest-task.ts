@@ -1,0 +1,79 @@
+/** The work of an authenticated request under /kv/, which consists of gRPC calls that pass the usual gates. */
+import type { Client } from "@quorate/api";
+import { assert, type Timers } from "@quorate/base";
+import type { MethodObserver, StatusCode } from "@quorate/grpc";
+import type { ResponseStream } from "@quorate/http";
+import { HttpCall, type HttpMethods, type ResponseWriter } from "../calls/http-call.ts";
+import type { ResponseBudget } from "../calls/response-budget.ts";
+
+export type TaskContext = {
+  readonly client: Client;
+  readonly stream: ResponseStream;
+  readonly methods: HttpMethods;
+  readonly timers: Timers;
+  readonly budget: ResponseBudget;
+};
+
+export interface RestTask {
+  start(): void;
+  /** The client has read what was sent. */
+  drained(): void;
+  /** Fails the request, unless it has been answered. */
+  refuse(code: StatusCode, message: string): void;
+  /** The client has read the response, or is gone. */
+  over(): void;
+}
+
+export type RestCall = {
+  /** The gRPC path of the method. */
+  readonly path: string;
+  /** In the wire format. */
+  readonly request: Uint8Array;
+  readonly newWriter: (observer: MethodObserver | undefined) => ResponseWriter;
+};
+
+/** A task of one call. Other tasks are made of several. */
+export class CallTask implements RestTask {
+  readonly call: HttpCall;
+  readonly #stream: ResponseStream;
+  readonly #request: Uint8Array;
+  readonly #isClientStreaming: boolean;
+  readonly #observer: MethodObserver | undefined;
+  readonly #writer: ResponseWriter;
+
+  constructor({ client, stream, methods, budget }: TaskContext, { path, request, newWriter }: RestCall) {
+    const method = methods.find(path);
+    assert(method !== undefined, "the methods of /kv/ are served");
+    this.#stream = stream;
+    this.#request = request;
+    this.#isClientStreaming = method.definition.isClientStreaming;
+    this.#observer = methods.observerOf?.(path);
+    this.#writer = newWriter(this.#observer);
+    this.call = new HttpCall(method, this.#writer, { client, budget });
+  }
+
+  /** A call with one request waits until its connection has capacity. */
+  start(): void {
+    if (this.#isClientStreaming) this.startNow();
+    else this.call.start(this.#stream, this.#request.length, () => this.startNow());
+  }
+
+  startNow(): void {
+    this.call.open();
+    this.#observer?.received(this.#request.length);
+    this.call.take(this.#request);
+  }
+
+  drained(): void {
+    this.#writer.drained();
+  }
+
+  refuse(code: StatusCode, message: string): void {
+    this.call.refuse(code, message);
+  }
+
+  over(): void {
+    this.call.over();
+    this.#writer.drop();
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * A watch under /kv/: streams the current values if they are wanted, then watches from the revision after them. It also
+ * reports the loss of the member's quorum, and ends when its user loses access.
+ */
+import { statusOf } from "@quorate/api";
+import type { Cancel } from "@quorate/base";
+import { StatusCode } from "@quorate/grpc";
+import { watchedRange } from "@quorate/mvcc";
+import {
+  decodeRangeStreamResponse,
+  decodeWatchResponse,
+  encodeRangeRequest,
+  encodeWatchRequest,
+  KVService,
+  newRangeResponse,
+  newWatchProgressRequest,
+  newWatchRequest,
+  type RangeRequest,
+  type WatchResponse,
+  WatchService,
+} from "@quorate/proto";
+import type { Grant, WatchGrants } from "./rest-access.ts";
+import { compactedEvent, encodeEvents, encodeValues, RESET_EVENT, resumeId, syncedEvent } from "./rest-events.ts";
+import type { Watch } from "./rest-operation.ts";
+import { CallTask, type RestTask, type TaskContext } from "./rest-task.ts";
+import { SseStream } from "./sse-stream.ts";
+import { type SseListener, SseWriter } from "./sse-writer.ts";
+
+/** The interval of progress requests. Proxies often close connections that are idle for a minute. */
+const PROGRESS_MS = 25_000;
+const PROGRESS: Uint8Array = encodeWatchRequest(
+  newWatchRequest({ requestUnion: { kind: "progressRequest", value: newWatchProgressRequest() } }),
+);
+
+/** A rejected watch carries its status only as text, in Go's format. */
+const REFUSAL = /^rpc error: code = (\w+) desc = (.*)$/;
+
+export type WatchContext = TaskContext & {
+  readonly grants: WatchGrants;
+  /** For HEAD: the response ends after its headers. */
+  readonly isHeadOnly: boolean;
+};
+
+export class RestWatch implements RestTask {
+  readonly #context: WatchContext;
+  readonly #watch: Watch;
+  readonly #events: SseStream;
+  /** The read of the current values, and later the watch. */
+  #task: CallTask | undefined;
+  #grant: Grant | undefined;
+  #stopProgress: Cancel = () => {};
+  #stopQuorum: Cancel | undefined;
+  #isOver = false;
+
+  constructor(context: WatchContext, watch: Watch) {
+    this.#context = context;
+    this.#watch = watch;
+    this.#events = new SseStream(context.stream, context.timers);
+  }
+
+  /** Resolves the user first, so that the watch ends when that user loses access. */
+  start(): void {
+    const { methods, client, grants, isHeadOnly } = this.#context;
+    const { request, initial } = this.#watch;
+    methods.identities.identify(client, (caller) => {
+      if (this.#isOver) return;
+      if (caller === undefined) return this.#deny("InvalidAuthToken");
+      const { key, rangeEnd } = request;
+      const range = watchedRange({ key, rangeEnd: rangeEnd.length === 0 ? undefined : rangeEnd });
+      const watcher = { user: caller.user, usesPassword: client.credentials.token !== undefined, range };
+      this.#grant = grants.open(watcher, () => this.#deny("PermissionDenied"));
+      if (initial === undefined || isHeadOnly) this.#follow(request.startRevision);
+      else this.#list(initial);
+    });
+  }
+
+  drained(): void {
+    this.#events.drained();
+  }
+
+  refuse(code: StatusCode, message: string): void {
+    this.#isOver = true;
+    this.#task?.refuse(code, message);
+    this.#events.end(code, message);
+  }
+
+  over(): void {
+    this.#isOver = true;
+    this.#stopProgress();
+    this.#stopQuorum?.();
+    this.#grant?.close();
+    this.#task?.over();
+    this.#events.drop();
+  }
+
+  #deny(error: "InvalidAuthToken" | "PermissionDenied"): void {
+    const { code, message } = statusOf(error);
+    this.refuse(code, message);
+  }
+
+  /** No event has an id until the values are complete, so a client that reconnects before that starts again. */
+  #list(request: RangeRequest): void {
+    let revision = 0;
+    let isFirst = true;
+    this.#call(KVService.rangeStream.path, encodeRangeRequest(request), {
+      onMessage: (bytes) => {
+        const { header, kvs } = decodeRangeStreamResponse(bytes).rangeResponse ?? newRangeResponse();
+        if (isFirst) this.#events.write(RESET_EVENT);
+        isFirst = false;
+        // Only the last piece has a header.
+        revision = header?.revision ?? 0;
+        this.#events.enqueue(encodeValues(kvs), bytes.length);
+      },
+      onEnd: (code, message) => {
+        if (code !== StatusCode.OK) return this.#events.end(code, message);
+        this.#events.write(syncedEvent(revision));
+        this.#events.afterPending(() => {
+          if (!this.#isOver) this.#follow(revision + 1);
+        });
+      },
+    });
+    // Without a quorum the read fails. A browser reconnects after that only if the response has begun.
+    this.#reportQuorum();
+  }
+
+  /** @param startRevision 0 for the next one. */
+  #follow(startRevision: number): void {
+    const value = { ...this.#watch.request, startRevision };
+    this.#stopProgress = this.#context.timers.every(PROGRESS_MS, () => {
+      if (this.#task?.call.isPaused === false) this.#task.call.take(PROGRESS);
+    });
+    const request = encodeWatchRequest(newWatchRequest({ requestUnion: { kind: "createRequest", value } }));
+    this.#call(WatchService.watch.path, request, {
+      onMessage: (bytes) => {
+        const response = decodeWatchResponse(bytes);
+        const revision = response.header?.revision ?? 0;
+        if (response.canceled) this.#cancelled(response);
+        else if (response.created) this.#created(startRevision > 0 ? startRevision - 1 : revision);
+        else if (response.events.length > 0) this.#events.enqueue(encodeEvents(response), bytes.length);
+        else this.#events.write(resumeId(revision));
+      },
+      onEnd: (code, message) => this.#events.end(code, message),
+    });
+  }
+
+  #call(path: string, request: Uint8Array, { onMessage, onEnd }: SseListener): void {
+    const ifPermitted = (bytes: Uint8Array): void => {
+      if (this.#grant?.check() === true) onMessage(bytes);
+    };
+    this.#task?.over();
+    this.#task = new CallTask(this.#context, {
+      path,
+      request,
+      newWriter: (observer) => new SseWriter(this.#events, observer, { onMessage: ifPermitted, onEnd }),
+    });
+    this.#task.start();
+  }
+
+  /** Sends the resume position at once: the client may lose its connection before the first event. */
+  #created(revision: number): void {
+    this.#events.open();
+    if (this.#context.isHeadOnly) return this.#endSoon(StatusCode.OK, "");
+    this.#events.write(resumeId(revision));
+    this.#reportQuorum();
+  }
+
+  #reportQuorum(): void {
+    if (this.#isOver) return;
+    this.#stopQuorum ??= this.#context.methods.leaderGate.observeQuorum((isLost) => this.#events.setQuorumLost(isLost));
+  }
+
+  #cancelled({ compactRevision, cancelReason }: WatchResponse): void {
+    if (compactRevision > 0) this.#events.write(compactedEvent(compactRevision, this.#watch.canRestart));
+    const [, name = "", reason = cancelReason] = REFUSAL.exec(cancelReason) ?? [];
+    const code = Object.entries(StatusCode).find(([known]) => known === name)?.[1] ?? StatusCode.Unknown;
+    this.#endSoon(code, reason);
+  }
+
+  /** The service is in the middle of a write, so the call ends in a later turn, after what is pending. */
+  #endSoon(code: StatusCode, message: string): void {
+    this.#events.afterPending(() => this.refuse(code, message));
+  }
+}

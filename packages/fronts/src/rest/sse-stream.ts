@@ -1,0 +1,136 @@
+/** The HTTP response of a watch: a queue of server-sent events, which are encoded and written as the client reads. */
+import { type Cancel, concatBytes, type Timers } from "@quorate/base";
+import type { StatusCode } from "@quorate/grpc";
+import { type Header, type ResponseStream, respondTo } from "@quorate/http";
+import { MAX_QUEUED_BYTES } from "../calls/http-call.ts";
+import { quorumEvent } from "./rest-events.ts";
+import { restFailure } from "./rest-status.ts";
+
+const HEADERS: readonly Header[] = [
+  ["Content-Type", "text/event-stream"],
+  ["Cache-Control", "no-store"],
+  // Keeps nginx from buffering events.
+  ["X-Accel-Buffering", "no"],
+];
+
+/** Bytes encoded and written in one turn. An event is never split. */
+const TURN_BYTES = 64 * 1024;
+
+/** Events that have not all been written. */
+type Pending = { readonly pieces: Iterator<Uint8Array, void>; readonly byteLength: number };
+
+export class SseStream {
+  /** Called when more events may be queued. */
+  onDrain: () => void = () => {};
+  readonly #stream: ResponseStream;
+  readonly #timers: Timers;
+  #pending: Pending[] = [];
+  #pendingBytes = 0;
+  #cancelTurn: Cancel | undefined = undefined;
+  #afterPending: (() => void) | undefined = undefined;
+  /** A state and not a queue, so that it cannot pile up for a client that does not read. */
+  readonly #quorum = { isLost: false, isReportedLost: false };
+  #hasHead = false;
+  #isClosed = false;
+
+  constructor(stream: ResponseStream, timers: Timers) {
+    this.#stream = stream;
+    this.#timers = timers;
+  }
+
+  get queuedBytes(): number {
+    return this.#pendingBytes + this.#stream.queuedBytes();
+  }
+
+  /** Sends the status 200, if it has not been sent. */
+  open(): void {
+    if (this.#hasHead || this.#isClosed) return;
+    this.#hasHead = true;
+    this.#stream.head(200, HEADERS);
+  }
+
+  write(bytes: Uint8Array): void {
+    this.enqueue([bytes].values(), bytes.length);
+  }
+
+  /** @param byteLength the memory that `pieces` holds. */
+  enqueue(pieces: Pending["pieces"], byteLength: number): void {
+    if (this.#isClosed) return;
+    this.open();
+    this.#pending.push({ pieces, byteLength });
+    this.#pendingBytes += byteLength;
+    this.#send();
+  }
+
+  /** Reported ahead of the queued events. */
+  setQuorumLost(isLost: boolean): void {
+    this.#quorum.isLost = isLost;
+    this.open();
+    this.#send();
+  }
+
+  /** Calls `done` in a later turn, when the queued events have been written. */
+  afterPending(done: () => void): void {
+    this.#afterPending = done;
+    this.#send();
+  }
+
+  drained(): void {
+    this.#send();
+    if (this.queuedBytes < MAX_QUEUED_BYTES) this.onDrain();
+  }
+
+  end(code: StatusCode, message: string): void {
+    if (this.#isClosed) return;
+    this.drop();
+    // A client that was already streaming reconnects, and gets the error then.
+    if (this.#hasHead) this.#stream.end();
+    else respondTo(this.#stream, restFailure(code, message));
+  }
+
+  /** Writes nothing more. */
+  drop(): void {
+    this.#isClosed = true;
+    this.#pending = [];
+    this.#pendingBytes = 0;
+    this.#cancelTurn?.();
+  }
+
+  /** A revision may have any number of events, so they are encoded as the client reads, a bounded amount per turn. */
+  #send(): void {
+    if (this.#isClosed || this.#cancelTurn !== undefined || this.#stream.queuedBytes() >= MAX_QUEUED_BYTES) return;
+    const pieces = [...this.#takeQuorumEvent(), ...this.#takePieces()];
+    if (pieces.length > 0) this.#stream.write(concatBytes(pieces), true);
+    if (this.#pending.length > 0) {
+      this.#cancelTurn = this.#timers.nextTurn(() => {
+        this.#cancelTurn = undefined;
+        this.drained();
+      });
+    } else if (this.#afterPending !== undefined) {
+      this.#timers.nextTurn(this.#afterPending);
+      this.#afterPending = undefined;
+    }
+  }
+
+  #takeQuorumEvent(): Uint8Array[] {
+    const { isLost, isReportedLost } = this.#quorum;
+    this.#quorum.isReportedLost = isLost;
+    return isLost === isReportedLost ? [] : [quorumEvent(isLost)];
+  }
+
+  #takePieces(): Uint8Array[] {
+    const pieces: Uint8Array[] = [];
+    let bytes = 0;
+    for (let first = this.#pending[0]; first !== undefined && bytes < TURN_BYTES; first = this.#pending[0]) {
+      const piece = first.pieces.next();
+      if (piece.done === true) {
+        this.#pending.shift();
+        this.#pendingBytes -= first.byteLength;
+      } else {
+        pieces.push(piece.value);
+        bytes += piece.value.length;
+      }
+    }
+    return pieces;
+  }
+}
