@@ -3,10 +3,10 @@
  * and resumes them. clientv3 counts its own events; `etcdctl watch` is started here.
  */
 import { setTimeout as after } from "node:timers/promises";
+import { LabClient } from "@quorate/harness";
 import { encodeUtf8, KVService, newPutRequest } from "@quorate/proto";
 import { start } from "./children.ts";
 import type { Asked } from "./clientv3-program.ts";
-import { call, connect } from "./connection.ts";
 import type { Part } from "./part.ts";
 import type { System } from "./system.ts";
 
@@ -21,15 +21,15 @@ const ALL_WITHIN_MS = 60_000;
 
 /** @throws if `etcdctl watch` does not print every event. */
 export async function freeze({ reference }: Part, system: System, { child }: Asked): Promise<void> {
-  const client = connect(system);
+  const client = new LabClient(system.places[0]?.clientPort ?? 0);
   try {
-    const { header } = await call(client, KVService.put, PUT);
+    const { header } = await client.ok(KVService.put, PUT);
     const etcdctl = new EventCount(reference.etcdctl, system, header?.revision ?? 0);
     await etcdctl.reaches(1);
     for (const watcher of [child, etcdctl.child]) watcher.kill("SIGSTOP");
     for (let second = 0; second < SECONDS; second++) {
       const pause = after(1_000);
-      for (let i = 0; i < PUTS_A_SECOND; i++) await call(client, KVService.put, PUT);
+      for (let i = 0; i < PUTS_A_SECOND; i++) await client.ok(KVService.put, PUT);
       await pause;
     }
     for (const watcher of [child, etcdctl.child]) watcher.kill("SIGCONT");

@@ -1,9 +1,9 @@
 /** Both systems of the differential test as one: each request goes to both, and the responses must be equal. */
 import { CodedError } from "@quorate/base";
-import { type GrpcClient, type Status, StatusCode } from "@quorate/grpc";
+import { type Status, StatusCode } from "@quorate/grpc";
+import { LabClient } from "@quorate/harness";
 import { type LeaseKeepAliveRequest, type LeaseKeepAliveResponse, LeaseService } from "@quorate/proto";
 import type { Bite } from "./bite.ts";
-import { connect } from "./connection.ts";
 import { type Difference, differenceOf } from "./part.ts";
 import { permit } from "./permitted.ts";
 import type { System } from "./system.ts";
@@ -24,7 +24,7 @@ type Answer = { readonly status: Status; readonly response: object | undefined }
 const HISTORY = 12;
 
 export class Pair {
-  readonly clients: readonly [GrpcClient, GrpcClient];
+  readonly clients: readonly [LabClient, LabClient];
   readonly differences: Difference[] = [];
   readonly #bite: Bite | undefined;
   readonly #keepAlives: readonly [KeepAlive, KeepAlive];
@@ -35,6 +35,7 @@ export class Pair {
 
   constructor(systems: readonly [System, System], bite: Bite | undefined) {
     this.#bite = bite;
+    const connect = ({ places }: System): LabClient => new LabClient(places[0]?.clientPort ?? 0);
     this.clients = [connect(systems[0]), connect(systems[1])];
     this.#keepAlives = [new KeepAlive(this.clients[0]), new KeepAlive(this.clients[1])];
   }
@@ -102,12 +103,8 @@ function textOf(status: Status, response: object | undefined): string {
   return `code ${status.code} ${status.message}\n${fields}`;
 }
 
-function unary(client: GrpcClient, { descriptor, bytes }: Operation): Promise<Answer> {
-  return new Promise((resolve) => {
-    client.unary(descriptor, bytes, {}, (status, response) =>
-      resolve({ status, response: status.code === StatusCode.OK ? (response as object) : undefined }),
-    );
-  });
+function unary(client: LabClient, { descriptor, bytes }: Operation): Promise<Answer> {
+  return client.call(descriptor, bytes) as Promise<Answer>;
 }
 
 /** A stream of keep-alives: one response to each, in order. */
@@ -115,17 +112,13 @@ class KeepAlive {
   readonly #call;
   #waiting: ((answer: Answer) => void)[] = [];
 
-  constructor(client: GrpcClient) {
-    this.#call = client.stream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>(
-      LeaseService.leaseKeepAlive,
-      {},
-      {
-        onMessage: (response) => this.#waiting.shift()?.({ status: { code: StatusCode.OK, message: "" }, response }),
-        onStatus: (status) => {
-          for (const resolve of this.#waiting.splice(0)) resolve({ status, response: undefined });
-        },
+  constructor(client: LabClient) {
+    this.#call = client.listen<LeaseKeepAliveRequest, LeaseKeepAliveResponse>(LeaseService.leaseKeepAlive, {
+      onMessage: (response) => this.#waiting.shift()?.({ status: { code: StatusCode.OK, message: "" }, response }),
+      onStatus: (status) => {
+        for (const resolve of this.#waiting.splice(0)) resolve({ status, response: undefined });
       },
-    );
+    });
   }
 
   ask(request: LeaseKeepAliveRequest): Promise<Answer> {

@@ -1,4 +1,6 @@
 /** Runs the steps of a script on one system: substitutes its values, starts the programs, and formats their results. */
+
+import { LabClient } from "@quorate/harness";
 import {
   ClusterService,
   KVService,
@@ -10,7 +12,6 @@ import {
 import { request } from "@quorate/testkit";
 import type { Bite } from "./bite.ts";
 import { type Outcome, Running, run } from "./children.ts";
-import { call, connect } from "./connection.ts";
 import { formsOfId, type Known, normalise } from "./normalise.ts";
 import type { Reference } from "./reference.ts";
 import type { Step } from "./script.ts";
@@ -196,9 +197,8 @@ export class Session {
 
   /** Collects the texts that are specific to this system: ids, ports, folder. */
   async #learn(): Promise<void> {
-    const client = connect(this.system);
-    const { header, members } = await call(client, ClusterService.memberList, newMemberListRequest()).finally(() =>
-      client.close(),
+    const { header, members } = await LabClient.with(this.system.places[0]?.clientPort ?? 0, (client) =>
+      client.ok(ClusterService.memberList, newMemberListRequest()),
     );
     this.#known.push(...formsOfId(header?.clusterId ?? 0n, "<cluster>"), [this.system.root, "<root>"]);
     this.#learnPlaces(members);

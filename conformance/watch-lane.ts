@@ -2,7 +2,8 @@
  * One watch stream of one system, with a comparable log per watcher: creation, every event in order, cancellation. The
  * server may spread events over responses as it likes, within rules that are checked here.
  */
-import type { ClientCall, GrpcClient } from "@quorate/grpc";
+import type { ClientCall } from "@quorate/grpc";
+import type { LabClient } from "@quorate/harness";
 import {
   type Event,
   type WatchCreateRequest,
@@ -38,20 +39,16 @@ export class WatchLane {
   events = 0;
   fragments = 0;
 
-  constructor(client: GrpcClient, bite: Bite | undefined) {
+  constructor(client: LabClient, bite: Bite | undefined) {
     this.#bite = bite;
-    this.#call = client.stream(
-      WatchService.watch,
-      {},
-      {
-        onMessage: (response) => this.#take(response),
-        onStatus: ({ code, message }) => {
-          this.#ended = `${code} ${message}`;
-          this.#log(NONE, `the stream ended: ${this.#ended}`);
-          this.#wake();
-        },
+    this.#call = client.listen(WatchService.watch, {
+      onMessage: (response) => this.#take(response),
+      onStatus: ({ code, message }) => {
+        this.#ended = `${code} ${message}`;
+        this.#log(NONE, `the stream ended: ${this.#ended}`);
+        this.#wake();
       },
-    );
+    });
   }
 
   /** Creates a watcher; resolves when the server has answered. */

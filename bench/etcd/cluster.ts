@@ -4,19 +4,12 @@
  */
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { initialCluster, LabMember, type LabPlace, newPlace, urlOf } from "@quorate/harness";
-import {
-  ClusterService,
-  decodeMemberAddResponse,
-  encodeMemberAddRequest,
-  encodeMemberRemoveRequest,
-  newMemberAddRequest,
-  type StatusResponse,
-} from "@quorate/proto";
+import { initialCluster, LabClient, LabMember, type LabPlace, newPlace, urlOf } from "@quorate/harness";
+import { ClusterService, KVService, newMemberAddRequest, newRangeRequest, type StatusResponse } from "@quorate/proto";
 import { freePort } from "@quorate/testkit";
-import { type Caller, withCaller } from "./caller.ts";
 import { keyOf } from "./keys.ts";
 import { cpuSeconds, type Memory, memoryOf } from "./process-figures.ts";
+import { BRIEF, revisionOf, statusOf } from "./queries.ts";
 import type { System } from "./systems.ts";
 
 /** Both limits allow for a store of tens of gigabytes. */
@@ -78,19 +71,20 @@ export class Cluster {
   async startAgain(): Promise<number> {
     const startedAt = performance.now();
     await this.#startAll();
-    const hasKey = async (caller: Caller): Promise<boolean> => (await caller.get(keyOf(0))).kvs.length === 1;
-    await poll(this.#leader, () => withCaller(this.leaderPort, hasKey));
+    const hasKey = async (client: LabClient): Promise<boolean> =>
+      (await client.ok(KVService.range, newRangeRequest({ key: keyOf(0) }), BRIEF)).kvs.length === 1;
+    await poll(this.#leader, () => LabClient.with(this.leaderPort, hasKey));
     return performance.now() - startedAt;
   }
 
   /** Adds a member, measures from its start until it has the leader's revision, and removes it again. */
   joinAndLeave(): Promise<{ elapsedMs: number; cpuSeconds: number }> {
-    return withCaller(this.leaderPort, async (caller) => {
+    return LabClient.with(this.leaderPort, async (client) => {
       const member = await this.#newMember(this.#options.system);
-      const add = encodeMemberAddRequest(newMemberAddRequest({ peerURLs: [member.peerUrl] }));
-      const added = decodeMemberAddResponse(await caller.call(ClusterService.memberAdd.path, add));
-      const measured = await this.#catchUp(member, await caller.revision());
-      await caller.call(ClusterService.memberRemove.path, encodeMemberRemoveRequest({ ID: added.member?.ID ?? 0n }));
+      const add = newMemberAddRequest({ peerURLs: [member.peerUrl] });
+      const added = await client.ok(ClusterService.memberAdd, add, BRIEF);
+      const measured = await this.#catchUp(member, await revisionOf(client));
+      await client.ok(ClusterService.memberRemove, { ID: added.member?.ID ?? 0n }, BRIEF);
       removeFolder(member.place.dataDir);
       return measured;
     });
@@ -98,11 +92,11 @@ export class Cluster {
 
   async #catchUp(member: LabMember, revision: number): Promise<{ elapsedMs: number; cpuSeconds: number }> {
     // The new member may ask any member for the membership. A linearizable read waits until that one has applied it.
-    for (const { place } of this.#members) await withCaller(place.clientPort, (caller) => caller.revision());
+    for (const { place } of this.#members) await LabClient.with(place.clientPort, revisionOf);
     const [cpuBefore, startedAt] = [this.cpuSeconds(), performance.now()];
     await this.#start(member, [...this.#members, member], ["--initial-cluster-state=existing"]);
     try {
-      await poll(member, async () => ((await statusOf(member)).header?.revision ?? 0) >= revision);
+      await poll(member, async () => ((await memberStatus(member)).header?.revision ?? 0) >= revision);
       const elapsedMs = performance.now() - startedAt;
       return { elapsedMs, cpuSeconds: this.cpuSeconds() + cpuSeconds(pidOf(member)) - cpuBefore };
     } finally {
@@ -165,7 +159,7 @@ export class Cluster {
 
   async #findLeader(): Promise<number> {
     for (const [i, member] of this.#members.entries()) {
-      const status = await statusOf(member);
+      const status = await memberStatus(member);
       if (status.header?.memberId === status.leader) return i;
     }
     throw new Error("no member is the leader");
@@ -200,8 +194,8 @@ function poll(member: LabMember, probe: () => Promise<boolean>): Promise<true> {
   return member.waitAlive("a member is ready", async () => (await probe().catch(() => false)) || undefined);
 }
 
-function statusOf({ place }: LabMember): Promise<StatusResponse> {
-  return withCaller(place.clientPort, (caller) => caller.status());
+function memberStatus({ place }: LabMember): Promise<StatusResponse> {
+  return LabClient.with(place.clientPort, statusOf);
 }
 
 function pidOf(member: LabMember): number {

@@ -1,15 +1,16 @@
 /** The connections of a load, and closed loops on them. */
 import { setTimeout as delay } from "node:timers/promises";
-import { GrpcClient, type Status, StatusCode, Turn } from "@quorate/grpc";
+import { bytesMethod, GrpcClient, type MethodDescriptor, type Status, StatusCode, Turn } from "@quorate/grpc";
 import { KVService } from "@quorate/proto";
-import { unaryMethod } from "./caller.ts";
 
 export type Target = { readonly port: number; readonly connections: number };
-type Method = ReturnType<typeof unaryMethod>;
+/** A unary method whose messages stay bytes. */
+type Method = MethodDescriptor<Uint8Array, Uint8Array>;
 
-export const PUT: Method = unaryMethod(KVService.put.path);
-export const RANGE: Method = unaryMethod(KVService.range.path);
-export const TXN: Method = unaryMethod(KVService.txn.path);
+const UNARY = { isClientStreaming: false, isServerStreaming: false };
+export const PUT: Method = bytesMethod(KVService.put.path, UNARY);
+export const RANGE: Method = bytesMethod(KVService.range.path, UNARY);
+export const TXN: Method = bytesMethod(KVService.txn.path, UNARY);
 
 /** A load at a fixed rate queues what the server does not accept; this is 20 s of the fastest. */
 const MAX_WAITING_CALLS = 1_000_000;

@@ -1,9 +1,11 @@
 /** Three new members: their memory, their first second, and the failover time when their leader is killed. */
 import { setTimeout as delay } from "node:timers/promises";
-import { Caller } from "./caller.ts";
+import { LabClient } from "@quorate/harness";
 import { Cluster } from "./cluster.ts";
+import { PUT } from "./connections.ts";
 import { singlePut } from "./messages.ts";
-import { lonePuts, PUT_PATH } from "./scenarios.ts";
+import { BRIEF } from "./queries.ts";
+import { lonePuts } from "./scenarios.ts";
 import type { Turn } from "./turn.ts";
 
 /**
@@ -28,15 +30,15 @@ export async function fresh(turn: Turn): Promise<void> {
 
 /** Milliseconds from the leader's death until a follower acknowledges a write. */
 async function failOver(cluster: Cluster): Promise<number> {
-  const caller = new Caller("127.0.0.1", cluster.followerPort);
+  const client = new LabClient(cluster.followerPort);
   try {
-    await caller.call(PUT_PATH, singlePut());
+    await client.ok(PUT, singlePut(), BRIEF);
     const killedAt = performance.now();
     await cluster.killLeader();
     const acknowledged: number[] = [];
     while (acknowledged[0] === undefined) {
       if (performance.now() - killedAt > GIVE_UP_MS) throw new Error("no write was taken after the leader's death");
-      caller.call(PUT_PATH, singlePut()).then(
+      client.ok(PUT, singlePut(), BRIEF).then(
         () => acknowledged.push(performance.now()),
         () => undefined,
       );
@@ -44,6 +46,6 @@ async function failOver(cluster: Cluster): Promise<number> {
     }
     return acknowledged[0] - killedAt;
   } finally {
-    caller.close();
+    client.close();
   }
 }

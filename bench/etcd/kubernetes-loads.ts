@@ -1,13 +1,14 @@
 /** The loads that imitate Kubernetes: writes alone, and writes with lists and compactions. Each runs in its own process (loader-main.ts). */
 import { setTimeout as delay } from "node:timers/promises";
 import { freeBytes } from "@quorate/base";
-import { decodeRangeResponse, encodeRangeRequest, newRangeRequest } from "@quorate/proto";
+import { LabClient } from "@quorate/harness";
+import { decodeRangeResponse, encodeRangeRequest, KVService, newRangeRequest } from "@quorate/proto";
 import { percentile } from "../measure.ts";
-import { Caller } from "./caller.ts";
 import { Connections, RANGE, secondsSince } from "./connections.ts";
 import { type KeyRange, NAMESPACE_GROUPS, namespaceGroup } from "./keys.ts";
 import { Objects, type ObjectsOptions } from "./objects.ts";
 import { memoryOf } from "./process-figures.ts";
+import { LONG, statusOf } from "./queries.ts";
 
 /** The default page size of Kubernetes' clients. */
 const LIST_PAGE = 500;
@@ -38,12 +39,12 @@ export async function steadyState(
   job: SteadyJob,
 ): Promise<Chores & { perSecond: number; p99Ms: number; dbSize: number; anonymousMb: number; refused: number }> {
   const objects = await Objects.create(job);
-  const caller = new Caller("127.0.0.1", job.port);
+  const client = new LabClient(job.port);
   const done = new AbortController();
-  const chores = listAndCompact(job, objects, caller, done.signal);
+  const chores = listAndCompact(job, objects, client, done.signal);
   const latencies = await objects.updateAtRate(STEADY_UPDATES_PER_SECOND, FIXED_RATE_INTERVALS * job.compactSeconds);
   const { anonymousMb } = memoryOf(job.leaderPid);
-  const { dbSize } = await caller.status();
+  const { dbSize } = await statusOf(client);
   const perSecond = await objects.updateAtFullSpeed(FULL_SPEED_INTERVALS * job.compactSeconds);
   done.abort();
   const { refused } = objects.connections;
@@ -51,12 +52,12 @@ export async function steadyState(
 }
 
 /** Compacts only between lists and behind the watchers, so that neither loses a revision that it needs. */
-async function listAndCompact(job: SteadyJob, objects: Objects, caller: Caller, done: AbortSignal): Promise<Chores> {
+async function listAndCompact(job: SteadyJob, objects: Objects, client: LabClient, done: AbortSignal): Promise<Chores> {
   const connection = new Connections({ port: job.port, connections: 1 });
   const chores = { lists: 0, compactions: 0 };
   for (const startedAt = performance.now(); !done.aborted; chores.lists++) {
     if (secondsSince(startedAt) >= (chores.compactions + 1) * job.compactSeconds) {
-      await caller.compact({ revision: objects.watchedRevision, physical: false });
+      await client.ok(KVService.compact, { revision: objects.watchedRevision, physical: false }, LONG);
       chores.compactions++;
     }
     await Promise.all([list(connection, namespaceGroup(chores.lists % NAMESPACE_GROUPS)), delay(LIST_EVERY_MS)]);

@@ -1,11 +1,14 @@
 /** The scenarios with a large store: filling it, its memory, restarts, compaction, and sending it to a new member. */
-import { withCaller } from "./caller.ts";
+import { LabClient } from "@quorate/harness";
+import { KVService, newRangeRequest } from "@quorate/proto";
 import { Cluster, LARGE_QUOTA, quotaFlags } from "./cluster.ts";
 import { secondsSince } from "./connections.ts";
+import { ALL_KEYS } from "./keys.ts";
 import { runLoad } from "./loader.ts";
 import type { DataSet } from "./loads.ts";
 import { recordLoopDelay, withLoopSampler } from "./loop-delay.ts";
 import { MIB } from "./process-figures.ts";
+import { LONG, revisionOf, statusOf } from "./queries.ts";
 import { fillLoad, STREAMS, writtenOnce } from "./scenarios.ts";
 import { settle, type Turn, withCluster } from "./turn.ts";
 
@@ -47,19 +50,20 @@ async function restart({ log }: Turn, cluster: Cluster, signal: "SIGTERM" | "SIG
 }
 
 function compact({ record, log }: Turn, cluster: Cluster): Promise<void> {
-  return withCaller(cluster.leaderPort, async (caller) => {
-    const [revision, before] = [await caller.revision(), await caller.status()];
+  return LabClient.with(cluster.leaderPort, async (client) => {
+    const [revision, before] = [await revisionOf(client), await statusOf(client)];
     const startedAt = performance.now();
-    await caller.compact({ revision, physical: true });
+    await client.ok(KVService.compact, { revision, physical: true }, LONG);
     record("compact", secondsSince(startedAt));
-    const { dbSize, dbSizeInUse } = await caller.status();
+    const { dbSize, dbSizeInUse } = await statusOf(client);
     record("dbsize", dbSize / MIB);
     log(`    ${(dbSizeInUse / MIB).toFixed(0)} MiB in use; dbSize was ${(before.dbSize / MIB).toFixed(0)} MiB before`);
   });
 }
 
 async function checkKeyCount(cluster: Cluster, keys: number): Promise<void> {
-  const count = await withCaller(cluster.leaderPort, (caller) => caller.countKeys());
+  const request = newRangeRequest({ ...ALL_KEYS, countOnly: true });
+  const { count } = await LabClient.with(cluster.leaderPort, (client) => client.ok(KVService.range, request, LONG));
   if (count !== keys) throw new Error(`the store has ${count} keys instead of ${keys}`);
 }
 
@@ -85,7 +89,7 @@ async function scaleRun(turn: Turn, prefix: "many" | "big", allKeys: number, val
       await settle();
       const { anonymousMb } = cluster.leaderMemory();
       turn.record(`${prefix}-anon`, ((anonymousMb - emptyMb) * MIB) / keys);
-      const { dbSize } = await withCaller(cluster.leaderPort, (caller) => caller.status());
+      const { dbSize } = await LabClient.with(cluster.leaderPort, statusOf);
       turn.log(`    anonymous memory ${anonymousMb.toFixed(0)} MiB, dbSize ${(dbSize / MIB).toFixed(0)} MiB`);
       if (turn.wants(`${prefix}-restart`))
         turn.record(`${prefix}-restart`, await restart(turn, cluster, "SIGTERM", keys));

@@ -1,11 +1,13 @@
 /** The scenarios with small values and small stores, and the loads that other scenarios and the profiler share with them. */
-import { Caller } from "./caller.ts";
+import { LabClient } from "@quorate/harness";
 import type { Cluster } from "./cluster.ts";
+import { PUT, RANGE } from "./connections.ts";
 import { type H2loadJob, h2loadLatency, h2loadThroughput, type Latency } from "./h2load.ts";
 import { runLoad } from "./loader.ts";
 import type { DataSet } from "./loads.ts";
 import { isNodeProgram, recordLoopDelay, withLoopSampler } from "./loop-delay.ts";
 import { singleGet, singlePut, VALUE_BYTES } from "./messages.ts";
+import { BRIEF, revisionOf } from "./queries.ts";
 import type { RowName } from "./rows.ts";
 import { leadInSeconds } from "./scale.ts";
 import { type LoadTurn, settle, type Turn, withCluster } from "./turn.ts";
@@ -149,8 +151,8 @@ export async function putLoad(
   cluster: Cluster,
   shape?: PutShape,
 ): Promise<{ perSecond: number; cpuMicros: number }> {
-  const caller = new Caller("127.0.0.1", cluster.leaderPort);
-  const before = { revision: await caller.revision(), cpu: cluster.cpuSeconds() };
+  const client = new LabClient(cluster.leaderPort);
+  const before = { revision: await revisionOf(client), cpu: cluster.cpuSeconds() };
   const { perSecond, answers } = await h2loadThroughput({
     ...h2loadJob(turn, cluster),
     path: PUT_PATH,
@@ -158,19 +160,19 @@ export async function putLoad(
     ...shape,
   });
   const cpu = cluster.cpuSeconds() - before.cpu;
-  const puts = (await caller.revision()) - before.revision;
-  caller.close();
+  const puts = (await revisionOf(client)) - before.revision;
+  client.close();
   if (puts < answers) throw new Error(`${answers} puts were answered, ${puts} were made`);
   return { perSecond, cpuMicros: (cpu * 1e6) / puts };
 }
 
 /** Throughput of gets of one key of 256 bytes. */
 export async function getLoad(turn: LoadTurn, cluster: Cluster, isSerializable: boolean): Promise<number> {
-  const caller = new Caller("127.0.0.1", cluster.leaderPort);
-  await caller.call(PUT_PATH, singlePut());
+  const client = new LabClient(cluster.leaderPort);
+  await client.ok(PUT, singlePut(), BRIEF);
   const request = singleGet(isSerializable);
-  const right = (await caller.call(RANGE_PATH, request)).length;
-  caller.close();
+  const right = (await client.ok(RANGE, request, BRIEF)).length;
+  client.close();
   const { perSecond, answerBytes } = await h2loadThroughput({ ...h2loadJob(turn, cluster), path: RANGE_PATH, request });
   // An error response has no body, so even a few would lower the average size.
   if (answerBytes < right * LEAST_ANSWERED) throw new Error(`an answer has ${answerBytes} octets instead of ${right}`);

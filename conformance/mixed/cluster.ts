@@ -3,7 +3,8 @@
  * Every wait is for a condition.
  */
 import { messageOf } from "@quorate/base";
-import { GrpcClient, type Metadata, type MethodDescriptor, NO_METADATA, StatusCode } from "@quorate/grpc";
+import { type Metadata, type MethodDescriptor, NO_METADATA } from "@quorate/grpc";
+import { CallError, LabClient } from "@quorate/harness";
 import {
   ClusterService,
   KVService,
@@ -18,7 +19,6 @@ import {
   type StatusResponse,
 } from "@quorate/proto";
 import { waitUntil } from "@quorate/testkit";
-import { CallError } from "../connection.ts";
 import { type Place, System } from "../system.ts";
 import type { Side, Sides } from "./lines.ts";
 import { MEMBERS } from "./plan.ts";
@@ -41,7 +41,7 @@ export class MixedCluster {
   readonly seats: Seat[] = [];
   readonly #options: ClusterOptions;
   /** By port. */
-  readonly #clients = new Map<number, GrpcClient>();
+  readonly #clients = new Map<number, LabClient>();
   /** How often HashKV was equal on all members. */
   hashes = 0;
   changes = 0;
@@ -84,16 +84,10 @@ export class MixedCluster {
   ): Promise<Res> {
     let client = this.#clients.get(clientPort);
     if (client === undefined || client.isClosing) {
-      client = new GrpcClient({ host: "127.0.0.1", port: clientPort });
+      client = new LabClient(clientPort);
       this.#clients.set(clientPort, client);
     }
-    const open = client;
-    return new Promise((resolve, reject) => {
-      open.unary(method, request, { metadata, timeoutMs: CALL_MS }, (status, response) => {
-        if (status.code === StatusCode.OK && response !== undefined) resolve(response);
-        else reject(new CallError(method.path, status));
-      });
-    });
+    return client.ok(method, request, { metadata, timeoutMs: CALL_MS });
   }
 
   /** Kills all members, and removes what they wrote. */

@@ -3,6 +3,7 @@
  * users, whichever side created them.
  */
 import { Metadata, type MethodDescriptor } from "@quorate/grpc";
+import { CallError } from "@quorate/harness";
 import {
   AuthService,
   encodeUtf8,
@@ -18,7 +19,6 @@ import {
   newRangeRequest,
   PermissionType,
 } from "@quorate/proto";
-import { CallError } from "../connection.ts";
 import type { Seat } from "./cluster.ts";
 import type { Side } from "./lines.ts";
 import { pickSeat, type Scene } from "./scene.ts";

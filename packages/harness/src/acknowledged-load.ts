@@ -1,15 +1,16 @@
 /**
- * Clients that write during faults and record what was acknowledged. A write without a response may take effect at any
- * later time, or never; an acknowledged one must not be lost. Values are increasing numbers.
+ * Writes during faults and records what was acknowledged. A write with an unknown outcome may take effect at any later
+ * time, or never; an acknowledged one must not be lost, and a refused one never applied. Values are increasing numbers.
  */
 
+import { type Client, ClientError, createClient } from "@quorate/client";
 import { decodeUtf8, KVService } from "@quorate/proto";
 import type { LabClient } from "./lab-client.ts";
-import { get, getPrefix, put } from "./requests.ts";
+import { getPrefix } from "./requests.ts";
 
 export type LoadOptions = {
-  /** The members that may get requests; called again for every choice. */
-  readonly clients: () => readonly LabClient[];
+  /** The client ports on loopback. Requests go to those that serve, in turn. */
+  readonly ports: readonly number[];
   readonly writers: number;
   /** Monotonic milliseconds. */
   readonly now: () => number;
@@ -19,12 +20,11 @@ export type LoadOptions = {
 /** What is known about a key. */
 type KeyHistory = { acknowledged: number; unknown: number[] };
 
-/** After this time a writer abandons a request and tries another member. */
+/** After this time a writer abandons a request. */
 const PATIENCE_MS = 1_000;
-const BACK_OFF_MS = 10;
 /** The pause between writes, which leaves the CPU to the cluster. */
 const REST_MS = 2;
-/** After this many writes a writer reads its key from another member. */
+/** After this many writes a writer reads its key. */
 const READ_EVERY = 10;
 const PREFIX = "load/";
 
@@ -36,6 +36,7 @@ export class AcknowledgedLoad {
   /** The violations seen so far. */
   readonly problems: string[] = [];
   readonly #options: LoadOptions;
+  readonly #db: Client;
   readonly #keys = new Map<string, KeyHistory>();
   readonly #writers: Promise<void>[] = [];
   #lastMs: number;
@@ -43,6 +44,8 @@ export class AcknowledgedLoad {
 
   constructor(options: LoadOptions) {
     this.#options = options;
+    const endpoints = options.ports.map((port) => `127.0.0.1:${port}`);
+    this.#db = createClient({ endpoints, sync: false, timeoutMs: PATIENCE_MS });
     this.#lastMs = options.now();
     for (let writer = 0; writer < options.writers; writer++) this.#writers.push(this.#run(writer));
   }
@@ -51,6 +54,7 @@ export class AcknowledgedLoad {
   async stop(): Promise<void> {
     this.#isRunning = false;
     await Promise.all(this.#writers);
+    await this.#db.close();
   }
 
   /** Resets the longest gap. */
@@ -72,35 +76,24 @@ export class AcknowledgedLoad {
   }
 
   async #run(writer: number): Promise<void> {
-    const { rest } = this.#options;
     const key = `${PREFIX}${writer}`;
     const history: KeyHistory = { acknowledged: 0, unknown: [] };
     this.#keys.set(key, history);
-    let choice = writer;
-    for (let n = 1; this.#isRunning; n++) {
-      if (await this.#write(choice, { key, value: n }, history)) {
-        if (n % READ_EVERY === 0) await this.#read(choice + 1, key, history);
-        await rest(REST_MS);
-      } else {
-        choice++;
-        await rest(BACK_OFF_MS);
-      }
+    for (let value = 1; this.#isRunning; value++) {
+      await this.#write(key, value, history);
+      if (value % READ_EVERY === 0) await this.#read(key, history);
+      await this.#options.rest(REST_MS);
     }
   }
 
-  async #write(
-    choice: number,
-    { key, value }: { readonly key: string; readonly value: number },
-    history: KeyHistory,
-  ): Promise<boolean> {
-    const client = this.#choose(choice);
-    if (client === undefined) return false;
+  async #write(key: string, value: number, history: KeyHistory): Promise<void> {
     // The outcome is unknown until the response arrives.
     history.unknown.push(value);
-    const { response } = await client.call(KVService.put, put(key, `${value}`), { timeoutMs: PATIENCE_MS });
-    if (response === undefined) {
+    const result = await this.#db.put(key, `${value}`).catch(clientError);
+    if (result instanceof ClientError) {
+      if (result.code !== "OutcomeUnknown") history.unknown.pop();
       this.unanswered++;
-      return false;
+      return;
     }
     history.unknown.pop();
     history.acknowledged = value;
@@ -108,21 +101,19 @@ export class AcknowledgedLoad {
     const nowMs = this.#options.now();
     this.longestGapMs = Math.max(this.longestGapMs, nowMs - this.#lastMs);
     this.#lastMs = nowMs;
-    return true;
   }
 
-  async #read(choice: number, key: string, history: KeyHistory): Promise<void> {
-    const { response } =
-      (await this.#choose(choice)?.call(KVService.range, get(key), { timeoutMs: PATIENCE_MS })) ?? {};
-    if (response === undefined) return;
-    const problem = problemOf(history, Number(decodeUtf8(response.kvs[0]?.value ?? new Uint8Array())));
+  async #read(key: string, history: KeyHistory): Promise<void> {
+    const entry = await this.#db.get(key).catch(clientError);
+    if (entry instanceof ClientError) return;
+    const problem = problemOf(history, Number(entry?.text() ?? 0));
     if (problem !== undefined) this.problems.push(`a read of ${key}: ${problem}`);
   }
+}
 
-  #choose(choice: number): LabClient | undefined {
-    const clients = this.#options.clients();
-    return clients[choice % Math.max(1, clients.length)];
-  }
+function clientError(error: unknown): ClientError {
+  if (error instanceof ClientError) return error;
+  throw error;
 }
 
 /** The last acknowledged value, or one with an unknown outcome: a late write may also overwrite later ones. */

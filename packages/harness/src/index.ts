@@ -2,7 +2,7 @@
 export { AcknowledgedLoad } from "./acknowledged-load.ts";
 export * from "./bulk-data.ts";
 export { isFailure, runCampaign } from "./damage/node-damage-campaign.ts";
-export { type Answered, LabClient, type OpenStream } from "./lab-client.ts";
+export { type Answered, CallError, LabClient, type OpenStream } from "./lab-client.ts";
 export { filesIn } from "./node-files-in.ts";
 export { LabCluster } from "./node-lab-cluster.ts";
 export {

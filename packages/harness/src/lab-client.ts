@@ -1,8 +1,13 @@
-/** A gRPC client for tests, on one real socket: promises, failures as text, and streams that can be awaited. */
-
+/**
+ * One connection for tests that assert what a member sends: each call is one attempt, with its exact status. It never
+ * retries, reconnects or logs in; tests that want that use `@quorate/client`.
+ */
+import { CodedError } from "@quorate/base";
+import { GrpcChannel } from "@quorate/client";
 import {
+  type CallListener,
   type ClientCall,
-  GrpcClient,
+  type GrpcClientOptions,
   type Metadata,
   type MethodDescriptor,
   NO_METADATA,
@@ -17,11 +22,31 @@ export type LabCallOptions = { readonly metadata?: Metadata; readonly timeoutMs?
 /** An open stream. */
 export type OpenStream<Req, Res> = WatchedAnswers<Res, Status> & { readonly call: ClientCall<Req, Res> };
 
-export class LabClient {
-  readonly #client: GrpcClient;
+/** A call whose status is not OK. */
+export class CallError extends CodedError<{ readonly code: "CallFailed"; readonly status: Status }> {
+  override readonly name = "CallError";
 
-  constructor(port: number) {
-    this.#client = new GrpcClient({ host: "127.0.0.1", port });
+  constructor(path: string, status: Status) {
+    super(`${path}: ${status.code} ${status.message}`, { code: "CallFailed", status });
+  }
+}
+
+export class LabClient {
+  /** The channel's own calls take no metadata, and reword some statuses. */
+  readonly #client: GrpcChannel["client"];
+
+  constructor(port: number, options: Pick<GrpcClientOptions, "tls"> = {}) {
+    this.#client = new GrpcChannel({ ...options, host: "127.0.0.1", port }, () => {}).client;
+  }
+
+  /** Runs `work` on a new connection, and closes it. */
+  static async with<T>(port: number, work: (client: LabClient) => Promise<T>): Promise<T> {
+    const client = new LabClient(port);
+    try {
+      return await work(client);
+    } finally {
+      client.close();
+    }
   }
 
   /** The connection is lost or refused, so a new client is needed. */
@@ -45,10 +70,10 @@ export class LabClient {
     });
   }
 
-  /** A unary call that must succeed. */
-  async ok<Req, Res>(method: MethodDescriptor<Req, Res>, request: Req): Promise<Res> {
-    const { status, response } = await this.call(method, request);
-    if (response === undefined) throw new Error(`${method.path}: ${status.code} ${status.message}`);
+  /** A unary call that must succeed. @throws CallError */
+  async ok<Req, Res>(method: MethodDescriptor<Req, Res>, request: Req, options?: LabCallOptions): Promise<Res> {
+    const { status, response } = await this.call(method, request, options);
+    if (response === undefined) throw new CallError(method.path, status);
     return response;
   }
 
@@ -68,6 +93,15 @@ export class LabClient {
       onMessage: (message: Res) => answers.add(message),
       onStatus: (status: Status) => answers.end(status),
     };
-    return Object.assign(answers, { call: this.#client.stream(method, { metadata }, listener) });
+    return Object.assign(answers, { call: this.listen(method, listener, metadata) });
+  }
+
+  /** A stream whose responses go to a listener and are not kept. */
+  listen<Req, Res>(
+    method: MethodDescriptor<Req, Res>,
+    listener: CallListener<Res>,
+    metadata: Metadata = NO_METADATA,
+  ): ClientCall<Req, Res> {
+    return this.#client.stream(method, { metadata }, listener);
   }
 }

@@ -17,19 +17,8 @@ const STATUS_MS = 5_000;
 const LEAST_MEMBERS = 3;
 
 const ports = process.argv.slice(2).map(Number);
-const clients = new Map<number, LabClient>();
-
-/** A client that is connected or connecting. */
-function clientAt(port: number): LabClient {
-  const known = clients.get(port);
-  if (known !== undefined && !known.isClosing) return known;
-  const client = new LabClient(port);
-  clients.set(port, client);
-  return client;
-}
-
 const load = new AcknowledgedLoad({
-  clients: () => ports.map(clientAt),
+  ports,
   writers: WRITERS,
   now: () => performance.now(),
   rest: (ms) => sleep(ms),
@@ -42,7 +31,7 @@ await load.stop();
 
 const problems = [...load.problems];
 let members = 0;
-for (const client of ports.map(clientAt)) {
+for (const client of ports.map((port) => new LabClient(port))) {
   // Some of the members have left by now.
   const { response } = await client.call(MaintenanceService.status, newStatusRequest(), { timeoutMs: STATUS_MS });
   if (response === undefined) continue;

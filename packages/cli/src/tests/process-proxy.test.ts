@@ -248,7 +248,7 @@ describe("cli/process-proxy with failures", () => {
     const client = proxy.client();
     const time = new GivenTime();
     const load = new AcknowledgedLoad({
-      clients: () => [client],
+      ports: [proxy.port],
       writers: 8,
       now: () => time.now(),
       rest: (ms) => sleep(ms),

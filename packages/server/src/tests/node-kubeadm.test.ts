@@ -8,8 +8,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, describe, it } from "node:test";
-import { GrpcClient } from "@quorate/grpc";
-import { get, put } from "@quorate/harness";
+import { get, LabClient, put } from "@quorate/harness";
 import {
   ClusterService,
   KVService,
@@ -89,10 +88,9 @@ describe("server/node-kubeadm", () => {
   };
 
   const connect = (t, port, pair) => {
-    const client = new GrpcClient({ host: HOST, port, tls: { ca: authority.ca, ...pair } });
+    const client = new LabClient(port, { tls: { ca: authority.ca, ...pair } });
     t.after(() => client.close());
-    return (method, message) =>
-      new Promise((done) => client.unary(method, message, {}, (status, response) => done({ status, response })));
+    return (method, message) => client.call(method, message);
   };
 
   for (const [generation, { flags, probes }] of Object.entries(GENERATIONS)) {

@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { connect } from "node:tls";
 import type { OwnCertificate } from "@quorate/flags";
-import { GrpcClient } from "@quorate/grpc";
 import { get, LabClient, LabMember, newPlace, put, startEtcd } from "@quorate/harness";
 import { autoCertificate } from "@quorate/http";
 import { ClusterService, KVService, newMemberListRequest } from "@quorate/proto";
@@ -88,12 +87,9 @@ describe("server/node-own-certificate", () => {
     assert.equal((await second.client.ok(KVService.range, get("a"))).kvs.length, 1);
 
     const ca = readFileSync(join(first.dataDir, "fixtures/client/cert.pem"), "utf8");
-    const secure = new GrpcClient({ host: HOST, port: first.clientPort, tls: { ca } });
+    const secure = new LabClient(first.clientPort, { tls: { ca } });
     t.after(() => secure.close());
-    const code = await new Promise((resolve) =>
-      secure.unary(KVService.range, get("a"), {}, (status) => resolve(status.code)),
-    );
-    assert.equal(code, 0);
+    await secure.ok(KVService.range, get("a"));
     const careless = connect({ host: HOST, port: first.clientPort, rejectUnauthorized: false, ALPNProtocols: ["h2"] });
     t.after(() => careless.destroy());
     await new Promise((resolve) => careless.once("secureConnect", resolve));

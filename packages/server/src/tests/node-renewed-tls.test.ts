@@ -4,8 +4,7 @@ import { mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { connect } from "node:tls";
-import { GrpcClient } from "@quorate/grpc";
-import { get, LabMember, put } from "@quorate/harness";
+import { get, LabClient, LabMember, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { type Certificate, createCertificateAuthority, freePort, tempFolder } from "@quorate/testkit";
 
@@ -52,10 +51,9 @@ describe("server/node-renewed-tls", () => {
     await member.ready();
     const folder = join(root, "clients");
     const client = ours.issue("client");
-    const old = new GrpcClient({ host: HOST, port, tls: { ca: ours.ca, ...client } });
+    const old = new LabClient(port, { tls: { ca: ours.ca, ...client } });
     t.after(() => old.close());
-    const read = (): Promise<number> =>
-      new Promise((resolve) => old.unary(KVService.range, get("a"), {}, ({ code }) => resolve(code)));
+    const read = async (): Promise<number> => (await old.call(KVService.range, get("a"))).status.code;
     assert.equal(await read(), 0);
     const shown = (pair: Certificate = client): Promise<string> =>
       new Promise((resolve) => {

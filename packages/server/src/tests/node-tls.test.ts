@@ -8,8 +8,8 @@ import * as https from "node:https";
 import { join } from "node:path";
 import { before, describe, it, type TestContext } from "node:test";
 import { connect } from "node:tls";
-import { GrpcClient, Metadata } from "@quorate/grpc";
-import { get, LabMember, newPlace, put } from "@quorate/harness";
+import { Metadata } from "@quorate/grpc";
+import { get, LabClient, LabMember, newPlace, put } from "@quorate/harness";
 import {
   AuthService,
   encodeUtf8,
@@ -96,13 +96,10 @@ describe("server/node-tls", () => {
     );
     const read = async (name: string, key: string, fields: readonly (readonly [string, string])[] = []) => {
       const tls = { ca: authority.ca, ...authority.issue(name) };
-      const caller = new GrpcClient({ host: HOST, port, tls });
-      const metadata = Metadata.of(fields);
-      const text = await new Promise<string>((resolve) =>
-        caller.unary(KVService.range, get(key), { metadata }, (status) => resolve(status.message)),
-      );
+      const caller = new LabClient(port, { tls });
+      const { status } = await caller.call(KVService.range, get(key), { metadata: Metadata.of(fields) });
       caller.close();
-      return text;
+      return status.message;
     };
     const denied = "etcdserver: permission denied";
     assert.deepEqual(
@@ -143,12 +140,10 @@ describe("server/node-tls", () => {
     await member.ready();
     await member.client.ok(KVService.put, put("a", "1"));
     const read = async (pair: Partial<Certificate>): Promise<number> => {
-      const client = new GrpcClient({ host: HOST, port, tls: { ca: authority.ca, ...pair } });
-      const code = await new Promise<number>((resolve) =>
-        client.unary(KVService.range, get("a"), {}, (status) => resolve(status.code)),
-      );
+      const client = new LabClient(port, { tls: { ca: authority.ca, ...pair } });
+      const { status } = await client.call(KVService.range, get("a"));
       client.close();
-      return code;
+      return status.code;
     };
     assert.equal(await read(authority.issue("client")), 0);
     assert.equal(await read(stranger.issue("client")), 14);

@@ -142,7 +142,7 @@ function startLoad(t: TestContext, cluster: LabCluster): AcknowledgedLoad {
   const time = new GivenTime();
   t.after(() => time.stop());
   const load = new AcknowledgedLoad({
-    clients: () => cluster.running.map(({ client }) => client),
+    ports: cluster.members.map(({ place }) => place.clientPort),
     writers: 8,
     now: () => time.now(),
     rest: (ms) => sleep(ms),
