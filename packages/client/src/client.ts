@@ -14,7 +14,7 @@ import { endpointUrl, parseEndpoint } from "./core/urls.ts";
 import { realHost } from "./host.ts";
 import { Keyspace } from "./keyspace.ts";
 import { type BriefWork, Maintenance } from "./maintenance.ts";
-import { type ClientOptions, DEFAULT_CONNECT_TIMEOUT_MS, deferred } from "./options.ts";
+import { type ClientOptions, DEFAULT_CONNECT_TIMEOUT_MS, deferred, endpointsOf } from "./options.ts";
 import { CALL_OPTIONS, type CallOptions, promiseOf, Scope } from "./scope.ts";
 
 export type ClientSetup = { readonly core: CoreOptions; readonly dial: Dial; readonly namespace: Bytes | undefined };
@@ -59,6 +59,11 @@ export class Client extends Keyspace {
     return this.#core.pool.statuses;
   }
 
+  /** Replaces the configured endpoints. Watches and sessions continue at the new ones. */
+  setEndpoints(endpoints: string | readonly string[]): void {
+    this.#core.setEndpoints(endpointsOf(endpoints, this.#isTls));
+  }
+
   /** Whether `close` has been called. */
   get isClosed(): boolean {
     return this.#closing !== undefined;
@@ -78,17 +83,14 @@ export class Client extends Keyspace {
   at(endpoint: string, options: Pick<ClientOptions, "onEndpointChange"> = {}): Client {
     checkOptions(options, ["onEndpointChange"]);
     if (typeof endpoint !== "string") throw invalidArgument("the endpoint must be a string");
-    const { core } = this.#setup;
-    const isTls = core.endpoints.every((url) => parseEndpoint(url).secure);
-    const { credentials } = this.#core.login;
-    const endpoints = [endpointUrl(endpoint, isTls)];
-    const own = {
-      endpoints,
-      credentials,
-      timeoutMs: core.timeoutMs,
+    const core = {
+      ...this.#setup.core,
+      endpoints: [endpointUrl(endpoint, this.#isTls)],
+      credentials: this.#core.login.credentials,
+      sync: undefined,
       onEndpointChange: deferred(options.onEndpointChange),
     };
-    return new Client({ ...this.#setup, core: { ...own, sync: undefined } });
+    return new Client({ ...this.#setup, core });
   }
 
   /** @internal Any unary method of `@quorate/proto`, with the usual failover and retries. */
@@ -108,6 +110,11 @@ export class Client extends Keyspace {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** Whether an endpoint without a scheme uses TLS. */
+  get #isTls(): boolean {
+    return this.#setup.core.endpoints.every((url) => parseEndpoint(url).secure);
   }
 
   async #close(): Promise<void> {

@@ -1,11 +1,11 @@
 /** Leader election among processes: a lock whose holder publishes a value. It works with etcd's own elections. */
 import { KVService } from "@quorate/proto";
-import { type Bytes, keyOf } from "./bytes.ts";
+import { type Bytes, checkId, keyOf } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
-import { holderRequest, queueOf } from "./core/lock.ts";
+import { holderRequest, queueOf, resumeLock } from "./core/lock.ts";
 import { type Entry, entryOf } from "./entry.ts";
 import { type LockOptions, lockRequest, waitForLock } from "./lock.ts";
-import { type CallOptions, onAbort, type Scope } from "./scope.ts";
+import { type CallOptions, checkTimeout, onAbort, type Scope } from "./scope.ts";
 import { Leadership } from "./session.ts";
 import { View } from "./view.ts";
 
@@ -23,6 +23,13 @@ export class Election {
   async campaign(value: Bytes, options: LockOptions = {}): Promise<Leadership> {
     const request = lockRequest(this.#name, value, options);
     return new Leadership(this.#scope, await waitForLock(this.#scope, request, options));
+  }
+
+  /** Continues a term after a restart, given its `lease`. Undefined if that term is over. */
+  async resume(lease: bigint, { signal, timeoutMs }: CallOptions = {}): Promise<Leadership | undefined> {
+    const task = resumeLock(this.#scope.rpc, this.#name, checkId(lease, "lease"), checkTimeout(timeoutMs));
+    const hold = await this.#scope.run(task, signal);
+    return hold === undefined ? undefined : new Leadership(this.#scope, hold);
   }
 
   /**

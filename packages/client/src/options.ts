@@ -68,11 +68,8 @@ export const DEFAULT_CONNECT_TIMEOUT_MS = 5_000;
 export function coreOptionsOf(options: ClientOptions, isTls: boolean, more: readonly string[]): CoreOptions {
   checkOptions(options, OPTIONS, more);
   const { endpoints = DEFAULT_ENDPOINT, onEndpointChange } = options;
-  const texts = typeof endpoints === "string" ? endpoints.split(",") : endpoints;
-  if (!Array.isArray(texts) || texts.length === 0 || texts.some((text) => typeof text !== "string"))
-    throw invalidArgument('endpoints must be one or more strings, such as ["127.0.0.1:2379"]');
   return {
-    endpoints: texts.map((text: string) => endpointUrl(text, isTls)),
+    endpoints: endpointsOf(endpoints, isTls),
     credentials: credentialsOf(options),
     timeoutMs: checkTimeout(options.timeoutMs) ?? DEFAULT_TIMEOUT_MS,
     sync: syncOf(options),
@@ -80,6 +77,13 @@ export function coreOptionsOf(options: ClientOptions, isTls: boolean, more: read
     failsFast: options.failFast === true,
     onEndpointChange: deferred(onEndpointChange),
   };
+}
+
+export function endpointsOf(endpoints: string | readonly string[], isTls: boolean): string[] {
+  const texts = typeof endpoints === "string" ? endpoints.split(",") : endpoints;
+  if (!Array.isArray(texts) || texts.length === 0 || texts.some((text) => typeof text !== "string"))
+    throw invalidArgument('endpoints must be one or more strings, such as ["127.0.0.1:2379"]');
+  return texts.map((text: string) => endpointUrl(text, isTls));
 }
 
 /** Calls the listener in a microtask, so that an exception of the user's code cannot reach the connection. */

@@ -43,14 +43,15 @@ class Leased {
     return this.#controller.signal;
   }
 
+  /** Stops the renewals and fires `signal`, but leaves the lease and its keys for another process to take over. */
+  detach(): void {
+    this.#closing ??= Promise.resolve();
+    this.#session.stop(new ClientError("Closed", "the lease is detached"));
+  }
+
   protected revoke(why: string): Promise<void> {
     this.#closing ??= promiseOf(operationOf(this.#session.close(new ClientError("Closed", why), REVOKE_TIMEOUT_MS)));
     return this.#closing;
-  }
-
-  protected stop(why: string): void {
-    this.#closing ??= Promise.resolve();
-    this.#session.stop(new ClientError("Closed", why));
   }
 }
 
@@ -58,11 +59,6 @@ export class Session extends Leased {
   /** Revokes the lease, which deletes its keys. It never fails: a lease that cannot be revoked expires. */
   close(): Promise<void> {
     return this.revoke("the session is closed");
-  }
-
-  /** Stops the renewals and leaves the lease, for another process to take over. */
-  detach(): void {
-    this.stop("the session is detached");
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -59,6 +59,8 @@ export function* call<Req, Res>(
     isInWindow = !isUrgent;
     for (;;) {
       const route = yield* retries.route();
+      // A request that is sent at its deadline could only end with an unknown outcome.
+      if (retries.remainingMs === 0) throw timedOut(timeoutMs);
       const options = { timeoutMs: Math.min(limitMs, retries.remainingMs), isRepeatable, onStuck: leaveWindow };
       const end = yield* perform(send(route, method, request, options));
       if (end.kind === "ok") return end.response;

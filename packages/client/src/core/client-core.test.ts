@@ -279,6 +279,14 @@ describe("client/watch", () => {
     assert.deepEqual([first.isOpen, members.last.url !== first.url, members.last.isPaused], [false, true, true]);
   });
 
+  it("moves to new endpoints", () => {
+    const { members, send } = watching(5);
+    send(5, { created: true });
+    members.core.setEndpoints(["c"]);
+    members.advance(1);
+    assert.deepEqual([members.received[0].isOpen, members.last.url, members.last.method], [false, "c", "Watch"]);
+  });
+
   it("tries one new token when its permission is denied", () => {
     const { members, seen, send } = watching(5, PASSWORD);
     for (const token of ["1", "2"]) {

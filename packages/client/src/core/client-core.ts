@@ -41,8 +41,9 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
   readonly pool: EndpointPool<C>;
   readonly login: Login;
   readonly #deps: CallDeps;
-  readonly #stopSync: Cancel;
+  readonly #sync: SyncOptions | undefined;
   readonly #idle = new Waiters();
+  #stopSync: Cancel = ignore;
   #pendingCalls = 0;
 
   constructor(options: CoreOptions, host: Host, dial: Dial<C>) {
@@ -59,7 +60,16 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
       timeoutMs,
       failsFast,
     };
-    this.#stopSync = sync === undefined ? ignore : operationOf(syncEndpoints(this, this.pool, endpoints, sync))(ignore);
+    this.#sync = sync;
+    this.setEndpoints(endpoints);
+  }
+
+  /** Replaces the configured endpoints. Watches and reads move; writes that have been sent may finish. */
+  setEndpoints(endpoints: readonly string[]): void {
+    this.#stopSync();
+    this.pool.use(endpoints);
+    if (this.#sync === undefined || this.pool.isClosed) return;
+    this.#stopSync = operationOf(syncEndpoints(this, this.pool, endpoints, this.#sync))(ignore);
   }
 
   /** Waits until an endpoint is ready and the client is logged in. */

@@ -6,7 +6,7 @@
  * Revoking the lease leaves the queue. That also stops a delayed duplicate of the put, which would otherwise join the
  * queue again with nobody behind it: this is why contenders do not share a session.
  */
-import { concatBytes, hasCode, prefixEnd } from "@quorate/base";
+import { concatBytes, equalBytes, hasCode, prefixEnd } from "@quorate/base";
 import {
   type Compare,
   CompareResult,
@@ -28,7 +28,7 @@ import {
 } from "@quorate/proto";
 import { ClientError, underlying } from "./errors.ts";
 import { IDEMPOTENT, persist, persistentCall, type Rpc } from "./rpc.ts";
-import { grantLease, LeaseSession } from "./session.ts";
+import { grantLease, LeaseSession, renewLease } from "./session.ts";
 import { attempt, DONE, ignore, type Operation, operationOf, perform, race, type Task } from "./task.ts";
 
 export type LockRequest = {
@@ -80,12 +80,30 @@ export function tryLock(rpc: Rpc, request: LockRequest): Task<Hold | undefined> 
   return contend(rpc, request, false);
 }
 
+/** Takes over the lock that `lease` holds, such as that of an earlier process. Undefined if it holds none. */
+export function* resumeLock(rpc: Rpc, name: Uint8Array, lease: bigint, timeoutMs?: number): Task<Hold | undefined> {
+  const key = keyOf(name, lease);
+  // Read first, so that a lease which holds nothing is not extended. An oldest key stays the oldest.
+  const [holder] = (yield* perform(rpc.call(KVService.range, holderRequest(name), { timeoutMs }))).kvs;
+  if (holder === undefined || !equalBytes(holder.key, key)) return undefined;
+  const term = yield* attempt(operationOf(renewLease(rpc, lease, { timeoutMs })));
+  if (term.error?.code === "LeaseNotFound") return undefined;
+  if (term.error !== undefined) throw term.error;
+  const hold = { key, token: holder.createRevision, session: new LeaseSession(rpc, term.value) };
+  watchOwnKey(rpc, hold);
+  return hold;
+}
+
+function keyOf(name: Uint8Array, lease: bigint): Uint8Array {
+  return concatBytes([name, SLASH, encodeUtf8(lease.toString(16))]);
+}
+
 function* contend(rpc: Rpc, request: LockRequest, waits: boolean): Task<Hold | undefined> {
   const session = new LeaseSession(rpc, yield* grantLease(rpc, request.ttl));
   let hold: Hold | undefined;
   let hasLeft = false;
   try {
-    const key = concatBytes([request.name, SLASH, encodeUtf8(session.id.toString(16))]);
+    const key = keyOf(request.name, session.id);
     const turn = operationOf(queueUp(rpc, request, { key, lease: session.id, waits }));
     const token = yield* perform(race(turn, session.ended));
     if (token === undefined) {

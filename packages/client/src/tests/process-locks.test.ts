@@ -176,6 +176,22 @@ forEachTarget("client/locks", (target) => {
     assert.ok(next.token > lock.token);
   });
 
+  it("resumes a term in another client, but not a term that is over or has not begun", async (t) => {
+    const db = await server.empty(t);
+    const first = await db.election("e").campaign("a", LONG);
+    first.detach();
+    const election = (await server.connect(t)).election("e");
+    const waiting = election.campaign("b", LONG);
+    await queued(db, "e", 2);
+    const { entries } = await db.range({ prefix: "e/", sortBy: "createRevision" });
+    assert.equal(await election.resume(entries[1]!.lease!), undefined);
+    const resumed = await election.resume(first.lease);
+    assert.deepEqual([resumed?.token, resumed?.signal.aborted], [first.token, false]);
+    await resumed?.resign();
+    assert.equal((await waiting).lease, entries[1]!.lease);
+    assert.equal(await election.resume(first.lease), undefined);
+  });
+
   it("elects in order, and shows each leader and value to an observer", async (t) => {
     const db = await server.empty(t);
     const election = db.election("e");
