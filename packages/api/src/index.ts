@@ -17,6 +17,8 @@ export type {
   ImageExport,
   LeaderRequest,
   PeerResponse,
+  /** @deprecated Use `PeerResponse`. */
+  PeerResponse as PeerAnswer,
   RaftView,
   ServiceLimits,
   Settled,
@@ -31,10 +33,14 @@ export { decodePut, PlainPut } from "./kv/plain-put.ts";
 export {
   LeaseKeeper,
   type LeaseResult,
+  /** @deprecated Use `LeaseResult`. */
+  type LeaseResult as LeaseAnswer,
 } from "./lease/keeper.ts";
 export { LeaseService } from "./lease/lease-service.ts";
 export {
   type HashKvResult,
+  /** @deprecated Use `HashKvResult`. */
+  type HashKvResult as HashKvAnswer,
   hashKv,
 } from "./maintenance/hash.ts";
 export { MaintenanceService } from "./maintenance/maintenance-service.ts";

@@ -9,7 +9,9 @@
  *
  * Nodes that shrink are merged with a neighbour as soon as both fit into one. The map must not change during a scan.
  *
- * The last leaf visited is cached as a finger, so a set after a get, and ascending keys, need no further descent.
+ * The path to the last leaf visited is cached as a finger, so a set after a get, and ascending keys, need no descent.
+ *
+ * If entries have weights, every node has the sum of those below it, so the weight of a range costs two descents.
  */
 import { assert } from "./assert.ts";
 
@@ -26,14 +28,19 @@ type Node<V> = {
   readonly children: Node<V>[] | undefined;
   /** Leaves only: the next leaf in key order. */
   next: Node<V> | undefined;
+  /** Of all entries below. */
+  weight: number;
 };
 
-function newLeaf<V>(keys: string[], values: V[], next: Node<V> | undefined): Node<V> {
-  return { keys, values, children: undefined, next };
+/** What an entry counts in `OrderedMap.weight`: a whole number. */
+export type Weigh<V> = (value: V) => number;
+
+function newLeaf<V>(keys: string[], values: V[], next: Node<V> | undefined, weight: number): Node<V> {
+  return { keys, values, children: undefined, next, weight };
 }
 
-function newInner<V>(keys: string[], children: Node<V>[]): Node<V> {
-  return { keys, values: undefined, children, next: undefined };
+function newInner<V>(keys: string[], children: Node<V>[], weight: number): Node<V> {
+  return { keys, values: undefined, children, next: undefined, weight };
 }
 
 /** The first position whose key is not below `key`. */
@@ -66,13 +73,27 @@ function childAt(keys: readonly string[], key: string): number {
 }
 
 export class OrderedMap<V> {
-  #root: Node<V> = newLeaf<V>([], [], undefined);
+  readonly #weigh: Weigh<V>;
+  #root: Node<V> = newLeaf<V>([], [], undefined, 0);
   #size = 0;
+  /** How much the current change adds to the weight of the nodes on its path. */
+  #gain = 0;
   /** The last leaf visited; undefined if nodes may have been split or merged since. */
   #finger: Node<V> | undefined = undefined;
-  /** The interval of the keys that belong in the finger. */
+  /** The inner nodes above the finger, and the interval of the keys that belong there. */
+  readonly #above: Node<V>[] = [];
   #from = "";
   #to: string | undefined = undefined;
+
+  /** @param weigh where `weight` is asked for; a value that comes to weigh something else is told to `reweigh`. */
+  constructor(weigh: Weigh<V> = weightless) {
+    this.#weigh = weigh;
+  }
+
+  /** The weight of all entries. */
+  get totalWeight(): number {
+    return this.#root.weight;
+  }
 
   /** Keys in the map. */
   get size(): number {
@@ -88,7 +109,10 @@ export class OrderedMap<V> {
   /** Sets the value of a key, and returns the previous one. */
   set(key: string, value: V): V | undefined {
     const leaf = this.#leafOf(key);
-    return leaf.keys.length >= MAX_KEYS ? this.#setFromRoot(key, value) : this.#insert(leaf, key, value);
+    if (leaf.keys.length >= MAX_KEYS) return this.#setFromRoot(key, value);
+    const before = this.#insert(leaf, key, value);
+    for (const node of this.#above) node.weight += this.#gain;
+    return before;
   }
 
   /** `set` where nodes may have to be split. */
@@ -98,8 +122,9 @@ export class OrderedMap<V> {
     const sizeBefore = this.#size;
     const before = this.#insert(root, key, value);
     if (this.#size !== sizeBefore && root.keys.length > MAX_KEYS) {
-      const right = split(root);
-      this.#root = newInner([right.separator], [root, right.node]);
+      const { weight } = root;
+      const right = split(root, this.#weigh);
+      this.#root = newInner([right.separator], [root, right.node], weight);
     }
     return before;
   }
@@ -115,11 +140,26 @@ export class OrderedMap<V> {
 
   clear(): void {
     this.#finger = undefined;
-    this.#root = newLeaf<V>([], [], undefined);
+    this.#root = newLeaf<V>([], [], undefined, 0);
     this.#size = 0;
   }
 
-  /** Visits the entries in [from, to) in order until `visit` returns false. @param to undefined for no upper bound. */
+  /** The weight of all entries in [from, to). @param to undefined for no upper end; not below `from`. */
+  weight(from: string, to: string | undefined): number {
+    return (to === undefined ? this.#root.weight : this.#weightBelow(to)) - this.#weightBelow(from);
+  }
+
+  /** The value at `key`, which must be there, weighs `gain` more than it did. To be told before any other change. */
+  reweigh(key: string, gain: number): void {
+    const node = this.#leafOf(key);
+    node.weight += gain;
+    for (const above of this.#above) above.weight += gain;
+    assert(node.keys[lowerBound(node.keys, key)] === key, "what weighs something else is in the map");
+  }
+
+  /**
+   * Calls `visit` for each entry in [from, to) in order until it returns false. @param to undefined for no upper end.
+   */
   scan(from: string, to: string | undefined, visit: (key: string, value: V) => boolean): void {
     let leaf: Node<V> | undefined = this.#leafOf(from);
     let at = lowerBound(leaf.keys, from);
@@ -145,20 +185,37 @@ export class OrderedMap<V> {
     return node.keys[node.keys.length - 1];
   }
 
-  /** Also moves the finger to that leaf. */
+  #weightBelow(key: string): number {
+    let node = this.#root;
+    let sum = 0;
+    while (node.children !== undefined) {
+      const at = childAt(node.keys, key);
+      for (let i = 0; i < at; i++) sum += node.children[i]!.weight;
+      node = node.children[at]!;
+    }
+    const at = lowerBound(node.keys, key);
+    const weigh = this.#weigh;
+    for (let i = 0; i < at; i++) sum += weigh(node.values![i]!);
+    return sum;
+  }
+
+  /** Leaves the finger there. */
   #leafOf(key: string): Node<V> {
     if (this.#finger !== undefined && key >= this.#from && (this.#to === undefined || key < this.#to))
       return this.#finger;
     this.#from = "";
     this.#to = undefined;
     let node = this.#root;
+    let depth = 0;
     while (node.children !== undefined) {
       const { keys } = node;
       const at = childAt(keys, key);
       if (at > 0) this.#from = keys[at - 1]!;
       if (at < keys.length) this.#to = keys[at];
+      this.#above[depth++] = node;
       node = node.children[at]!;
     }
+    if (this.#above.length > depth) this.#above.length = depth;
     this.#finger = node;
     return node;
   }
@@ -170,9 +227,13 @@ export class OrderedMap<V> {
       if (at < keys.length && keys[at] === key) {
         const before = values[at]!;
         values[at] = value;
+        this.#gain = this.#weigh(value) - this.#weigh(before);
+        node.weight += this.#gain;
         return before;
       }
       this.#size++;
+      this.#gain = this.#weigh(value);
+      node.weight += this.#gain;
       insertAt(keys, at, key);
       insertAt(values, at, value);
       return undefined;
@@ -180,8 +241,9 @@ export class OrderedMap<V> {
     const at = childAt(keys, key);
     const child = children![at]!;
     const before = this.#insert(child, key, value);
+    node.weight += this.#gain;
     if (child.keys.length > MAX_KEYS) {
-      const right = split(child);
+      const right = split(child, this.#weigh);
       insertAt(keys, at, right.separator);
       insertAt(children!, at + 1, right.node);
     }
@@ -192,8 +254,11 @@ export class OrderedMap<V> {
     const { keys, values, children } = node;
     if (values !== undefined) {
       const at = lowerBound(keys, key);
+      this.#gain = 0;
       if (keys[at] !== key) return undefined;
       const before = values[at]!;
+      this.#gain = -this.#weigh(before);
+      node.weight += this.#gain;
       keys.splice(at, 1);
       values.splice(at, 1);
       this.#size--;
@@ -201,6 +266,7 @@ export class OrderedMap<V> {
     }
     const at = childAt(keys, key);
     const before = this.#remove(children![at]!, key);
+    node.weight += this.#gain;
     if (children![at]!.keys.length < MIN_KEYS && !mergeAt(node, at)) mergeAt(node, at - 1);
     return before;
   }
@@ -214,19 +280,37 @@ function insertAt<T>(items: T[], at: number, item: T): void {
   items[at] = item;
 }
 
+function weightless(): number {
+  return 0;
+}
+
+function weightOf(node: { readonly weight: number }): number {
+  return node.weight;
+}
+
+function sumOf<T>(items: readonly T[], weigh: (item: T) => number): number {
+  let sum = 0;
+  for (let i = 0; i < items.length; i++) sum += weigh(items[i]!);
+  return sum;
+}
+
 /** Moves the upper half of an overfull node into a new right neighbour. */
-function split<V>(node: Node<V>): { readonly separator: string; readonly node: Node<V> } {
+function split<V>(node: Node<V>, weigh: Weigh<V>): { readonly separator: string; readonly node: Node<V> } {
   const { keys, values, children } = node;
   const middle = keys.length >>> 1;
   if (values !== undefined) {
-    const right = newLeaf(keys.slice(middle), values.slice(middle), node.next);
+    const moved = values.slice(middle);
+    const right = newLeaf(keys.slice(middle), moved, node.next, sumOf(moved, weigh));
+    node.weight -= right.weight;
     keys.length = middle;
     values.length = middle;
     node.next = right;
     return { separator: right.keys[0]!, node: right };
   }
   const separator = keys[middle]!;
-  const right = newInner(keys.slice(middle + 1), children!.slice(middle + 1));
+  const moved = children!.slice(middle + 1);
+  const right = newInner(keys.slice(middle + 1), moved, sumOf(moved, weightOf));
+  node.weight -= right.weight;
   keys.length = middle;
   children!.length = middle + 1;
   return { separator, node: right };
@@ -251,6 +335,7 @@ function mergeAt<V>(parent: Node<V>, at: number): boolean {
     left.keys.push(separator, ...right.keys);
     left.children!.push(...right.children!);
   }
+  left.weight += right.weight;
   parent.keys.splice(at, 1);
   children.splice(at + 1, 1);
   assert(children.length === parent.keys.length + 1, "an inner node has one child more than keys");

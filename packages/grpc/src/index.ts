@@ -6,6 +6,8 @@ export type {
   HttpBody,
   HttpHead,
   HttpResponseStream,
+  /** @deprecated Use `HttpResponseStream`. */
+  HttpResponseStream as HttpAnswer,
   HttpStreams,
   SharedConnection,
 } from "./http-stream.ts";

@@ -4,20 +4,34 @@
  */
 
 /** @deprecated Import these from `@quorate/api`. */
+export type {
+  Confirmed,
+  EtcdServer,
+  HeaderSource,
+  ImageExport,
+  PeerAnswer,
+  RaftView,
+  ServiceLimits,
+  Settled,
+} from "@quorate/api";
+/** @deprecated Import these from `@quorate/api`. */
 export { KvEncoder, promoteMember, WatchPump, WatchService } from "@quorate/api";
 export { claimVersion } from "@quorate/control";
 /** @deprecated Import these from `@quorate/fronts`. */
 export {
+  type CallObserver,
   leaseHandlersOf as leasePagesOf,
+  type PeerHandledServer as PeerPagesServer,
   peerHandlers as peerPages,
   ServiceRouter,
   Services,
+  type ServicesDeps,
   silentObserver,
 } from "@quorate/fronts";
 /** @deprecated Import it from `@quorate/host`. */
 export { encodePutProposal } from "@quorate/host";
-/** @deprecated Import it from `@quorate/http`. */
-export { nodeTimers } from "@quorate/http";
+/** @deprecated Import these from `@quorate/http`. */
+export { type HandlerResponse as PageResponse, nodeTimers } from "@quorate/http";
 /** @deprecated Import these from `@quorate/storage`. */
 export { newSha256, sha1 } from "@quorate/storage";
 export { planFirstStart } from "./bootstrap/node-cluster-plan.ts";

@@ -16,6 +16,8 @@ export {
   /** @deprecated Use `Acceptor`. */
   Acceptor as Door,
   type AcceptorOptions,
+  /** @deprecated Use `AcceptorOptions`. */
+  type AcceptorOptions as DoorOptions,
   guardHttp,
 } from "./node-acceptor.ts";
 export {
