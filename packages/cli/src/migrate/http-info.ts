@@ -1,9 +1,10 @@
 /** Parses the responses of a member's HTTP endpoints, for facts that gRPC does not report. */
 import { redactCommandLine } from "@quorate/flags";
 
+export { quotaIn } from "../metrics-text.ts";
+
 /** Only Quorate has metrics with this prefix. */
 const OURS = /^quorate_/m;
-const QUOTA = /^etcd_server_quota_backend_bytes (\S+)$/m;
 /** The arguments before a member's flags: the program and, for Quorate, node. */
 const PROGRAM_WORDS = { etcd: 1, quorate: 2 } as const;
 
@@ -15,11 +16,6 @@ export function clusterVersionIn(versionBody: string): string | undefined {
 /** `metrics` is the body of /metrics. */
 export function isQuorate(metrics: string): boolean {
   return OURS.test(metrics);
-}
-
-export function quotaIn(metrics: string): number | undefined {
-  const bytes = Number(QUOTA.exec(metrics)?.[1]);
-  return Number.isFinite(bytes) ? bytes : undefined;
 }
 
 /** Reads the body of /debug/vars, and redacts the passwords that etcd shows there. */

@@ -1,16 +1,13 @@
 /** How `quorate migrate check` queries one member: with the client library, and with HTTP GET. Errors become text. */
-import { get as getPlain, type IncomingMessage } from "node:http";
-import { get as getSecure } from "node:https";
 import type { ConnectionOptions } from "node:tls";
 import { ClientCore, type ClientError, type Credentials, grpcDial, type RpcMethod, realHost } from "@quorate/client";
 import { formatGoDuration, type MemberUrl } from "@quorate/flags";
-import { clientOptions, lookup } from "@quorate/tls";
+import { httpGet } from "../node-http-get.ts";
 import type { ClockRange, Result } from "./cluster-view.ts";
 import type { Connection } from "./command.ts";
 
 export type HttpResponse = { readonly status: number; readonly text: string; readonly clock: ClockRange | undefined };
 
-const MAX_BODY_BYTES = 16 * 1024 * 1024;
 /** The resolution of the Date header. */
 const DATE_STEP_MS = 1_000;
 /** Adds this command's flags to the client's explanations. */
@@ -50,24 +47,11 @@ export class MemberClient {
 
   /** Undefined if the request fails. */
   async get(path: string): Promise<HttpResponse | undefined> {
-    const { host, port } = this.url;
-    const signal = AbortSignal.timeout(this.#connection.commandTimeoutMs);
-    const options = { host, port, lookup, path, agent: false, signal };
     const sentMs = Date.now();
-    try {
-      const result = await new Promise<IncomingMessage>((resolve, reject) => {
-        const request =
-          this.#tls === undefined
-            ? getPlain(options, resolve)
-            : getSecure({ ...options, ...this.#tls, ...clientOptions(this.#tls) }, resolve);
-        request.on("error", reject);
-      });
-      const clock = clockOf(result.headers.date, { sentMs, receivedMs: Date.now() });
-      return { status: result.statusCode ?? 0, text: await textOf(result), clock };
-    } catch {
-      // A member may serve HTTP on another port, or not at all.
-      return undefined;
-    }
+    const reply = await httpGet(this.url, path, { tls: this.#tls, timeoutMs: this.#connection.commandTimeoutMs });
+    if (reply === undefined) return undefined;
+    const { status, text, date, receivedMs } = reply;
+    return { status, text, clock: clockOf(date, { sentMs, receivedMs }) };
   }
 
   close(): void {
@@ -98,15 +82,4 @@ export function clockOf(
 ): ClockRange | undefined {
   const dateMs = Date.parse(date ?? "");
   return Number.isNaN(dateMs) ? undefined : { leastMs: dateMs - receivedMs, mostMs: dateMs + DATE_STEP_MS - sentMs };
-}
-
-async function textOf(result: AsyncIterable<Buffer>): Promise<string> {
-  const chunks: Buffer[] = [];
-  let length = 0;
-  for await (const chunk of result) {
-    length += chunk.length;
-    if (length > MAX_BODY_BYTES) throw new Error("the response is too large");
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString("utf8");
 }

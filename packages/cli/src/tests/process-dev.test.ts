@@ -39,7 +39,7 @@ async function refuses({ exited, output }: Spawned, message: RegExp): Promise<vo
 /** Runs the suggested commands whose lines match. */
 function tryOut(text: string, wanted: RegExp): string {
   const lines = text.match(/^ {2}.*/gm)!.filter((line) => wanted.test(line));
-  const script = ['quorate() { "$NODE" "$MAIN" "$@"; }', ...lines].join("\n").replaceAll("npx ", "");
+  const script = ['quorate() { "$NODE" "$MAIN" "$@"; }', ...lines].join("\n").replaceAll(/npx |bin\//g, "");
   const env = { NODE: process.execPath, MAIN: SERVER_MAIN };
   const { status, stdout, stderr } = spawnSync("/bin/sh", ["-ec", script], { env, encoding: "utf8" });
   assert.equal(status, 0, stdout + stderr);

@@ -26,10 +26,16 @@ export const dev: Command = command({
     if ((dir ?? dataDir) === "") throw usageError("the directory's name is empty");
     if (members === 0 || (members ?? 0) > MAX_MEMBERS) throw usageError(`--members must be 1 to ${MAX_MEMBERS}`);
     if (port === 0) throw usageError("--port must not be 0; leave it out to get free ports");
-    // After `npm start` or `npx`, the command is not on the user's PATH.
-    const { npm_command: npmCommand } = process.env;
     // This file is bundled into dist/.
-    const recipe = serverRecipe(join(import.meta.dirname, ".."), npmCommand === undefined ? "quorate" : "npx quorate");
+    const root = join(import.meta.dirname, "..");
+    const recipe = serverRecipe(root, commandName(root));
     await runCluster(recipe, dir ?? dataDir ?? "data", { members, basePort: port, say: (lines) => out.value(lines) });
   },
 });
+
+/** After `npm start` in a checkout, or after `npx`, the command is not on the user's PATH. */
+function commandName(root: string): string {
+  if (process.cwd() === root) return "bin/quorate";
+  const { npm_command: npmCommand } = process.env;
+  return npmCommand === undefined ? "quorate" : "npx quorate";
+}
