@@ -27,7 +27,7 @@ export type PageRun = {
 export type Frame = { readonly before: string; readonly after: string };
 
 export const ROOT: string = join(import.meta.dirname, "../..");
-export const PAGES: readonly string[] = ["operate.md", "embed.md", "clients.md"].map((page) =>
+export const PAGES: readonly string[] = ["operate.md", "embed.md", "clients.md", "cli.md"].map((page) =>
   join(ROOT, "docs", page),
 );
 /** Ports as the pages name them. */

@@ -6,12 +6,12 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { LabCluster } from "@quorate/harness";
 import { spawnNode } from "@quorate/testkit";
-import { type CodeBlock, codeBlocksOf, isTypeScriptExample } from "./code-blocks.ts";
-import { ROOT, runPage } from "./manual.ts";
+import { type CodeBlock, codeBlocksOf, isForShell, isTypeScriptExample } from "./code-blocks.ts";
+import { PAGES, ROOT, runPage } from "./manual.ts";
 
 /** Pages for those who work on Quorate. The libraries' READMEs have their own tests. */
 const NOT_THE_MANUAL = ["HACKING.md", "TESTING.md", "benchmarks.md"];
@@ -21,6 +21,7 @@ const MANUAL = [
     .filter((name) => name.endsWith(".md") && !NOT_THE_MANUAL.includes(name))
     .map((name) => `docs/${name}`),
 ];
+const SHELL_PAGES = ["README.md", "docs/migrate.md", ...PAGES.map((path) => relative(ROOT, path))];
 /** What docs/client.md says that its examples leave out. */
 const PRELUDE = `import { ClientError, compare, connect, op } from "quorate/client";
 await using db = await connect({ endpoints: ["127.0.0.1:2379"], connectTimeoutMs: 60_000, timeoutMs: 60_000 });
@@ -63,6 +64,16 @@ describe("conformance/examples", () => {
   after(async () => {
     await cluster?.stop();
     rmSync(folder, { recursive: true, force: true });
+  });
+
+  it("runs every code block, or finds `<!-- not run: REASON -->` or `<!-- output -->` above it", () => {
+    const untested = MANUAL.flatMap((page) =>
+      blocksOf(page)
+        .filter((block) => !(isForShell(block) && SHELL_PAGES.includes(page)))
+        .filter((block) => !isTypeScriptExample(block) && block.excuse === undefined)
+        .map(({ line }) => `${page}:${line}`),
+    );
+    assert.deepEqual(untested, []);
   });
 
   it("explains every error code of the client", () => {
