@@ -48,7 +48,17 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
         replace: "const { backend, machine } = applier; const { index, term } = applier.installing ?? applier;",
       },
     ],
-    hint: { favour: ["isolate", "crash", "partition"], member: { ...MANY_SNAPSHOTS, backendBatchMs: 1 } },
+    // A slow disk makes an installation long enough for a crash to hit it.
+    hint: {
+      only: [],
+      favour: ["isolate", "crash", "crashInDisk"],
+      scenarios: ["crashLoop"],
+      voters: 3,
+      spares: 0,
+      disk: { meanSyncMs: 60, maxSyncMs: 240 },
+      member: { ...MANY_SNAPSHOTS, tickMs: 100, backendBatchMs: 1 },
+      workload: { profile: "uniform", rate: 30, watchers: 0 },
+    },
   },
   {
     name: "log-compacted-beyond-applied",

@@ -3,6 +3,14 @@ import type { Mutant } from "../mutant.ts";
 
 const SLOW_COMPACTION = { compactionBatchRows: 1 };
 
+/** Half of all revisions are deletions, and watchers often start again at the compacted one. */
+const COMPACTED_DELETIONS = {
+  voters: 1,
+  spares: 0,
+  member: { autoCompactionMs: 500, compactionBatchRows: 1_000 },
+  workload: { profile: "lock", rate: 60, keys: 12, watchers: 12 },
+} as const;
+
 export const KEYSPACE_MUTANTS: readonly Mutant[] = [
   {
     name: "revision-lost-by-compaction",
@@ -23,7 +31,7 @@ export const KEYSPACE_MUTANTS: readonly Mutant[] = [
         replace: "compactRev: Math.min(compactRev, Math.max(FIRST_REVISION, this.#lastMain)), writing: false,",
       },
     ],
-    hint: { favour: ["crash"], member: { backendBatchMs: 1 }, workload: { profile: "kubernetes", keys: 3 } },
+    hint: { ...COMPACTED_DELETIONS, favour: ["crash"] },
   },
   {
     name: "checkpoint-replay-skips-a-revision",
@@ -50,13 +58,7 @@ export const KEYSPACE_MUTANTS: readonly Mutant[] = [
     module: "mvcc/dist/key-index.js",
     find: "if (this.tombstoneAt(newest) && this.mainAt(newest) < rev)",
     replace: "if (this.tombstoneAt(newest) && this.mainAt(newest) <= rev)",
-    // Half of all revisions are deletions, and watchers often start again at the compacted one.
-    hint: {
-      voters: 1,
-      spares: 0,
-      member: { autoCompactionMs: 500, compactionBatchRows: 1_000 },
-      workload: { profile: "lock", rate: 60, keys: 12, watchers: 12 },
-    },
+    hint: COMPACTED_DELETIONS,
   },
   {
     name: "compaction-removes-visible-version",
