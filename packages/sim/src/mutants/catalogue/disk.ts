@@ -104,6 +104,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     find: "this.#isCommitHeldBack = commit > this.#durableIndex;",
     replace: "this.#isCommitHeldBack = false;",
     hint: { favour: ["crash", "crashInDisk"] },
+    firstSeed: 95,
   },
   {
     name: "snapshot-file-unsynced",
