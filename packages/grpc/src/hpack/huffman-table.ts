@@ -27,19 +27,19 @@ export const DEAD = 0xffff;
 
 const TREE = buildTree();
 
-/** (node << 4 | nibble) to the next node in the low 16 bits, with HAS_SYMBOL and the symbol above it. */
-export const STEPS: Uint32Array = buildSteps();
+/** The results of `stepAt` so far; 0 if not known yet. Filling it takes longer than a short program runs. */
+const STEPS = new Uint32Array((TREE.length / 2) * NIBBLE);
 /** 1 for the nodes where a string may end: fewer than 8 bits of an unfinished code, all ones. */
 export const MAY_END: Uint8Array = endNodes();
 
 /** Codes ascend by length and, within one, by symbol. */
 function assignCodes(): Uint32Array {
   const codes = new Uint32Array(SYMBOLS);
-  let code = 0;
-  for (let length = 1; length <= LONGEST; length++) {
-    for (let symbol = 0; symbol < SYMBOLS; symbol++) if (CODE_LENGTHS[symbol] === length) codes[symbol] = code++;
-    code *= 2;
-  }
+  const next = new Array<number>(LONGEST + 1).fill(0);
+  for (const length of CODE_LENGTHS) next[length]!++;
+  // From the number of codes of each length to the first of them.
+  for (let length = 1, code = 0; length <= LONGEST; length++) [next[length], code] = [code, (code + next[length]!) * 2];
+  for (let symbol = 0; symbol < SYMBOLS; symbol++) codes[symbol] = next[CODE_LENGTHS[symbol]!]!++;
   return codes;
 }
 
@@ -62,13 +62,10 @@ function buildTree(): number[] {
   return tree;
 }
 
-function buildSteps(): Uint32Array {
-  const nodes = TREE.length / 2;
-  const steps = new Uint32Array(nodes * NIBBLE);
-  for (let from = 0; from < nodes; from++) {
-    for (let nibble = 0; nibble < NIBBLE; nibble++) steps[from * NIBBLE + nibble] = step(from, nibble);
-  }
-  return steps;
+/** From (node << 4 | nibble) to the next node in the low 16 bits, with HAS_SYMBOL and the symbol above it. */
+export function stepAt(index: number): number {
+  STEPS[index] ||= step(index >>> 4, index & 15);
+  return STEPS[index]!;
 }
 
 function step(from: number, nibble: number): number {

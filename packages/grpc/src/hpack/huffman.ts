@@ -1,5 +1,5 @@
 /** HPACK's Huffman coding of strings. Only strings that a correct encoder could have written are decoded. */
-import { CODE_LENGTHS, CODES, DEAD, HAS_SYMBOL, MAY_END, STEPS } from "./huffman-table.ts";
+import { CODE_LENGTHS, CODES, DEAD, HAS_SYMBOL, MAY_END, stepAt } from "./huffman-table.ts";
 
 /** Bytes that `text` (latin1) takes encoded. */
 export function huffmanLength(text: string): number {
@@ -39,10 +39,10 @@ export function huffmanDecode(bytes: Uint8Array, start: number, end: number): st
   let node = 0;
   for (let i = start; i < end; i++) {
     const byte = bytes[i]!;
-    const first = STEPS[(node << 4) | (byte >>> 4)]!;
+    const first = stepAt((node << 4) | (byte >>> 4));
     if ((first & DEAD) === DEAD) return undefined;
     if ((first & HAS_SYMBOL) !== 0) text += String.fromCharCode((first >>> 16) & 0xff);
-    const second = STEPS[((first & DEAD) << 4) | (byte & 15)]!;
+    const second = stepAt(((first & DEAD) << 4) | (byte & 15));
     if ((second & DEAD) === DEAD) return undefined;
     if ((second & HAS_SYMBOL) !== 0) text += String.fromCharCode((second >>> 16) & 0xff);
     node = second & DEAD;
