@@ -7,6 +7,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { withLazyBuiltins } from "./package/builtins.ts";
+import { bundleCommands } from "./package/commands-bundle.ts";
 import { withConstants } from "./package/constants.ts";
 import { entryDeclarations, standaloneDeclarations } from "./package/declarations.ts";
 import { withPlainFields } from "./package/fields.ts";
@@ -21,8 +22,6 @@ const SELDOM = ["yaml", "@node-rs/bcrypt"];
 
 const programs = {
   quorate: "cli/quorate-main",
-  dispatch: "cli/dispatch",
-  "ctl-main": "cli/ctl-main",
   "server-main": "cli/server-main",
   "snapshot-main": "cli/snapshot-main",
   "export-main": "cli/export-main",
@@ -105,6 +104,7 @@ replaceFolder(
     ...[...types].map(([path, text]) => [join("types", path), text] as const),
     ...entryDeclarations(libraries),
     ...commonJs,
+    ...(await bundleCommands(ROOT, (name) => fileOf(`cli/${name}`, "js"))),
   ]),
 );
 

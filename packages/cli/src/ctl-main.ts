@@ -3,4 +3,4 @@ import { runCommandLine } from "./ctl/node-run.ts";
 import { dispatch } from "./dispatch.ts";
 
 // Exits at once: a pending name lookup or an open standard input would keep the process alive.
-process.exit(await runCommandLine(dispatch(process.argv.slice(2)).words));
+void runCommandLine(dispatch(process.argv.slice(2)).words).then(process.exit);

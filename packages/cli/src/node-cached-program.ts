@@ -1,33 +1,29 @@
 /**
- * Runs a bundled program with V8's code cache, which saves a fifth of a client command's start. Node's own compile
+ * Runs a bundled script with V8's code cache, which saves a fifth of a client command's start. Node's own compile
  * cache is missing in Node 20, and leaves out the functions that are compiled while the program runs. The cache is only
  * an aid: without it, or with one that does not fit, the program is compiled as usual.
  */
 import { mkdirSync, readFileSync, renameSync, rmSync, type Stats, statSync, writeFileSync } from "node:fs";
-import { dirname, isAbsolute, join } from "node:path";
+import { basename, dirname, isAbsolute, join } from "node:path";
 import { Script } from "node:vm";
 
-type Program = (meta: Pick<ImportMeta, "url" | "dirname">) => Promise<void>;
+/** What the script evaluates to. */
+type Program = (directory: string) => void;
 
 const WRITABLE_BY_OTHERS = 0o022;
 
 /** `isTypical`: if this run succeeds, it has compiled what most runs need. */
-export async function runCached(name: string, isTypical: boolean): Promise<void> {
-  const file = join(import.meta.dirname, name);
-  const { href: url } = new URL(name, import.meta.url);
-  const source = readFileSync(file, "utf8");
-  // It is not bundled, so it must be loaded as a module.
-  if (source.includes("\nimport ")) return void (await import(url));
-  const cache = cachePath(name);
+export function runCached(file: string, isTypical: boolean): void {
+  const cache = cachePath(basename(file));
   // V8 compares only the length of the source. npm gives all files the same mtime.
   const { ino, ctimeMs } = statSync(file);
   const stamp = Buffer.from(`${ino} ${ctimeMs}\n`);
   const cachedData = cache === undefined ? undefined : readCache(cache, stamp);
-  const body = source.replaceAll("import.meta.", "importMeta.");
-  const script = new Script(`(async (importMeta) => {"use strict";${body}\n})`, { filename: file, cachedData });
+  // The bundler writes ASCII, which is read fastest this way.
+  const script = new Script(readFileSync(file, "latin1"), { filename: file, cachedData });
   if (cache !== undefined && isTypical && script.cachedDataRejected !== false)
     process.once("exit", (code) => code === 0 && writeCache(cache, stamp, script));
-  await (script.runInThisContext() as Program)({ url, dirname: import.meta.dirname });
+  (script.runInThisContext() as Program)(dirname(file));
 }
 
 function cachePath(name: string): string | undefined {

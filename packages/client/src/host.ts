@@ -1,8 +1,12 @@
 /** The clock, timers and randomness of any JavaScript runtime. */
+import { Prng } from "@quorate/base";
 import type { Host } from "./core/ports.ts";
 
 /** A longer timer would fire at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
+/** Pauses and turns need little randomness, and loading `crypto` takes milliseconds. Only ids are larger than this. */
+const MAX_JITTER = 2 ** 16;
+const jitter = new Prng(`${Date.now()} ${performance.now()}`);
 
 export const realHost: Host = {
   now: () => performance.now(),
@@ -14,5 +18,9 @@ export const realHost: Host = {
     wait(ms);
     return () => clearTimeout(timer);
   },
-  random: { below: (bound) => Math.floor((crypto.getRandomValues(new Uint32Array(1))[0]! / 2 ** 32) * bound) },
+  random: { below: (bound) => (bound <= MAX_JITTER ? jitter.below(bound) : secureBelow(bound)) },
 };
+
+function secureBelow(bound: number): number {
+  return Math.floor((crypto.getRandomValues(new Uint32Array(1))[0]! / 2 ** 32) * bound);
+}

@@ -1,14 +1,10 @@
 /** Reads a client command line with commander, which is set up from the command table. */
-import { createRequire } from "node:module";
-import type * as Commander from "commander";
+import * as commander from "commander";
 import { skipClientFlags } from "../dispatch.ts";
 import { type Command, type Flags, findCommand, flagName, type Leaf } from "./command.ts";
 import { usageError } from "./failure.ts";
 import { GLOBAL_FLAGS, type Globals } from "./global-flags.ts";
 import { list } from "./values.ts";
-
-// An `import` of this CommonJS package would also load Node's scanner for its exports.
-const commander = createRequire(import.meta.url)("commander") as typeof Commander;
 
 export type Invocation = {
   readonly kind: "run";
@@ -73,7 +69,7 @@ function namesOf(path: readonly Command[]): string {
 
 /** Sets up only what this command line can reach: the others are needed just for help and suggestions. */
 function addCommands(
-  parent: Commander.Command,
+  parent: commander.Command,
   commands: readonly Command[],
   [chosen, ...below]: readonly Command[],
   onRun: (leaf: Leaf, args: string[], flags: Record<string, unknown>) => void,
@@ -95,7 +91,7 @@ function addCommands(
 }
 
 /** Returns the object that receives the values of the given flags. */
-function addFlags(target: Commander.Command, flags: Flags): Record<string, unknown> {
+function addFlags(target: commander.Command, flags: Flags): Record<string, unknown> {
   const values: Record<string, unknown> = {};
   for (const [key, { about, value, parse, short, isHidden }] of Object.entries(flags)) {
     const name = flagName(key);
@@ -127,7 +123,7 @@ function withPlainSwitches(words: readonly string[], flags: Flags): string[] {
   });
 }
 
-function explain({ code, message }: Commander.CommanderError, path: string): string {
+function explain({ code, message }: commander.CommanderError, path: string): string {
   // The value of a misspelt flag may be a password.
   const problem = message.replace(/^error: /, "").replace(/^(unknown option '[^=]*)=.*'/s, "$1'");
   const isUnknown = code === "commander.unknownOption" && !problem.includes("Did you mean");

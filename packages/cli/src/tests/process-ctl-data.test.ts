@@ -47,6 +47,19 @@ describe("cli/process-ctl-data", () => {
     await cluster.stop();
   });
 
+  it("loads none of Node's large modules for a plain call", async () => {
+    const report = 'process.on("exit", () => require("fs").writeSync(2, process.moduleLoadList.join("\\n")));';
+    const NODE_OPTIONS = `--require ${fileWith("modules.cjs", report)}`;
+    const { out, err } = await ctl.with({ NODE_OPTIONS }).run("put", "modules", "v");
+    await db.delete("modules");
+    assert.equal(out, "OK\n");
+    assert.match(err, /^NativeModule net$/m);
+    assert.doesNotMatch(
+      err,
+      /^NativeModule (tls|crypto|internal.crypto.webcrypto|zlib|dns|child_process|perf_hooks)$/m,
+    );
+  });
+
   it("moves exact bytes through pipes, and exits 1 for a missing key", async () => {
     assert.deepEqual(await ctl.pipe(ALL_BYTES, "put", "bytes"), ok("OK\n"));
     const get = ctl.start("get", "bytes");

@@ -1,0 +1,43 @@
+/**
+ * Bundles the client commands, which must start almost as fast as Node itself. Their launchers are CommonJS, because
+ * Node's loader of ES modules alone takes a quarter of its start. The commands are one script with commander inside, so
+ * that V8's code cache covers everything (cli/src/node-cached-program.ts runs it).
+ */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type BuildOptions, build } from "esbuild";
+
+/** Loaded on first use: most commands need neither TLS nor compression nor child processes. */
+const LAZY = /^node:(tls|crypto|zlib|dns\/promises|os|child_process)$/;
+/** The global `performance` would load nine modules for the one function that is used. */
+const SCRIPT_START = `((__dirname) => {
+"use strict";
+const performance = { now: () => process.uptime() * 1000 };
+const require = (name) =>
+  ${LAZY}.test(name) ? new Proxy({}, { get: (_, key) => process.getBuiltinModule(name)[key] }) : process.getBuiltinModule(name);`;
+
+/** Returns the text of each file by its name. `compiled` gives the path of a module of `cli`. */
+export async function bundleCommands(root: string, compiled: (name: string) => string): Promise<[string, string][]> {
+  const asScript = { banner: { js: SCRIPT_START }, footer: { js: "})" }, minify: true, lineLimit: 200 };
+  return [
+    ["quorate.cjs", await bundle(compiled("quorate-main"))],
+    ["dispatch.cjs", await bundle(compiled("dispatch"))],
+    ["ctl-main.script.js", await bundle(compiled("ctl-main"), asScript)],
+    ["commander.LICENSE", readFileSync(join(root, "node_modules/commander/LICENSE"), "utf8")],
+  ];
+}
+
+async function bundle(entry: string, options: BuildOptions = {}): Promise<string> {
+  const { outputFiles } = await build({
+    ...options,
+    entryPoints: [entry],
+    bundle: true,
+    platform: "node",
+    format: "cjs",
+    target: "node20",
+    define: { "import.meta.dirname": "__dirname" },
+    logLevel: "warning",
+    write: false,
+  });
+  return outputFiles[0]?.text ?? "";
+}
