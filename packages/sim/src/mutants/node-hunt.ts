@@ -37,8 +37,16 @@ type Ended = { readonly code: number | null; readonly findings: readonly Finding
 
 export async function hunt(mutant: Mutant, options: HuntOptions): Promise<Hunted> {
   const startedMs = performance.now();
-  const ended = await runArena(mutant, options);
-  return { verdict: verdictOf(ended, options), seconds: (performance.now() - startedMs) / MS };
+  const verdict = verdictOf(await runArena(mutant, options, ["--import", REGISTER.href]), options);
+  const problem = verdict.kind === "found" ? await controlProblem(mutant, verdict.finding, options) : undefined;
+  const seconds = (performance.now() - startedMs) / MS;
+  return { verdict: problem === undefined ? verdict : { kind: "broken", problem }, seconds };
+}
+
+/** A seed counts only if it passes without the mutant. With a hint it is a run that no other suite makes. */
+async function controlProblem(mutant: Mutant, { seed }: Finding, options: HuntOptions): Promise<string | undefined> {
+  const { code, findings, said } = await runArena(mutant, { ...options, from: seed, seeds: 1 }, []);
+  return code === 0 ? undefined : `seed ${seed} also fails without the mutant: ${findings[0]?.sentence ?? said.trim()}`;
 }
 
 function verdictOf({ code, findings, said }: Ended, { from, seeds }: HuntOptions): Verdict {
@@ -53,11 +61,12 @@ function verdictOf({ code, findings, said }: Ended, { from, seeds }: HuntOptions
 function runArena(
   { name, arena = "cluster", hint }: Mutant,
   { from, seeds, patienceSeconds }: HuntOptions,
+  nodeFlags: readonly string[],
 ): Promise<Ended> {
   const main = fileURLToPath(MAIN[arena]);
   const child = spawn(
     process.execPath,
-    ["--import", REGISTER.href, main, ...arenaArguments({ from, seeds, hint: arena === "cluster" ? hint : undefined })],
+    [...nodeFlags, main, ...arenaArguments({ from, seeds, hint: arena === "cluster" ? hint : undefined })],
     { env: { ...process.env, MUTANT: name }, stdio: ["ignore", "pipe", "pipe"] },
   );
   const findings: Finding[] = [];
