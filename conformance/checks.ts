@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { messageOf } from "@quorate/base";
-import { type Difference, differenceOf, type Judgement, type Part } from "./part.ts";
+import { type Difference, differenceOf, type Part, type PartResult } from "./part.ts";
 import { type System, startPair } from "./system.ts";
 import { describe } from "./wire.ts";
 
@@ -22,7 +22,7 @@ export type Kit<Client> = {
 const CHECK_MS = 20_000;
 
 /** Runs every check on both systems, each with a client of its own. */
-export async function judgeChecks<Client>({ recipes }: Part, kit: Kit<Client>): Promise<Judgement> {
+export async function runChecks<Client>({ recipes }: Part, kit: Kit<Client>): Promise<PartResult> {
   const systems = await startPair(recipes, 1);
   const failures: Difference[] = [];
   const names = Object.keys(kit.checks);

@@ -2,11 +2,11 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { findOrBuildEtcd } from "@quorate/testkit";
-import type { Judgement, Part } from "./part.ts";
+import type { Part, PartResult } from "./part.ts";
 
 const RUN_TESTS = join(import.meta.dirname, "../../tools/dist/run-tests.js");
 
-export async function judgeClientSuite({ reference }: Part): Promise<Judgement> {
+export async function testClientSuite({ reference }: Part): Promise<PartResult> {
   const newest = findOrBuildEtcd("3.7");
   const servers =
     newest.kind === "found" ? { CLIENT_SUITE: "3.5,3.7", QUORATE_ETCD_37: newest.binary } : { CLIENT_SUITE: "3.5" };

@@ -10,7 +10,7 @@ import { messageOf } from "@quorate/base";
 import { makeFolder, removeFolder } from "./children.ts";
 import { freeze } from "./clientv3-frozen.ts";
 import { type Asked, type Report, runProgram } from "./clientv3-program.ts";
-import { type Difference, differenceOf, type Judgement, type Part } from "./part.ts";
+import { type Difference, differenceOf, type Part, type PartResult } from "./part.ts";
 import { type Recipe, type System, startPair } from "./system.ts";
 
 const SOURCE = join(import.meta.dirname, "../clientv3");
@@ -40,7 +40,7 @@ const CLUSTER: Stage = {
   isInTurns: false,
 };
 
-export async function judgeClientv3(part: Part): Promise<Judgement> {
+export async function testClientv3(part: Part): Promise<PartResult> {
   const folder = makeFolder(tmpdir());
   try {
     const program = join(folder, "clientv3");
@@ -99,7 +99,7 @@ async function runStage(part: Part, program: string, { groups, members, args, is
   }
 }
 
-function resultOf(pairs: readonly Pair[]): Judgement {
+function resultOf(pairs: readonly Pair[]): PartResult {
   const failures: Difference[] = [];
   for (const { expected, actual } of pairs) {
     const [a, b] = [textOf(expected), textOf(actual)];

@@ -7,7 +7,7 @@ import { messageOf } from "@quorate/base";
 import { newCompactionRequest, newHashKVRequest, newPutRequest } from "@quorate/proto";
 import { Draw, LEASES } from "./draw.ts";
 import { DivergedError, Pair } from "./pair.ts";
-import type { Judgement, Part } from "./part.ts";
+import type { Part, PartResult } from "./part.ts";
 import { runScenarios } from "./scenarios.ts";
 import { type System, startPair } from "./system.ts";
 import { WatchPairs } from "./watch-pairs.ts";
@@ -21,17 +21,17 @@ const CREATE_CHANCE = 0.02;
 const KEEP_ALIVE_CHANCE = 0.015;
 
 /** Runs the random requests, then the scenarios that they would not produce. */
-export async function judgeDifferential({ recipes, seed, bite }: Part): Promise<Judgement> {
+export async function testDifferential({ recipes, seed, falsifier }: Part): Promise<PartResult> {
   const systems = await startPair(recipes, 1);
-  const pair = new Pair(systems, bite);
+  const pair = new Pair(systems, falsifier);
   const draw = new Draw(seed);
-  const watches = new WatchPairs(pair, draw, bite);
+  const watches = new WatchPairs(pair, draw, falsifier);
   const start = performance.now();
   let perSecond = 0;
   try {
     while (pair.count < OPERATIONS) await playRound(pair, draw, watches);
     perSecond = (pair.count * 1_000) / (performance.now() - start);
-    if (bite === undefined) await runScenarios(pair);
+    if (falsifier === undefined) await runScenarios(pair);
   } catch (error) {
     if (!(error instanceof DivergedError)) pair.differences.push(broken(systems, error));
   } finally {

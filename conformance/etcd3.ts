@@ -2,17 +2,17 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { Etcd3, EtcdLeaseInvalidError, EtcdLockFailedError, type IKeyValue } from "etcd3";
-import { type Checks, errorOf, judgeChecks } from "./checks.ts";
+import { type Checks, errorOf, runChecks } from "./checks.ts";
 import { SERVICES } from "./etcd3-services.ts";
-import type { Judgement, Part } from "./part.ts";
+import type { Part, PartResult } from "./part.ts";
 
 const CONCURRENT = 200;
 const LARGE_BYTES = 1_000_000;
 const TOO_LARGE_BYTES = 1_600_000;
 
-export function judgeEtcd3(part: Part): Promise<Judgement> {
+export function testEtcd3(part: Part): Promise<PartResult> {
   const open = ({ endpoints }: { endpoints: string }): Etcd3 => new Etcd3({ hosts: endpoints.split(",") });
-  return judgeChecks(part, {
+  return runChecks(part, {
     checks: { ...KV, ...WATCH, ...LEASE, ...RECIPES, ...SERVICES },
     open,
     close: (client) => client.close(),

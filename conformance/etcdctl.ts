@@ -1,6 +1,6 @@
 /** The part "etcdctl": runs the scripts step by step on both systems; output and exit codes must be equal. */
 import { messageOf } from "@quorate/base";
-import { type Difference, differenceOf, type Judgement, type Part } from "./part.ts";
+import { type Difference, differenceOf, type Part, type PartResult } from "./part.ts";
 import { isCommand, parseScript, type Step } from "./script.ts";
 import { CLUSTER_SCRIPT } from "./script-cluster.ts";
 import { KV_SCRIPT } from "./script-kv.ts";
@@ -19,7 +19,7 @@ const USERS: Script = { name: "users", text: USERS_SCRIPT, members: 1 };
 const CLUSTER: Script = { name: "cluster", text: CLUSTER_SCRIPT, members: 3 };
 
 /** Runs every script on new systems; two at a time, because they mostly wait. */
-export async function judgeEtcdctl(part: Part): Promise<Judgement> {
+export async function testEtcdctl(part: Part): Promise<PartResult> {
   const [lone, cluster] = await Promise.all([compareInTurn(part, [KV, SERVER, USERS]), compareScript(part, CLUSTER)]);
   const all = [...lone, cluster];
   const count = all.reduce((sum, { commands }) => sum + commands, 0);
@@ -33,7 +33,7 @@ async function compareInTurn(part: Part, scripts: readonly Script[]): Promise<Sc
 }
 
 async function compareScript(
-  { recipes, reference, bite }: Part,
+  { recipes, reference, falsifier }: Part,
   { name, text, members }: Script,
 ): Promise<ScriptResult> {
   const failures: Difference[] = [];
@@ -41,7 +41,7 @@ async function compareScript(
   const systems = await startPair(recipes, members);
   try {
     const sessions = await Promise.all(
-      systems.map((system, i) => Session.open(system, reference, i === 1 ? bite : undefined)),
+      systems.map((system, i) => Session.open(system, reference, i === 1 ? falsifier : undefined)),
     );
     for (const step of steps) {
       const where = `${name} script, line ${step.line}: ${step.text}`;

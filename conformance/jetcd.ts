@@ -7,15 +7,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { messageOf } from "@quorate/base";
 import { makeFolder, type Outcome, removeFolder, run } from "./children.ts";
-import type { Judgement, Part } from "./part.ts";
-import { judgePrograms, reportsOf } from "./program-reports.ts";
+import type { Part, PartResult } from "./part.ts";
+import { reportsOf, testPrograms } from "./program-reports.ts";
 
 const SOURCE = join(import.meta.dirname, "../jetcd");
 /** Only a hang reaches it. */
 const MAVEN_MS = 600_000;
 
-export async function judgeJetcd(part: Part): Promise<Judgement> {
-  const skip = (skipped: string): Judgement => ({ count: 0, unit: "checks", failures: [], skipped });
+export async function testJetcd(part: Part): Promise<PartResult> {
+  const skip = (skipped: string): PartResult => ({ count: 0, unit: "checks", failures: [], skipped });
   if (!part.isPatient) return skip("Maven downloads and compiles for minutes; --slow runs it");
   const cwd = makeFolder(tmpdir());
   const maven = (...args: string[]): Promise<Outcome> =>
@@ -26,7 +26,7 @@ export async function judgeJetcd(part: Part): Promise<Judgement> {
     if (missing !== undefined) return skip(`no Maven here, or no jetcd for it (${missing.split("\n")[0]})`);
     const fault = faultOf(await maven("compile"));
     if (fault !== undefined) throw new Error(`conformance/jetcd does not compile: ${fault}`);
-    return await judgePrograms(part, async ({ endpoints }) =>
+    return await testPrograms(part, async ({ endpoints }) =>
       reportsOf("jetcd", await maven("exec:java", "-Dexec.mainClass=Jetcd", `-Dexec.args=${endpoints}`)),
     );
   } finally {

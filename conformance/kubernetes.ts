@@ -6,7 +6,7 @@
 import { createInterface } from "node:readline";
 import { request, waitUntil } from "@quorate/testkit";
 import { findKubeApiserver, KubeApiserver } from "./kube-apiserver.ts";
-import { type Difference, differenceOf, type Judgement, type Part } from "./part.ts";
+import { type Difference, differenceOf, type Part, type PartResult } from "./part.ts";
 import { type Place, System } from "./system.ts";
 
 const ROUNDS = 6;
@@ -17,7 +17,7 @@ const LABEL = "leader-change";
 const WATCH_ERROR =
   /no leader|watch chan error|watch ended with error|failed to watch|ListAndWatch error|Terminating all watchers/i;
 
-export async function judgeKubernetes({ recipes }: Part): Promise<Judgement> {
+export async function testKubernetes({ recipes }: Part): Promise<PartResult> {
   const unit = "leader changes";
   const binary = findKubeApiserver();
   const skipped = "no kube-apiserver on the PATH or in QUORATE_KUBE_APISERVER";

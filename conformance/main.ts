@@ -8,40 +8,40 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { messageOf } from "@quorate/base";
 import { drawSeed } from "@quorate/testkit";
-import { Bite } from "./bite.ts";
 import { cleanUpAtExit } from "./children.ts";
-import { judgeClientSuite } from "./client-suite.ts";
-import { judgeClientv3 } from "./clientv3.ts";
-import { judgeDifferential } from "./differential.ts";
-import { judgeEtcd3 } from "./etcd3.ts";
-import { judgeEtcdctl } from "./etcdctl.ts";
-import { judgeGrpcJs, judgeGrpcJsMany } from "./grpc-js.ts";
-import { judgeJetcd } from "./jetcd.ts";
-import { judgeKubernetes } from "./kubernetes.ts";
-import { judgePages } from "./pages.ts";
-import type { Judgement, Part } from "./part.ts";
-import { judgePatroni } from "./patroni.ts";
-import { judgePython } from "./python-clients.ts";
+import { testClientSuite } from "./client-suite.ts";
+import { testClientv3 } from "./clientv3.ts";
+import { testDifferential } from "./differential.ts";
+import { testEtcd3 } from "./etcd3.ts";
+import { testEtcdctl } from "./etcdctl.ts";
+import { Falsifier } from "./falsifier.ts";
+import { testGrpcJs, testGrpcJsMany } from "./grpc-js.ts";
+import { testJetcd } from "./jetcd.ts";
+import { testKubernetes } from "./kubernetes.ts";
+import { testPages } from "./pages.ts";
+import type { Part, PartResult } from "./part.ts";
+import { testPatroni } from "./patroni.ts";
+import { testPython } from "./python-clients.ts";
 import { findReference } from "./reference.ts";
 
-const PARTS: Readonly<Record<string, (part: Part) => Promise<Judgement>>> = {
-  etcdctl: judgeEtcdctl,
-  differential: judgeDifferential,
-  etcd3: judgeEtcd3,
-  "grpc-js": judgeGrpcJs,
-  "grpc-js-many": judgeGrpcJsMany,
-  clientv3: judgeClientv3,
-  python: judgePython,
-  patroni: judgePatroni,
-  kubernetes: judgeKubernetes,
-  jetcd: judgeJetcd,
-  manual: judgePages,
-  client: judgeClientSuite,
+const PARTS: Readonly<Record<string, (part: Part) => Promise<PartResult>>> = {
+  etcdctl: testEtcdctl,
+  differential: testDifferential,
+  etcd3: testEtcd3,
+  "grpc-js": testGrpcJs,
+  "grpc-js-many": testGrpcJsMany,
+  clientv3: testClientv3,
+  python: testPython,
+  patroni: testPatroni,
+  kubernetes: testKubernetes,
+  jetcd: testJetcd,
+  manual: testPages,
+  client: testClientSuite,
 };
 
 const SUBJECT = join(import.meta.dirname, "../../bin/quorate");
 const MAX_SHOWN_WHOLE = 10;
-const BITE_CHANCE = 0.05;
+const FALSIFY_CHANCE = 0.05;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -54,7 +54,7 @@ const { values, positionals } = parseArgs({
   },
 });
 
-async function judge(): Promise<boolean> {
+async function testAll(): Promise<boolean> {
   const names = positionals.length === 0 ? Object.keys(PARTS) : positionals;
   const isPart = (name: string): boolean => Object.hasOwn(PARTS, name);
   if (!names.every(isPart)) throw new Error(`the parts are ${Object.keys(PARTS).join(", ")}`);
@@ -69,18 +69,18 @@ async function judge(): Promise<boolean> {
   say(`reference: etcd ${reference.version} (${reference.etcd}); subject: ${subject}; seed ${seed}`);
   let isRight = true;
   for (const name of names) {
-    const bite = values.bite ? new Bite(seed, BITE_CHANCE) : undefined;
+    const falsifier = values.bite ? new Falsifier(seed, FALSIFY_CHANCE) : undefined;
     const recipes = [
       { label: "reference", binary: reference.etcd },
       { label: "subject", binary: subject },
     ] as const;
-    if (!(await judgePart(name, { recipes, reference, seed, isPatient: values.slow, bite }))) isRight = false;
+    if (!(await testPart(name, { recipes, reference, seed, isPatient: values.slow, falsifier }))) isRight = false;
   }
   say(isRight ? "all equal" : "NOT EQUAL");
   return isRight;
 }
 
-async function judgePart(name: string, part: Part): Promise<boolean> {
+async function testPart(name: string, part: Part): Promise<boolean> {
   const start = performance.now();
   const { count, unit, failures, note = "", skipped } = await PARTS[name]!(part);
   if (skipped !== undefined) say(`${name.padEnd(14)} SKIPPED: ${skipped}`);
@@ -88,11 +88,12 @@ async function judgePart(name: string, part: Part): Promise<boolean> {
   const seconds = ((performance.now() - start) / 1_000).toFixed(1);
   for (const [i, { short, whole }] of failures.entries()) say(i < MAX_SHOWN_WHOLE ? `\n${whole}` : short);
   if (failures.length > 0) say(`\nrun again: npm run test:clients -- ${name} --seed ${part.seed}`);
-  const verdict = failures.length === 0 ? "equal" : `${failures.length} differ`;
-  const { count: falsified = 0, missed = [] } = part.bite ?? {};
+  const evaluation = failures.length === 0 ? "equal" : `${failures.length} differ`;
+  const { count: falsified = 0, missed = [] } = part.falsifier ?? {};
   for (const miss of missed) say(`missed: ${miss}`);
-  const bitten = part.bite === undefined ? "" : `; ${falsified} falsified, ${missed.length} of them missed`;
-  say(`${name.padEnd(14)} ${String(count).padStart(7)} ${unit}, ${verdict}, ${seconds} s${note}${bitten}`);
+  const falsifications =
+    part.falsifier === undefined ? "" : `; ${falsified} falsified, ${missed.length} of them missed`;
+  say(`${name.padEnd(14)} ${String(count).padStart(7)} ${unit}, ${evaluation}, ${seconds} s${note}${falsifications}`);
   return failures.length === 0;
 }
 
@@ -104,8 +105,8 @@ function say(line: string): void {
 for (const name of Object.keys(process.env)) if (/^ETCD(CTL|UTL)?_/.test(name)) delete process.env[name];
 cleanUpAtExit();
 try {
-  process.exitCode = (await judge()) ? 0 : 1;
+  process.exitCode = (await testAll()) ? 0 : 1;
 } catch (error) {
-  say(`the judge failed: ${messageOf(error)}`);
+  say(`the comparison failed: ${messageOf(error)}`);
   process.exitCode = 1;
 }

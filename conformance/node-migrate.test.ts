@@ -1,7 +1,7 @@
 /** Migrates from etcd to Quorate and back, as the manual describes it, while clients write. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { judgeMigration } from "./node-migrate.ts";
+import { testMigration } from "./node-migrate.ts";
 import { findReference } from "./reference.ts";
 
 describe("conformance/migrate", () => {
@@ -9,7 +9,7 @@ describe("conformance/migrate", () => {
   const skip = typeof reference === "string" ? reference : false;
   it("docs/migrate.md works as it is written, and no write is lost", { skip }, async (t) => {
     if (typeof reference === "string") return;
-    const { failures, note } = await judgeMigration({ reference });
+    const { failures, note } = await testMigration({ reference });
     assert.deepEqual(
       failures.map(({ whole }) => whole),
       [],

@@ -1,7 +1,7 @@
 /** Follows docs/migrate.md on three members of the reference while clients write. No write may be lost or wait long. */
 import { join } from "node:path";
 import { type Frame, ROOT, runPage } from "./manual.ts";
-import type { Judgement, Part } from "./part.ts";
+import type { Part, PartResult } from "./part.ts";
 
 const PAGE = join(ROOT, "docs/migrate.md");
 const LOAD = join(ROOT, "packages/harness/dist/migration-load-main.js");
@@ -14,7 +14,7 @@ load=$!`,
   after: 'kill "$load" && wait "$load" || { cat load.log; exit 1; }\ntail -n 1 load.log',
 };
 
-export async function judgeMigration({ reference }: Pick<Part, "reference">): Promise<Judgement> {
+export async function testMigration({ reference }: Pick<Part, "reference">): Promise<PartResult> {
   const { blocks, failure, output } = await runPage(PAGE, reference.etcdctl, [], UNDER_LOAD);
   const failures = failure === undefined ? [] : [{ short: "docs/migrate.md fails", whole: failure }];
   const note = failure === undefined ? `; while members changed: ${output.trimEnd().split("\n").at(-1)}` : "";

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { relative } from "node:path";
 import { makeFolder } from "./children.ts";
 import { PAGES, ROOT, runPage } from "./manual.ts";
-import { judgeMigration } from "./node-migrate.ts";
-import type { Judgement, Part } from "./part.ts";
+import { testMigration } from "./node-migrate.ts";
+import type { Part, PartResult } from "./part.ts";
 
 /** The download that each tool needs, tried first: a tool cannot be tested without its registry. */
 const TOOLS: Readonly<Record<string, readonly string[]>> = {
@@ -15,7 +15,7 @@ const TOOLS: Readonly<Record<string, readonly string[]>> = {
 /** They download and compile for minutes. */
 const SLOW_TOOLS = ["mvn", "cargo", "protoc"];
 
-export async function judgePages({ reference, isPatient }: Part): Promise<Judgement> {
+export async function testPages({ reference, isPatient }: Part): Promise<PartResult> {
   const cwd = makeFolder(tmpdir());
   const ready = Object.keys(TOOLS).filter((tool) => spawnSync(tool, TOOLS[tool], { cwd }).status === 0);
   const tools = isPatient ? [...ready, ...SLOW_TOOLS] : ready;
@@ -28,7 +28,7 @@ export async function judgePages({ reference, isPatient }: Part): Promise<Judgem
     leftOut.push(...run.leftOut);
     if (run.failure !== undefined) failures.push({ short: `${relative(ROOT, page)} fails`, whole: run.failure });
   }
-  const migration = await judgeMigration({ reference });
+  const migration = await testMigration({ reference });
   const missing = leftOut.length === 0 ? "" : `; left out: ${leftOut.join(", ")}`;
   return {
     count: count + migration.count,

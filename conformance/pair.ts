@@ -3,7 +3,7 @@ import { CodedError } from "@quorate/base";
 import { type Status, StatusCode } from "@quorate/grpc";
 import { LabClient } from "@quorate/harness";
 import { type LeaseKeepAliveRequest, type LeaseKeepAliveResponse, LeaseService } from "@quorate/proto";
-import type { Bite } from "./bite.ts";
+import type { Falsifier } from "./falsifier.ts";
 import { type Difference, differenceOf } from "./part.ts";
 import { permit } from "./permitted.ts";
 import type { System } from "./system.ts";
@@ -26,15 +26,15 @@ const HISTORY = 12;
 export class Pair {
   readonly clients: readonly [LabClient, LabClient];
   readonly differences: Difference[] = [];
-  readonly #bite: Bite | undefined;
+  readonly #falsifier: Falsifier | undefined;
   readonly #keepAlives: readonly [KeepAlive, KeepAlive];
   #history: string[] = [];
   count = 0;
   /** How many of them ended with an error, by its text. */
   readonly errors: Map<string, number> = new Map();
 
-  constructor(systems: readonly [System, System], bite: Bite | undefined) {
-    this.#bite = bite;
+  constructor(systems: readonly [System, System], falsifier: Falsifier | undefined) {
+    this.#falsifier = falsifier;
     const connect = ({ places }: System): LabClient => new LabClient(places[0]?.clientPort ?? 0);
     this.clients = [connect(systems[0]), connect(systems[1])];
     this.#keepAlives = [new KeepAlive(this.clients[0]), new KeepAlive(this.clients[1])];
@@ -77,14 +77,14 @@ export class Pair {
   #compare(number: number, name: string, request: object, expected: Answer, actual: Answer): object | undefined {
     const error = expected.status.code === StatusCode.OK ? undefined : expected.status.message;
     if (error !== undefined) this.errors.set(error, (this.errors.get(error) ?? 0) + 1);
-    const before = this.#bite === undefined || actual.response === undefined ? "" : describe(actual.response);
-    const isFalse = actual.response !== undefined && this.#bite?.message(actual.response) === true;
+    const before = this.#falsifier === undefined || actual.response === undefined ? "" : describe(actual.response);
+    const isFalse = actual.response !== undefined && this.#falsifier?.message(actual.response) === true;
     const falsified = isFalse ? describe(actual.response) : "";
     if (expected.response !== undefined && actual.response !== undefined)
       permit(name, request, expected.response, actual.response);
     const [a, b] = [expected, actual].map(({ status, response }) => textOf(status, response));
     if (a !== b) this.#part(`operation ${number}, ${name} ${describe(request)}`, a!, b!);
-    else if (isFalse) this.#bite?.missed.push(`${name} ${describe(request)}\n    ${before}\n    ${falsified}`);
+    else if (isFalse) this.#falsifier?.missed.push(`${name} ${describe(request)}\n    ${before}\n    ${falsified}`);
     return expected.response;
   }
 
@@ -94,7 +94,7 @@ export class Pair {
     const told = { ...difference, whole: `${difference.whole}\n  the last operations:\n${history}` };
     this.differences.push(told);
     // A falsified response does not change the subject's state, so the test can continue.
-    if (this.#bite === undefined) throw new DivergedError(told);
+    if (this.#falsifier === undefined) throw new DivergedError(told);
   }
 }
 

@@ -1,5 +1,5 @@
 /** The input and result of every part of `npm run test:clients`. */
-import type { Bite } from "./bite.ts";
+import type { Falsifier } from "./falsifier.ts";
 import type { Reference } from "./reference.ts";
 import type { Recipe } from "./system.ts";
 
@@ -11,10 +11,10 @@ export type Part = {
   /** Whether to also run what takes minutes. */
   readonly isPatient: boolean;
   /** Falsifies the subject's responses; only with `--bite`. */
-  readonly bite: Bite | undefined;
+  readonly falsifier: Falsifier | undefined;
 };
 
-export type Judgement = {
+export type PartResult = {
   readonly count: number;
   /** What was counted: "commands". */
   readonly unit: string;

@@ -5,7 +5,7 @@
 import { messageOf } from "@quorate/base";
 import { waitUntil } from "@quorate/testkit";
 import { run } from "./children.ts";
-import { type Difference, differenceOf, type Judgement, type Part } from "./part.ts";
+import { type Difference, differenceOf, type Part, type PartResult } from "./part.ts";
 import { DatabaseNode, type NodeState, TIMES } from "./patroni-node.ts";
 import { pythonWith } from "./python.ts";
 import { type Recipe, type System, startPair } from "./system.ts";
@@ -32,7 +32,7 @@ const USERS = [
 /** One line per event, which must be equal on both systems; and the logs, after a failure. */
 type Story = { readonly events: string[]; readonly logs: string };
 
-export async function judgePatroni(part: Part): Promise<Judgement> {
+export async function testPatroni(part: Part): Promise<PartResult> {
   const python = await pythonWith(...PACKAGES);
   if (typeof python === "string") return { count: 0, unit: "events", failures: [], skipped: python };
   const systems = await startPair(

@@ -1,6 +1,6 @@
 /** Programs in other languages use both servers and print a JSON line per check. This file reads and compares them. */
 import type { Outcome } from "./children.ts";
-import { type Difference, differenceOf, type Judgement, type Part } from "./part.ts";
+import { type Difference, differenceOf, type Part, type PartResult } from "./part.ts";
 import { type System, startPair } from "./system.ts";
 
 const MEMBERS = 3;
@@ -18,10 +18,10 @@ export function reportsOf(program: string, { stdout, stderr, exitCode }: Outcome
 }
 
 /** Starts three members of each server, since membership changes too, runs the programs, and compares the reports. */
-export async function judgePrograms(
+export async function testPrograms(
   part: Part,
   use: (system: System) => Promise<readonly ProgramReport[]>,
-): Promise<Judgement> {
+): Promise<PartResult> {
   const systems = await startPair(part.recipes, MEMBERS);
   try {
     const [expected, actual] = await Promise.all([use(systems[0]), use(systems[1])]);

@@ -4,8 +4,8 @@
  */
 import { join } from "node:path";
 import { run } from "./children.ts";
-import type { Judgement, Part } from "./part.ts";
-import { judgePrograms, type ProgramReport, reportsOf } from "./program-reports.ts";
+import type { Part, PartResult } from "./part.ts";
+import { type ProgramReport, reportsOf, testPrograms } from "./program-reports.ts";
 import { pythonWith } from "./python.ts";
 import type { System } from "./system.ts";
 
@@ -37,7 +37,7 @@ const PROGRAM_MS = 600_000;
 /** A client with its environment. */
 type Ready = Client & { readonly name: string; readonly python: string };
 
-export async function judgePython(part: Part): Promise<Judgement> {
+export async function testPython(part: Part): Promise<PartResult> {
   const ready: Ready[] = [];
   const missing: string[] = [];
   for (const [name, client] of Object.entries(CLIENTS)) {
@@ -46,8 +46,8 @@ export async function judgePython(part: Part): Promise<Judgement> {
     else ready.push({ ...client, name, python: join(found.folder, "bin/python") });
   }
   if (ready.length === 0) return { count: 0, unit: "checks", failures: [], skipped: missing.join("; ") };
-  const judgement = await judgePrograms(part, (system) => useAll(system, ready));
-  return { ...judgement, note: missing.length === 0 ? "" : `; left out: ${missing.join("; ")}` };
+  const result = await testPrograms(part, (system) => useAll(system, ready));
+  return { ...result, note: missing.length === 0 ? "" : `; left out: ${missing.join("; ")}` };
 }
 
 async function useAll(system: System, clients: readonly Ready[]): Promise<ProgramReport[]> {

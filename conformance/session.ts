@@ -10,8 +10,8 @@ import {
   newMemberListRequest,
 } from "@quorate/proto";
 import { request } from "@quorate/testkit";
-import type { Bite } from "./bite.ts";
 import { type Outcome, Running, run } from "./children.ts";
+import type { Falsifier } from "./falsifier.ts";
 import { formsOfId, type Known, normalise } from "./normalise.ts";
 import type { Reference } from "./reference.ts";
 import type { Step } from "./script.ts";
@@ -51,20 +51,20 @@ const MESSAGES: Readonly<Record<string, Pick<Method<never, unknown>, "decodeResp
 export class Session {
   readonly system: System;
   readonly #reference: Reference;
-  readonly #bite: Bite | undefined;
+  readonly #falsifier: Falsifier | undefined;
   readonly #values = new Map<string, string>();
   readonly #known: Known[] = [];
   readonly #beside = new Map<string, Running>();
 
-  private constructor(system: System, reference: Reference, bite: Bite | undefined) {
+  private constructor(system: System, reference: Reference, falsifier: Falsifier | undefined) {
     this.system = system;
     this.#reference = reference;
-    this.#bite = bite;
+    this.#falsifier = falsifier;
   }
 
   /** A session that knows the ids of the system's cluster and members. */
-  static async open(system: System, reference: Reference, bite?: Bite): Promise<Session> {
-    const session = new Session(system, reference, bite);
+  static async open(system: System, reference: Reference, falsifier?: Falsifier): Promise<Session> {
+    const session = new Session(system, reference, falsifier);
     await session.#learn();
     return session;
   }
@@ -137,9 +137,10 @@ export class Session {
     if (step.capture !== undefined) this.#capture(step.capture, printed, stderr);
     const show = (text: string): string =>
       normalise(`exit ${exitCode}\nstdout:\n${text}\nstderr:\n${stderr}`, this.#known, step.rules);
-    const falsified = this.#bite?.text(printed);
+    const falsified = this.#falsifier?.text(printed);
     if (falsified === undefined) return show(printed);
-    if (show(falsified) === show(printed)) this.#bite?.missed.push(`${step.text}\n    ${printed}\n    ${falsified}`);
+    if (show(falsified) === show(printed))
+      this.#falsifier?.missed.push(`${step.text}\n    ${printed}\n    ${falsified}`);
     return show(falsified);
   }
 

@@ -11,7 +11,7 @@ import {
   type WatchResponse,
   WatchService,
 } from "@quorate/proto";
-import type { Bite } from "./bite.ts";
+import type { Falsifier } from "./falsifier.ts";
 import { forgetIdentities } from "./permitted.ts";
 import { describe } from "./wire.ts";
 
@@ -29,7 +29,7 @@ export class WatchLane {
   /** Watchers that were created and not cancelled. */
   readonly active: Set<number> = new Set();
   readonly #call: ClientCall<WatchRequest, WatchResponse>;
-  readonly #bite: Bite | undefined;
+  readonly #falsifier: Falsifier | undefined;
   readonly #lastRevision = new Map<number, number>();
   #waiters: Waiter[] = [];
   #created = 0;
@@ -39,8 +39,8 @@ export class WatchLane {
   events = 0;
   fragments = 0;
 
-  constructor(client: LabClient, bite: Bite | undefined) {
-    this.#bite = bite;
+  constructor(client: LabClient, falsifier: Falsifier | undefined) {
+    this.#falsifier = falsifier;
     this.#call = client.listen(WatchService.watch, {
       onMessage: (response) => this.#take(response),
       onStatus: ({ code, message }) => {
@@ -98,7 +98,7 @@ export class WatchLane {
   }
 
   #control(response: WatchResponse): void {
-    this.#bite?.message(response);
+    this.#falsifier?.message(response);
     this.#log(response.watchId, describe(response));
     if (response.created) this.#lastRevision.delete(response.watchId);
   }
@@ -114,7 +114,7 @@ export class WatchLane {
     this.events += events.length;
     if (fragment) this.fragments++;
     for (const event of events) {
-      this.#bite?.message(event);
+      this.#falsifier?.message(event);
       this.#log(watchId, describeEvent(event));
     }
   }

@@ -3,8 +3,8 @@
  * are synced; only then does a stream respond to a progress request.
  */
 import { newWatchCreateRequest, type WatchCreateRequest } from "@quorate/proto";
-import type { Bite } from "./bite.ts";
 import type { Draw } from "./draw.ts";
+import type { Falsifier } from "./falsifier.ts";
 import type { Pair } from "./pair.ts";
 import { NONE, WatchLane } from "./watch-lane.ts";
 import { describe } from "./wire.ts";
@@ -19,17 +19,17 @@ type Lanes = readonly [WatchLane, WatchLane];
 export class WatchPairs {
   readonly #pair: Pair;
   readonly #draw: Draw;
-  readonly #bite: Bite | undefined;
+  readonly #falsifier: Falsifier | undefined;
   readonly #streams: Lanes[] = [];
   /** The largest revision that a watcher waits for. */
   latestStart = 0;
   watchers = 0;
   events = 0;
 
-  constructor(pair: Pair, draw: Draw, bite: Bite | undefined) {
+  constructor(pair: Pair, draw: Draw, falsifier: Falsifier | undefined) {
     this.#pair = pair;
     this.#draw = draw;
-    this.#bite = bite;
+    this.#falsifier = falsifier;
     for (let i = 0; i < STREAMS; i++) this.#streams.push(this.#open());
   }
 
@@ -93,7 +93,7 @@ export class WatchPairs {
 
   #open(): Lanes {
     const [reference, subject] = this.#pair.clients;
-    return [new WatchLane(reference, undefined), new WatchLane(subject, this.#bite)];
+    return [new WatchLane(reference, undefined), new WatchLane(subject, this.#falsifier)];
   }
 
   #pastOrNow(): number {

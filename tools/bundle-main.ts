@@ -1,7 +1,7 @@
 /**
- * The second half of the build: joins each program, each library, and each thread that these may start, into one file of `dist/`, and lays
- * the libraries' types beside them. That is what the package holds; and Node takes half of a member's start to find and load its 350 modules
- * one by one. It joins what the compiler wrote and changes only how names and fields are declared.
+ * The second half of the build: bundles each program, library and worker thread into one file of `dist/`, with the
+ * libraries' types beside them. That is what the package holds. Loading a member's 350 modules one by one would take
+ * half of its start. It bundles what the compiler wrote, and changes only how names and fields are declared.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";

@@ -99,6 +99,6 @@ cleanUpAtExit();
 try {
   process.exitCode = (await main()) ? 0 : 1;
 } catch (error) {
-  say(`the judge failed: ${messageOf(error)}`);
+  say(`the comparison failed: ${messageOf(error)}`);
   process.exitCode = 1;
 }

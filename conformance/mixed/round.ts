@@ -103,7 +103,7 @@ class Round {
     problems.push(...findPanics(logs));
     let lost = 0;
     if (problems.length === 0) {
-      const found = this.#judge();
+      const found = this.#testAll();
       lost = found.filter((problem) => problem.includes("lost write")).length;
       problems.push(...log.problems, ...found);
     }
@@ -171,7 +171,7 @@ class Round {
     this.#led[side]++;
   }
 
-  #judge(): string[] {
+  #testAll(): string[] {
     const { history, log } = this.#parts;
     const explained = explain(history, log.entries(), history.now());
     const options = { workload: this.#workload, leases: LEASES };

@@ -7,8 +7,8 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { evaluate, PASSED_BY_UPSTREAM, readBaseline, readExplained } from "./evaluate.ts";
 import { Suite } from "./suite.ts";
-import { evaluate, PASSED_BY_UPSTREAM, readBaseline, readExplained } from "./verdict.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const SHARED = join(ROOT, "../shared");

@@ -211,7 +211,7 @@ class QuorateServer implements RunningServer {
   }
 
   kill(): void {
-    // The connections first, so that nobody is told that the member stops.
+    // The connections first, so that no client or peer gets notice of the stop.
     this.#ports.destroy();
     this.#deps.peerClient.close();
     this.member.kill();

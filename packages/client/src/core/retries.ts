@@ -61,7 +61,11 @@ export class Retries {
       const headers = isAnonymous ? NO_TOKEN : login.headers;
       const picked = headers === undefined ? undefined : pool.pick(isLocal);
       if (headers !== undefined && picked !== undefined)
-        return { ...picked, headers: isLocal ? headers.local : headers.withLeader };
+        return {
+          endpoint: picked.endpoint,
+          channel: picked.channel,
+          headers: isLocal ? headers.local : headers.withLeader,
+        };
       const { error } = yield* this.wait(headers === undefined ? login.renew : this.#endpointChange());
       if (error === undefined) continue;
       if (!isTransient(error) || this.#failsFast) throw error;

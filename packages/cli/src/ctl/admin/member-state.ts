@@ -7,7 +7,7 @@ const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
 
 export type Identified = { readonly id: bigint; readonly isLearner: boolean; readonly state: MemberState };
 
-/** Metrics need no login, so they stand in for a status that the member refuses. Undefined if both are missing. */
+/** Metrics need no login, so they replace a status that the member refuses. Undefined if both are missing. */
 export function stateOf(status: MemberStatus | undefined, metrics: string): Identified | undefined {
   const gauge = (name: string): number => gaugeIn(metrics, name) ?? 0;
   // etcd 3.5 has its quota only in the metrics. A negative one means that there is none.

@@ -1,9 +1,9 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { evaluate, readBaseline, readExplained } from "./verdict.ts";
+import { evaluate, readBaseline, readExplained } from "./evaluate.ts";
 
-describe("conformance/upstream/verdict", () => {
+describe("conformance/upstream/evaluate", () => {
   const explained = readExplained("| `TestWatchA`, `TestWatchB` | no reason |");
 
   it("counts what etcd passes, but for the retired store", () => {

@@ -30,10 +30,10 @@ export function readExplained(page: string): ReadonlySet<string> {
   return new Set([...page.matchAll(/`(Test\w+)`/g)].map((match) => match[1]!));
 }
 
-export type Verdict = { readonly hasPassed: boolean; readonly lines: readonly string[] };
+export type Evaluation = { readonly hasPassed: boolean; readonly lines: readonly string[] };
 
 /** @param results whether each test passed. */
-export function evaluate(results: ReadonlyMap<string, boolean>, explained: ReadonlySet<string>): Verdict {
+export function evaluate(results: ReadonlyMap<string, boolean>, explained: ReadonlySet<string>): Evaluation {
   const names = [...results.keys()];
   const commands = groupOf(results, (name) => COMMANDS.test(name));
   const rest = groupOf(results, (name) => !COMMANDS.test(name));

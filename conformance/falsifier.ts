@@ -4,7 +4,7 @@
  */
 import { Prng } from "@quorate/base";
 
-export class Bite {
+export class Falsifier {
   readonly #prng: Prng;
   readonly #chance: number;
   /** How many responses were falsified. */
