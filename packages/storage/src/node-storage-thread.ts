@@ -60,6 +60,8 @@ class StorageThread {
   readonly #observer: LogObserver | undefined;
   readonly #requests: LogRequests;
   readonly #opened: Promise<Restored>;
+  /** The thread exits by itself after a close. Until then it holds descriptors. */
+  readonly #exited: Promise<unknown>;
   #settleOpened: { resolve: (restored: Restored) => void; reject: (error: StorageError) => void } | undefined;
   #stats: WalStats = { fsyncs: 0, bytes: 0, entries: 0, saves: 0 };
 
@@ -85,6 +87,7 @@ class StorageThread {
     worker.on("error", (error) =>
       this.#fail(failure("IoFailed", `the storage thread failed: ${error.message}`, error)),
     );
+    this.#exited = new Promise((resolve) => worker.once("exit", resolve));
     worker.on("exit", () => this.#fail(failure("Poisoned", "the storage thread has ended")));
   }
 
@@ -103,7 +106,10 @@ class StorageThread {
         Atomics.notify(this.#signal, 1);
       },
       stats: () => this.#stats,
-      close: () => new Promise((resolve, reject) => requests.close(resolve, reject)),
+      close: async () => {
+        await new Promise<void>((resolve, reject) => requests.close(resolve, reject));
+        await this.#exited;
+      },
     };
   }
 
