@@ -205,7 +205,16 @@ describe("client/sync", () => {
     assert.deepEqual(synced("https://127.0.0.1:1", "extend"), ["https://127.0.0.1:1", "https://b:1"]);
   });
 
-  it("stays behind a proxy unless it is told to replace its endpoints", () => {
+  it("returns to the configured endpoints when those of the member list fail", () => {
+    const members = new ScriptedMembers({ "http://a:1": "up" }, { sync: { intervalMs: 30_000, mode: "replace" } });
+    members.conditions.set("http://b:1", "down");
+    members.last.respond({ members: [newMember({ name: "b", clientURLs: ["http://b:1"] })] });
+    members.advance(40_001);
+    put(members);
+    assert.deepEqual([members.last.method, members.last.url], ["Put", "http://a:1"]);
+  });
+
+  it("stays behind a proxy unless it must replace its endpoints", () => {
     assert.deepEqual(synced("https://proxy:1", "extend"), ["https://proxy:1"]);
     assert.deepEqual(synced("https://proxy:1", "replace"), ["https://localhost:1", "https://b:1"]);
   });

@@ -36,7 +36,11 @@ export function* syncEndpoints(
   };
   for (;;) {
     const result = yield* attempt(rpc.call(ClusterService.memberList, { linearizable: true }));
-    const urls = result.error === undefined ? urlsOf(result.value.members) : [];
+    // If the members of the last list are all gone, a configured endpoint may lead to their successors.
+    const urls =
+      result.error === undefined
+        ? urlsOf(result.value.members)
+        : [...pool.statuses.map(({ url }) => url), ...configured];
     if (urls.length > 0) pool.use(urls);
     onSynced?.(result.error);
     yield* perform(delay(rpc.host, intervalMs));

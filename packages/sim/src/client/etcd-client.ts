@@ -109,7 +109,7 @@ export class EtcdClient {
   #reconfigure(core: ClientCore, configured: readonly string[]): void {
     this.#stopReconfiguring = this.#world.after(RECONFIGURE_MS, () => {
       const endpoints = this.#world.endpoints();
-      if (endpoints.join() !== configured.join()) core.pool.use(endpoints);
+      if (endpoints.join() !== configured.join()) core.setEndpoints(endpoints);
       this.#reconfigure(core, endpoints);
     });
   }
