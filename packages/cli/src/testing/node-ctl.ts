@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { shellWord } from "@quorate/flags";
 import { endWithTest, until } from "@quorate/testkit";
 
-export const INSTALLED: string = join(import.meta.dirname, "../../../../bin/installed.js");
+export const INSTALLED: string = join(import.meta.dirname, "../../../../bin/installed.cjs");
 
 export type Ended = { readonly code: number | null; readonly out: string; readonly err: string };
 type Environment = Readonly<Record<string, string>>;

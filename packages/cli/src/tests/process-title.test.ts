@@ -8,7 +8,7 @@ import { freePort, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 const BIN = join(import.meta.dirname, "../../../../bin");
 
 describe("cli/process-title", { skip: skipWithoutLinux("/proc") }, () => {
-  for (const program of ["quorate", "installed.js"]) {
+  for (const program of ["quorate", "installed.cjs", "installed.js"]) {
     it(`shows as etcd, with its arguments, if bin/${program} is linked so`, async (t) => {
       const root = tempFolder();
       const link = join(root, "etcd");
