@@ -23,9 +23,8 @@ import { Seen } from "./seen.ts";
 
 /** How often the operator brings the configured endpoints up to date. */
 const RECONFIGURE_MS = 1_000;
-/** Every so many clients, one also syncs its endpoints with the member list, and one sends no `hasleader`. */
+/** Every so many clients, one also syncs its endpoints with the member list. */
 const SYNCING_EVERY = 4;
-const LEADERLESS_EVERY = 3;
 const SYNC = { intervalMs: 4_000, mode: "replace" } as const;
 
 export type EtcdClientOptions = {
@@ -34,6 +33,8 @@ export type EtcdClientOptions = {
   readonly timeoutMs: number;
   readonly random: Prng;
   readonly counts: Counts;
+  /** Sends no `hasleader`, as other clients do. Its watches would not notice a member that is cut off. */
+  readonly omitsLeaderHeader?: boolean;
 };
 
 export class EtcdClient {
@@ -45,17 +46,19 @@ export class EtcdClient {
   calls = 0;
   readonly #world: ClientWorld;
   readonly #timeoutMs: number;
+  readonly #omitsLeaderHeader: boolean;
   readonly #attempts: AttemptLog;
   /** Without credentials it has root's certificate. */
   #credentials: Credentials = { kind: "none" };
   #core: ClientCore | undefined;
   #stopReconfiguring: Cancel = ignore;
 
-  constructor(world: ClientWorld, { home, timeoutMs, random, counts }: EtcdClientOptions) {
+  constructor(world: ClientWorld, { home, timeoutMs, random, counts, omitsLeaderHeader = false }: EtcdClientOptions) {
     this.home = home;
     this.host = { now: () => world.nowMs, after: (ms, wake) => world.after(ms, wake), random };
     this.#world = world;
     this.#timeoutMs = timeoutMs;
+    this.#omitsLeaderHeader = omitsLeaderHeader;
     this.#attempts = new AttemptLog(world, home, counts);
   }
 
@@ -94,7 +97,7 @@ export class EtcdClient {
   #connect(): ClientCore {
     const world = this.#world;
     const { home, link } = this;
-    const deps = { world, link, attempts: this.#attempts, omitsLeaderHeader: home % LEADERLESS_EVERY === 0 };
+    const deps = { world, link, attempts: this.#attempts, omitsLeaderHeader: this.#omitsLeaderHeader };
     const endpoints = world.endpoints();
     const sync = home % SYNCING_EVERY === 0 ? SYNC : undefined;
     const core = new ClientCore(

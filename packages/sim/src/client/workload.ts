@@ -33,6 +33,8 @@ import { MemberWatchers, RestlessWatcher } from "./watchers.ts";
 const MAX_CLIENTS = 200;
 const FIRST_WATCHER = 301;
 const FIRST_FOLLOWER = 501;
+/** Every so many clients, one sends no `hasleader`. Never a follower, whose watch depends on it. */
+const LEADERLESS_EVERY = 3;
 /** So many restless watchers come with one follower, and list through its client. */
 const WATCHERS_PER_FOLLOWER = 3;
 const MEMBER_WATCHERS = { first: 751, count: 200 };
@@ -199,7 +201,8 @@ class Clients implements Workload {
   #newEtcdClient(home: number): EtcdClient {
     const { timeoutMs } = this.#options;
     const random = this.#world.random(home).fork("core");
-    const client = new EtcdClient(this.#world, { home, timeoutMs, random, counts: this.counts });
+    const omitsLeaderHeader = home % LEADERLESS_EVERY === 0 && home < FIRST_FOLLOWER;
+    const client = new EtcdClient(this.#world, { home, timeoutMs, random, counts: this.counts, omitsLeaderHeader });
     this.#etcdClients.push(client);
     return client;
   }
