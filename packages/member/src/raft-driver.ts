@@ -58,6 +58,9 @@ const LOW_DISK_PATIENCE = 3;
 export class RaftDriver {
   disk: DiskSpace = "enough";
   #patientTicks = 0;
+  /** Raft's ticks since a leader was last heard, and the number by which every voter has campaigned. */
+  #silentTicks = 0;
+  readonly #maxSilentTicks: number;
   readonly #id: bigint;
   readonly #logger: Logger;
   readonly #log: PackedLog;
@@ -83,6 +86,7 @@ export class RaftDriver {
     this.#log = PackedLog.from(start.log);
     this.#retention = new LogRetention({ ...limits, backendBytes }, this.#log);
     this.#maxLagBytes = limits.maxLagBytes;
+    this.#maxSilentTicks = 2 * options.electionTicks;
     this.#applyingIndex = start.machine.appliedIndex;
     this.#held = new HeldProposals(MAX_HELD_ELECTIONS * options.electionTicks);
     this.#backlog = new LogBacklog(options.electionTicks);
@@ -134,7 +138,10 @@ export class RaftDriver {
     if (this.disk === "away") return;
     // Low on space it would be a poor leader, so others campaign first.
     const isPatient = this.disk !== "enough" && this.#node.basicStatus().raftState === StateType.Follower;
-    if (!isPatient || ++this.#patientTicks % LOW_DISK_PATIENCE === 0) this.#node.tick();
+    if (isPatient && ++this.#patientTicks % LOW_DISK_PATIENCE !== 0) return;
+    this.#node.tick();
+    // A learner or a joining member never campaigns, so it would report its leader forever after it is cut off.
+    if (++this.#silentTicks === this.#maxSilentTicks) this.#node.forgetLeader();
   }
 
   /** Whether proposals can be sent: there is a leader, and it is not transferring its leadership. */
@@ -194,6 +201,7 @@ export class RaftDriver {
   receive(message: Message): void {
     // A full disk can store neither a vote nor an entry. This member appears down, and catches up when it is back.
     if (this.disk === "away" || (this.disk !== "enough" && message.type === MessageType.MsgTimeoutNow)) return;
+    if (isFromLeader(message) && message.term >= this.#term) this.#silentTicks = 0;
     if (message.type === MessageType.MsgProp) {
       this.#commits.proposedBy(message.from);
       this.#pacer.proposedBy(message.from);
@@ -369,4 +377,8 @@ const NO_READ_STATES: readonly never[] = [];
 function readStateOf({ requestCtx: context, index }: ReadState): { readonly id: bigint; readonly index: number }[] {
   if (context.length !== REQUEST_ID_BYTES) return [];
   return [{ id: new DataView(context.buffer, context.byteOffset, REQUEST_ID_BYTES).getBigUint64(0), index }];
+}
+
+function isFromLeader({ type }: Message): boolean {
+  return type === MessageType.MsgApp || type === MessageType.MsgHeartbeat || type === MessageType.MsgSnap;
 }

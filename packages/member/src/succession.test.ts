@@ -41,6 +41,20 @@ describe("member/succession", () => {
     }
   });
 
+  it("forgets a silent leader even if it is no voter and cannot campaign", () => {
+    const lone = new LoneMember({}, [SMALL, LARGE]);
+    const leadAfter = (ticks) => {
+      for (let i = 0; i < ticks; i++) lone.settle({ kind: "tick" });
+      return lone.member.lead;
+    };
+    for (let round = 0; round < 2; round++) {
+      hear(lone, SMALL);
+      assert.equal(leadAfter(19), SMALL);
+      hear(lone, SMALL);
+      assert.deepEqual([leadAfter(19), leadAfter(1)], [SMALL, 0n]);
+    }
+  });
+
   it("stays with a leader that is heard again, and with one who is not the one that ended", () => {
     const back = follower(SMALL);
     back.settle({ kind: "down", id: SMALL });
