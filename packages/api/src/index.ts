@@ -1,4 +1,6 @@
 /** Public surface of api: etcd's services, and what they need from their member. Start at call.ts and methods.ts. */
+
+export { StatusCode } from "@quorate/base";
 export { type AuthDeps, AuthService } from "./auth/auth-service.ts";
 export type { Passwords, SignedTokens } from "./auth/ports.ts";
 export { SharedWork } from "./auth/shared-work.ts";
@@ -6,7 +8,6 @@ export { type Call, type Client, type Credentials, NO_CREDENTIALS } from "./call
 export { HeaderEncoder, type HeaderSource, newHeader } from "./call/header.ts";
 export { type CallSink, MessageCall } from "./call/message-call.ts";
 export type { ServiceObserver } from "./call/service-observer.ts";
-export { StatusCode } from "./call/status-code.ts";
 export { type ServiceErrorCode, statusOf } from "./call/statuses.ts";
 export { promoteMember, updateMember } from "./cluster/changes.ts";
 export { ClusterService } from "./cluster/cluster-service.ts";

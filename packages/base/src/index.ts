@@ -33,6 +33,7 @@ export {
 } from "./ports.ts";
 export { Prng } from "./prng.ts";
 export { RingQueue } from "./ring-queue.ts";
+export { type MethodDescriptor, StatusCode } from "./rpc.ts";
 export { SerialMap } from "./serial-map.ts";
 export { Slab } from "./slab.ts";
 export { StartError } from "./start-error.ts";

@@ -2,12 +2,12 @@
  * The client's transport for browsers and edge runtimes: etcd's JSON gateway through `fetch`. The runtime owns the
  * connections, so it is never known whether a failed request was sent.
  */
-import { type Cancel, messageOf } from "@quorate/base";
+import { type Cancel, messageOf, StatusCode } from "@quorate/base";
 import { ClusterService } from "@quorate/proto";
 import { JsonValues } from "@quorate/protojson";
 import type { CallHeaders, Channel, RpcMethod, Status, Stream, StreamListener, UnaryEnd } from "./core/ports.ts";
 import { ignore } from "./core/task.ts";
-import { Code, decoderOf, errorOf, requestOf, StatusError } from "./gateway.ts";
+import { decoderOf, errorOf, requestOf, StatusError } from "./gateway.ts";
 import { realHost } from "./host.ts";
 
 export type FetchChannelOptions = {
@@ -29,7 +29,7 @@ const URGENT = /\/(MemberList|LeaseKeepAlive)$/;
 const MAX_PLAIN_STREAMS = 5;
 const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
 const HAS_LEADER = "Grpc-Metadata-Hasleader";
-const OK: Status = { code: Code.ok, message: "" };
+const OK: Status = { code: StatusCode.OK, message: "" };
 
 /** The open streams of all clients of this page, by the origin that they go to. */
 const streamsByOrigin = new Map<string, number>();
@@ -80,7 +80,8 @@ export class FetchChannel implements Channel {
       this.#startWaiting();
       done(response === undefined ? { kind: "failed", status, isUnsent: !exchange.isSent } : { kind: "ok", response });
     });
-    const expire = (): void => exchange.end({ code: Code.deadlineExceeded, message: "context deadline exceeded" });
+    const expire = (): void =>
+      exchange.end({ code: StatusCode.DeadlineExceeded, message: "context deadline exceeded" });
     const cancelTimer = Number.isFinite(timeoutMs) ? realHost.after(timeoutMs, expire) : ignore;
     if (this.#callsInFlight < MAX_CALLS_IN_FLIGHT || URGENT.test(method.path)) start();
     else this.#waiting.add(start);
@@ -167,7 +168,7 @@ export class FetchChannel implements Channel {
     const message = requestOf(method, request);
     const headers: Record<string, string> = token === undefined ? {} : { Authorization: token };
     if (requiresLeader && (!this.#isCrossOrigin || (await this.#maySendHasLeader()))) headers[HAS_LEADER] = "true";
-    if (this.#closing !== undefined) throw new StatusError(Code.unavailable, this.#closing);
+    if (this.#closing !== undefined) throw new StatusError(StatusCode.Unavailable, this.#closing);
     exchange.signal.throwIfAborted();
     exchange.isSent = true;
     const response = await this.#post(message, headers, exchange.signal);
@@ -262,10 +263,10 @@ async function* valuesIn({ body }: Response): AsyncGenerator<Uint8Array, void> {
 }
 
 function unavailable(message: string): Status {
-  return { code: Code.unavailable, message };
+  return { code: StatusCode.Unavailable, message };
 }
 
 function tooManyStreams(origin: string): StatusError {
   const limit = `a page can have at most ${MAX_PLAIN_STREAMS} watches open at ${origin}`;
-  return new StatusError(Code.failedPrecondition, `${limit}: watch a common prefix, or use https with HTTP/2`);
+  return new StatusError(StatusCode.FailedPrecondition, `${limit}: watch a common prefix, or use https with HTTP/2`);
 }

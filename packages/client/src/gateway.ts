@@ -1,22 +1,9 @@
 /** Requests and responses as etcd's JSON gateway takes and gives them. */
+import { StatusCode } from "@quorate/base";
 import { Reader } from "@quorate/proto";
 import { JSON_PATHS, jsonOf, messagesOf, streamedMessage, wireOf } from "@quorate/protojson";
 import { textOf } from "./bytes.ts";
 import type { RpcMethod, Status } from "./core/ports.ts";
-
-export const Code = {
-  ok: 0,
-  unknown: 2,
-  invalidArgument: 3,
-  deadlineExceeded: 4,
-  notFound: 5,
-  permissionDenied: 7,
-  resourceExhausted: 8,
-  failedPrecondition: 9,
-  unimplemented: 12,
-  unavailable: 14,
-  unauthenticated: 16,
-} as const;
 
 /** Ends a call with a status that was received, or that stands for what was received. */
 export class StatusError extends Error {
@@ -30,14 +17,14 @@ export class StatusError extends Error {
 
 /** For responses that the gateway did not write, such as those of a reverse proxy. Others leave a write in doubt. */
 const CODES_BY_HTTP_STATUS: Readonly<Record<number, number>> = {
-  401: Code.unauthenticated,
-  403: Code.permissionDenied,
-  404: Code.unimplemented,
-  405: Code.unimplemented,
-  429: Code.resourceExhausted,
-  502: Code.unavailable,
-  503: Code.unavailable,
-  504: Code.unavailable,
+  401: StatusCode.Unauthenticated,
+  403: StatusCode.PermissionDenied,
+  404: StatusCode.Unimplemented,
+  405: StatusCode.Unimplemented,
+  429: StatusCode.ResourceExhausted,
+  502: StatusCode.Unavailable,
+  503: StatusCode.Unavailable,
+  504: StatusCode.Unavailable,
 };
 const TOO_LARGE = 413;
 const MAX_QUOTED_CHARACTERS = 200;
@@ -48,7 +35,7 @@ const PATHS = new Map([...JSON_PATHS].reverse().map(([path, method]) => [method.
 /** @throws StatusError if the gateway lacks the method. */
 export function requestOf<Req, Res>(method: RpcMethod<Req, Res>, request: Req): { path: string; body: Uint8Array } {
   const path = PATHS.get(method.path);
-  if (path === undefined) throw new StatusError(Code.unimplemented, `the JSON gateway lacks ${method.path}`);
+  if (path === undefined) throw new StatusError(StatusCode.Unimplemented, `the JSON gateway lacks ${method.path}`);
   return { path, body: jsonOf(method.encodeRequest(request), messagesOf(method.path).request) };
 }
 
@@ -68,7 +55,7 @@ export function decoderOf<Req, Res>(method: RpcMethod<Req, Res>): (json: Uint8Ar
       return decode(json);
     } catch (error) {
       const { code, message } = statusIn(textOf(json)) ?? {
-        code: Code.unknown,
+        code: StatusCode.Unknown,
         message: `not a response of etcd's JSON gateway: ${(error as Error).message}`,
       };
       throw new StatusError(code, message);
@@ -80,16 +67,16 @@ export function decoderOf<Req, Res>(method: RpcMethod<Req, Res>): (json: Uint8Ar
 export function errorOf(httpStatus: number, body: string): StatusError {
   const status = statusIn(body);
   // The gateway of etcd 3.6 reports an unknown path like an unknown key.
-  if (status !== undefined && !(status.code === Code.notFound && status.message === "Not Found"))
+  if (status !== undefined && !(status.code === StatusCode.NotFound && status.message === "Not Found"))
     return new StatusError(status.code, status.message);
   if (httpStatus === TOO_LARGE)
-    return new StatusError(Code.invalidArgument, "etcdserver: request is too large (HTTP status 413)");
+    return new StatusError(StatusCode.InvalidArgument, "etcdserver: request is too large (HTTP status 413)");
   // A browser hides the status of a redirect.
-  if (httpStatus < 400) return new StatusError(Code.unknown, "the response is a redirect, which is not followed");
-  const code = CODES_BY_HTTP_STATUS[httpStatus] ?? Code.unknown;
+  if (httpStatus < 400) return new StatusError(StatusCode.Unknown, "the response is a redirect, which is not followed");
+  const code = CODES_BY_HTTP_STATUS[httpStatus] ?? StatusCode.Unknown;
   const text = body.trim().slice(0, MAX_QUOTED_CHARACTERS);
   const quoted = text === "" || text.startsWith("<") ? "" : ` ${JSON.stringify(text)}`;
-  const hint = code === Code.unimplemented ? ": no JSON gateway of etcd at this URL" : "";
+  const hint = code === StatusCode.Unimplemented ? ": no JSON gateway of etcd at this URL" : "";
   return new StatusError(code, `HTTP status ${httpStatus}${hint || quoted}`);
 }
 
@@ -98,7 +85,7 @@ function statusIn(text: string): Status | undefined {
   try {
     const outer = JSON.parse(text);
     const { grpc_code, code = grpc_code, message } = typeof outer.error === "object" ? outer.error : outer;
-    const isStatus = Number.isInteger(code) && code > Code.ok && code <= Code.unauthenticated;
+    const isStatus = Number.isInteger(code) && code > StatusCode.OK && code <= StatusCode.Unauthenticated;
     return isStatus && typeof message === "string" ? { code, message } : undefined;
   } catch {
     return undefined;

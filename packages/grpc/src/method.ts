@@ -1,16 +1,7 @@
-/** What both ends know of a method: its path, which sides stream, and how messages become bytes. */
+/** Descriptions of methods. */
+import type { MethodDescriptor } from "@quorate/base";
 
-export type MethodDescriptor<Req, Res> = {
-  /** "/package.Service/Method", exactly as on the wire. */
-  readonly path: string;
-  readonly isClientStreaming: boolean;
-  readonly isServerStreaming: boolean;
-  /** Decoders may keep views of what they are given; they throw for what they cannot read. */
-  readonly encodeRequest: (request: Req) => Uint8Array;
-  readonly decodeRequest: (bytes: Uint8Array) => Req;
-  readonly encodeResponse: (response: Res) => Uint8Array;
-  readonly decodeResponse: (bytes: Uint8Array) => Res;
-};
+export type { MethodDescriptor };
 
 /** A method whose messages stay bytes: for proxies and tests. */
 export function bytesMethod(

@@ -1,26 +1,8 @@
-/** gRPC status codes, and their derivation from HTTP statuses and HTTP/2 errors if grpc-status is missing. */
+/** The status of a call, and its derivation from HTTP statuses and HTTP/2 errors if grpc-status is missing. */
+import { StatusCode } from "@quorate/base";
 import { ErrorCode } from "./http2/frame.ts";
 
-export const StatusCode = {
-  OK: 0,
-  Canceled: 1,
-  Unknown: 2,
-  InvalidArgument: 3,
-  DeadlineExceeded: 4,
-  NotFound: 5,
-  AlreadyExists: 6,
-  PermissionDenied: 7,
-  ResourceExhausted: 8,
-  FailedPrecondition: 9,
-  Aborted: 10,
-  OutOfRange: 11,
-  Unimplemented: 12,
-  Internal: 13,
-  Unavailable: 14,
-  DataLoss: 15,
-  Unauthenticated: 16,
-} as const;
-export type StatusCode = (typeof StatusCode)[keyof typeof StatusCode];
+export { StatusCode };
 
 const LARGEST_CODE = StatusCode.Unauthenticated;
 

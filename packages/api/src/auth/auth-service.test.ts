@@ -1,7 +1,7 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { afterEach, describe, it } from "node:test";
-import { bytesFromLatin1 as ascii } from "@quorate/base";
+import { bytesFromLatin1 as ascii, StatusCode } from "@quorate/base";
 import {
   KVService,
   AuthService as Methods,
@@ -21,7 +21,6 @@ import {
   newUserAddOptions,
 } from "@quorate/proto";
 import { NO_CREDENTIALS } from "../call/call.ts";
-import { StatusCode } from "../call/status-code.ts";
 import { KvService } from "../kv/kv-service.ts";
 import { labPasswords } from "../testing/lab-passwords.ts";
 import { ServiceLab } from "../testing/service-lab.ts";

@@ -2,9 +2,8 @@
  * Calls that wait for bcrypt. A call is dropped when its client cancels it. The queue is bounded, and equal logins
  * share one check, because a fleet of clients that reconnects usually has one user.
  */
-import { type Cancel, latin1FromBytes } from "@quorate/base";
+import { type Cancel, latin1FromBytes, StatusCode } from "@quorate/base";
 import type { Call } from "../call/call.ts";
-import { StatusCode } from "../call/status-code.ts";
 import { failCall } from "../call/statuses.ts";
 import type { Passwords } from "./ports.ts";
 import { SharedWork } from "./shared-work.ts";

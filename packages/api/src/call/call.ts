@@ -3,8 +3,8 @@
  * `respond`, the last slice, `end` or `fail`, or because its client is gone. Later output is dropped. Responses are
  * protobuf messages, encoded by the method's codec (`respond`, `write`) or by the service.
  */
+import type { StatusCode } from "@quorate/base";
 import type { Caller } from "@quorate/host";
-import type { StatusCode } from "./status-code.ts";
 
 /** What a client presents to authenticate. */
 export type Credentials = {

@@ -3,9 +3,9 @@
  * program. It owns the call's state, and writes responses to a sink.
  */
 
+import { StatusCode } from "@quorate/base";
 import type { ServedMethod } from "../gates/method-registry.ts";
 import type { Call, Client } from "./call.ts";
-import { StatusCode } from "./status-code.ts";
 
 /** Receives a call's responses and status. */
 export type CallSink = {

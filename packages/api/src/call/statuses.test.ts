@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { StatusCode } from "./status-code.ts";
+import { StatusCode } from "@quorate/base";
 import { type ServiceErrorCode, statusOf } from "./statuses.ts";
 
 /** Rows of etcd's error table. */

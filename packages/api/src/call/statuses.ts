@@ -2,10 +2,10 @@
  * The table from error codes to gRPC statuses. Clients match messages byte for byte, and etcd's client goes by the
  * message alone, so messages are never composed elsewhere.
  */
+import { StatusCode } from "@quorate/base";
 import { MACHINE_ERROR_TEXTS, memberBehavior } from "@quorate/machine";
 import { type FailureCode, MEMBER_ERROR_TEXTS } from "@quorate/member";
 import type { Call } from "./call.ts";
-import { StatusCode } from "./status-code.ts";
 
 /** The result of a call. The message is meant for people, but etcd's clients match on it. */
 export type Status = { readonly code: StatusCode; readonly message: string };

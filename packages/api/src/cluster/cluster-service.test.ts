@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { afterEach, describe, it } from "node:test";
-import { EMPTY_BYTES } from "@quorate/base";
+import { EMPTY_BYTES, StatusCode } from "@quorate/base";
 import { addedMemberId } from "@quorate/machine";
 import {
   encodeUtf8,
@@ -11,7 +11,6 @@ import {
   newMemberUpdateRequest,
 } from "@quorate/proto";
 import { NO_CREDENTIALS } from "../call/call.ts";
-import { StatusCode } from "../call/status-code.ts";
 import type { PeerResponse } from "../etcd-server.ts";
 import { ServiceLab } from "../testing/service-lab.ts";
 import { SingleMember, type SingleMemberOptions } from "../testing/single-member.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { afterEach, describe, it } from "node:test";
-import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
+import { bytesFromLatin1, latin1FromBytes, StatusCode } from "@quorate/base";
 import {
   type CampaignRequest,
   type CampaignResponse,
@@ -12,7 +12,6 @@ import {
   newUser,
 } from "@quorate/proto";
 import { until } from "@quorate/testkit";
-import { StatusCode } from "../call/status-code.ts";
 import type { LabCall } from "../testing/lab-call.ts";
 import { LockLab } from "../testing/lock-lab.ts";
 import type { SingleMemberOptions } from "../testing/single-member.ts";

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { bytesFromLatin1 } from "@quorate/base";
+import { bytesFromLatin1, StatusCode } from "@quorate/base";
 import { KVService, LeaseService as LeaseMethods, newPutRequest } from "@quorate/proto";
-import { StatusCode } from "../call/status-code.ts";
 import { KvService } from "../kv/kv-service.ts";
 import { LeaseKeeper } from "../lease/keeper.ts";
 import { LeaseService } from "../lease/lease-service.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1 } from "@quorate/base";
+import { bytesFromLatin1, StatusCode } from "@quorate/base";
 import {
   KVService,
   LeaseService as LeaseMethods,
@@ -12,7 +12,6 @@ import {
   newRequestOp,
   newTxnRequest,
 } from "@quorate/proto";
-import { StatusCode } from "../call/status-code.ts";
 import { METHODS } from "../methods.ts";
 import { Services } from "../services.ts";
 import { labPasswords } from "../testing/lab-passwords.ts";

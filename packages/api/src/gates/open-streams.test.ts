@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import type { StatusCode } from "../call/status-code.ts";
+import type { StatusCode } from "@quorate/base";
 import { LeaderStreams } from "./open-streams.ts";
 
 class Stream {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { StatusCode } from "@quorate/base";
 import { HealthService as Methods, ServingStatus } from "@quorate/proto";
-import { StatusCode } from "../call/status-code.ts";
 import { ServiceLab, SingleMember } from "../testing/index.ts";
 import { HealthService } from "./health-service.ts";
 

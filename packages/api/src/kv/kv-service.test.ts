@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
+import { bytesFromLatin1, latin1FromBytes, StatusCode } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
 import {
   AlarmAction,
@@ -17,7 +17,6 @@ import {
   type RangeRequest,
   type RequestOp,
 } from "@quorate/proto";
-import { StatusCode } from "../call/status-code.ts";
 import { ServiceLab, SingleMember, type SingleMemberOptions } from "../testing/index.ts";
 import { UsersLab } from "../testing/users-lab.ts";
 import { KvService } from "./kv-service.ts";

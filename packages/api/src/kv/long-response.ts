@@ -2,10 +2,9 @@
  * Responses that are too long for one turn: rows are encoded as they are read, and the parts are sent as fast as the
  * client reads. Sent parts are released, so such a response is in memory only once, and shrinks.
  */
-import { EMPTY_BYTES } from "@quorate/base";
+import { EMPTY_BYTES, StatusCode } from "@quorate/base";
 import type { PackedRows, RowBuffer } from "@quorate/machine";
 import type { Call } from "../call/call.ts";
-import { StatusCode } from "../call/status-code.ts";
 import { encodeRows, type ResponseParts } from "./encoding.ts";
 
 /** Rows that are encoded together. */

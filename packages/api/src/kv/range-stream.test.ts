@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1 } from "@quorate/base";
+import { bytesFromLatin1, StatusCode } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
 import {
   encodeRangeResponse,
@@ -13,7 +13,6 @@ import {
   SortTarget,
 } from "@quorate/proto";
 import { until } from "@quorate/testkit";
-import { StatusCode } from "../call/status-code.ts";
 import { ServiceLab, SingleMember } from "../testing/index.ts";
 import type { LabCall } from "../testing/lab-call.ts";
 import { KvService } from "./kv-service.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { bytesFromLatin1 } from "@quorate/base";
+import { bytesFromLatin1, StatusCode } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
 import {
   decodeLeaseInternalRequest,
@@ -13,7 +13,6 @@ import {
   newLeaseTimeToLiveResponse,
   newPutRequest,
 } from "@quorate/proto";
-import { StatusCode } from "../call/status-code.ts";
 import { ServiceLab, SingleMember, type SingleMemberOptions } from "../testing/index.ts";
 import { MAX_READ_AHEAD } from "./keep-alive-queue.ts";
 import { LeaseKeeper, type LeaseResult } from "./keeper.ts";

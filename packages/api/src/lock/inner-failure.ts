@@ -2,8 +2,8 @@
  * The errors of the Lock and Election services. etcd implements them with an internal client, which loses an error's
  * status: the caller gets Unknown with the original message.
  */
+import { StatusCode } from "@quorate/base";
 import type { Call } from "../call/call.ts";
-import { StatusCode } from "../call/status-code.ts";
 import { failCall, type ServiceErrorCode, statusOf } from "../call/statuses.ts";
 
 /** Errors that only these services return, with etcd's messages. */

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { afterEach, describe, it } from "node:test";
-import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
+import { bytesFromLatin1, latin1FromBytes, StatusCode } from "@quorate/base";
 import { openMachine } from "@quorate/machine";
 import { type LockRequest, type LockResponse, LockService as Methods } from "@quorate/proto";
 import { until } from "@quorate/testkit";
-import { StatusCode } from "../call/status-code.ts";
 import type { LabCall } from "../testing/lab-call.ts";
 import { LockLab } from "../testing/lock-lab.ts";
 import type { SingleMemberOptions } from "../testing/single-member.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { afterEach, describe, it } from "node:test";
-import { bytesFromLatin1, concatBytes } from "@quorate/base";
+import { bytesFromLatin1, concatBytes, StatusCode } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
 import {
   AlarmAction,
@@ -13,7 +13,6 @@ import {
   newPutRequest,
   type SnapshotResponse,
 } from "@quorate/proto";
-import { StatusCode } from "../call/status-code.ts";
 import { ServiceLab } from "../testing/service-lab.ts";
 import { LabImage, SingleMember, type SingleMemberOptions } from "../testing/single-member.ts";
 import { type HashKvResult, hashKv } from "./hash.ts";

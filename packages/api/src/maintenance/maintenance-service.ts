@@ -1,6 +1,6 @@
 /** etcd's Maintenance service, as of the claimed version. Status always has the quota and the storage version. */
 
-import { fail, hasCode } from "@quorate/base";
+import { fail, hasCode, StatusCode } from "@quorate/base";
 import { checkRoot, type MemberBehavior, memberBehavior, storageVersionOf } from "@quorate/machine";
 import {
   AlarmAction,
@@ -31,7 +31,6 @@ import {
 import type { Call } from "../call/call.ts";
 import { passes } from "../call/checks.ts";
 import { newHeader } from "../call/header.ts";
-import { StatusCode } from "../call/status-code.ts";
 import { failCall, failCallAs, statusOf } from "../call/statuses.ts";
 import type { EtcdServer, Failed } from "../etcd-server.ts";
 import { isLearner, type MethodRegistry } from "../gates/method-registry.ts";

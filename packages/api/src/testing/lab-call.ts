@@ -2,11 +2,11 @@
  * The client side of an in-memory call. Requests are delivered at once. Responses arrive a turn later, and not while
  * the client is paused, so a service sees backpressure as on a connection.
  */
+import { StatusCode } from "@quorate/base";
 import type { Method } from "@quorate/proto";
 import { WatchedAnswers } from "@quorate/testkit";
 import type { Client } from "../call/call.ts";
 import { MessageCall } from "../call/message-call.ts";
-import { StatusCode } from "../call/status-code.ts";
 import type { Status } from "../call/statuses.ts";
 import type { ServedMethod } from "../gates/method-registry.ts";
 

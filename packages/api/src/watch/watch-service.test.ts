@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { afterEach, describe, it } from "node:test";
-import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
+import { bytesFromLatin1, latin1FromBytes, StatusCode } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
 import {
   EventType,
@@ -18,7 +18,6 @@ import {
   type WatchRequest,
   type WatchResponse,
 } from "@quorate/proto";
-import { StatusCode } from "../call/status-code.ts";
 import type { LabCall } from "../testing/lab-call.ts";
 import { ServiceLab } from "../testing/service-lab.ts";
 import type { SingleMemberOptions } from "../testing/single-member.ts";

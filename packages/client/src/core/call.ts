@@ -2,6 +2,7 @@
  * One request, sent until it succeeds, fails for good, or its time is up. A read is repeated after any transient
  * failure. A write is repeated only if it certainly had no effect; otherwise it ends with OutcomeUnknown.
  */
+import { StatusCode } from "@quorate/base";
 import type { CallWindow } from "./call-window.ts";
 import { ClientError, outcomeUnknown } from "./errors.ts";
 import { classify } from "./failures.ts";
@@ -30,8 +31,6 @@ export type CallDeps = RetryDeps & {
 };
 
 const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
-const UNAVAILABLE = 14;
-const DEADLINE_EXCEEDED = 4;
 
 export function* call<Req, Res>(
   deps: CallDeps,
@@ -65,7 +64,7 @@ export function* call<Req, Res>(
       const end = yield* perform(send(route, method, request, options));
       if (end.kind === "ok") return end.response;
       const failure = classify(path, end.status);
-      const isTimeout = end.status.code === DEADLINE_EXCEEDED;
+      const isTimeout = end.status.code === StatusCode.DeadlineExceeded;
       const error = isTimeout
         ? timedOut(timeoutMs)
         : new ClientError(failure.code, end.status.message, { cause: end.status });
@@ -119,7 +118,7 @@ function send<Req, Res>(
     stay = endpoint.onLeave(() => {
       if (!isRepeatable) return onStuck();
       cancel();
-      const status = { code: UNAVAILABLE, message: `${endpoint.url} does not respond` };
+      const status = { code: StatusCode.Unavailable, message: `${endpoint.url} does not respond` };
       done({ value: { kind: "failed", status, isUnsent: false } });
     });
     return cancel;

@@ -1,6 +1,7 @@
 /**
  * A call with a stream of responses that cannot be resumed, such as Snapshot. It is retried until the first response.
  */
+import { StatusCode } from "@quorate/base";
 import type { CallDeps } from "./call.ts";
 import { ClientError } from "./errors.ts";
 import { classify } from "./failures.ts";
@@ -32,7 +33,7 @@ export function download<Req, Res>(
     for (;;) {
       const route = yield* retries.route();
       const status = yield* perform(slot.open(route, { method, request, onMessage, isMovable: false }));
-      if (status.code === 0) return;
+      if (status.code === StatusCode.OK) return;
       const failure = classify(method.path, status);
       const error = new ClientError(failure.code, status.message);
       if (!retries.learn(route, failure) || hasBegun) throw error;

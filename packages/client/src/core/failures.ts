@@ -2,6 +2,7 @@
  * What a failed call means: its error code, whether a write may have been applied, and what a retry needs. etcd's
  * status codes are too coarse and vary between versions, so known messages come first, as in etcd's own client.
  */
+import { StatusCode } from "@quorate/base";
 import type { ClientErrorCode } from "./errors.ts";
 import type { Status } from "./ports.ts";
 
@@ -80,21 +81,20 @@ const BY_MESSAGE: readonly (readonly [start: string, failure: Failure])[] = [
   ["etcdserver: re-configuration failed", refused("FailedPrecondition")],
 ];
 
-/** By the number of the gRPC status. */
 const BY_CODE: Readonly<Record<number, Failure>> = {
-  1: LOST, // Canceled
-  3: refused("InvalidArgument"),
-  4: TIMEOUT, // DeadlineExceeded
-  5: refused("NotFound"),
-  6: refused("AlreadyExists"),
-  7: refused("PermissionDenied"),
-  8: uncertain("Overloaded", "later"), // ResourceExhausted
-  9: refused("FailedPrecondition"),
-  11: refused("InvalidArgument"), // OutOfRange
-  12: refused("Unimplemented"),
-  14: LOST, // Unavailable
-  15: refused("Corrupt"), // DataLoss
-  16: refused("Unauthenticated", "newToken"),
+  [StatusCode.Canceled]: LOST,
+  [StatusCode.InvalidArgument]: refused("InvalidArgument"),
+  [StatusCode.DeadlineExceeded]: TIMEOUT,
+  [StatusCode.NotFound]: refused("NotFound"),
+  [StatusCode.AlreadyExists]: refused("AlreadyExists"),
+  [StatusCode.PermissionDenied]: refused("PermissionDenied"),
+  [StatusCode.ResourceExhausted]: uncertain("Overloaded", "later"),
+  [StatusCode.FailedPrecondition]: refused("FailedPrecondition"),
+  [StatusCode.OutOfRange]: refused("InvalidArgument"),
+  [StatusCode.Unimplemented]: refused("Unimplemented"),
+  [StatusCode.Unavailable]: LOST,
+  [StatusCode.DataLoss]: refused("Corrupt"),
+  [StatusCode.Unauthenticated]: refused("Unauthenticated", "newToken"),
 };
 
 /**
@@ -109,5 +109,5 @@ export function classify(path: string, { code, message }: Status): Failure {
 
 /** The status in the reason of a cancelled watch, which is a bare message or a status as Go prints it. */
 export function statusOfReason(reason: string): Status {
-  return { code: 9, message: reason.replace(/^rpc error: code = \w+ desc = /, "") };
+  return { code: StatusCode.FailedPrecondition, message: reason.replace(/^rpc error: code = \w+ desc = /, "") };
 }

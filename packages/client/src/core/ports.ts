@@ -2,21 +2,12 @@
  * What the client's core needs from its host: connections, time and randomness. Node, a browser and the simulator
  * provide them.
  */
-import type { Cancel, Random } from "@quorate/base";
+import type { Cancel, MethodDescriptor, Random } from "@quorate/base";
 
 /** The gRPC status that ends a call. */
 export type Status = { readonly code: number; readonly message: string };
 
-export type RpcMethod<Req, Res> = {
-  /** "/package.Service/Method". */
-  readonly path: string;
-  readonly isClientStreaming: boolean;
-  readonly isServerStreaming: boolean;
-  readonly encodeRequest: (request: Req) => Uint8Array;
-  readonly decodeRequest: (bytes: Uint8Array) => Req;
-  readonly encodeResponse: (response: Res) => Uint8Array;
-  readonly decodeResponse: (bytes: Uint8Array) => Res;
-};
+export type RpcMethod<Req, Res> = MethodDescriptor<Req, Res>;
 
 /** The metadata of a call. Equal headers are the same object, so a transport may cache their encoding. */
 export type CallHeaders = {

@@ -1,4 +1,5 @@
 /** One attempt of a streaming call, as an operation that ends with the stream's status. */
+import { StatusCode } from "@quorate/base";
 import type { RpcMethod, Status, Stream } from "./ports.ts";
 import type { Route } from "./retries.ts";
 import { ignore, type Operation } from "./task.ts";
@@ -11,8 +12,6 @@ export type StreamAttempt<Req, Res> = {
   /** Whether the attempt ends when its member stops responding and another is ready. */
   readonly isMovable: boolean;
 };
-
-const UNAVAILABLE = 14;
 
 /** The current stream of a series of attempts. It keeps the consumer's pause across them. */
 export class StreamSlot<Req> {
@@ -65,7 +64,9 @@ export class StreamSlot<Req> {
       this.#stream = stream;
       if (this.#isPaused) stream.pause();
       if (attempt.isMovable)
-        stay = endpoint.onLeave(() => onEnd({ code: UNAVAILABLE, message: `${endpoint.url} does not respond` }));
+        stay = endpoint.onLeave(() =>
+          onEnd({ code: StatusCode.Unavailable, message: `${endpoint.url} does not respond` }),
+        );
       return cancel;
     };
   }

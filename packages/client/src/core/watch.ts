@@ -3,7 +3,7 @@
  * stream: a slow consumer then stalls only itself, and a new token or member needs no bookkeeping of watch ids. The
  * stream requires a leader, so a member that is cut off from the cluster ends it.
  */
-import type { Cancel } from "@quorate/base";
+import { type Cancel, StatusCode } from "@quorate/base";
 import {
   type Event,
   type WatchCreateRequest,
@@ -47,13 +47,13 @@ export type WatchControl = StreamControl & {
 /** An idle watch keeps its revision recent, so that a compaction does not prevent its resumption. */
 const PROGRESS_INTERVAL_MS = 10_000;
 const PROGRESS_REQUEST: WatchRequest = { requestUnion: { kind: "progressRequest", value: {} } };
-const ENDED: Status = { code: 14, message: "the member ended the watch" };
+const ENDED: Status = { code: StatusCode.Unavailable, message: "the member ended the watch" };
 /**
  * A member that has just started and has no leader answers probes, but holds a new stream for a long time. The limit
  * doubles each time that it is reached, in case the members are only slow.
  */
 const FIRST_CREATE_LIMIT_MS = 5_000;
-const NOT_CREATED: Status = { code: 14, message: "the member did not create the watch in time" };
+const NOT_CREATED: Status = { code: StatusCode.Unavailable, message: "the member did not create the watch in time" };
 const NEEDS = { isLocal: false, isAnonymous: false, timeoutMs: Number.POSITIVE_INFINITY } as const;
 
 export class ResumingWatch implements WatchControl {
