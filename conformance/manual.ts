@@ -7,8 +7,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { delimiter, dirname, join, relative } from "node:path";
-import { freePort } from "@quorate/testkit";
-import { codeBlocksOf, isForShell } from "./code-blocks.ts";
+import { type CodeBlock, codeBlocksOf, freePort } from "@quorate/testkit";
 
 type Block = { readonly line: number; readonly script: string; readonly tools: readonly string[] };
 
@@ -73,6 +72,11 @@ export async function runPage(
   if (code === 0) return { blocks: blocks.length, leftOut, failure: undefined, output };
   const line = output.slice(output.lastIndexOf(MARK) + MARK.length).split("\n", 1)[0];
   return { blocks: blocks.length, leftOut, failure: `${name}:${line} ended with code ${code}\n${output}`, output };
+}
+
+/** A block that `runPage` runs, or writes to a file. */
+export function isForShell({ language, name, runBy, isOutput }: CodeBlock): boolean {
+  return runBy === undefined && !isOutput && (language === "sh" || name !== undefined);
 }
 
 function scriptOf(blocks: readonly Block[]): string {

@@ -4,23 +4,14 @@
  */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { LabCluster } from "@quorate/harness";
-import { spawnNode } from "@quorate/testkit";
-import { type CodeBlock, codeBlocksOf, isForShell, isTypeScriptExample } from "./code-blocks.ts";
-import { PAGES, ROOT, runPage } from "./manual.ts";
+import { type CodeBlock, manualBlocks, spawnNode } from "@quorate/testkit";
+import { isForShell, PAGES, ROOT, runPage } from "./manual.ts";
 
-/** Pages for those who work on Quorate. The libraries' READMEs have their own tests. */
-const NOT_THE_MANUAL = ["HACKING.md", "TESTING.md", "benchmarks.md"];
-const MANUAL = [
-  "README.md",
-  ...readdirSync(join(ROOT, "docs"))
-    .filter((name) => name.endsWith(".md") && !NOT_THE_MANUAL.includes(name))
-    .map((name) => `docs/${name}`),
-];
 const SHELL_PAGES = ["README.md", "docs/migrate.md", ...PAGES.map((path) => relative(ROOT, path))];
 /** What docs/client.md says that its examples leave out. */
 const PRELUDE = `import { ClientError, compare, connect, op } from "quorate/client";
@@ -32,15 +23,16 @@ quorate --listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http:
   --initial-cluster default=http://127.0.0.1:2380 > member.log 2>&1 &
 until grep -qs 'ready to serve client requests' member.log; do kill -0 $!; sleep 0.1; done`;
 
-const blocksOf = (page: string): CodeBlock[] => codeBlocksOf(readFileSync(join(ROOT, page), "utf8"));
+const isTypeScriptExample = ({ language, name, runBy, isOutput }: CodeBlock): boolean =>
+  language === "ts" && name === undefined && runBy === undefined && !isOutput;
+const hasOwnTest = ({ runBy }: CodeBlock): boolean =>
+  runBy !== undefined && readFileSync(join(ROOT, runBy), "utf8").includes(`examplesRunBy("${runBy}")`);
 
 describe("conformance/examples", () => {
   const folder = mkdtempSync(join(tmpdir(), "quorate-examples-"));
-  const examples = MANUAL.flatMap((page) =>
-    blocksOf(page)
-      .filter(isTypeScriptExample)
-      .map(({ line, text }) => ({ title: `${page}:${line}`, file: `${page.replace(/\W/g, "-")}-${line}`, text })),
-  );
+  const examples = manualBlocks()
+    .filter(isTypeScriptExample)
+    .map(({ page, line, text }) => ({ title: `${page}:${line}`, file: `${page.replace(/\W/g, "-")}-${line}`, text }));
   let cluster: LabCluster | undefined;
   let compiled: { readonly status: number | null; readonly stdout: string };
   before(async () => {
@@ -66,13 +58,11 @@ describe("conformance/examples", () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it("runs every code block, or finds `<!-- not run: REASON -->` or `<!-- output -->` above it", () => {
-    const untested = MANUAL.flatMap((page) =>
-      blocksOf(page)
-        .filter((block) => !(isForShell(block) && SHELL_PAGES.includes(page)))
-        .filter((block) => !isTypeScriptExample(block) && block.excuse === undefined)
-        .map(({ line }) => `${page}:${line}`),
-    );
+  it("runs every code block, or finds `<!-- run by FILE -->` or `<!-- output -->` above it", () => {
+    const untested = manualBlocks()
+      .filter((block) => !(isForShell(block) && SHELL_PAGES.includes(block.page)))
+      .filter((block) => !isTypeScriptExample(block) && !hasOwnTest(block) && !block.isOutput)
+      .map(({ page, line }) => `${page}:${line}`);
     assert.deepEqual(untested, []);
   });
 

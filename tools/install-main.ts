@@ -11,6 +11,7 @@ import { pathToFileURL } from "node:url";
 import { messageOf } from "@quorate/base";
 import { tryConsumers } from "./package/consumers.ts";
 import { commandsOf, stagesOf } from "./package/dockerfile.ts";
+import { trySetupExamples } from "./package/manual-setup.ts";
 import {
   compileAgainst,
   environment,
@@ -41,6 +42,7 @@ try {
     if (existsSync(join(clone, "packages/raft/dist/node_modules"))) throw new Error("it left something behind");
   });
   await tell("the Dockerfile's commands", () => buildAsDocker(own));
+  await trySetupExamples({ clone, tarball: packed("quorate-0"), folder }, tell);
   await tryConsumers(packed("quorate-0"), folder, tell);
   for (const version of asked.length === 0 ? Object.keys(GENERATIONS) : asked) await tryGeneration(version);
 } finally {

@@ -6,7 +6,7 @@ import { delimiter, join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { gzipSync } from "node:zlib";
 import { ETCD_RELEASES, LabCluster, urlOf } from "@quorate/harness";
-import { listenOnLoopback } from "@quorate/testkit";
+import { examplesRunBy, listenOnLoopback } from "@quorate/testkit";
 import { buildSync } from "esbuild";
 import { TOURED } from "./client-tour.ts";
 
@@ -108,6 +108,23 @@ describe("tools/package/node-browser", () => {
       assert.deepEqual(result, [TOURED, program === undefined]);
     });
   }
+
+  it("keeps a map current with the manual's EventSource", async () => {
+    const [example] = examplesRunBy("tools/package/node-browser.test.ts");
+    const result = await inPage(`const db = await connect({ ${PATIENT} });
+      await db.put("config/old", "1");
+      await db.put("config/kept", "2");
+      ${example!.text.replace("2379", `${port}`)}
+      await new Promise((resolve) => on("synced", resolve));
+      const deleted = new Promise((resolve) => on("delete", resolve));
+      await db.put("config/new", "3");
+      await db.delete("config/old");
+      await deleted;
+      changes.close();
+      await db.close();
+      return Object.fromEntries(config);`);
+    assert.deepEqual(result, { "config/kept": "2", "config/new": "3" });
+  });
 
   it("refuses a sixth watch over HTTP/1.1, so that calls still get a connection", async () => {
     const result = await inPage(`const db = await connect({ ${PATIENT}, endpoints: "${urlOf(port)}" });

@@ -34,6 +34,7 @@ export { GivenTime } from "./node-given-time.ts";
 export { type Reply, request, waitUntil } from "./node-http-probe.ts";
 export { skipWithoutLinux } from "./node-linux.ts";
 export { listenOnLoopback } from "./node-listen.ts";
+export { type CodeBlock, codeBlocksOf, examplesRunBy, manualBlocks } from "./node-manual.ts";
 export {
   LAB_CLUSTER_ID,
   LAB_LIMITS,
