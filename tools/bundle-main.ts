@@ -9,6 +9,7 @@ import { build, type Plugin } from "esbuild";
 import { withLazyBuiltins } from "./package/builtins.ts";
 import { bundleCommands } from "./package/commands-bundle.ts";
 import { withConstants } from "./package/constants.ts";
+import { bundleDashboard } from "./package/dashboard-bundle.ts";
 import { entryDeclarations, standaloneDeclarations } from "./package/declarations.ts";
 import { withPlainFields } from "./package/fields.ts";
 import { replaceFolder } from "./package/replace-folder.ts";
@@ -104,6 +105,7 @@ replaceFolder(
     ...[...types].map(([path, text]) => [join("types", path), text] as const),
     ...entryDeclarations(libraries),
     ...commonJs,
+    ...[...(await bundleDashboard())].map(([name, text]) => [join("ui", name), text] as const),
     ...(await bundleCommands(ROOT, (name) => fileOf(`cli/${name}`, "js"))),
   ]),
 );

@@ -10,7 +10,7 @@ const SKIPPED = new Set(["node_modules", "dist", ".git", "gen"]);
 
 const paths = [...walk("")];
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
-const files = paths.filter((path) => path.endsWith(".ts")).map((path) => sourceFile(path, read(path)));
+const files = paths.filter((path) => /\.tsx?$/.test(path)).map((path) => sourceFile(path, read(path)));
 const pages = new Map(paths.filter((path) => path.endsWith(".md")).map((path) => [path, read(path)]));
 const findings = [...checkFiles(files), ...checkPages(pages, (path) => existsSync(join(ROOT, path)))];
 for (const { path, line, message } of findings) process.stdout.write(`${path}:${line}: ${message}\n`);

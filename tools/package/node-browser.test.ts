@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
 import { createServer, request } from "node:http";
 import { createRequire } from "node:module";
-import { delimiter, join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { gzipSync } from "node:zlib";
 import { ETCD_RELEASES, LabCluster, urlOf } from "@quorate/harness";
-import { examplesRunBy, listenOnLoopback } from "@quorate/testkit";
+import { examplesRunBy, findChromium, listenOnLoopback, NO_CHROMIUM } from "@quorate/testkit";
 import { buildSync } from "esbuild";
 import { TOURED } from "./client-tour.ts";
 
@@ -15,15 +13,8 @@ type Page = { goto(url: string, options: object): Promise<unknown>; evaluate(scr
 type Browser = { newPage(): Promise<Page>; close(): Promise<void> };
 
 const MAX_GZIPPED_BYTES = 50_000;
-const QUIETLY = ["--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update"];
 const PATIENT = "timeoutMs: 60000, connectTimeoutMs: 60000";
 
-const executablePath =
-  process.env["QUORATE_CHROMIUM"] ??
-  (process.env["PATH"] ?? "")
-    .split(delimiter)
-    .flatMap((folder) => ["chromium", "google-chrome"].map((name) => join(folder, name)))
-    .find(existsSync);
 const contents = `export * from "quorate/client"; export { tour } from "./client-tour.js";`;
 const script = buildSync({
   stdin: { contents, resolveDir: import.meta.dirname },
@@ -42,7 +33,7 @@ describe("tools/package/node-browser: the bundle", () => {
 });
 
 describe("tools/package/node-browser", () => {
-  if (executablePath === undefined) return void it("all tests", { skip: "no browser: put chromium on the PATH" });
+  if (findChromium() === undefined) return void it("all tests", { skip: NO_CHROMIUM });
   const clusters: LabCluster[] = [];
   let browser: Browser;
   let page: Page;
@@ -78,7 +69,7 @@ describe("tools/package/node-browser", () => {
   before(async () => {
     const require = createRequire(import.meta.url);
     const { chromium } = require("playwright-core") as { chromium: { launch(options: object): Promise<Browser> } };
-    browser = await chromium.launch({ executablePath, args: QUIETLY });
+    browser = await chromium.launch({ ...findChromium() });
     port = await start([]);
     page = await browser.newPage();
     await page.goto(urlOf(await listenOnLoopback(site)), { timeout: 0 });

@@ -73,6 +73,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "fronts",
   ],
   proxy: ["base", "proto", "client", "tls", "grpc", "flags", "telemetry", "http", "fronts"],
+  dashboard: ["base", "proto", "protojson", "raft", "flags", "client"],
   cli: [
     "base",
     "proto",

@@ -188,7 +188,9 @@ class QuorateServer implements RunningServer {
       assert(this.#health !== undefined, "services are open");
       const { enableGrpcGateway, enablePprof: hasProfiles } = this.#options;
       const methods = enableGrpcGateway ? this.#services?.served : undefined;
-      await this.#ports.listen(this.#member.transport, this.#health, { methods, hasProfiles, traces: this.#traces });
+      const isAuthEnabled = (): boolean => this.member.machine.parts.auth.isEnabled;
+      const optional = { methods, hasProfiles, traces: this.#traces, isAuthEnabled };
+      await this.#ports.listen(this.#member.transport, this.#health, optional);
       this.#begin(this.#member, opened, peers);
     } catch (error) {
       await this.#drain(ABRUPT);

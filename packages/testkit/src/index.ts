@@ -24,6 +24,7 @@ export { type DiskOperation, MemoryDisk, type MemoryDiskOptions, PowerLoss } fro
 export { type PowerLossOptions, SECTOR_BYTES } from "./memory-file.ts";
 export { repeated } from "./mutations.ts";
 export { type Certificate, type CertificateAuthority, createCertificateAuthority } from "./node-certificates.ts";
+export { findChromium, NO_CHROMIUM } from "./node-chromium.ts";
 export { type CorpusResult, corpusFolder, replayCorpus } from "./node-corpus.ts";
 export { DnsServer } from "./node-dns-server.ts";
 export { etcdBinary, findOrBuildEtcd, skipWithoutEtcd } from "./node-etcd-lines.ts";

@@ -22,7 +22,9 @@ export function serverRecipe(root: string, command: string): Recipe {
       ];
     },
     isReady: async (port) => (await getJson(port, "/health?exclude=NOSPACE")).health === "true",
-    welcome: ({ client }) => `try, in another terminal:
+    welcome: ({ client }) => `the dashboard is at ${urls(client)[0]}/ui/
+
+try, in another terminal:
 
   export ETCDCTL_ENDPOINTS=${client.map((port) => `127.0.0.1:${port}`).join(",")}
   ${command} put greeting 'hello, quorum'

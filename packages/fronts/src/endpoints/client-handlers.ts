@@ -25,11 +25,15 @@ import { type HealthDeps, healthHandlers } from "./health-handlers.ts";
 
 export type { AccessRules, CorsHeaders };
 
-/** The endpoints of the client port besides gRPC. @param more endpoints enabled by flags. */
+/**
+ * The endpoints of the client port besides gRPC.
+ * @param more endpoints enabled by flags. @param otherwise gets the paths that no endpoint has.
+ */
 export function clientHandlers(
   deps: HealthDeps,
   rules: AccessRules,
   more: readonly (readonly [path: string, handler: Handler])[] = [],
+  otherwise?: Handler,
 ): Handler {
   const handlers = new Map<string, Handler>([
     ...healthHandlers(deps),
@@ -38,7 +42,7 @@ export function clientHandlers(
     ["/debug/vars", debugVarsHandler(deps.server)],
     ...more,
   ]);
-  return controlAccess(route(handlers), accessCheck(rules));
+  return controlAccess(route(handlers, otherwise), accessCheck(rules));
 }
 
 /** A front over plain HTTP: its paths and their handler. */
@@ -97,14 +101,19 @@ export function metricsHandlers(deps: HealthDeps): Handler {
 }
 
 /** Routes by exact path. */
-export function route(handlers: ReadonlyMap<string, Handler>): Handler {
+export function route(
+  handlers: ReadonlyMap<string, Handler>,
+  otherwise: Handler = (_request, respond) => respond(notFound()),
+): Handler {
   return (request, respond) => {
     const handler = handlers.get(request.path);
     if (handler !== undefined) return handler(request, respond);
     // Only OPTIONS may target the server as a whole (RFC 9112 section 3.2.4).
     if (request.path === "*")
-      respond(request.method === "OPTIONS" ? { status: 200, headers: [], body: "" } : badRequest());
-    else respond(redirectOf(request, handlers.has(`${request.path}/`)) ?? notFound());
+      return respond(request.method === "OPTIONS" ? { status: 200, headers: [], body: "" } : badRequest());
+    const redirect = redirectOf(request, handlers.has(`${request.path}/`));
+    if (redirect === undefined) otherwise(request, respond);
+    else respond(redirect);
   };
 }
 

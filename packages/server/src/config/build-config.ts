@@ -87,6 +87,7 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
       hostWhitelist: values.texts("host-whitelist"),
       metrics: values.text("metrics").toLowerCase() === "extensive" ? "extensive" : "basic",
       enableGrpcGateway: values.isOn("enable-grpc-gateway"),
+      dashboard: values.text("dashboard") as Config["dashboard"],
       enablePprof: values.isOn("enable-pprof") || log.value.level === "debug",
       forceNewCluster: values.isOn("force-new-cluster"),
       hasGivenPeerUrls: values.isGiven("initial-advertise-peer-urls"),

@@ -80,6 +80,8 @@ export type Config = {
   readonly metrics: "basic" | "extensive";
   /** The JSON gateway. */
   readonly enableGrpcGateway: boolean;
+  /** The pages at /ui/. */
+  readonly dashboard: "on" | "read-only" | "off";
   /** /debug/pprof/. */
   readonly enablePprof: boolean;
   /** Undefined: nothing is traced. */

@@ -174,6 +174,13 @@ const QUORATE: readonly FlagRow[] = [
   ["advertise-version", "word", "3.5.30", "The etcd version to report, N.N.N; if not set, the cluster version."],
   ["auto-defrag", "bool", "true", "Defragment online, one member at a time, when much of the database is free."],
   [
+    "dashboard",
+    "choice",
+    "on",
+    "The web pages at /ui/: on, off, or read-only, which hides their controls but does not restrict the API.",
+    { choices: ["on", "read-only", "off"] },
+  ],
+  [
     "memory-limit-bytes",
     "int",
     "0",

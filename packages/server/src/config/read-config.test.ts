@@ -99,6 +99,7 @@ describe("server/config/read-config, accepted settings", () => {
         metrics: "basic",
         auth: { token: { kind: "simple" }, takesCommonNames: false, bcryptCost: 10, tokenTtlMs: 300_000 },
         enableGrpcGateway: true,
+        dashboard: "on",
         enablePprof: false,
         log: { level: "info", format: "json", outputs: ["stderr"] },
         warningUnaryRequestDurationMs: 300,

@@ -10,6 +10,7 @@ import {
   BasicLogins,
   clientHandlers,
   clientStreams,
+  dashboardHandler,
   type HealthDeps,
   type HttpMethods,
   JsonGateway,
@@ -50,6 +51,7 @@ import { newSha256 } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { HandshakeOptions } from "@quorate/tls";
 import type { Config } from "../config/config.ts";
+import { dashboardFiles } from "./node-dashboard-files.ts";
 import { headerPrinter } from "./node-header-printer.ts";
 
 /** The protocols of a client port, as etcd logs them. */
@@ -68,6 +70,8 @@ export type OptionalEndpoints = {
   readonly methods?: HttpMethods | undefined;
   readonly hasProfiles?: boolean;
   readonly traces?: Traces | undefined;
+  /** For the dashboard, which is not served without it. */
+  readonly isAuthEnabled?: () => boolean;
 };
 
 /** The HTTP endpoints of a client port. */
@@ -177,15 +181,17 @@ export class Ports {
     }
   }
 
-  #endpointsOf(health: HealthDeps, { methods, hasProfiles = false, traces }: OptionalEndpoints): HttpEndpoints {
+  #endpointsOf(health: HealthDeps, optional: OptionalEndpoints): HttpEndpoints {
+    const { methods, hasProfiles = false, traces } = optional;
     const { hostWhitelist, cors: corsOrigins, maxRequestBytes, maxConcurrentStreams } = this.#options;
     const { logger } = this.#deps;
     const rules = { hostWhitelist, corsOrigins };
     const profiler = hasProfiles ? nodeProfiler((message) => logger.warn(message)) : undefined;
-    const handler = clientHandlers(health, rules, [
+    const more = [
       ...(profiler === undefined ? [] : profileHandlers(profiler, health.server.commandLine)),
       ...(traces === undefined ? [] : traceHandlers(traces)),
-    ]);
+    ];
+    const handler = clientHandlers(health, rules, more, this.#dashboardOf(health, optional));
     if (methods === undefined) return { handler, streams: undefined };
     const deps = { methods, timers: nodeTimers, budget: new ResponseBudget(nodeTimers) };
     const limits = { maxRequestBytes: maxRequestBytes + GRPC_OVERHEAD_BYTES, maxCalls: maxConcurrentStreams };
@@ -193,6 +199,18 @@ export class Ports {
     const gateway = new JsonGateway({ ...deps, ...limits, hasV1Errors });
     const keys = new RestFront({ ...deps, maxRequestBytes, logins: new BasicLogins(methods, newSha256) });
     return { handler, streams: clientStreams([gateway, keys], rules) };
+  }
+
+  #dashboardOf({ server }: HealthDeps, { methods, isAuthEnabled }: OptionalEndpoints): Handler | undefined {
+    const { dashboard } = this.#options;
+    if (dashboard === "off" || isAuthEnabled === undefined) return undefined;
+    return dashboardHandler({
+      isReadOnly: dashboard === "read-only",
+      hasGateway: methods !== undefined,
+      isAuthEnabled,
+      hasLeader: () => server.hasLeader(),
+      files: dashboardFiles,
+    });
   }
 
   /**

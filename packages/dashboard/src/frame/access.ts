@@ -1,0 +1,109 @@
+/** Opens and ends the session: the member's settings, login and logout, and the login that survives a reload. */
+import { batch, signal } from "@preact/signals";
+import { ClientError, type Permission } from "@quorate/client";
+import { needsLogin } from "./activity.ts";
+import { authenticate, Connection, jsonOf, MEMBER_URL } from "./connection.ts";
+import type { Session, User } from "./session.ts";
+import { readStored, writeStored } from "./storage.ts";
+
+/** The body of /ui/settings.json. */
+export type Settings = {
+  readonly isReadOnly: boolean;
+  readonly hasGateway: boolean;
+  readonly isAuthEnabled: boolean;
+  readonly hasLeader: boolean;
+  /** The user that the browser's client certificate names. */
+  readonly certificateUser?: string;
+};
+
+export type Access =
+  | { readonly kind: "loading" }
+  | { readonly kind: "failed"; readonly error: unknown }
+  | { readonly kind: "login" }
+  | { readonly kind: "open"; readonly session: Session; readonly connection: Connection };
+
+/** A certificate's login has no token. `isRoot` is kept because a member without a quorum cannot look up roles. */
+type Login = { readonly name: string; readonly token?: string | undefined; readonly isRoot?: boolean };
+
+/** One origin can serve several clusters, under different paths. */
+const STORED_LOGIN = `quorate.login ${MEMBER_URL}`;
+const EVERY_KEY: readonly Permission[] = [{ access: "readwrite", keys: { prefix: "" } }];
+
+export const access = signal<Access>({ kind: "loading" });
+
+export function loadSettings(signal?: AbortSignal): Promise<Settings> {
+  return jsonOf(fetch("settings.json", { signal: signal ?? null }));
+}
+
+/** Opens a session if auth is disabled or this tab has logged in before. */
+export async function resume(): Promise<void> {
+  change({ kind: "loading" });
+  try {
+    const settings = await loadSettings();
+    if (!settings.hasGateway)
+      throw new Error("The dashboard needs the JSON gateway, but this member runs with --enable-grpc-gateway=false.");
+    const stored = readStored("sessionStorage", STORED_LOGIN);
+    if (!settings.isAuthEnabled) await open(settings, undefined);
+    else if (stored === undefined) change({ kind: "login" });
+    else await open(settings, JSON.parse(stored));
+  } catch (error) {
+    if (error instanceof ClientError && error.code === "Unauthenticated") logOut();
+    else change({ kind: "failed", error });
+  }
+}
+
+export async function logIn(name: string, password: string): Promise<void> {
+  const token = await authenticate(name, password);
+  const current = access.peek();
+  if (current.kind !== "open" || current.session.user?.name !== name)
+    return open(await loadSettings(), { name, token });
+  current.connection.token = token;
+  store({ name, token, isRoot: current.session.isRoot });
+  needsLogin.value = false;
+}
+
+export async function logInWithCertificate(name: string): Promise<void> {
+  await open(await loadSettings(), { name });
+}
+
+/** Forgets the token. etcd's API cannot revoke one, so it stays valid until it expires. */
+export function logOut(): void {
+  writeStored("sessionStorage", STORED_LOGIN, undefined);
+  change({ kind: "login" });
+}
+
+async function open({ isReadOnly }: Settings, login: Login | undefined): Promise<void> {
+  const connection = new Connection(login?.token);
+  const { client } = connection;
+  try {
+    const permissions = login === undefined || login.isRoot ? EVERY_KEY : await permissionsOf(login.name, connection);
+    const isRoot = permissions === EVERY_KEY;
+    const user: User | undefined = login && { name: login.name, permissions };
+    if (login !== undefined) store({ ...login, isRoot });
+    const requests = { post: connection.post.bind(connection), fetch: connection.fetch.bind(connection) };
+    change({ kind: "open", session: { client, user, isRoot, isReadOnly, ...requests }, connection });
+  } catch (error) {
+    await client.close({ force: true });
+    throw error;
+  }
+}
+
+/** Every user may read their own roles. */
+async function permissionsOf(name: string, { client: { auth } }: Connection): Promise<readonly Permission[]> {
+  const { roles } = await auth.users.get(name);
+  if (roles.includes("root")) return EVERY_KEY;
+  return (await Promise.all(roles.map((role) => auth.roles.get(role)))).flatMap(({ permissions }) => permissions);
+}
+
+function store(login: Login): void {
+  writeStored("sessionStorage", STORED_LOGIN, JSON.stringify(login));
+}
+
+function change(next: Access): void {
+  const last = access.peek();
+  batch(() => {
+    access.value = next;
+    needsLogin.value = false;
+  });
+  if (last.kind === "open") void last.session.client.close({ force: true });
+}

@@ -1,0 +1,13 @@
+/** Whether the page may send requests. A dashboard that nobody looks at must cost the cluster nothing. */
+import { computed, signal } from "@preact/signals";
+
+const isHidden = signal(document.hidden);
+
+document.addEventListener("visibilitychange", () => {
+  isHidden.value = document.hidden;
+});
+
+/** The member has refused the token, and the user has not logged in again yet. */
+export const needsLogin = signal(false);
+
+export const isActive = computed(() => !isHidden.value && !needsLogin.value);

@@ -1,0 +1,30 @@
+/** Routes in the URL's fragment, `#/VIEW/SECTION?name=value`: deep links then work under any path of a proxy. */
+import { signal } from "@preact/signals";
+
+export type Route = { readonly view: string; readonly section: string; readonly params: URLSearchParams };
+type Params = Readonly<Record<string, string | undefined>>;
+
+export const route = signal(currentRoute());
+
+addEventListener("hashchange", () => {
+  route.value = currentRoute();
+});
+
+/** Parameters that are undefined are left out. */
+export function href(path: string, params: Params = {}): string {
+  const given = Object.entries(params).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]]));
+  // Keys are easier to read with their slashes.
+  const query = new URLSearchParams(given).toString().replaceAll("%2F", "/");
+  return query === "" ? `#/${path}` : `#/${path}?${query}`;
+}
+
+/** With `replace`, the browser's history gets no new entry. */
+export function navigate(path: string, params?: Params, { replace = false } = {}): void {
+  history[replace ? "replaceState" : "pushState"](null, "", href(path, params));
+  route.value = currentRoute();
+}
+
+function currentRoute(): Route {
+  const [, view = "", section = "", query = ""] = /^#?\/?([^/?]*)\/?([^?]*)\??(.*)$/s.exec(location.hash) ?? [];
+  return { view, section, params: new URLSearchParams(query) };
+}

@@ -1,0 +1,82 @@
+/** What surrounds every view: the navigation, the user, the theme, and their keyboard shortcuts. */
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef } from "preact/hooks";
+import { IconButton } from "../ui/button.tsx";
+import { Icon } from "../ui/icon.tsx";
+import { Badge } from "../ui/layout.tsx";
+import { Name } from "../ui/text.tsx";
+import { Toasts } from "../ui/toast.tsx";
+import { logOut } from "./access.ts";
+import { href, navigate } from "./router.ts";
+import type { Session } from "./session.ts";
+import { isDark, toggleTheme } from "./theme.ts";
+import { VIEWS, type View } from "./views.ts";
+
+type ShellProps = {
+  readonly view: View | undefined;
+  readonly session: Session | undefined;
+  readonly children: ComponentChildren;
+};
+
+export function Shell({ view, session, children }: ShellProps) {
+  const main = useRef<HTMLElement>(null);
+  useEffect(listenForShortcuts, []);
+  return (
+    <div class="shell">
+      <header class="sidebar">
+        <button type="button" class="skip" onClick={() => main.current?.focus()}>
+          Skip to the content
+        </button>
+        <a class="brand" href={href("")}>
+          <img src="icon.svg" alt="" width="28" height="28" />
+          Quorate
+        </a>
+        <nav aria-label="Views">
+          {VIEWS.map(({ id, title, icon }) => (
+            <a key={id} href={href(id)} aria-current={id === view?.id ? "page" : undefined} title={`g, then ${id[0]}`}>
+              <Icon name={icon} />
+              {title}
+            </a>
+          ))}
+        </nav>
+        <Account session={session} />
+      </header>
+      <main ref={main} tabIndex={-1} class="stack">
+        {children}
+        <Toasts />
+      </main>
+    </div>
+  );
+}
+
+function Account({ session }: { readonly session: Session | undefined }) {
+  const user = session?.user;
+  return (
+    <div class="account">
+      {session?.isReadOnly && <Badge tone="warn">Read-only</Badge>}
+      <span class="account-user">
+        {session !== undefined && <Icon name="user" />}
+        {session !== undefined && (user === undefined ? "Auth is disabled" : <Name value={user.name} />)}
+      </span>
+      {user !== undefined && <IconButton icon="logout" label="Log out" onClick={logOut} />}
+      <IconButton
+        icon={isDark.value ? "sun" : "moon"}
+        label={isDark.value ? "Switch to the light theme" : "Switch to the dark theme"}
+        onClick={toggleTheme}
+      />
+    </div>
+  );
+}
+
+/** `g` and then a view's first letter opens that view. */
+function listenForShortcuts(): () => void {
+  let lastKey = "";
+  const onKey = ({ key, target, ctrlKey, metaKey, altKey }: KeyboardEvent): void => {
+    const isTyping = target instanceof Element && target.closest("input, textarea, select, dialog") !== null;
+    const view = lastKey === "g" ? VIEWS.find(({ id }) => id[0] === key) : undefined;
+    lastKey = isTyping || ctrlKey || metaKey || altKey ? "" : key;
+    if (view !== undefined && lastKey !== "") navigate(view.id);
+  };
+  addEventListener("keydown", onKey);
+  return () => removeEventListener("keydown", onKey);
+}

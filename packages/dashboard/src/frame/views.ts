@@ -1,0 +1,29 @@
+/** The views, in the order of the navigation. */
+import type { FunctionComponent } from "preact";
+import { ClusterView } from "../cluster/cluster-view.tsx";
+import { KeysView } from "../keys/keys-view.tsx";
+import { RaftView } from "../raft/raft-view.tsx";
+import type { IconName } from "../ui/icon.tsx";
+import { lazyView } from "./lazy-view.tsx";
+
+export type View = {
+  /** The first segment of its route. */
+  readonly id: string;
+  readonly title: string;
+  readonly icon: IconName;
+  readonly needsSession: boolean;
+  readonly component: FunctionComponent;
+};
+
+export const VIEWS: readonly View[] = [
+  { id: "cluster", title: "Cluster", icon: "cluster", needsSession: true, component: ClusterView },
+  { id: "keys", title: "Keys", icon: "key", needsSession: true, component: KeysView },
+  { id: "raft", title: "Raft", icon: "raft", needsSession: true, component: RaftView },
+  {
+    id: "playground",
+    title: "Playground",
+    icon: "play",
+    needsSession: false,
+    component: lazyView(async () => (await import("../playground/playground-view.tsx")).PlaygroundView),
+  },
+];

@@ -1,0 +1,6 @@
+/** The Keys view. */
+import { PageHeader } from "../ui/layout.tsx";
+
+export function KeysView() {
+  return <PageHeader title="Keys" />;
+}

@@ -1,0 +1,85 @@
+/** Modal dialogs on the browser's own element, which keeps the focus inside and returns it afterwards. */
+import { ClientError } from "@quorate/client";
+import type { ComponentChildren } from "preact";
+import { useId, useLayoutEffect, useRef } from "preact/hooks";
+import { useAction } from "./action.ts";
+import { Button, IconButton } from "./button.tsx";
+import { explain, Notice } from "./states.tsx";
+import { toast } from "./toast.tsx";
+
+type DialogProps = {
+  readonly title: string;
+  /** Must stop rendering the dialog. */
+  readonly onClose: () => void;
+  readonly wide?: boolean;
+  readonly footer?: ComponentChildren;
+  readonly children: ComponentChildren;
+};
+
+/** Open for as long as it is rendered. The focus starts on its first control, unless one has `autofocus`. */
+export function Dialog({ title, onClose, wide, footer, children }: DialogProps) {
+  const element = useRef<HTMLDialogElement>(null);
+  const titleId = useId();
+  useLayoutEffect(() => {
+    const dialog = element.current;
+    dialog?.showModal();
+    return () => dialog?.close();
+  }, []);
+  const cancel = (event: Event): void => {
+    // A file input reports a cancelled choice with the same event.
+    if (event.target !== element.current) return;
+    event.preventDefault();
+    onClose();
+  };
+  return (
+    <dialog ref={element} class={wide ? "dialog wide" : "dialog"} aria-labelledby={titleId} onCancel={cancel}>
+      <h2 id={titleId}>{title}</h2>
+      <div class="dialog-body stack">{children}</div>
+      {footer && <div class="dialog-footer row">{footer}</div>}
+      <span class="dialog-close">
+        <IconButton icon="close" label="Close" onClick={onClose} />
+      </span>
+    </dialog>
+  );
+}
+
+type ConfirmProps = Pick<DialogProps, "title" | "onClose" | "children"> & {
+  /** The label of the button, such as "Delete 3 keys". */
+  readonly action: string;
+  readonly danger?: boolean;
+  readonly disabled?: boolean;
+  readonly run: () => Promise<unknown>;
+};
+
+/** Asks before an action; the children say what it will affect. Closes when it succeeds, and shows why it failed. */
+export function Confirm({ title, action, danger, disabled = false, run, onClose, children }: ConfirmProps) {
+  const state = useAction();
+  const body = useRef<HTMLDivElement>(null);
+  // The user may close the dialog while the action runs.
+  const perform = async (): Promise<void> => {
+    try {
+      await run();
+      if (body.current !== null) onClose();
+    } catch (error) {
+      if (body.current !== null) throw error;
+      if (!(error instanceof ClientError && error.code === "Aborted")) toast(explain(error), "danger");
+    }
+  };
+  const start = (): void => state.run(perform);
+  const footer = (
+    <>
+      <Button onClick={onClose}>{state.isRunning ? "Close" : "Cancel"}</Button>
+      <Button kind={danger ? "danger" : "primary"} disabled={disabled} busy={state.isRunning} onClick={start}>
+        {action}
+      </Button>
+    </>
+  );
+  return (
+    <Dialog title={title} onClose={onClose} footer={footer}>
+      <div ref={body} class="stack">
+        {children}
+      </div>
+      {state.error !== undefined && <Notice tone="danger">{explain(state.error)}</Notice>}
+    </Dialog>
+  );
+}

@@ -1,0 +1,24 @@
+/** Errors as sentences for the user. */
+import { messageOf } from "@quorate/base";
+import { ClientError, type ClientErrorCode } from "@quorate/client";
+import { escapeText } from "./bytes.ts";
+
+const SENTENCES: Partial<Record<ClientErrorCode, string>> = {
+  AuthFailed: "The user name or the password is wrong.",
+  PermissionDenied: "Your user does not have the permission for this.",
+  Unauthenticated: "Your login has expired.",
+};
+
+export function explain(error: unknown): string {
+  const message = escapeText(messageOf(error)).replace(/^(etcdserver: |quorate: )(mvcc: )?/, "");
+  if (!(error instanceof ClientError)) return sentenceOf(message);
+  if (error.code !== "Unavailable" && error.code !== "Timeout") return SENTENCES[error.code] ?? sentenceOf(message);
+  if (message.includes("no leader")) return "This member has no leader: it is not connected to a quorum.";
+  // Each browser has its own words for a request that got no response.
+  if (/Failed to fetch|NetworkError|Load failed/.test(message)) return "This member does not respond.";
+  return sentenceOf(message);
+}
+
+function sentenceOf(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1) + (text.endsWith(".") ? "" : ".");
+}

@@ -1,0 +1,42 @@
+/** Numbers as people read them. */
+
+const BYTE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
+const TIME_UNITS = [
+  ["d", 86_400],
+  ["h", 3_600],
+  ["min", 60],
+  ["s", 1],
+] as const;
+const counts = new Intl.NumberFormat("en");
+
+export function formatCount(count: number): string {
+  return counts.format(count);
+}
+
+/** Three digits at most, except in a large whole number: 0.42, 3.1, 250, 12,000. */
+export function formatNumber(value: number): string {
+  return formatCount(Math.abs(value) >= 100 ? Math.round(value) : Number(value.toPrecision(value < 1 ? 2 : 3)));
+}
+
+export function formatBytes(bytes: number): string {
+  const power = Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return `${formatNumber(bytes / 1024 ** power)} ${BYTE_UNITS[power]}`;
+}
+
+export function formatMs(ms: number): string {
+  return ms < 1000 ? `${formatNumber(ms)} ms` : `${formatNumber(ms / 1000)} s`;
+}
+
+/** The two largest units: "4 min 10 s". */
+export function formatSeconds(seconds: number): string {
+  const whole = Math.max(0, Math.round(seconds));
+  const first = TIME_UNITS.findIndex(([, size]) => whole >= size);
+  const [unit, size] = TIME_UNITS.at(first)!;
+  const [nextUnit, nextSize] = TIME_UNITS[first + 1] ?? ["s", 1];
+  const rest = Math.floor((whole % size) / nextSize);
+  return `${formatCount(Math.floor(whole / size))} ${unit}${rest === 0 ? "" : ` ${rest} ${nextUnit}`}`;
+}
+
+export function plural(count: number, one: string, many = `${one}s`): string {
+  return `${formatCount(count)} ${count === 1 ? one : many}`;
+}

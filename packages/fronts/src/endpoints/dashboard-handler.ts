@@ -1,0 +1,98 @@
+/**
+ * Serves the dashboard's files at /ui/, and sends browsers there. Every URL is relative, so that it works under any
+ * path of a reverse proxy. These responses are public: the page gets the cluster's data from the API, as its user.
+ */
+import { messageOf } from "@quorate/base";
+import {
+  getOnly,
+  type Handler,
+  type HandlerRequest,
+  type HandlerResponse,
+  type Header,
+  json,
+  NO_SNIFF,
+  notFound,
+  textLine,
+} from "@quorate/http";
+
+export type DashboardDeps = {
+  readonly isReadOnly: boolean;
+  readonly hasGateway: boolean;
+  readonly isAuthEnabled: () => boolean;
+  readonly hasLeader: () => boolean;
+  /** By name. Called for each request of a file, and never before. */
+  readonly files: () => Promise<ReadonlyMap<string, Uint8Array>>;
+};
+
+const FOLDER = "/ui/";
+const TYPES: Readonly<Record<string, string>> = {
+  html: "text/html; charset=utf-8",
+  js: "text/javascript; charset=utf-8",
+  css: "text/css; charset=utf-8",
+  svg: "image/svg+xml",
+};
+const POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self'",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+  "require-trusted-types-for 'script'",
+];
+const SECURITY_HEADERS: readonly Header[] = [
+  ["Content-Security-Policy", POLICY.join("; ")],
+  ["X-Frame-Options", "DENY"],
+  ["Referrer-Policy", "same-origin"],
+  NO_SNIFF,
+];
+const NO_STORE: Header = ["Cache-Control", "no-store"];
+/** The build puts a hash of their contents into the names of scripts and styles. */
+const HASHED = /\.(js|css)$/;
+const TO_FOLDER: HandlerResponse = { status: 302, headers: [["Location", "ui/"], NO_STORE], body: "" };
+
+/** For the paths that no other handler has. All but its own get the usual 404. */
+export function dashboardHandler(deps: DashboardDeps): Handler {
+  const serve = getOnly((request, respond) => {
+    const name = request.path.slice(FOLDER.length) || "index.html";
+    if (name === "settings.json") return respond(settingsOf(deps, request));
+    deps.files().then(
+      (files) => respond(fileResponse(name, files.get(name))),
+      (error) => respond(textLine(500, `the dashboard's files cannot be read: ${messageOf(error)}`)),
+    );
+  });
+  return (request, respond) => {
+    if (request.path.startsWith(FOLDER)) serve(request, respond);
+    else respond(leadsToDashboard(request) ? TO_FOLDER : notFound());
+  };
+}
+
+/** Only a browser is redirected from the root. */
+function leadsToDashboard({ method, path, header }: HandlerRequest): boolean {
+  if (method !== "GET" && method !== "HEAD") return false;
+  return path === "/ui" || (path === "/" && header("accept")?.includes("text/html") === true);
+}
+
+/** What the page must know before a login. Any caller can also find it out from /health and the API's errors. */
+function settingsOf(deps: DashboardDeps, request: HandlerRequest): HandlerResponse {
+  const settings = {
+    isReadOnly: deps.isReadOnly,
+    hasGateway: deps.hasGateway,
+    isAuthEnabled: deps.isAuthEnabled(),
+    hasLeader: deps.hasLeader(),
+    certificateUser: request.commonName?.(),
+  };
+  return json(200, JSON.stringify(settings), [NO_STORE, NO_SNIFF]);
+}
+
+function fileResponse(name: string, body: Uint8Array | undefined): HandlerResponse {
+  if (body === undefined) return notFound();
+  const headers: Header[] = [
+    ["Content-Type", TYPES[name.slice(name.lastIndexOf(".") + 1)] ?? "text/plain; charset=utf-8"],
+    ["Cache-Control", HASHED.test(name) ? "max-age=31536000, immutable" : "no-cache"],
+    ...SECURITY_HEADERS,
+  ];
+  return { status: 200, headers, body, isCompressible: true };
+}

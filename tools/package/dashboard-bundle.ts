@@ -1,0 +1,37 @@
+/** Bundles the dashboard for browsers. Scripts and styles have a hash in their names, so that they can be cached. */
+import { readFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { build } from "esbuild";
+
+const ROOT = join(import.meta.dirname, "../../..");
+const SOURCES = join(ROOT, "packages/dashboard/src");
+
+/** Returns the files of `dist/ui` by their names. */
+export async function bundleDashboard(): Promise<Map<string, string>> {
+  const { outputFiles, metafile } = await build({
+    entryPoints: [join(SOURCES, "main.ts"), join(SOURCES, "styles/app.css")],
+    entryNames: "[name]-[hash]",
+    outdir: join(ROOT, "dist/ui"),
+    bundle: true,
+    splitting: true,
+    minify: true,
+    format: "esm",
+    target: "es2023",
+    logLevel: "warning",
+    metafile: true,
+    write: false,
+  });
+  const files = new Map(outputFiles.map(({ path, text }) => [basename(path), text]));
+  const hashed = (start: string): string => `"${[...files.keys()].find((name) => name.startsWith(start))}"`;
+  const page = readFileSync(join(SOURCES, "index.html"), "utf8");
+  files.set("index.html", page.replace('"main.js"', hashed("main-")).replace('"app.css"', hashed("app-")));
+  files.set("icon.svg", readFileSync(join(SOURCES, "icon.svg"), "utf8"));
+  files.set("licenses.txt", licensesOf(Object.keys(metafile.inputs)));
+  return files;
+}
+
+function licensesOf(inputs: readonly string[]): string {
+  const names = new Set(inputs.flatMap((path) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []));
+  const texts = [...names].map((name) => `${name}\n\n${readFileSync(join(ROOT, "node_modules", name, "LICENSE"))}`);
+  return texts.sort().join("\n\n");
+}
