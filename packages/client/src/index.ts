@@ -51,4 +51,5 @@ export { realHost } from "./host.ts";
 export * from "./library.ts";
 export { resolveSrv } from "./node-connect.ts";
 export { GrpcChannel, grpcDial } from "./node-grpc.ts";
+export { saveSnapshot } from "./node-save-snapshot.ts";
 export { promiseOf } from "./scope.ts";

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { tempFolder } from "@quorate/testkit";
-import { saveSnapshot } from "./node-save.ts";
+import { saveSnapshot } from "./node-save-snapshot.ts";
 
 /** Its last batch has only a part of the digest. */
 const BODY = Buffer.alloc(2 * 1024 * 1024 - 10, "snapshot");
