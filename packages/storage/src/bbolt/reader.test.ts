@@ -67,6 +67,12 @@ describe("storage/bbolt/reader", () => {
     for (let i = 0; i < 2; i++) assert.equal([...image.bucket(textBytes("small"))!.pairs()].length, 2);
   });
 
+  it("finds the last key of a bucket with a branch, with one leaf, and inline", () => {
+    const image = new BboltImage(bytesSource(sample()));
+    const lastKeys = ["big", "large", "small"].map((name) => latin1(image.bucket(textBytes(name))!.lastKey()!));
+    assert.deepEqual(lastKeys, ["key19", "k", "b"]);
+  });
+
   it("reads through a port that gives fresh bytes, no page whole that overflows, and none of a bucket left out", () => {
     const bytes = sample();
     let longest = 0;

@@ -84,13 +84,23 @@ export class BucketReader {
 
   /** The pairs in order. Iterable once; get the bucket again to repeat. Keys and values are views of the source. */
   *pairs(): Generator<Pair, void, void> {
-    assert(this.#open !== undefined, "a bucket that was taken from an image is read once");
-    const walk = this.#open();
-    this.#open = undefined;
+    const walk = this.#walk();
     for (let leaf = walk.next(); leaf !== undefined; leaf = walk.next()) {
       if (leaf.isBucket) throw new BboltError("Unsupported", "holds a bucket inside a bucket", leaf.id);
       yield { key: leaf.key, value: leaf.value };
     }
+  }
+
+  /** The greatest key, without reading the others. Instead of `pairs`. */
+  lastKey(): Uint8Array | undefined {
+    return this.#walk().lastKey();
+  }
+
+  #walk(): TreeWalk {
+    assert(this.#open !== undefined, "a bucket that was taken from an image is read once");
+    const walk = this.#open();
+    this.#open = undefined;
+    return walk;
   }
 }
 

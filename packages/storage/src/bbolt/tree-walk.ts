@@ -55,6 +55,16 @@ export class TreeWalk {
     }
   }
 
+  /** The last key of the tree, for a walk that has not begun. Reads one page of each level. */
+  lastKey(): Uint8Array | undefined {
+    for (let branch = this.#branches.at(-1); this.#leaf === undefined; branch = this.#branches.at(-1)) {
+      while (branch!.next());
+      this.#descend(branch!);
+    }
+    while (this.#leaf.next()) this.#checkOrder(this.#leaf);
+    return this.#last;
+  }
+
   #descend(branch: PageReader): void {
     if (this.#last !== undefined && compareBytes(this.#last, branch.key) >= 0)
       throw new BboltError("UnsortedKeys", "a branch has a key that an earlier leaf reaches", branch.id);
