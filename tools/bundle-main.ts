@@ -25,6 +25,7 @@ const programs = {
   quorate: "cli/quorate-main",
   "server-main": "cli/server-main",
   "snapshot-main": "cli/snapshot-main",
+  "backup-main": "cli/backup-main",
   "export-main": "cli/export-main",
   "gateway-main": "cli/gateway-main",
   "grpc-proxy-main": "cli/grpc-proxy-main",
@@ -76,7 +77,8 @@ const { outputFiles, metafile } = await build({
   metafile: true,
   write: false,
 });
-const foreign = Object.keys(metafile.inputs).filter((path) => path.includes("node_modules/"));
+// commander's licence comes with the client commands.
+const foreign = Object.keys(metafile.inputs).filter((path) => /node_modules\/(?!commander\/)/.test(path));
 if (foreign.length > 0)
   throw new Error(`these are others' work, whose licences the package lacks: ${foreign.join(", ")}`);
 
@@ -112,7 +114,9 @@ replaceFolder(
 
 function tuned(name: string, bundle: string): string {
   const isOfMember = name === "server-main" || threads.some(([thread]) => thread === name);
-  return withLazyBuiltins(withConstants(isOfMember ? withPlainFields(bundle) : bundle, sources));
+  const text = withLazyBuiltins(withConstants(isOfMember ? withPlainFields(bundle) : bundle, sources));
+  // commander is CommonJS, and requires Node's modules.
+  return name === "backup-main" ? `const require = process.getBuiltinModule;\n${text}` : text;
 }
 
 /** `raft/index` is packages/raft/dist/index.js. */

@@ -74,6 +74,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   proxy: ["base", "proto", "client", "tls", "grpc", "flags", "telemetry", "http", "fronts"],
   dashboard: ["base", "proto", "protojson", "raft", "flags", "client"],
+  backup: ["base", "proto", "mvcc", "storage", "telemetry", "client"],
   cli: [
     "base",
     "proto",
@@ -88,6 +89,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "client",
     "server",
     "proxy",
+    "backup",
   ],
   harness: ["base", "proto", "storage", "grpc", "telemetry", "client", "server", "testkit"],
   sim: [

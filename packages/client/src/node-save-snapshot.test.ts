@@ -15,7 +15,7 @@ async function* chunksOf(bytes: Buffer, error?: Error): AsyncGenerator<Uint8Arra
   if (error !== undefined) throw error;
 }
 
-describe("cli/snapshot/save", () => {
+describe("client/node-save-snapshot", () => {
   it("replaces a file with one that only its owner can read", async () => {
     const file = join(tempFolder(), "a.db");
     writeFileSync(file, "old", { mode: 0o644 });

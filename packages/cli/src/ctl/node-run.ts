@@ -1,23 +1,22 @@
 /** Runs one client command in this process: gives it its context, reports its failure, and cleans up. */
 import type { Client } from "@quorate/client";
 import { errorText, printable, redactCommandLine } from "@quorate/flags";
-import type { Context } from "./command.ts";
+import type { Command, Context } from "./command.ts";
 import { EXIT, Failure, failureOf, hasCode } from "./failure.ts";
 import { type Globals, globalsOfEnvironment, mergeGlobals } from "./global-flags.ts";
-import { COMMANDS } from "./node-commands.ts";
 import { connectOptionsOf, connectOrExplain } from "./node-connection.ts";
 import { type Invocation, parseCommandLine } from "./node-parse.ts";
 import { abortOnSignals, ask, StdioSink } from "./node-stdio.ts";
 import { Output } from "./output.ts";
 
 /** Returns the exit code, after all output has been written. */
-export async function runCommandLine(words: readonly string[]): Promise<number> {
+export async function runCommandLine(commands: readonly Command[], words: readonly string[]): Promise<number> {
   const stop = new AbortController();
   const stdout = new StdioSink("stdout", (failure) => stop.abort(failure));
   const stderr = new StdioSink("stderr");
   let exitCode = 0;
   try {
-    const line = parseCommandLine(COMMANDS, words);
+    const line = parseCommandLine(commands, words);
     if (line.kind === "help") stdout.write(`${line.text}\n`);
     else exitCode = await run(line, words, { stdout, stderr, stop });
     await stdout.flush();

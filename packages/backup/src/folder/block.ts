@@ -1,0 +1,147 @@
+/**
+ * A block of the change log: whole revisions, and marks of time. A segment is a sequence of blocks. The caller
+ * compresses the payload; docs/internals/backup.md has the layout.
+ */
+import { concatBytes, crc32c, viewOf } from "@quorate/base";
+import {
+  encodeKeyValue,
+  type KeyValue,
+  Reader,
+  readKeyValue,
+  sizeKeyValue,
+  Writer,
+  writeKeyValue,
+} from "@quorate/proto";
+import type { Extent } from "./names.ts";
+
+export type ChangeEvent =
+  /** `ttl` is the granted TTL of `kv.lease` in seconds, unless the lease had ended before the backup could ask. */
+  | { readonly type: "put"; readonly kv: KeyValue; readonly ttl: number | undefined }
+  | { readonly type: "delete"; readonly key: Uint8Array };
+
+/** One revision, with its events in the order of its transaction. It was committed before `receivedMs`. */
+export type Change = {
+  readonly revision: number;
+  readonly receivedMs: number;
+  readonly events: readonly ChangeEvent[];
+};
+
+/** A linearizable read: at some instant between the two times, the cluster was at exactly this revision. */
+export type Mark = { readonly revision: number; readonly sentMs: number; readonly receivedMs: number };
+
+/** Has at least one change or mark. */
+export type Block = {
+  /** The revision before its first change. */
+  readonly after: number;
+  /** Of the log's last revision at the end of this block; see `fingerprintOf`. */
+  readonly fingerprint: number;
+  readonly changes: readonly Change[];
+  readonly marks: readonly Mark[];
+};
+
+export type BlockHeader = { readonly storedBytes: number; readonly payloadBytes: number; readonly checksum: number };
+
+export const NO_FINGERPRINT = 0;
+export const HEADER_BYTES = 20;
+/** "QBK1". */
+export const MAGIC: Uint8Array = Uint8Array.of(0x51, 0x42, 0x4b, 0x31);
+
+const [PUT, DELETE] = [0, 1];
+const MAX_NUMBER_BYTES = 8;
+
+/** A checksum of a revision's events. Another history most likely has other events at the same revision. */
+export function fingerprintOf({ events }: Change): number {
+  return events.reduce((crc, event) => crc32c(event.type === "put" ? encodeKeyValue(event.kv) : event.key, crc), 0);
+}
+
+/** No less than the size of the change in a payload. */
+export function sizeOfChange({ events }: Change): number {
+  const sizeOf = (event: ChangeEvent): number => (event.type === "put" ? sizeKeyValue(event.kv) : event.key.length);
+  return events.reduce((sum, event) => sum + 3 * MAX_NUMBER_BYTES + sizeOf(event), 2 * MAX_NUMBER_BYTES);
+}
+
+export function encodePayload({ after, fingerprint, changes, marks }: Block): Uint8Array {
+  const bound = changes.reduce((sum, change) => sum + sizeOfChange(change), (4 + 3 * marks.length) * MAX_NUMBER_BYTES);
+  const writer = new Writer(new Uint8Array(bound));
+  const times = marks.flatMap(({ revision, sentMs, receivedMs }) => [revision, sentMs, receivedMs]);
+  for (const number of [after, fingerprint, marks.length, ...times, changes.length]) writer.number(number);
+  for (const { receivedMs, events } of changes) {
+    writer.number(receivedMs);
+    writer.number(events.length);
+    for (const event of events) writeEvent(writer, event);
+  }
+  return writer.bytes.subarray(0, writer.pos);
+}
+
+function writeEvent(writer: Writer, event: ChangeEvent): void {
+  writer.number(event.type === "put" ? PUT : DELETE);
+  if (event.type === "delete") return writer.view(event.key);
+  writer.number(event.ttl ?? 0);
+  writer.number(sizeKeyValue(event.kv));
+  writeKeyValue(writer, event.kv);
+}
+
+/** Keys and values share memory with `payload`. @throws Error if it is malformed. */
+export function decodePayload(payload: Uint8Array): Block {
+  const reader = new Reader(payload);
+  const [after, fingerprint] = [reader.number(), reader.number()];
+  const marks = readList(reader, () => ({
+    revision: reader.number(),
+    sentMs: reader.number(),
+    receivedMs: reader.number(),
+  }));
+  const changes = readList(reader, (index) => ({
+    revision: after + 1 + index,
+    receivedMs: reader.number(),
+    events: readList(reader, () => readEvent(reader)),
+  }));
+  if (reader.pos < reader.end || marks.length + changes.length === 0) throw new Error("the block is malformed");
+  return { after, fingerprint, changes, marks };
+}
+
+function readList<T>(reader: Reader, read: (index: number) => T): T[] {
+  return Array.from({ length: reader.length() }, (_, index) => read(index));
+}
+
+function readEvent(reader: Reader): ChangeEvent {
+  const type = reader.number();
+  if (type === DELETE) return { type: "delete", key: reader.view() };
+  if (type !== PUT) throw new Error(`an event has the unknown type ${type}`);
+  const ttl = reader.number() || undefined;
+  const outer = reader.enter();
+  const kv = readKeyValue(reader);
+  reader.leave(outer);
+  return { type: "put", kv, ttl };
+}
+
+/** The header and the compressed payload. */
+export function frame(stored: Uint8Array, payloadBytes: number): Uint8Array {
+  const header = new Uint8Array(HEADER_BYTES);
+  const view = viewOf(header);
+  header.set(MAGIC);
+  view.setUint32(4, stored.length, true);
+  view.setUint32(8, payloadBytes, true);
+  view.setUint32(12, crc32c(stored), true);
+  view.setUint32(16, crc32c(header.subarray(0, 16)), true);
+  return concatBytes([header, stored]);
+}
+
+/** Undefined unless `bytes` start with a valid header. It has its own checksum, so its lengths can be trusted. */
+export function decodeHeader(bytes: Uint8Array): BlockHeader | undefined {
+  if (bytes.length < HEADER_BYTES || MAGIC.some((byte, i) => bytes[i] !== byte)) return undefined;
+  const field = (offset: number): number => viewOf(bytes).getUint32(offset, true);
+  if (field(16) !== crc32c(bytes.subarray(0, 16))) return undefined;
+  return { storedBytes: field(4), payloadBytes: field(8), checksum: field(12) };
+}
+
+/** The extent of a segment after one more block. @throws Error if the block does not continue the segment. */
+export function extend(extent: Extent | undefined, { after, changes, marks }: Block): Extent {
+  if (extent !== undefined && after !== extent.last)
+    throw new Error(`a block continues revision ${after}, not ${extent.last}`);
+  let { fromMs, toMs } = extent ?? { fromMs: Number.POSITIVE_INFINITY, toMs: 0 };
+  for (const { receivedMs } of [...changes, ...marks]) {
+    fromMs = Math.min(fromMs, receivedMs);
+    toMs = Math.max(toMs, receivedMs);
+  }
+  return { after: extent?.after ?? after, last: after + changes.length, fromMs, toMs };
+}

@@ -1,0 +1,127 @@
+/**
+ * The files of a backup folder. A name says what its file holds, so a catalog needs no index, which could be stale in a
+ * copy of the folder. Numbers are padded, so that a listing is in order.
+ */
+import { idFromHex, idToHex } from "@quorate/base";
+import { BackupError } from "../errors.ts";
+
+export const FORMAT = 1;
+export const IDENTITY_NAME = "backup.json";
+/** The suffix of a file that is not complete yet. */
+export const PARTIAL = ".part";
+
+/** `history` is random, and is in every name: two backups cannot be confused if they are copied together. */
+export type Identity = { readonly history: string; readonly clusterId: bigint };
+
+/** The revisions from `after + 1` to `last`. None if both are equal. */
+export type Span = { readonly after: number; readonly last: number };
+
+type File = { readonly name: string; readonly bytes: number };
+
+/** At `timeMs` the cluster had reached `revision`. */
+export type Snapshot = File & { readonly revision: number; readonly timeMs: number };
+
+/** What a segment holds: revisions, and times from `fromMs` to `toMs`. */
+export type Extent = Span & { readonly fromMs: number; readonly toMs: number };
+
+/** A file of the change log. The `bytes` of an open one are those of its complete blocks. */
+export type Segment = File & Extent & { readonly sequence: number; readonly isOpen: boolean };
+
+/** Revisions that the cluster compacted before they were saved. `timeMs` is when that was noticed. */
+export type Gap = Span & { readonly name: string; readonly timeMs: number };
+
+export type NamedFile = { readonly history: string } & (
+  | { readonly kind: "snapshot"; readonly snapshot: Snapshot }
+  | { readonly kind: "segment"; readonly segment: Segment }
+  | { readonly kind: "open"; readonly sequence: number }
+  | { readonly kind: "gap"; readonly gap: Gap }
+);
+
+const NAME = /^(snapshot|changes|gap)-([\da-f]{8})((?:-\d{1,16})+)((?:-\d{8}T\d{6}\.\d{3}Z)*)\.(db|seg|open|txt)$/;
+
+export function snapshotName(history: string, revision: number, timeMs: number): string {
+  return `snapshot-${history}-${revisionText(revision)}-${timeText(timeMs)}.db`;
+}
+
+/** The start of a segment's name, whether it is open or finished. */
+export function segmentStem(history: string, sequence: number): string {
+  return `changes-${history}-${String(sequence).padStart(8, "0")}`;
+}
+
+export function openSegmentName(history: string, sequence: number): string {
+  return `${segmentStem(history, sequence)}.open`;
+}
+
+export function segmentName(history: string, sequence: number, extent: Extent): string {
+  return `${segmentStem(history, sequence)}-${spanText(extent)}-${timeText(extent.fromMs)}-${timeText(extent.toMs)}.seg`;
+}
+
+export function gapName(history: string, span: Span, timeMs: number): string {
+  return `gap-${history}-${spanText(span)}-${timeText(timeMs)}.txt`;
+}
+
+/** Undefined for any other file, such as the temporary file of a sync tool. */
+export function parseName(name: string, bytes: number): NamedFile | undefined {
+  const [, kind, history = "", numberPart = "", timePart = "", suffix] = NAME.exec(name) ?? [];
+  const numbers = numberPart.split("-").slice(1).map(Number);
+  const times = timePart.split("-").slice(1).map(parseTime);
+  if (![...numbers, ...times].every(Number.isSafeInteger)) return undefined;
+  const [[a = 0, b = 0, c = 0], [timeMs = 0, toMs = 0]] = [numbers, times];
+  switch (`${kind}.${suffix} ${numbers.length} ${times.length}`) {
+    case "snapshot.db 1 1":
+      return { history, kind: "snapshot", snapshot: { name, bytes, revision: a, timeMs } };
+    case "changes.seg 3 2": {
+      const segment = { name, bytes, sequence: a, after: b, last: c, fromMs: timeMs, toMs, isOpen: false };
+      return { history, kind: "segment", segment };
+    }
+    case "changes.open 1 0":
+      return { history, kind: "open", sequence: a };
+    case "gap.txt 2 1":
+      return { history, kind: "gap", gap: { name, after: a, last: b, timeMs } };
+    default:
+      return undefined;
+  }
+}
+
+export function encodeIdentity({ history, clusterId }: Identity): string {
+  return `${JSON.stringify({ format: FORMAT, history, clusterId: idToHex(clusterId) })}\n`;
+}
+
+/** @throws BackupError, which names `path`. */
+export function decodeIdentity(text: string, path: string): Identity {
+  const { format, history, clusterId: hex } = objectOf(text);
+  if (typeof format === "number" && format > FORMAT)
+    throw new BackupError(
+      "NotABackup",
+      `${path} has format ${format}, and this version reads ${FORMAT}: upgrade Quorate`,
+    );
+  const clusterId = typeof hex === "string" ? idFromHex(hex) : undefined;
+  if (format !== FORMAT || typeof history !== "string" || !/^[\da-f]{8}$/.test(history) || clusterId === undefined)
+    throw new BackupError("Damaged", `${path} is damaged: it must have a format, a history and a clusterId`);
+  return { history, clusterId };
+}
+
+function objectOf(text: string): Readonly<Record<string, unknown>> {
+  try {
+    return { ...(JSON.parse(text) as object) };
+  } catch {
+    return {};
+  }
+}
+
+function revisionText(revision: number): string {
+  return String(revision).padStart(12, "0");
+}
+
+function spanText({ after, last }: Span): string {
+  return `${revisionText(after)}-${revisionText(last)}`;
+}
+
+/** Without colons, which Windows does not allow in a name. */
+function timeText(timeMs: number): string {
+  return new Date(timeMs).toISOString().replaceAll(/[-:]/g, "");
+}
+
+function parseTime(text: string): number {
+  return Date.parse(text.replace(/^(....)(..)(..)T(..)(..)/, "$1-$2-$3T$4:$5:"));
+}

@@ -1,0 +1,84 @@
+/**
+ * Maps a time to a revision. etcd's revisions have no times, so all times are from the backup's clock, and give bounds:
+ * what was received before a time had been committed by then, and a read that was sent after it includes all that had.
+ */
+import { BackupError } from "../errors.ts";
+import type { Block, Mark } from "./block.ts";
+import type { Catalog } from "./catalog.ts";
+import type { Segment } from "./names.ts";
+
+/** `revision` has no change from after the time. Unless `isExact`, it may lack those of the two seconds before. */
+export type RevisionAtTime = { readonly revision: number; readonly isExact: boolean };
+export type Period = { readonly fromMs: number; readonly toMs: number };
+
+const TOLERANCE_MS = 2_000;
+/** The log has a mark at least this often, if the backup runs and the cluster responds. Otherwise a segment ends. */
+export const MAX_SILENCE_MS = 15_000;
+
+/** Collects what blocks say about one time. Leaving blocks out can only lead to a refusal. */
+export class TimeBounds {
+  readonly #timeMs: number;
+  #atLeast = 0;
+  #before: Mark | undefined;
+  #after: Mark | undefined;
+
+  constructor(timeMs: number) {
+    this.#timeMs = timeMs;
+  }
+
+  /** Blocks come in the order of the log. */
+  add({ changes, marks }: Block): void {
+    for (const { revision, receivedMs } of [...changes, ...marks])
+      if (receivedMs < this.#timeMs) this.#atLeast = Math.max(this.#atLeast, revision);
+    for (const mark of marks) {
+      if (mark.receivedMs < this.#timeMs) this.#before = mark;
+      else if (mark.sentMs > this.#timeMs) this.#after ??= mark;
+    }
+  }
+
+  /** @throws BackupError `UnknownTime`, with the reason. */
+  result(): RevisionAtTime {
+    const [revision, before, after] = [this.#atLeast, this.#before, this.#after];
+    if (after !== undefined && revision > after.revision) {
+      const between = `between revisions ${after.revision} and ${revision}`;
+      throw this.#unknown(`the clock of the backup's host was set back, so that time occurred twice, ${between}`);
+    }
+    if (revision === after?.revision) return { revision, isExact: true };
+    if (before !== undefined && this.#timeMs - before.sentMs <= TOLERANCE_MS) return { revision, isExact: false };
+    if (before === undefined)
+      throw this.#unknown(after === undefined ? "the backup has no times" : `the backup begins with ${shown(after)}`);
+    if (after === undefined) throw this.#unknown(`the backup last saw the cluster at ${shown(before)}`);
+    throw this.#unknown(
+      `the backup was stopped, cut off or behind then; it saw ${shown(before)}, and next ${shown(after)}`,
+    );
+  }
+
+  #unknown(reason: string): BackupError {
+    return new BackupError("UnknownTime", `the revision at ${formatTime(this.#timeMs)} is not known: ${reason}`);
+  }
+}
+
+/** The segments with times around `timeMs`, and their neighbours. There are several runs if the clock was set back. */
+export function segmentsAround({ segments }: Catalog, timeMs: number): Segment[] {
+  const isNear = (index: number): boolean =>
+    (segments[index - 1]?.fromMs ?? 0) <= timeMs && timeMs <= (segments[index + 1]?.toMs ?? Number.POSITIVE_INFINITY);
+  const contains = ({ fromMs, toMs }: Segment): boolean => fromMs <= timeMs && timeMs <= toMs;
+  return segments.filter((segment, index) => contains(segment) || isNear(index));
+}
+
+/** When the backup did not see the cluster, within the restorable ranges. Changes made then have no time. */
+export function unobservedPeriods({ segments, ranges }: Catalog): Period[] {
+  return segments
+    .slice(1)
+    .map(({ fromMs }, index) => ({ fromMs: segments[index]!.toMs, toMs: fromMs }))
+    .filter(({ fromMs, toMs }) => toMs - fromMs > MAX_SILENCE_MS)
+    .filter(({ fromMs, toMs }) => ranges.some((range) => range.fromMs <= fromMs && toMs <= range.toMs));
+}
+
+export function formatTime(timeMs: number): string {
+  return new Date(timeMs).toISOString();
+}
+
+function shown({ revision, receivedMs }: Mark): string {
+  return `revision ${revision} (${formatTime(receivedMs)})`;
+}

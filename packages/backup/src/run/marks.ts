@@ -1,0 +1,44 @@
+/**
+ * Decides which marks go into the log, and when. A mark waits until the log has its revision: otherwise it could name
+ * a revision that a restored cluster later uses for another change.
+ */
+import type { Mark } from "../folder/block.ts";
+
+/** While the log is far behind, further marks are dropped, and their times cannot be restored. */
+const MAX_WAITING = 1_200;
+/** An idle cluster gets a mark this often. */
+const IDLE_INTERVAL_MS = 5_000;
+
+/** `newest` may have been left out of `marks`. The log is as recent as `newest` once they are written. */
+export type DueMarks = { readonly marks: readonly Mark[]; readonly newest: Mark | undefined };
+
+export class MarkQueue {
+  readonly #waiting: Mark[] = [];
+  #written: Mark | undefined;
+  /** The latest mark that was left out. It is written after all if the next one has another revision. */
+  #skipped: Mark | undefined;
+
+  add(mark: Mark): void {
+    if (this.#waiting.length < MAX_WAITING) this.#waiting.push(mark);
+  }
+
+  /** The marks for a block that ends at `revision`. With `isFinal`, the newest one is not left out. */
+  take(revision: number, isFinal: boolean): DueMarks {
+    const reached = this.#waiting.splice(0, this.#waiting.findLastIndex((mark) => mark.revision <= revision) + 1);
+    const marks: Mark[] = [];
+    for (const mark of reached) {
+      const written = this.#written;
+      const isIdle = mark.revision === written?.revision;
+      if (!isIdle && this.#skipped !== undefined) marks.push(this.#skipped);
+      this.#skipped = isIdle && Math.abs(mark.sentMs - written.sentMs) < IDLE_INTERVAL_MS ? mark : undefined;
+      if (this.#skipped !== undefined) continue;
+      marks.push(mark);
+      this.#written = mark;
+    }
+    if (this.#skipped !== undefined && (isFinal || revision > this.#skipped.revision)) {
+      marks.push(this.#skipped);
+      [this.#written, this.#skipped] = [this.#skipped, undefined];
+    }
+    return { marks, newest: reached.at(-1) };
+  }
+}

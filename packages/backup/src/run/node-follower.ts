@@ -1,0 +1,243 @@
+/**
+ * Follows the cluster for as long as one watch stream lasts: receives its changes, asks for its revision, and appends
+ * both to the log. Whatever interrupts that, the next follower starts from what is on disk and checks the cluster
+ * again, because it may have been compacted, restored or replaced meanwhile.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { hasCode } from "@quorate/base";
+import type { Client, WatchBatch, WatchEvent } from "@quorate/client";
+import { newKeyValue } from "@quorate/proto";
+import {
+  type Change,
+  type ChangeEvent,
+  fingerprintOf,
+  type Mark,
+  NO_FINGERPRINT,
+  sizeOfChange,
+} from "../folder/block.ts";
+import type { Span } from "../folder/names.ts";
+import { LeaseTtls } from "./lease-ttls.ts";
+import { MarkQueue } from "./marks.ts";
+import type { FolderWriter } from "./node-folder-writer.ts";
+import { checkProbe, isCompacted, otherHistory, type Probe, probe } from "./probe.ts";
+
+export type FollowerDeps = {
+  readonly client: Client;
+  readonly folder: FolderWriter;
+  readonly onGap: (span: Span) => void;
+  /** The log has advanced. With a mark, it has everything that the cluster had then. */
+  readonly onSaved: (mark: Mark | undefined) => void;
+  readonly onBehind: (revision: number, clusterRevision: number) => void;
+};
+
+/** A change waits at most for this, for the TTLs of its leases, and for the disk. */
+const FLUSH_INTERVAL_MS = 200;
+const LEASE_WAIT_MS = 300;
+const PROBE_INTERVAL_MS = 500;
+/** A block ends with the revision that reaches this size. */
+const BLOCK_BYTES = 4 * 1024 * 1024;
+
+/** Resolves when another follower should take over, or `signal` has fired. */
+export async function follow(deps: FollowerDeps, signal: AbortSignal): Promise<void> {
+  const { client, folder } = deps;
+  const first = await probe(client, signal);
+  const saved = folder.end?.revision;
+  checkProbe(first, { dir: folder.dir, clusterId: folder.clusterId, revision: saved ?? 0 });
+  if (saved === undefined) await folder.begin(first.clusterId, first.revision);
+  // Also if the next revision is exactly the compacted one: etcd before 3.5.16 has lost its deletions.
+  else if (await isCompacted(client, saved, signal)) return skipGap(deps, saved, signal);
+  await new Follower(deps, first).run(signal);
+}
+
+/** The changes between the compaction and now are skipped too: no snapshot leads to them. */
+async function skipGap({ client, folder, onGap }: FollowerDeps, after: number, signal: AbortSignal): Promise<void> {
+  const { revision, raftIndex } = await client.maintenance.status({ signal });
+  // Each revision takes an entry of the raft log, except those of `snapshot restore --bump-revision`.
+  if (revision - after > raftIndex)
+    throw otherHistory(folder.dir, `its revision has jumped from ${after} to ${revision}`);
+  const now = await probe(client, signal);
+  checkProbe(now, { dir: folder.dir, clusterId: folder.clusterId, revision: after + 1 });
+  const span = { after, last: now.revision };
+  await folder.addGap(span, now.receivedMs);
+  onGap(span);
+}
+
+class Follower {
+  readonly #deps: FollowerDeps;
+  readonly #stop = new AbortController();
+  readonly #marks = new MarkQueue();
+  readonly #leases: LeaseTtls;
+  /** The last revision that was received. */
+  #position: number;
+  /** Of the last revision that was written. */
+  #fingerprint: number;
+  /** The watch starts with the last saved revision. Nothing is written until that has been compared. */
+  #isCompared = false;
+  /** The cluster had this revision some time ago, so the watch reads it from the history. */
+  #historyEnd: number;
+  #pending: Change[] = [];
+  #pendingBytes = 0;
+  #flushed: Promise<void> = Promise.resolve();
+
+  constructor(deps: FollowerDeps, first: Probe) {
+    this.#deps = deps;
+    this.#leases = new LeaseTtls(deps.client);
+    ({ revision: this.#position, fingerprint: this.#fingerprint } = deps.folder.end!);
+    this.#historyEnd = first.revision;
+    this.#marks.add(first);
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const stop = (): void => this.#stop.abort();
+    signal.addEventListener("abort", stop);
+    if (signal.aborted) stop();
+    const loops = [this.#receive(), this.#observe(), this.#flushRegularly()];
+    try {
+      await Promise.race(loops);
+    } catch (error) {
+      if (!this.#stop.signal.aborted && !hasCode(error, "Compacted") && !hasCode(error, "ClusterChanged")) throw error;
+    } finally {
+      stop();
+      signal.removeEventListener("abort", stop);
+      await Promise.allSettled(loops);
+      await this.#flush(true);
+    }
+  }
+
+  async #receive(): Promise<void> {
+    await this.#skipImpossibleComparison();
+    let connections = 0;
+    const watch = this.#deps.client.watch({
+      prefix: "",
+      fromRevision: this.#isCompared ? this.#position + 1 : this.#position,
+      signal: this.#stop.signal,
+      onStatus: (interruption) => interruption === undefined && ++connections > 1 && this.#stop.abort(),
+    });
+    for await (const batch of watch.batches()) {
+      const changes = await this.#accept(changesOf(batch, Date.now()));
+      if (changes === undefined) return;
+      for (const change of changes) {
+        this.#add(change);
+        if (this.#pendingBytes >= BLOCK_BYTES) await this.#flush(false);
+      }
+      if (batch.revision > this.#position) return this.#expectCompaction();
+    }
+  }
+
+  /** The new ones of the changes. Undefined if a compaction has removed some events. */
+  async #accept(received: readonly Change[]): Promise<readonly Change[] | undefined> {
+    const [first] = received;
+    if (first === undefined) return [];
+    if (!this.#isCompared) await this.#compare(first);
+    const changes = received.filter(({ revision }) => revision > this.#position);
+    if (changes.some(({ revision }, i) => revision !== this.#position + 1 + i)) return this.#expectCompaction();
+    // etcd reads its history in batches, and one that starts at the compacted revision may lack deletions.
+    const isHistory = first === changes[0] && first.revision <= this.#historyEnd;
+    if (isHistory && (await this.#isCompacted(this.#position)) && !(await this.#isCompacted(first.revision)))
+      return undefined;
+    return changes;
+  }
+
+  /** A cluster that was restored has the same id, and may have passed the saved revision again. */
+  async #compare(first: Change): Promise<void> {
+    const fingerprint = first.revision === this.#position ? fingerprintOf(first) : NO_FINGERPRINT;
+    const isKnown = this.#fingerprint !== NO_FINGERPRINT;
+    if ((!isKnown || fingerprint !== this.#fingerprint) && !(await this.#isCompacted(this.#position - 1))) {
+      if (isKnown)
+        throw otherHistory(this.#deps.folder.dir, `its revision ${this.#position} differs from the saved one`);
+      this.#fingerprint = fingerprint;
+    }
+    this.#isCompared = true;
+  }
+
+  /** Revision 1 has no events, and those of the compacted revision may be incomplete. */
+  async #skipImpossibleComparison(): Promise<void> {
+    if (this.#position === 1 || (await this.#isCompacted(this.#position - 1))) this.#isCompared = true;
+  }
+
+  /** Every revision has an event, so the watch has skipped one only if that was compacted. */
+  async #expectCompaction(): Promise<undefined> {
+    if (await this.#isCompacted(this.#position)) return undefined;
+    throw new Error(`the watch has skipped a revision after ${this.#position}`);
+  }
+
+  #isCompacted(revision: number): Promise<boolean> {
+    return isCompacted(this.#deps.client, revision, this.#stop.signal);
+  }
+
+  #add(change: Change): void {
+    for (const event of change.events) if (event.type === "put" && event.kv.lease) this.#leases.request(event.kv.lease);
+    this.#pending.push(change);
+    this.#pendingBytes += sizeOfChange(change);
+    this.#position = change.revision;
+  }
+
+  async #observe(): Promise<never> {
+    const { client, folder, onBehind } = this.#deps;
+    const { signal } = this.#stop;
+    for (let previous = this.#historyEnd; ; ) {
+      await sleep(PROBE_INTERVAL_MS, undefined, { signal });
+      const revision = this.#position;
+      const mark = await probe(client, signal);
+      checkProbe(mark, { dir: folder.dir, clusterId: folder.clusterId, revision });
+      this.#marks.add(mark);
+      if (this.#position < previous) onBehind(this.#position, mark.revision);
+      [this.#historyEnd, previous] = [previous, mark.revision];
+      if (!this.#isCompared) await this.#skipImpossibleComparison();
+    }
+  }
+
+  async #flushRegularly(): Promise<never> {
+    for (;;) {
+      await sleep(FLUSH_INTERVAL_MS, undefined, { signal: this.#stop.signal });
+      await this.#flush(false);
+    }
+  }
+
+  /** After a failed write, all later ones fail too: their blocks would not continue the log. */
+  #flush(isFinal: boolean): Promise<void> {
+    this.#flushed = this.#flushed.then(() => (this.#isCompared ? this.#write(isFinal) : undefined));
+    return this.#flushed;
+  }
+
+  async #write(isFinal: boolean): Promise<void> {
+    const [pending, position] = [this.#pending, this.#position];
+    [this.#pending, this.#pendingBytes] = [[], 0];
+    const { marks, newest } = this.#marks.take(position, isFinal);
+    const changes = pending.length === 0 ? [] : await this.#leases.addTo(pending, LEASE_WAIT_MS);
+    const last = changes.at(-1);
+    if (last !== undefined) this.#fingerprint = fingerprintOf(last);
+    if (changes.length + marks.length > 0)
+      await this.#deps.folder.append({
+        after: position - changes.length,
+        fingerprint: this.#fingerprint,
+        changes,
+        marks,
+      });
+    if (last !== undefined || newest !== undefined) this.#deps.onSaved(newest);
+  }
+}
+
+/** A batch has whole revisions. */
+function changesOf({ events }: WatchBatch, receivedMs: number): Change[] {
+  const changes: (Change & { readonly events: ChangeEvent[] })[] = [];
+  for (const event of events) {
+    const last = changes.at(-1);
+    if (last?.revision === event.modRevision) last.events.push(eventOf(event));
+    else changes.push({ revision: event.modRevision, receivedMs, events: [eventOf(event)] });
+  }
+  return changes;
+}
+
+function eventOf({
+  type,
+  keyBytes: key,
+  value,
+  createRevision,
+  modRevision,
+  version,
+  lease = 0n,
+}: WatchEvent): ChangeEvent {
+  if (type === "delete") return { type, key };
+  return { type, kv: newKeyValue({ key, value, createRevision, modRevision, version, lease }), ttl: undefined };
+}

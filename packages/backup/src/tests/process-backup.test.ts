@@ -1,0 +1,215 @@
+/** A running backup against Quorate, etcd 3.5 and etcd 3.7. */
+import assert from "node:assert/strict";
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, statSync, truncateSync } from "node:fs";
+import { join } from "node:path";
+import { after, before, describe, it, type TestContext } from "node:test";
+import { type Client, connect, op } from "@quorate/client";
+import { ETCD_RELEASES, LabCluster, urlOf } from "@quorate/harness";
+import { tempFolder, until } from "@quorate/testkit";
+import {
+  type BackupOptions,
+  planRestore,
+  type RunningBackup,
+  readCatalog,
+  readChanges,
+  revisionAt,
+  startBackup,
+  verifyBackup,
+} from "../index.ts";
+import { clusterKeys, restoredKeys } from "../testing/node-restored.ts";
+
+const FLAGS = ["--heartbeat-interval=20", "--election-timeout=200"];
+const PATIENT = { timeoutMs: 60_000, connectTimeoutMs: 60_000 };
+const SERVERS = [
+  { name: "Quorate", lab: {}, skip: false },
+  ...ETCD_RELEASES.filter(({ minor }) => minor !== "3.6").map(({ minor, program, skip }) => ({
+    name: `etcd ${minor}`,
+    lab: { program },
+    skip,
+  })),
+];
+
+for (const { name, lab, skip } of SERVERS)
+  describe(`backup/process-backup: ${name}`, { skip }, () => {
+    let cluster: LabCluster;
+    let db: Client;
+    before(async () => {
+      cluster = await LabCluster.start({ mode: "spawned", size: 1, flags: FLAGS, ...lab });
+      db = await connect({ endpoints: [urlOf(cluster.members[0]!.place.clientPort)], ...PATIENT });
+    });
+    after(async () => {
+      await db?.close({ force: true });
+      await cluster?.stop();
+    });
+
+    const put = async (key: string, value = "v"): Promise<number> => (await db.put(key, value)).revision;
+    const start = async (t: TestContext, dir: string, options: Partial<BackupOptions> = {}): Promise<RunningBackup> => {
+      const backup = await startBackup({ client: db, dir, ...options });
+      t.after(() => backup.stop().catch(() => {}));
+      return backup;
+    };
+    /** Runs a backup until it has saved one more revision. */
+    const saveOnce = async (t: TestContext, dir: string): Promise<number> => {
+      const revision = await put("once");
+      const backup = await start(t, dir);
+      await backup.saved(revision);
+      await backup.stop();
+      return revision;
+    };
+    const assertRestores = async (dir: string, revision: number): Promise<void> =>
+      assert.deepEqual(await restoredKeys(dir, revision), await clusterKeys(db, revision), `revision ${revision}`);
+
+    it("saves every revision of an empty cluster, with leases and times, in files that only the owner reads", async (t) => {
+      const dir = join(tempFolder(), "new");
+      const backup = await start(t, dir);
+      await backup.saved(1);
+      const { lease } = await db.leases.grant(900);
+      await db.put(Uint8Array.of(0, 255), "");
+      await db.txn({ success: [op.put("a", "1"), op.put("b", "2"), op.delete(Uint8Array.of(0, 255))] });
+      // Deleting these takes several fragments of a watch response.
+      for (const letter of "wxyz") await db.put(`long/${letter.repeat(700_000)}`, letter, { lease });
+      await backup.saved(7);
+      const timeMs = Date.now() + 1;
+      await until(() => Date.now() > timeMs, "the next millisecond");
+      await db.leases.revoke(lease);
+      await backup.saved(await put("a"));
+      await backup.stop();
+
+      for (let revision = 1; revision <= 9; revision++) await assertRestores(dir, revision);
+      const catalog = await readCatalog(dir);
+      assert.equal((await revisionAt(catalog, timeMs)).revision, 7);
+      assert.ok(catalog.segments.reduce((sum, { bytes }) => sum + bytes, 0) < 100_000, "the log is compressed");
+      const modes = readdirSync(dir).map((file) => statSync(join(dir, file)).mode & 0o777);
+      if (process.platform !== "win32")
+        assert.deepEqual([statSync(dir).mode & 0o777, ...new Set(modes)], [0o700, 0o600]);
+      await db.delete({ prefix: "" });
+      await db.compact(await put("a"), { physical: true });
+      await db.maintenance.defragment(db.endpoints[0]!.url);
+    });
+
+    it("catches up after a stop without changing a finished file, and records the TTL of a lease", async (t) => {
+      const dir = tempFolder();
+      await saveOnce(t, dir);
+      const files = readdirSync(dir).map((file) => [file, readFileSync(join(dir, file))] as const);
+      const { lease } = await db.leases.grant(900);
+      await db.put("leased", "1", { lease });
+      const backup = await start(t, dir);
+      // A TTL is recorded only if its response comes in time, but it is then kept for the later puts.
+      await cluster.wait("a put has the TTL of its lease", async () => {
+        const { revision } = await db.put("leased", "2", { lease });
+        await backup.saved(revision);
+        await assertRestores(dir, revision);
+        let ttl: number | undefined;
+        for await (const changes of readChanges(planRestore(await readCatalog(dir), revision)))
+          for (const event of changes.at(-1)!.events) ttl = event.type === "put" ? event.ttl : undefined;
+        return ttl === 900 || undefined;
+      });
+      await backup.stop();
+      for (const [file, bytes] of files) assert.deepEqual(readFileSync(join(dir, file)), bytes);
+      assert.equal((await readCatalog(dir)).snapshots.length, 1);
+    });
+
+    it("records a gap if the next revision is the compacted one, and takes a snapshot at once", async (t) => {
+      const dir = tempFolder();
+      const saved = await saveOnce(t, dir);
+      const { revision } = await db.txn({ success: [op.put("kept", "1"), op.delete("once")] });
+      await db.compact(revision, { physical: true });
+      const backup = await start(t, dir);
+      await backup.saved(revision);
+      await backup.saved(await put("later"));
+      assert.equal(backup.status().gaps, 1);
+      const { catalog, problems } = await verifyBackup(dir);
+      assert.deepEqual(problems, []);
+      assert.deepEqual(
+        catalog.gaps.map((gap) => [gap.after, gap.last]),
+        [[saved, revision]],
+      );
+      for (const one of [revision, revision + 1]) await assertRestores(dir, one);
+    });
+
+    it("has no gap after a compaction at the saved revision, and knows the revision of such a snapshot", async (t) => {
+      const dir = tempFolder();
+      await put("doomed");
+      const { revision } = await db.delete("doomed");
+      await db.compact(revision, { physical: true });
+      const first = await start(t, dir);
+      await first.saved(revision);
+      await first.stop();
+      await assertRestores(dir, await saveOnce(t, dir));
+      const { snapshots, gaps } = await readCatalog(dir);
+      assert.deepEqual([snapshots.map((one) => one.revision), gaps], [[revision], []]);
+    });
+
+    it("refuses a cluster that has gone back, also once it has passed the saved revision again", async (t) => {
+      const [member] = cluster.members;
+      const { dataDir } = member!.place;
+      const restart = async (change: () => void): Promise<void> => {
+        await member!.stop();
+        change();
+        await cluster.boot(member!);
+        await db.count();
+      };
+      await restart(() => cpSync(dataDir, `${dataDir}.old`, { recursive: true }));
+      const dir = tempFolder();
+      const running = await start(t, dir);
+      const saved = await put("history", "first");
+      await running.saved(saved);
+      await restart(() => {
+        rmSync(dataDir, { recursive: true });
+        renameSync(`${dataDir}.old`, dataDir);
+      });
+      await assert.rejects(running.done, {
+        code: "OtherHistory",
+        message: /is at revision \d+, but \d+ has been saved/,
+      });
+
+      const names = readdirSync(dir);
+      assert.equal(await put("history", "second"), saved);
+      await put("history", "third");
+      await assert.rejects((await start(t, dir)).done, { code: "OtherHistory", message: /differs from the saved one/ });
+      assert.deepEqual(readdirSync(dir), names);
+    });
+
+    if (name !== "Quorate") return;
+
+    it("applies the retention, but keeps older files in place of a damaged snapshot", async (t) => {
+      const dir = tempFolder();
+      const periodic = await start(t, dir, { snapshotIntervalMs: 1 });
+      for (const _ of [1, 2, 3]) {
+        await put("periodic");
+        const changedMs = Date.now();
+        await until(() => periodic.status().lastSnapshotMs > changedMs, "another snapshot");
+      }
+      const revision = await put("periodic");
+      await periodic.saved(revision);
+      await periodic.stop();
+      const [intact, damaged] = (await readCatalog(dir)).snapshots.slice(-2);
+      truncateSync(join(dir, damaged!.name), 5_000);
+
+      const lines: string[] = [];
+      const backup = await start(t, dir, { retentionMs: 1, report: (line) => lines.push(line) });
+      await until(() => lines.some((line) => line.startsWith("Removed")), "the retention");
+      await backup.stop();
+      const { catalog, problems } = await verifyBackup(dir);
+      assert.deepEqual(
+        [catalog.snapshots, problems],
+        [[intact], [`${join(dir, damaged!.name)} is damaged: it is incomplete`]],
+      );
+      assert.deepEqual(
+        catalog.ranges.map(({ first, last }) => [first, last]),
+        [[intact!.revision, revision]],
+      );
+      assert.ok(lines.some((line) => line.includes(damaged!.name)));
+    });
+
+    it("stays recent while the cluster is idle, and stops if its folder is removed", async (t) => {
+      const dir = tempFolder();
+      const backup = await start(t, dir);
+      await backup.saved(await put("idle"));
+      const idleFromMs = Date.now();
+      await until(() => backup.status().ageMs < Date.now() - idleFromMs - 1_000, "a later state without a change");
+      rmSync(dir, { recursive: true, maxRetries: 5 });
+      await put("idle");
+      await assert.rejects(backup.done, { code: "Missing", message: /moved or removed while the backup was running/ });
+    });
+  });

@@ -1,0 +1,94 @@
+/** `backup list` and `backup verify`. They only read, and may run beside `backup run`. */
+import { type Catalog, formatTime, readCatalog, type Span, unobservedPeriods, verifyBackup } from "@quorate/backup";
+import { type Command, command } from "../ctl/command.ts";
+import { EXIT } from "../ctl/failure.ts";
+import type { Cell, Output } from "../ctl/output.ts";
+import { counted } from "../ctl/text.ts";
+import { formatBytes } from "../format-bytes.ts";
+
+export const list: Command = command({
+  name: "list",
+  summary: "show what can be restored",
+  about:
+    "Shows the revisions and times that can be restored, the snapshots, gaps and missing files, and when the backup " +
+    "did not see the cluster. It goes by the names of the files; `verify` reads them.",
+  args: "<dir>",
+  async run({ out }, [dir = ""]) {
+    const catalog = await readCatalog(dir);
+    show(out, catalog, {});
+    if (catalog.ranges.length === 0) out.note("Nothing can be restored yet: there is no snapshot.");
+  },
+});
+
+export const verify: Command = command({
+  name: "verify",
+  summary: "check every file",
+  about:
+    "Verifies the checksums of all files, names those that are damaged or missing, and shows what can be restored " +
+    "without them. Exits with 1 if there are any.",
+  args: "<dir>",
+  async run({ out }, [dir = ""]) {
+    const { catalog, problems } = await verifyBackup(dir, (done, total) =>
+      out.progress(`verifying: ${formatBytes(done)} of ${formatBytes(total)}`),
+    );
+    show(out, catalog, { problems });
+    const files = catalog.snapshots.length + catalog.segments.length;
+    out.note(problems.length === 0 ? `Verified ${counted(files, "file")}.` : problems.join("\n"));
+    return problems.length === 0 ? 0 : EXIT.no;
+  },
+});
+
+function show(out: Output, catalog: Catalog, extra: object): void {
+  const report = reportOf(catalog);
+  if (out.isJson) out.json({ ...report, ...extra });
+  else out.table(["WHAT", "REVISIONS", "FROM", "TO", "SIZE"], rowsOf(report));
+  const [foreign] = catalog.foreign;
+  if (foreign !== undefined)
+    out.note(`Warning: ignoring ${counted(catalog.foreign.length, "file")} of another backup, such as ${foreign}`);
+}
+
+type Revisions = { readonly first: number; readonly last: number };
+type Times = { readonly from: string; readonly to: string };
+
+/** The output of --json. */
+type Report = {
+  readonly clusterId: bigint;
+  readonly restorable: readonly (Revisions & Times)[];
+  readonly snapshots: readonly { file: string; revision: number; time: string; size: number }[];
+  readonly changes: { readonly files: number; readonly size: number };
+  readonly gaps: readonly Revisions[];
+  readonly missing: readonly Revisions[];
+  readonly unobserved: readonly Times[];
+};
+
+function reportOf(catalog: Catalog): Report {
+  const { clusterId, ranges, snapshots, segments, gaps, missing } = catalog;
+  const revisionsOf = ({ after, last }: Span): Revisions => ({ first: after + 1, last });
+  const timesOf = (fromMs: number, toMs: number): Times => ({ from: formatTime(fromMs), to: formatTime(toMs) });
+  return {
+    clusterId,
+    restorable: ranges.map(({ first, last, fromMs, toMs }) => ({ first, last, ...timesOf(fromMs, toMs) })),
+    snapshots: snapshots.map(({ name, revision, timeMs, bytes }) => ({
+      file: name,
+      revision,
+      time: formatTime(timeMs),
+      size: bytes,
+    })),
+    changes: { files: segments.length, size: segments.reduce((sum, { bytes }) => sum + bytes, 0) },
+    gaps: gaps.map(revisionsOf),
+    missing: missing.map(revisionsOf),
+    unobserved: unobservedPeriods(catalog).map(({ fromMs, toMs }) => timesOf(fromMs, toMs)),
+  };
+}
+
+function rowsOf({ restorable, gaps, missing, unobserved, snapshots, changes }: Report): Cell[][] {
+  const span = ({ first, last }: Revisions): string => `${first}-${last}`;
+  return [
+    ...restorable.map((range) => ["restorable", span(range), range.from, range.to, ""]),
+    ...gaps.map((gap) => ["gap", span(gap), "", "", ""]),
+    ...missing.map((hole) => ["missing", span(hole), "", "", ""]),
+    ...unobserved.map(({ from, to }) => ["unobserved", "", from, to, ""]),
+    ...snapshots.map(({ revision, time, size }) => ["snapshot", revision, time, "", formatBytes(size)]),
+    ["changes", "", "", "", formatBytes(changes.size)],
+  ];
+}

@@ -1,0 +1,83 @@
+/** `backup run`: connects the flags, the signals and the metrics endpoint to a running backup. */
+import { once } from "node:events";
+import { createServer, type Server } from "node:http";
+import { type RunningBackup, renderBackupMetrics, startBackup } from "@quorate/backup";
+import { messageOf } from "@quorate/base";
+import { createClient } from "@quorate/client";
+import { quote } from "@quorate/flags";
+import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
+import { type Command, command } from "../ctl/command.ts";
+import { Failure, usageError } from "../ctl/failure.ts";
+import { duration, option, text } from "../ctl/values.ts";
+
+type Address = { readonly host: string | undefined; readonly port: number };
+
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+export const run: Command = command({
+  name: "run",
+  summary: "save snapshots and every change, until stopped",
+  about:
+    "Keeps periodic snapshots and a log of all changes in a folder, at most a second behind the cluster. It waits " +
+    "for a cluster that is down, and continues where an earlier run stopped. With auth it needs the role root.",
+  examples: ["quorate backup run --endpoints 10.0.0.1:2379,10.0.0.2:2379 --to /srv/backup"],
+  flags: {
+    to: option("DIR", "the folder; it is created if necessary", text),
+    retention: option("DURATION", "how far back a restore can go; default 7d", longDuration),
+    snapshotInterval: option("DURATION", "time between snapshots; default 6h", longDuration),
+    segmentInterval: option("DURATION", "finish a file of changes after this long; default 5m", longDuration),
+    listenMetrics: option("HOST:PORT", "serve /metrics and /livez there", address),
+  },
+  async run({ out, connectOptions, interruption }, _, flags) {
+    if (!flags.to) throw usageError("--to is missing: name the folder for the backup");
+    // Like other commands that keep running, it also uses the members that the endpoints name.
+    const client = createClient({ ...(await connectOptions()), sync: undefined });
+    const signal = interruption();
+    let backup: RunningBackup | undefined;
+    let server: Server | undefined;
+    try {
+      backup = await startBackup({
+        client,
+        dir: flags.to,
+        retentionMs: flags.retention,
+        snapshotIntervalMs: flags.snapshotInterval,
+        segmentIntervalMs: flags.segmentInterval,
+        report: (message) => out.note(`${new Date().toISOString()} ${message}`),
+        progress: (message) => out.progress(message),
+      });
+      if (flags.listenMetrics !== undefined) server = await serveMetrics(flags.listenMetrics, backup);
+      if (!signal.aborted) await Promise.race([backup.done, once(signal, "abort")]);
+    } finally {
+      server?.close().closeAllConnections();
+      // Its error is reported below, unless there is an earlier one.
+      await backup?.stop().catch(() => {});
+      await client.close({ force: true });
+    }
+    await backup.done;
+  },
+});
+
+async function serveMetrics({ host, port }: Address, backup: RunningBackup): Promise<Server> {
+  const server = createServer(({ url = "" }, response) => {
+    const [path] = url.split("?");
+    const body = path === "/metrics" ? renderBackupMetrics(backup.status()) : path === "/livez" ? "ok\n" : undefined;
+    response.writeHead(body === undefined ? 404 : 200, { "content-type": EXPOSITION_CONTENT_TYPE });
+    response.end(body ?? "404 page not found\n");
+  });
+  await once(server.listen({ host, port }), "listening").catch((error: unknown) => {
+    throw new Failure(`--listen-metrics: ${messageOf(error)}`);
+  });
+  return server;
+}
+
+/** Go's syntax has no days. */
+function longDuration(given: string, name: string): number {
+  return /^[1-9]\d{0,4}d$/.test(given) ? Number.parseInt(given, 10) * DAY_MS : duration(given, name);
+}
+
+function address(given: string, name: string): Address {
+  const [, ipv6, host, port] = /^(?:http:\/\/)?(?:\[([^\]]+)\]|([^:/]*)):(\d{1,5})$/.exec(given) ?? [];
+  if (!(Number(port) > 0 && Number(port) < 65_536))
+    throw usageError(`${name} must be an address such as 127.0.0.1:2381, not ${quote(given)}`);
+  return { host: ipv6 ?? (host || undefined), port: Number(port) };
+}

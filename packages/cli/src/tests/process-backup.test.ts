@@ -1,0 +1,149 @@
+/** `quorate backup run`, `list` and `verify` as processes. packages/backup tests what the files hold. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { readdirSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, before, describe, it } from "node:test";
+import { readCatalog } from "@quorate/backup";
+import { type Client, connect } from "@quorate/client";
+import { LabCluster, urlOf } from "@quorate/harness";
+import { createCertificateAuthority, freePort, tempFolder, waitUntil } from "@quorate/testkit";
+import { Ctl, type Running } from "../testing/node-ctl.ts";
+
+const PATIENT = { timeoutMs: 60_000, connectTimeoutMs: 60_000 };
+const local = new Ctl({});
+
+function saved(dir: string, revision: number): Promise<true> {
+  return waitUntil(`revision ${revision} is saved`, 60_000, async () => {
+    const catalog = await readCatalog(dir).catch(() => undefined);
+    return (catalog?.ranges.at(-1)?.last ?? 0) >= revision || undefined;
+  });
+}
+
+async function metric(port: number, name: string): Promise<number> {
+  const lines = (await (await fetch(`${urlOf(port)}/metrics`)).text()).split("\n");
+  return Number(lines.find((line) => line.startsWith(`quorate_backup_${name} `))?.split(" ")[1]);
+}
+
+describe("cli/process-backup", () => {
+  let cluster: LabCluster;
+  let db: Client;
+  let ctl: Ctl;
+  before(async () => {
+    cluster = await LabCluster.start({ mode: "spawned", size: 3 });
+    const endpoints = cluster.members.map(({ place }) => urlOf(place.clientPort));
+    db = await connect({ endpoints, ...PATIENT });
+    ctl = new Ctl({ ETCDCTL_ENDPOINTS: endpoints.join() });
+  });
+  after(async () => {
+    await db?.close({ force: true });
+    await cluster?.stop();
+  });
+  const put = async (value: string | Uint8Array = "v"): Promise<number> => (await db.put("k", value)).revision;
+
+  it("continues after its own kill -9 and the leader's, and keeps a second run out", async () => {
+    const [dir, port] = [tempFolder(), await freePort()];
+    const run = (): Running => ctl.start("backup", "run", "--to", dir, "--listen-metrics", `127.0.0.1:${port}`);
+    const killed = run();
+    await saved(dir, 1);
+    await saved(dir, await put());
+    const second = await ctl.run("backup", "run", "--to", dir);
+    assert.deepEqual([second.code, second.err], [4, `Error: ${dir} is in use by another process\n`]);
+    await killed.stop("SIGKILL");
+
+    await put();
+    const running = run();
+    await running.shows(/Saving changes/);
+    const leader = await cluster.leader();
+    await leader.kill();
+    await cluster.leader();
+    const revision = await put();
+    await cluster.boot(leader);
+    await cluster.wait("the metric", async () => (await metric(port, "revision")) === revision || undefined);
+    assert.ok((await metric(port, "age_seconds")) >= 0);
+    assert.equal((await fetch(`${urlOf(port)}/livez`)).status, 200);
+    assert.equal((await running.stop("SIGTERM")).code, 0);
+
+    assert.match((await local.run("backup", "list", dir)).out, /^restorable\t1-4\t20.*\n(.*\n)*snapshot\t1\t/);
+    const verified = await local.run("backup", "verify", dir, "--json");
+    assert.deepEqual([verified.code, JSON.parse(verified.out).problems], [0, []]);
+    const path = join(dir, readdirSync(dir).findLast((name) => name.endsWith(".seg"))!);
+    truncateSync(path, 10);
+    const damaged = await local.run("backup", "verify", dir);
+    assert.deepEqual([damaged.code, damaged.err], [1, `${path} is damaged: it is incomplete\n`]);
+  });
+
+  it("waits while the disk is full, and then catches up", async (t) => {
+    const dir = tempFolder();
+    if (spawnSync("mount", ["-t", "tmpfs", "-o", "size=2m", "tmpfs", dir]).status !== 0)
+      return t.skip("needs Linux with the right to mount a tmpfs");
+    t.after(() => spawnSync("umount", ["--lazy", dir]));
+    const fill = (): void => assert.throws(() => writeFileSync(join(dir, "filler"), Buffer.alloc(3e6)), /ENOSPC/);
+    await cluster.leader();
+    const first = await put();
+    writeFileSync(join(dir, "filler"), Buffer.alloc(2 * 1024 * 1024 - 16_384));
+    const running = ctl.start("backup", "run", "--to", dir);
+    await running.shows(/cannot take a snapshot, and will keep trying: .* needs .* MB/);
+    rmSync(join(dir, "filler"));
+    await saved(dir, first);
+
+    fill();
+    const revision = await put(randomBytes(50_000));
+    await running.shows(/cannot save changes, and will keep trying: ENOSPC/);
+    assert.match((await local.run("backup", "verify", dir)).err, /^Verified/);
+    rmSync(join(dir, "filler"));
+    await saved(dir, revision);
+    assert.equal((await running.stop("SIGINT")).code, 0);
+    const { code, out } = await local.run("backup", "verify", dir);
+    assert.deepEqual([code, out.split("\t").slice(0, 2)], [0, ["restorable", `${first}-${revision}`]]);
+  });
+
+  it("waits for a cluster with TLS and auth, needs root there, and does not mix it into another backup", async (t) => {
+    const secure = new LabCluster({ mode: "spawned", size: 1 });
+    t.after(() => secure.stop());
+    const member = await secure.place();
+    const { ca, issue } = createCertificateAuthority("ca");
+    const file = (name: string, text: string): string => {
+      writeFileSync(join(secure.root, name), text);
+      return join(secure.root, name);
+    };
+    const url = `https://127.0.0.1:${member.place.clientPort}`;
+    const anonymous = new Ctl({ ETCDCTL_ENDPOINTS: url, ETCDCTL_CACERT: file("ca.pem", ca) });
+    const root = anonymous.with({ ETCDCTL_USER: "root:secret" });
+    const dir = tempFolder();
+    const running = root.start("backup", "run", "--to", dir, "--command-timeout", "2s");
+    await running.shows(/cannot save changes, and will keep trying: .*127\.0\.0\.1/);
+
+    const { cert, key } = issue("member");
+    const tls = [`--cert-file=${file("cert.pem", cert)}`, `--key-file=${file("key.pem", key)}`, "--bcrypt-cost=4"];
+    await secure.boot(member, [...tls, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`]);
+    const admin = await connect({ endpoints: [url], tls: { ca }, user: "root", password: "secret", ...PATIENT });
+    t.after(() => admin.close({ force: true }));
+    await saved(dir, 1);
+    await admin.auth.users.add("root", "secret");
+    await admin.auth.users.grantRole("root", "root");
+    await admin.auth.enable();
+    await saved(dir, (await admin.put("k", "v")).revision);
+    assert.equal((await running.stop("SIGTERM")).code, 0);
+
+    const refused = await anonymous.run("backup", "run", "--to", dir);
+    assert.equal(refused.code, 4);
+    assert.match(refused.err, /log in with --user/);
+    const other = await ctl.run("backup", "run", "--to", dir);
+    assert.equal(other.code, 4);
+    assert.match(other.err, /holds the history of another cluster: the cluster's id is/);
+  });
+
+  it("refuses wrong flags", async () => {
+    for (const [words, message] of [
+      [[], /--to is missing/],
+      [["--to", "x", "--retention", "0d"], /--retention must be a duration/],
+      [["--to", "x", "--listen-metrics", "2381"], /--listen-metrics must be an address/],
+    ] as const) {
+      const { code, err } = await local.run("backup", "run", ...words);
+      assert.equal(code, 2);
+      assert.match(err, message);
+    }
+  });
+});
