@@ -8,9 +8,10 @@ export { type Call, type Client, type Credentials, NO_CREDENTIALS } from "./call
 export { HeaderEncoder, type HeaderSource, newHeader } from "./call/header.ts";
 export { type CallSink, MessageCall } from "./call/message-call.ts";
 export type { ServiceObserver } from "./call/service-observer.ts";
-export { type ServiceErrorCode, statusOf } from "./call/statuses.ts";
+export { type ServiceErrorCode, type Status, statusOf } from "./call/statuses.ts";
 export { promoteMember, updateMember } from "./cluster/changes.ts";
 export { ClusterService } from "./cluster/cluster-service.ts";
+export type { Inspector, MemberCall, Outcome } from "./dashboard/inspector.ts";
 export type {
   Confirmed,
   EtcdServer,

@@ -1,11 +1,12 @@
 /**
- * Every etcd method and its requirements. The compiler rejects a method without a row, and the registry one without
+ * Every method and its requirements. The compiler rejects a method without a row, and the registry one without
  * requirements, so nothing is served by accident. The leader requirement applies to all methods, and is in no row.
  */
 import { memberBehavior, putCost, quotaCost, txnCost } from "@quorate/machine";
 import type {
   AuthService,
   ClusterService,
+  DashboardService,
   ElectionService,
   HealthService,
   KVService,
@@ -43,6 +44,9 @@ type NeedsOf<Service> = {
   readonly [Name in keyof Service]: Service[Name] extends Method<infer Req, infer _Res> ? Needs<Req> : never;
 };
 
+/** At least the key and value of a traced write. */
+const TRACED_PUT_BYTES = 64;
+
 const always = (): boolean => true;
 
 export const METHODS: {
@@ -58,6 +62,7 @@ export const METHODS: {
   readonly health: NeedsOf<typeof HealthService>;
   readonly lock: NeedsOf<typeof LockService>;
   readonly election: NeedsOf<typeof ElectionService>;
+  readonly dashboard: NeedsOf<typeof DashboardService>;
 } = {
   kv: {
     range: { permission: "keys", onLearner: ({ serializable }) => serializable },
@@ -138,6 +143,14 @@ export const METHODS: {
     leader: { permission: "user" },
     observe: { permission: "user" },
     resign: { permission: "user" },
+  },
+  dashboard: {
+    report: { permission: "root", onLearner: always },
+    // The service checks that the password is of a user with the root role.
+    reportByPassword: { permission: "anybody", onLearner: always },
+    traceWrite: { permission: "root", needsMemory: always, growth: () => putCost(TRACED_PUT_BYTES) },
+    moveLeader: { permission: "root", onLearner: always },
+    defragment: { permission: "root", onLearner: always },
   },
 };
 

@@ -2,6 +2,8 @@
 import type { Sha1 } from "@quorate/machine";
 import { type AuthDeps, AuthService } from "./auth/auth-service.ts";
 import { ClusterService } from "./cluster/cluster-service.ts";
+import { DashboardService } from "./dashboard/dashboard-service.ts";
+import type { Inspector } from "./dashboard/inspector.ts";
 import { ElectionService } from "./election/election-service.ts";
 import type { Confirmed, EtcdServer } from "./etcd-server.ts";
 import type { MethodName, MethodRegistry } from "./gates/method-registry.ts";
@@ -17,6 +19,8 @@ import { WatchPump } from "./watch/pump.ts";
 import { WatchService } from "./watch/watch-service.ts";
 
 export type ServicesDeps = AuthDeps & {
+  /** Undefined if the dashboard is turned off. */
+  readonly inspector?: Inspector | undefined;
   readonly sha1: Sha1;
   readonly onPromotion?: Confirmed;
   readonly newSha256: () => Digest;
@@ -51,6 +55,7 @@ export class Services {
     const queue = new LockQueue(server, this.pump);
     new LockService(queue).register(registry);
     new ElectionService(queue).register(registry);
+    new DashboardService(server, deps).register(registry);
   }
 
   get methods(): readonly MethodName[] {

@@ -1,4 +1,5 @@
 /** Public surface of client: the API of `quorate/client`, and the core for the proxy and the simulator. */
+export { observationsOf } from "./cluster-report.ts";
 export { type Caller, ClientCore } from "./core/client-core.ts";
 export { classify } from "./core/failures.ts";
 export { acquireLock, type Hold, tryLock } from "./core/lock.ts";

@@ -6,7 +6,13 @@ export { clientHandlers, clientStreams, metricsHandlers, route } from "./endpoin
 export { dashboardHandler } from "./endpoints/dashboard-handler.ts";
 export type { HandledServer, HashedRevision, RaftStatus } from "./endpoints/handled-server.ts";
 export { type HealthDeps, healthResponse } from "./endpoints/health-handlers.ts";
-export { leaseHandlersOf, type PeerHandledServer, peerHandlers } from "./endpoints/peer-handlers.ts";
+export {
+  INSPECT_PATH,
+  leaseHandlersOf,
+  type PeerHandledServer,
+  peerHandlers,
+  protobuf,
+} from "./endpoints/peer-handlers.ts";
 export {
   type CallObserver,
   type CallTracing,

@@ -143,6 +143,7 @@ export class MemberHost<B extends HostBackend, I> {
 
   #step(events: readonly MemberEvent<Waiter>[]): void {
     try {
+      this.#around.stepping?.(events);
       const effects = this.member.step(this.#ports.now(), events);
       this.#leave();
       this.#perform(effects);

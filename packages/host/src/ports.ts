@@ -4,7 +4,7 @@
  */
 import type { BackendReader, HostBackend, Logger, Timers } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
-import type { Effects, MemberFigures, Settled } from "@quorate/member";
+import type { Effects, MemberEvent, MemberFigures, Settled } from "@quorate/member";
 import type { Message, SnapshotMetadata } from "@quorate/proto";
 import type { Append, DurableLog } from "@quorate/raft";
 
@@ -55,6 +55,8 @@ export type Backends<B, I> = {
 export type HostEvents = {
   /** An append is durable; its responses come with the next step. */
   readonly appended?: (append: Append) => void;
+  /** Before a step, with its events. */
+  readonly stepping?: (events: readonly MemberEvent<Waiter>[]) => void;
   /** After a step, before its effects are performed. */
   readonly stepped?: (effects: Effects<Waiter>) => void;
   /** After a step: applied entries are visible, and responses are being sent. */

@@ -14,7 +14,7 @@
  */
 import type { HostBackend } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
-import type { ConfState } from "@quorate/proto";
+import type { ConfState, Entry } from "@quorate/proto";
 import { NONE, type Status } from "@quorate/raft";
 import { type Append, type Effects, type MemberEvent, newEffects } from "./events.ts";
 import type { MemberOptions, MemberPorts, MemberStart } from "./member-options.ts";
@@ -108,6 +108,11 @@ export class Member<W> {
   /** Entries in memory, for metrics: first and last index. */
   get logBounds(): { readonly first: number; readonly last: number } {
     return this.#parts.raft.logBounds;
+  }
+
+  /** Up to `count` entries from the end of the stored log. */
+  lastStoredEntries(count: number): Entry[] {
+    return this.#parts.raft.lastStoredEntries(count);
   }
 
   /** The size of the entries in memory. */

@@ -110,6 +110,11 @@ export class RaftDriver {
     return { first: this.#log.firstIndex(), last: this.#log.lastIndex() };
   }
 
+  lastStoredEntries(count: number): Entry[] {
+    const { first, last } = this.logBounds;
+    return last < first ? [] : this.#log.entries(Math.max(first, last + 1 - count), last + 1, Number.POSITIVE_INFINITY);
+  }
+
   get logBytes(): number {
     return this.#log.bytesAfter(0);
   }

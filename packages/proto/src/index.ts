@@ -3,6 +3,7 @@ export * from "./entry-batch.ts";
 export * from "./gen/auth.ts";
 export * from "./gen/authpb.ts";
 export * from "./gen/cluster.ts";
+export * from "./gen/dashboard.ts";
 export * from "./gen/electionpb.ts";
 export * from "./gen/fields.ts";
 export * from "./gen/header.ts";

@@ -2,6 +2,7 @@
 import {
   AuthService,
   ClusterService,
+  DashboardService,
   ElectionService,
   KVService,
   LeaseService,
@@ -65,4 +66,10 @@ export const JSON_PATHS: ReadonlyMap<string, JsonMethod> = new Map<string, JsonM
   ["/v3/election/leader", ElectionService.leader],
   ["/v3/election/observe", ElectionService.observe],
   ["/v3/election/resign", ElectionService.resign],
+  // Only Quorate has these.
+  ["/v3/dashboard/report", DashboardService.report],
+  ["/v3/dashboard/report-by-password", DashboardService.reportByPassword],
+  ["/v3/dashboard/trace-write", DashboardService.traceWrite],
+  ["/v3/dashboard/move-leader", DashboardService.moveLeader],
+  ["/v3/dashboard/defragment", DashboardService.defragment],
 ]);

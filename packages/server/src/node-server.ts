@@ -3,41 +3,36 @@
  * shuts it down again. This file only wires the parts together.
  */
 
-import { randomBytes } from "node:crypto";
 import { setTimeout as after } from "node:timers/promises";
 import type { ServiceLimits } from "@quorate/api";
-import { assert, idToHex, messageOf, Prng } from "@quorate/base";
+import { assert, idToHex, messageOf } from "@quorate/base";
 import { type BlankLogGate, blankLogGateOf, CorruptionChecker, claimVersion } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
-import { type CallObserver, type HealthDeps, Services } from "@quorate/fronts";
+import type { HealthDeps, Services } from "@quorate/fronts";
 import { Router, Turn } from "@quorate/grpc";
 import { checkPortsFree, type Traces } from "@quorate/http";
 import { type ClusterMember, SimpleTokens } from "@quorate/machine";
 import { minLeaseTtl, requestTimeoutMs } from "@quorate/member";
 import type { Dialer, TlsOptions as PeerTls } from "@quorate/rafthttp";
-import { type DataDir, type DataDirLock, newSha256, sha1 } from "@quorate/storage";
-import { Metrics, RecentLogs, SlowLog, type StructuredLogger, TurnClock } from "@quorate/telemetry";
+import type { DataDir, DataDirLock } from "@quorate/storage";
+import { Metrics, RecentLogs, SlowLog, type StructuredLogger } from "@quorate/telemetry";
 import { NodePasswords } from "./auth/node-passwords.ts";
-import { newSecret } from "./auth/node-secret.ts";
 import { NodeSignedTokens } from "./auth/node-signed-tokens.ts";
 import { verifyHash } from "./bootstrap/node-initial-check.ts";
 import { askClusterVersion } from "./bootstrap/node-join.ts";
 import { type KnownPeers, lostDiskDeps, undoFirstStart, verifyRestart } from "./bootstrap/node-lost-disk.ts";
 import { planStart, type StartPlan } from "./bootstrap/node-start-plan.ts";
 import type { Config } from "./config/config.ts";
-import { featureMetrics } from "./config/feature-gates.ts";
-import { handledMember, promotionCounter } from "./member/node-handled-member.ts";
+import type { MemberInspector } from "./inspect/member-inspector.ts";
 import { MemberServer, type MemberServerDeps, type MemberServerOptions } from "./member/node-member-server.ts";
 import { type FirstStart, type OpenedMember, openMember } from "./member/node-open-member.ts";
+import { openServices } from "./member/node-open-services.ts";
 import { warmUp } from "./member/warm-up.ts";
-import { type CallObserverDeps, callObserver } from "./metrics/call-observer.ts";
-import { CallTrace } from "./metrics/call-trace.ts";
 import { backendObserver, logObserver } from "./metrics/observers.ts";
 import { clientUrls, dataDirOf, memberOptions, peerTlsOf } from "./node-server-options.ts";
 import { PeerClient } from "./peers/node-peer-client.ts";
 import { Ports } from "./ports/node-ports.ts";
 import { TracedMember, Tracing } from "./tracing/node-tracing.ts";
-import { TracedCalls } from "./tracing/traced-calls.ts";
 
 /** Why a server exited. */
 export type ServerEnd =
@@ -134,6 +129,7 @@ class QuorateServer implements RunningServer {
   #member: MemberServer | undefined;
   #opened: OpenedMember | undefined;
   #services: Services | undefined;
+  #inspector: MemberInspector | undefined;
   #health: HealthDeps | undefined;
   #traces: Traces | undefined;
   #readyTimer: NodeJS.Timeout | undefined;
@@ -336,50 +332,20 @@ class QuorateServer implements RunningServer {
       : new TracedMember(served, opened, deps, this.#tracing.tracer);
   }
 
-  /** Records calls for /debug/requests, if that endpoint is enabled. */
-  #withCallTrace(
-    observer: CallObserver,
-    { clock, methods }: Pick<CallObserverDeps, "clock" | "methods">,
-  ): CallObserver {
-    const { recentLines } = this.#deps;
-    if (recentLines === undefined) return observer;
-    const trace = new CallTrace({ nowMs: () => clock.now(), wallMs: Date.now, methods });
-    this.#traces = { requests: () => trace.describe(), events: () => recentLines.describe() };
-    return trace.over(observer);
-  }
-
   #openServices(member: MemberServer): void {
-    const { quotaBackendBytes, featureGates } = this.#options;
-    const metrics = this.#metrics;
-    const features = featureMetrics(featureGates);
-    const jitter = new Prng(randomBytes(SEED_BYTES).toString("hex"));
-    const clock = new TurnClock(() => performance.now());
-    const methods = (): Services["methods"] => services.methods;
-    const counting = this.#withCallTrace(callObserver(metrics, { clock, slow: this.#slow, methods }), {
-      clock,
-      methods,
-    });
-    const tracing = this.#tracing && new TracedCalls(this.#tracing.tracer, counting);
-    const services: Services = new Services(this.#router, member, {
-      observer: tracing ?? counting,
-      tracing,
-      onPromotion: promotionCounter(metrics),
-      isServingWhileDefragmenting: !featureGates.StopGRPCServiceOnDefrag,
-      sha1,
-      newSha256,
-      passwords: this.#passwords,
-      newSecret,
-      unixSeconds: () => Math.floor(Date.now() / MS),
-      random: () => jitter.below(JITTER_STEPS) / JITTER_STEPS,
-    });
+    const own = { router: this.#router, metrics: this.#metrics, slow: this.#slow, passwords: this.#passwords };
+    const deps = { ...this.#deps, ...own, tracer: this.#tracing?.tracer, clientCredentials: this.#ports.credentials };
+    const { services, inspector, health, traces } = openServices(member, this.#options, deps);
     this.#services = services;
-    const handled = handledMember(member, services, metrics, { quotaBytes: quotaBackendBytes, features });
-    this.#health = { server: handled, metrics, logger: this.#deps.logger };
+    this.#inspector = inspector;
+    this.#health = health;
+    this.#traces = traces;
   }
 
   /** Starts ticking and connects to the known peers. */
   #begin(member: MemberServer, opened: OpenedMember, first: readonly ClusterMember[]): void {
-    member.start(this.#knownPeers(opened, first).others.map(({ id, peerUrls }) => [id, peerUrls] as const));
+    const peers = this.#knownPeers(opened, first).others.map(({ id, peerUrls }) => [id, peerUrls] as const);
+    member.start(peers, this.#inspector?.recorder);
     const isAlone = opened.start.confState.voters.length === 1 && opened.start.confState.voters[0] === opened.id;
     // The only voter need not wait for an election timeout.
     if (isAlone || (opened.isNew && first.length === 1)) member.host.push({ kind: "campaign" });
@@ -424,6 +390,7 @@ class QuorateServer implements RunningServer {
 
   #leadChanged(): void {
     const { raft: member } = this.member;
+    this.#inspector?.reporter.leadChanged();
     this.#deps.logger.info(
       member.lead === 0n
         ? `lost leader at term ${member.term}`
@@ -485,10 +452,7 @@ function stepsOf(work: Generator<void, unknown, void>): () => boolean {
   return () => work.next().done === true;
 }
 
-const MS = 1_000;
 const MEGABYTE = 1024 * 1024;
-const SEED_BYTES = 16;
-const JITTER_STEPS = 1_000;
 const READY_POLL_MS = 20;
 /** How often the remaining TTL of long leases is checkpointed, if the feature gate is on. */
 const LEASE_CHECKPOINT_MS = 5 * 60_000;

@@ -159,6 +159,7 @@ describe("api/auth/permissions", () => {
       [METHODS.cluster, proto.ClusterService],
       [METHODS.maintenance, proto.MaintenanceService],
       [METHODS.auth, proto.AuthService],
+      [METHODS.dashboard, proto.DashboardService],
     ];
     let cases = 0;
     for (const [rows, service] of services) {

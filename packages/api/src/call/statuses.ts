@@ -33,6 +33,10 @@ const SERVICE_ERROR_TEXTS = {
   NoMemory:
     "quorate: a member is near its memory limit: delete keys and compact, revoke leases, or give it more memory",
   TooManyLeases: "quorate: too many leases: revoke some, or let keys share a lease",
+  DashboardOff: "quorate: the dashboard is turned off on this member",
+  DashboardReadOnly: "quorate: the dashboard is read-only on this member",
+  LoginPossible: "quorate: this member has a leader: log in instead of sending the password",
+  LearnerNotDefragmented: "quorate: a learner refuses to defragment",
 } as const;
 
 /** Every error that a service may return. */
@@ -117,6 +121,10 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   NameTooLong: InvalidArgument,
   NoMemory: ResourceExhausted,
   TooManyLeases: ResourceExhausted,
+  DashboardOff: Unimplemented,
+  DashboardReadOnly: FailedPrecondition,
+  LoginPossible: FailedPrecondition,
+  LearnerNotDefragmented: FailedPrecondition,
 };
 
 const TEXTS: Readonly<Record<ServiceErrorCode, string>> = {

@@ -1,4 +1,5 @@
 /** What the dashboard gets as `@quorate/client`: the part of the index that needs no Node, with the fetch transport. */
+export { observationsOf } from "../cluster-report.ts";
 export { classify } from "../core/failures.ts";
 export {
   diagnose,

@@ -18,7 +18,7 @@ export type RequestKind =
 
 const READS =
   /\/(LeaseKeepAlive|LeaseTimeToLive|LeaseLeases|Authenticate|AuthStatus|UserGet|UserList|RoleGet|RoleList|Leader)$/;
-const LOCAL = /\/(Status|Hash|HashKV|Defragment|Snapshot)$/;
+const LOCAL = /\/(Status|Hash|HashKV|Defragment|Snapshot|Report|ReportByPassword)$/;
 
 export function kindOf(path: string, request: unknown): RequestKind {
   switch (path) {

@@ -3,6 +3,7 @@
  * messages. Each callback is called exactly once, synchronously or later: the server puts a deadline on each.
  */
 import type { MemberStatus, PeerProgressReport } from "@quorate/control";
+import type { Handler } from "@quorate/http";
 import { type ClusterMember, MACHINE_ERROR_TEXTS } from "@quorate/machine";
 import { type FailureCode, MEMBER_ERROR_TEXTS } from "@quorate/member";
 
@@ -95,6 +96,8 @@ export interface HandledServer {
   leaseTimeToLive(id: bigint, wantsKeys: boolean, done: (result: TimeToLiveResult) => void): void;
   /** A peer's progress, as this member has seen it since it started. */
   progressReportOn(id: bigint): PeerProgressReport;
+  /** Serves what peers request for their dashboards. */
+  readonly inspect?: Handler;
   downgradeEnabled(done: (result: DowngradeResult) => void): void;
 }
 

@@ -33,6 +33,7 @@ import {
   type TimeToLiveResult,
 } from "./handled-server.ts";
 
+export const INSPECT_PATH = "/quorate/inspect";
 const PROMOTE_PREFIX = "/members/promote/";
 const UNREADABLE = "error unmarshalling request";
 /** A revision in JSON is an int64. */
@@ -53,6 +54,7 @@ export type PeerHandledServer = Pick<
   | "renewLease"
   | "leaseTimeToLive"
   | "progressReportOn"
+  | "inspect"
   | "downgradeEnabled"
 >;
 
@@ -76,6 +78,7 @@ export function peerHandlers(server: PeerHandledServer): Handler {
       return respond(textLine(403, "the peer port accepts no requests from web pages"));
     }
     const { path } = request;
+    if (server.inspect !== undefined && path.startsWith(INSPECT_PATH)) return server.inspect(request, respond);
     const handler = path.startsWith(PROMOTE_PREFIX)
       ? promote
       : path.startsWith(PROGRESS_REPORT_PATH)
@@ -242,7 +245,7 @@ function downgradeHandler(server: PeerHandledServer): Handler {
   });
 }
 
-function protobuf(body: Uint8Array): HandlerResponse {
+export function protobuf(body: Uint8Array): HandlerResponse {
   return { status: 200, headers: [["Content-Type", "application/protobuf"]], body };
 }
 

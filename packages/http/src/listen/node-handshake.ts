@@ -2,19 +2,19 @@
 
 import type { TlsConfig } from "@quorate/flags";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { type HandshakeOptions, handshakeOf } from "@quorate/tls";
+import { type CredentialSource, type HandshakeOptions, handshakeOf } from "@quorate/tls";
 import { renewedTls } from "./node-renewed-tls.ts";
 
 /** The handshake options of the https client ports, which share one context. */
 export function clientHandshakeOf(
   { clientTls }: { readonly clientTls?: TlsConfig | undefined },
   logger: StructuredLogger,
-): HandshakeOptions | undefined {
+): (HandshakeOptions & { readonly serving: CredentialSource }) | undefined {
   if (clientTls === undefined) return undefined;
   const { clientCertAuth: requestCert, minVersion, maxVersion } = clientTls;
   const ciphers = withTls13(clientTls.ciphers);
   const { serving, rules } = renewedTls(clientTls, logger);
-  return { ...handshakeOf({ requestCert, minVersion, maxVersion, ciphers }, [], serving), rules };
+  return { ...handshakeOf({ requestCert, minVersion, maxVersion, ciphers }, [], serving), rules, serving };
 }
 
 /** As in Go, `--cipher-suites` applies to TLS 1.2 only. node:tls would disable TLS 1.3 suites that it lacks. */

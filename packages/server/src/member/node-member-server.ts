@@ -25,7 +25,7 @@ import {
   type PeerAckTracker,
   STATUS_PATH,
 } from "@quorate/control";
-import { MemberHost, ServedMember, type Waiter } from "@quorate/host";
+import { type HostEvents, MemberHost, ServedMember, type Waiter } from "@quorate/host";
 import { nodeTimers } from "@quorate/http";
 import type { MemberOptions } from "@quorate/member";
 import type { InternalRaftRequestBody } from "@quorate/proto";
@@ -178,11 +178,15 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     );
   }
 
-  /** Connects to the known peers and starts ticking. */
-  start(peers: readonly (readonly [bigint, readonly string[]])[]): void {
+  /** Connects to the known peers and starts ticking. @param steps observes every step. */
+  start(
+    peers: readonly (readonly [bigint, readonly string[]])[],
+    steps: Pick<HostEvents, "stepping" | "stepped"> = {},
+  ): void {
     const { onLeadChanged, onRemoved, onFatal, afterStep } = this.#deps;
     for (const [id, urls] of peers) this.#links.addPeer(id, urls);
     this.host.start({
+      ...steps,
       afterStep: () => {
         this.afterStep();
         afterStep();

@@ -49,7 +49,7 @@ import { memberBehavior } from "@quorate/machine";
 import { checkPeerNames, createPeerServer, type TlsOptions as PeerTls, type Transport } from "@quorate/rafthttp";
 import { newSha256 } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
-import type { HandshakeOptions } from "@quorate/tls";
+import type { CredentialSource, HandshakeOptions } from "@quorate/tls";
 import type { Config } from "../config/config.ts";
 import { dashboardFiles } from "./node-dashboard-files.ts";
 import { headerPrinter } from "./node-header-printer.ts";
@@ -87,7 +87,7 @@ export class Ports {
   readonly #httpServers: HttpServer[] = [];
   readonly #peerServers: HttpServer[] = [];
   /** Shared by all https client ports. */
-  readonly #handshake: HandshakeOptions | undefined;
+  readonly #handshake: ReturnType<typeof clientHandshakeOf>;
   readonly #onRefused: RejectionLog;
   /** The client listeners, with the port numbers that were actually bound. */
   readonly #clientPorts: { readonly address: string; readonly secure: boolean; readonly traffic: Traffic }[] = [];
@@ -97,6 +97,11 @@ export class Ports {
     this.#deps = deps;
     this.#handshake = clientHandshakeOf(options, deps.logger);
     this.#onRefused = rejectionLog(deps.logger, "client", () => performance.now());
+  }
+
+  /** The certificates of the https client ports. */
+  get credentials(): CredentialSource | undefined {
+    return this.#handshake?.serving;
   }
 
   /**

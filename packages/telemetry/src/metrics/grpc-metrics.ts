@@ -7,6 +7,7 @@ import { type MethodDescriptor, StatusCode } from "@quorate/grpc";
 import {
   AuthService,
   ClusterService,
+  DashboardService,
   ElectionService,
   HealthService,
   KVService,
@@ -35,7 +36,7 @@ const LISTED_SERVICES = [
 ];
 const UNLISTED_SERVICES = [LockService, ElectionService];
 
-/** Everything that a member serves. */
+/** All of etcd's services. */
 export const ALL_SERVICES: readonly object[] = [...LISTED_SERVICES, ...UNLISTED_SERVICES];
 
 type MethodShape = Pick<MethodDescriptor<unknown, unknown>, "path" | "isClientStreaming" | "isServerStreaming">;
@@ -52,7 +53,8 @@ export class GrpcMetrics {
 
   /** @param isExtensive measure durations too: `--metrics=extensive`. */
   constructor(isExtensive: boolean) {
-    this.#methods = [...countedMethods(LISTED_SERVICES, true), ...countedMethods(UNLISTED_SERVICES, false)];
+    const unlisted = [...UNLISTED_SERVICES, DashboardService];
+    this.#methods = [...countedMethods(LISTED_SERVICES, true), ...countedMethods(unlisted, false)];
     const { length } = this.#methods;
     this.#started = new Float64Array(length);
     this.#handled = new Float64Array(length * CODES);
@@ -61,7 +63,7 @@ export class GrpcMetrics {
     this.#handlingSeconds = isExtensive ? this.#methods.map(() => new Histogram(HANDLING_BOUNDS)) : undefined;
   }
 
-  /** The index of a method by its path, "/package.Service/Method". It must be one of etcd's. */
+  /** The index of a method by its path, "/package.Service/Method". A member must serve it. */
   indexOf(path: string): number {
     const index = this.#methods.findIndex((method) => method.path === path);
     assert(index >= 0, `${path} is not a method that is counted`);

@@ -53,8 +53,12 @@ export class OperationTimes {
   }
 
   observe(operation: number, hasSucceeded: boolean, seconds: number, count = 1): void {
+    this.of(operation, hasSucceeded).observe(seconds, count);
+  }
+
+  of(operation: number, hasSucceeded: boolean): Histogram {
     const times = this.#times[operation]!;
-    (hasSucceeded ? times.succeeded : times.failed).observe(seconds, count);
+    return hasSucceeded ? times.succeeded : times.failed;
   }
 
   /** Writes the series that have an observation into the family that was started last. */

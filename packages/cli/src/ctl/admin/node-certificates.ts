@@ -2,7 +2,7 @@
 import type { ConnectionOptions, DetailedPeerCertificate } from "node:tls";
 import type { MemberUrl } from "@quorate/base";
 import type { ObservedCertificate } from "@quorate/client";
-import { clientOptions, lookup } from "@quorate/tls";
+import { clientOptions, lookup, validityOf } from "@quorate/tls";
 
 export type Dialing = { readonly tls: ConnectionOptions; readonly timeoutMs: number };
 
@@ -45,11 +45,5 @@ function chainOf(leaf: DetailedPeerCertificate): Uint8Array[] {
 
 function observed(encoded: string | Uint8Array, use: ObservedCertificate["use"]): ObservedCertificate {
   const { X509Certificate } = process.getBuiltinModule("node:crypto");
-  const { subject = "", validFrom, validTo } = new X509Certificate(encoded);
-  return {
-    use,
-    subject: subject.replaceAll("\n", ", "),
-    validFromMs: Date.parse(validFrom),
-    validToMs: Date.parse(validTo),
-  };
+  return { use, ...validityOf(new X509Certificate(encoded)) };
 }

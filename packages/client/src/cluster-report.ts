@@ -1,0 +1,65 @@
+/** Turns the report that a member has gathered for the dashboard into the input of `diagnose`. */
+import { AlarmType, type ClusterReport, Contact, RaftRole, type ReportedMember } from "@quorate/proto";
+import type { MemberState, Observations, ObservedCertificate } from "./diagnosis.ts";
+
+const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
+const USES = ["server", "peer", "ca"] as const;
+
+export function observationsOf(cluster: ClusterReport): Observations {
+  return {
+    nowMs: cluster.nowMs,
+    members: cluster.members.map((member) => ({
+      id: member.ID,
+      name: member.name,
+      endpoint: member.clientURLs[0],
+      peerUrls: member.peerURLs,
+      isLearner: member.isLearner,
+      state: member.contact === Contact.UNREACHABLE ? undefined : (stateOf(member) ?? assumedState(member, cluster)),
+      error: member.contact === Contact.UNREACHABLE ? member.error : undefined,
+      certificates: (member.report?.certificates ?? []).flatMap((certificate): ObservedCertificate[] => {
+        const use = USES.find((known) => known === certificate.use);
+        return use === undefined ? [] : [{ ...certificate, use }];
+      }),
+    })),
+    hasMemberList: true,
+    alarms: cluster.alarms.map(({ memberID, alarm }) => ({
+      memberId: memberID,
+      type: alarm === AlarmType.CORRUPT ? "CORRUPT" : "NOSPACE",
+    })),
+    authError: undefined,
+    foreignEndpoints: [],
+    clientCertificate: undefined,
+  };
+}
+
+function stateOf({ version, report }: ReportedMember): MemberState | undefined {
+  const { raft, store } = report ?? {};
+  if (raft === undefined || store === undefined) return undefined;
+  const { revision, compactRevision, dbSize, dbSizeInUse } = store;
+  return {
+    ...{ version, revision, compactRevision, dbSize, dbSizeInUse },
+    isLeader: raft.role === RaftRole.LEADER,
+    hasLeader: raft.leader !== 0n,
+    commitIndex: raft.commitIndex,
+    appliedIndex: raft.appliedIndex,
+    quota: store.quota || undefined,
+    memory: MEMORY_LEVELS.find((level) => level === store.memory),
+  };
+}
+
+/**
+ * For etcd and older releases, which respond but do not report. Their lag is what the leader knows of their log. The
+ * rest is chosen so that it causes no advice, and must not be displayed.
+ */
+function assumedState({ ID, version }: ReportedMember, { members }: ClusterReport): MemberState {
+  const rafts = members.flatMap(({ report }) => report?.raft ?? []);
+  const commitIndex = Math.max(0, ...rafts.map((raft) => raft.commitIndex));
+  const match = rafts.flatMap(({ progress }) => progress).find((peer) => peer.ID === ID)?.match;
+  return {
+    ...{ version, commitIndex, revision: 0, dbSize: 0, dbSizeInUse: 0 },
+    ...{ compactRevision: undefined, quota: undefined, memory: undefined },
+    isLeader: rafts.some(({ leader }) => leader === ID),
+    hasLeader: rafts.some(({ leader }) => leader !== 0n),
+    appliedIndex: match ?? commitIndex,
+  };
+}

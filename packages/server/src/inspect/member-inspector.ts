@@ -1,0 +1,142 @@
+/** The work of the Dashboard service, and this member's side of it on the peer port. Idle until it gets a request. */
+import { type Inspector, type MemberCall, newHeader, type Outcome, type Status } from "@quorate/api";
+import { idToHex, messageOf, StatusCode } from "@quorate/base";
+import { INSPECT_PATH } from "@quorate/fronts";
+import type { Caller } from "@quorate/host";
+import type { Handler } from "@quorate/http";
+import type { ClusterMember } from "@quorate/machine";
+import {
+  type ClusterReport,
+  Contact,
+  decodeMemberReport,
+  decodeUtf8,
+  type ReportedMember,
+  type WriteTrace,
+} from "@quorate/proto";
+import type { MemberServer } from "../member/node-member-server.ts";
+import type { PeerReply } from "../peers/node-peer-client.ts";
+import { InspectedPeers, type PeersDeps } from "./inspected-peers.ts";
+import { MemberReporter, type ReporterDeps } from "./member-reporter.ts";
+import { callLocally, type FindMethod, peerEndpoints, REPORT_PATH, STATUS_HEADER } from "./peer-endpoints.ts";
+import { TraceRecorder } from "./trace-recorder.ts";
+import { traceWrite } from "./write-tracer.ts";
+
+const REPORT_TIMEOUT_MS = 1_000;
+/** Enough to defragment a large backend. */
+const CALL_TIMEOUT_MS = 3_600_000;
+const MICROS_PER_MS = 1_000;
+
+export type InspectorDeps = ReporterDeps &
+  PeersDeps & {
+    readonly isReadOnly: boolean;
+    readonly find: FindMethod;
+    readonly wallMs: () => number;
+  };
+
+export class MemberInspector implements Inspector {
+  readonly isReadOnly: boolean;
+  readonly reporter: MemberReporter;
+  readonly recorder: TraceRecorder;
+  readonly peerHandler: Handler;
+  readonly #server: MemberServer;
+  readonly #deps: InspectorDeps;
+  readonly #peers: InspectedPeers;
+  readonly #nowUs = (): number => Math.round(this.#server.now() * MICROS_PER_MS);
+  /** Calls share the report that is being gathered, so each peer has one request at a time however many pages ask. */
+  #gathering: Promise<Outcome<ClusterReport>> | undefined;
+
+  constructor(server: MemberServer, deps: InspectorDeps) {
+    const nowUs = this.#nowUs;
+    const connectedPeers = (): bigint[] =>
+      [...server.machine.parts.cluster.members.keys()].filter(
+        (id) => id !== server.memberId && server.activeSince(id) !== undefined,
+      );
+    this.#server = server;
+    this.#deps = deps;
+    this.#peers = new InspectedPeers(server, deps);
+    this.isReadOnly = deps.isReadOnly;
+    this.reporter = new MemberReporter(server, deps);
+    this.recorder = new TraceRecorder({ nowUs, timers: server.timers, raft: () => server.raft, connectedPeers });
+    this.peerHandler = peerEndpoints({
+      clusterId: server.clusterId,
+      report: () => this.reporter.report(),
+      recorder: this.recorder,
+      nowUs,
+      find: deps.find,
+    });
+  }
+
+  report(done: (outcome: Outcome<ClusterReport>) => void): void {
+    this.#gathering ??= this.#gather()
+      .then((value) => ({ value }), failed)
+      .finally(() => {
+        this.#gathering = undefined;
+      });
+    void this.#gathering.then(done);
+  }
+
+  traceWrite(caller: Caller, done: (outcome: Outcome<WriteTrace>) => void): void {
+    const deps = { server: this.#server, peers: this.#peers, recorder: this.recorder, nowUs: this.#nowUs };
+    void traceWrite(deps, caller).catch(failed).then(done);
+  }
+
+  callMember(call: MemberCall, done: (status: Status) => void): void {
+    if (call.memberId === this.#server.memberId) callLocally(this.#deps.find, call, done);
+    else void this.#callPeer(call).catch(unknownStatus).then(done);
+  }
+
+  async #callPeer({ memberId, path, request, credentials: { token } }: MemberCall): Promise<Status> {
+    const result = await this.#peers.ask(memberId, {
+      path: INSPECT_PATH + path,
+      headers: token === undefined ? {} : { authorization: token },
+      body: request,
+      timeoutMs: CALL_TIMEOUT_MS,
+      decode: statusIn,
+    });
+    if ("value" in result) return result.value;
+    const name = this.#server.machine.parts.cluster.members.get(memberId)?.name || idToHex(memberId);
+    const remedy = result.contact === Contact.UNREACHABLE ? "" : "; use the command line";
+    const message = `quorate: cannot pass the request on to ${name}: ${result.error}${remedy}`;
+    return { code: StatusCode.FailedPrecondition, message };
+  }
+
+  async #gather(): Promise<ClusterReport> {
+    const server = this.#server;
+    const members = await Promise.all(this.#peers.members().map((member) => this.#reportOf(member)));
+    const { store, alarms, cluster } = server.machine.parts;
+    return {
+      header: newHeader(server, store.currentRev),
+      members,
+      alarms: [...alarms.list()],
+      clusterVersion: cluster.version ?? "",
+      nowMs: this.#deps.wallMs(),
+    };
+  }
+
+  async #reportOf({ id, name, peerUrls, clientUrls, isLearner }: ClusterMember): Promise<ReportedMember> {
+    const listed = { ID: id, name, peerURLs: [...peerUrls], clientURLs: [...clientUrls], isLearner };
+    const result =
+      id === this.#server.memberId
+        ? { value: this.reporter.report() }
+        : await this.#peers.ask(id, {
+            path: REPORT_PATH,
+            timeoutMs: REPORT_TIMEOUT_MS,
+            decode: ({ body }) => decodeMemberReport(body),
+          });
+    if ("error" in result) return { ...listed, ...result, report: undefined };
+    return { ...listed, contact: Contact.REPORTING, error: "", version: result.value.version, report: result.value };
+  }
+}
+
+function statusIn({ headers, body }: PeerReply): Status {
+  const code = Object.values(StatusCode).find((known) => `${known}` === headers[STATUS_HEADER]) ?? StatusCode.Unknown;
+  return { code, message: decodeUtf8(body) ?? "" };
+}
+
+function failed(error: unknown): Outcome<never> {
+  return { failure: unknownStatus(error) };
+}
+
+function unknownStatus(error: unknown): Status {
+  return { code: StatusCode.Unknown, message: messageOf(error) };
+}

@@ -1,0 +1,120 @@
+/** Writes this member's report. Between reports it keeps nothing but its latest changes of role. */
+import type {
+  CertificateReport,
+  DurationHistogram,
+  LoadReport,
+  MemberReport,
+  ProgressReport,
+  RaftReport,
+  RoleChange,
+  StoreReport,
+} from "@quorate/proto";
+import { type Histogram, type Metrics, Operation } from "@quorate/telemetry";
+import type { MemberServer } from "../member/node-member-server.ts";
+import { summarize } from "./entry-summary.ts";
+
+const MAX_ENTRIES = 24;
+const MAX_CHANGES = 24;
+const MICROS = 1e6;
+const READS = [Operation.Range, Operation.ReadonlyTxn];
+const WRITES = [Operation.Put, Operation.DeleteRange, Operation.Txn];
+
+export type ReporterDeps = {
+  readonly metrics: Metrics;
+  readonly certificates: () => CertificateReport[];
+};
+
+export class MemberReporter {
+  readonly #server: MemberServer;
+  readonly #deps: ReporterDeps;
+  readonly #startedMs: number;
+  readonly #changes: (Omit<RoleChange, "ageMs"> & { readonly atMs: number })[] = [];
+
+  constructor(server: MemberServer, deps: ReporterDeps) {
+    this.#server = server;
+    this.#deps = deps;
+    this.#startedMs = server.now();
+  }
+
+  /** Call it when the leader or this member's role has changed. */
+  leadChanged(): void {
+    const { raftState: role, lead: leader, hardState } = this.#server.raft.status();
+    this.#changes.push({ atMs: this.#server.now(), role, leader, term: hardState.term, vote: hardState.vote });
+    if (this.#changes.length > MAX_CHANGES) this.#changes.shift();
+  }
+
+  report(): MemberReport {
+    const server = this.#server;
+    const nowMs = server.now();
+    return {
+      version: server.version,
+      uptimeMs: Math.round(nowMs - this.#startedMs),
+      raft: this.#raft(nowMs),
+      store: storeOf(server),
+      load: loadOf(this.#deps.metrics),
+      certificates: this.#deps.certificates(),
+      repair: undefined,
+    };
+  }
+
+  #raft(nowMs: number): RaftReport {
+    const server = this.#server;
+    const { raftState: role, lead: leader, hardState, progress } = server.raft.status();
+    const { logBounds, commitIndex, appliedIndex } = server.raft;
+    const peers = [...progress.values()].filter(({ id }) => id !== server.memberId);
+    return {
+      ...{ role, leader, term: hardState.term, vote: hardState.vote },
+      ...{ firstIndex: logBounds.first, storedIndex: logBounds.last, commitIndex, appliedIndex },
+      entries: server.raft.lastStoredEntries(MAX_ENTRIES).map(summarize),
+      progress: peers.map(
+        (peer): ProgressReport => ({
+          ...{ ID: peer.id, state: peer.state, match: peer.match, next: peer.next },
+          inflight: peer.inflights.count,
+          isPaused: peer.isPaused(),
+          isConnected: server.activeSince(peer.id) !== undefined,
+        }),
+      ),
+      changes: this.#changes.map(({ atMs, ...change }) => ({ ...change, ageMs: Math.round(nowMs - atMs) })),
+    };
+  }
+}
+
+function storeOf({ machine, watchable, backendSize, limits, controller }: MemberServer): StoreReport {
+  const { store } = machine.parts;
+  return {
+    revision: store.currentRev,
+    compactRevision: Math.max(0, store.compactRev),
+    keys: store.index.living,
+    watchers: watchable.counts.synced + watchable.counts.unsynced,
+    dbSize: backendSize.sizeBytes,
+    dbSizeInUse: backendSize.sizeInUseBytes,
+    quota: Number.isFinite(limits.quotaBytes) ? limits.quotaBytes : 0,
+    memory: controller.status.memory,
+  };
+}
+
+function loadOf({ server: { requestSeconds }, disk }: Metrics): LoadReport {
+  const timesOf = (operations: readonly Operation[]): Histogram[] =>
+    operations.flatMap((operation) => [requestSeconds.of(operation, true), requestSeconds.of(operation, false)]);
+  return {
+    reads: merged(timesOf(READS)),
+    writes: merged(timesOf(WRITES)),
+    failures: sum([...READS, ...WRITES], (operation) => requestSeconds.of(operation, false).count),
+    walFsyncs: merged([disk.walFsyncSeconds]),
+    backendCommits: merged([disk.backendCommitSeconds]),
+  };
+}
+
+/** @param histograms at least one, all with the same bounds. */
+function merged(histograms: readonly Histogram[]): DurationHistogram {
+  const { bounds, counts } = histograms[0]!;
+  return {
+    boundsUs: bounds.map((seconds) => Math.round(seconds * MICROS)),
+    counts: Array.from(counts, (_, i) => sum(histograms, (histogram) => histogram.counts[i]!)),
+    sumUs: Math.round(sum(histograms, (histogram) => histogram.sum) * MICROS),
+  };
+}
+
+function sum<T>(items: readonly T[], numberOf: (item: T) => number): number {
+  return items.reduce((total, item) => total + numberOf(item), 0);
+}

@@ -1,0 +1,76 @@
+/**
+ * What members request from each other for the dashboard. Like the rest of the peer port, reports and traces are open
+ * to whoever may connect; they contain no stored data. A call that is passed on must pass this member's gates.
+ */
+import { type Credentials, type MemberCall, MessageCall, type ServedMethod, type Status } from "@quorate/api";
+import { idToHex, latin1FromBytes, StatusCode } from "@quorate/base";
+import { INSPECT_PATH, protobuf } from "@quorate/fronts";
+import { NOBODY } from "@quorate/host";
+import { type Handler, type HandlerResponse, methodNotAllowed, notFound, textLine } from "@quorate/http";
+import { encodeMemberReport, encodeTraceRecording, MaintenanceService, type MemberReport } from "@quorate/proto";
+import type { Recording, TraceRecorder } from "./trace-recorder.ts";
+
+export const REPORT_PATH: string = `${INSPECT_PATH}/report`;
+/** The body of these two is the key of the traced put. */
+export const BEGIN_TRACE_PATH: string = `${INSPECT_PATH}/trace/begin`;
+export const END_TRACE_PATH: string = `${INSPECT_PATH}/trace/end`;
+/** Has the status code of a call that was passed on. The body is the status's message. */
+export const STATUS_HEADER = "grpc-status";
+
+/** Anything else would let a caller find out what other entries contain. */
+export const TRACE_KEY_PREFIX = "/quorate/trace/";
+const TRACE_KEY = new RegExp(`^${TRACE_KEY_PREFIX}[0-9a-f]{1,16}$`);
+const PASSED_ON = [MaintenanceService.moveLeader.path, MaintenanceService.defragment.path];
+
+export type FindMethod = (path: string) => ServedMethod | undefined;
+
+export type PeerEndpointsDeps = {
+  readonly clusterId: bigint;
+  readonly report: () => MemberReport;
+  readonly recorder: TraceRecorder;
+  readonly nowUs: () => number;
+  readonly find: FindMethod;
+};
+
+/** Serves the paths under `INSPECT_PATH`. All take POST. */
+export function peerEndpoints({ clusterId, report, recorder, nowUs, find }: PeerEndpointsDeps): Handler {
+  const recorded = (recording: Recording | undefined, refusal: string): HandlerResponse =>
+    recording === undefined
+      ? textLine(409, refusal)
+      : protobuf(encodeTraceRecording({ events: recording.events, index: recording.index, nowUs: nowUs() }));
+  return ({ method, path, header, body }, respond) => {
+    if (method !== "POST") return respond(methodNotAllowed("POST"));
+    if (header("x-etcd-cluster-id") !== idToHex(clusterId)) return respond(textLine(412, "cluster ID mismatch"));
+    if (path === REPORT_PATH) return respond(protobuf(encodeMemberReport(report())));
+    if (path === BEGIN_TRACE_PATH || path === END_TRACE_PATH) {
+      const key = latin1FromBytes(body);
+      if (!TRACE_KEY.test(key)) return respond(textLine(400, "not the key of a trace"));
+      if (path === BEGIN_TRACE_PATH) return respond(recorded(recorder.begin(key), "too many traces are running"));
+      return recorder.end(key, (recording) => respond(recorded(recording, "it has restarted during the trace")));
+    }
+    const called = PASSED_ON.find((known) => path === INSPECT_PATH + known);
+    if (called === undefined) return respond(notFound());
+    const credentials: Credentials = { token: header("authorization"), commonName: undefined };
+    callLocally(find, { path: called, request: body, credentials }, ({ code, message }) =>
+      respond({ status: 200, headers: [[STATUS_HEADER, `${code}`]], body: message }),
+    );
+  };
+}
+
+/** Serves a unary call as if a client had sent it to this member, and drops the response. */
+export function callLocally(
+  find: FindMethod,
+  { path, request, credentials }: Omit<MemberCall, "memberId">,
+  done: (status: Status) => void,
+): void {
+  const method = find(path)!;
+  try {
+    method.definition.decodeRequest(request);
+  } catch {
+    return done({ code: StatusCode.InvalidArgument, message: "error unmarshalling request" });
+  }
+  const end = (code: StatusCode, message: string): void => done({ code, message });
+  const sink = { message: () => {}, end, queuedBytes: () => 0 };
+  const client = { caller: NOBODY, credentials, apiVersion: "unknown", wantsLeader: false };
+  new MessageCall(method, sink, { client, maxQueuedBytes: Number.POSITIVE_INFINITY }).take(request);
+}

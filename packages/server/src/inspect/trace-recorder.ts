@@ -1,0 +1,150 @@
+/**
+ * Records what this member does with the entry of a traced put, from the events and effects of its steps. The clock is
+ * read before a step for what arrives, and after it for what leaves. Without a trace, a step costs two checks.
+ */
+import type { Cancel, Timers } from "@quorate/base";
+import type { Effects, MemberEvent } from "@quorate/member";
+import { type Entry, type Message, MessageType, type TraceEvent, TracePoint } from "@quorate/proto";
+
+/** Traces that run at once, from all members together. */
+const MAX_RECORDINGS = 16;
+/** The member that began a trace may die before it ends it. */
+const ABANDONED_AFTER_MS = 30_000;
+/** How long the end of a trace waits for a member that is behind. */
+export const COMPLETION_MS = 2_000;
+/** A short put starts with its key: after the tags and one-byte lengths of the put and of the key. */
+const KEY_OFFSET = 4;
+
+export type RecorderDeps = {
+  readonly nowUs: () => number;
+  readonly timers: Pick<Timers, "after">;
+  readonly raft: () => { readonly commitIndex: number; readonly appliedIndex: number; readonly isLeader: boolean };
+  readonly connectedPeers: () => readonly bigint[];
+};
+
+type Points = Readonly<Record<"forward" | "append" | "ack" | "commit", TracePoint>>;
+
+export const SENT: Points = {
+  forward: TracePoint.FORWARD_SENT,
+  append: TracePoint.APPEND_SENT,
+  ack: TracePoint.ACK_SENT,
+  commit: TracePoint.COMMIT_SENT,
+};
+export const RECEIVED: Points = {
+  forward: TracePoint.FORWARD_RECEIVED,
+  append: TracePoint.APPEND_RECEIVED,
+  ack: TracePoint.ACK_RECEIVED,
+  commit: TracePoint.COMMIT_RECEIVED,
+};
+
+/** One member's events of one trace. Only the first time of each is kept. */
+export class Recording {
+  readonly events: TraceEvent[] = [];
+  /** 0 until the entry has a place in the log. */
+  index = 0;
+  readonly #key: Uint8Array;
+
+  constructor(key: Uint8Array) {
+    this.#key = key;
+  }
+
+  has(point: TracePoint, peer = 0n): boolean {
+    return this.events.some((event) => event.point === point && event.peer === peer);
+  }
+
+  mark(point: TracePoint, atUs: number, peer = 0n): void {
+    if (!this.has(point, peer)) this.events.push({ point, atUs, peer });
+  }
+
+  markIfAmong(entries: readonly Entry[], point: TracePoint, atUs: number, peer = 0n): void {
+    const entry = entries.find(({ data }) => this.#key.every((byte, i) => data?.[KEY_OFFSET + i] === byte));
+    if (entry === undefined) return;
+    this.index ||= entry.index;
+    this.mark(point, atUs, peer);
+  }
+
+  markMessage({ type, entries, index, commit, reject }: Message, points: Points, atUs: number, peer: bigint): void {
+    if (type === MessageType.MsgProp) this.markIfAmong(entries, points.forward, atUs, peer);
+    if (type === MessageType.MsgApp) this.markIfAmong(entries, points.append, atUs, peer);
+    if (type === MessageType.MsgAppResp && !reject && this.isWithin(index)) this.mark(points.ack, atUs, peer);
+    const tellsCommit = type === MessageType.MsgApp || type === MessageType.MsgHeartbeat;
+    if (tellsCommit && this.isWithin(commit)) this.mark(points.commit, atUs, peer);
+  }
+
+  isWithin(lastIndex: number): boolean {
+    return this.index > 0 && this.index <= lastIndex;
+  }
+}
+
+type Running = { readonly recording: Recording; cancelTimer: Cancel; onEnd?: (recording: Recording) => void };
+
+export class TraceRecorder {
+  readonly #deps: RecorderDeps;
+  /** By the key of the put. */
+  readonly #running = new Map<string, Running>();
+  #stepStartUs = 0;
+
+  constructor(deps: RecorderDeps) {
+    this.#deps = deps;
+  }
+
+  /** Returns undefined if too many traces run, or this one does already. @param key in ASCII. */
+  begin(key: string): Recording | undefined {
+    if (this.#running.size >= MAX_RECORDINGS || this.#running.has(key)) return undefined;
+    const recording = new Recording(Uint8Array.from(key, (char) => char.charCodeAt(0)));
+    const cancelTimer = this.#deps.timers.after(ABANDONED_AFTER_MS, () => this.cancel(key));
+    this.#running.set(key, { recording, cancelTimer });
+    return recording;
+  }
+
+  /** Calls back when this member has nothing more to do with the entry, or with less after `COMPLETION_MS`. */
+  end(key: string, done: (recording: Recording | undefined) => void): void {
+    const running = this.#running.get(key);
+    if (running === undefined || running.onEnd !== undefined) return done(undefined);
+    running.cancelTimer();
+    running.cancelTimer = this.#deps.timers.after(COMPLETION_MS, () => this.cancel(key));
+    running.onEnd = done;
+    if (this.#isComplete(running.recording)) this.cancel(key);
+  }
+
+  /** Stops recording now. */
+  cancel(key: string): void {
+    const running = this.#running.get(key);
+    this.#running.delete(key);
+    running?.cancelTimer();
+    running?.onEnd?.(running.recording);
+  }
+
+  readonly stepping = (events: readonly MemberEvent<unknown>[]): void => {
+    if (this.#running.size === 0) return;
+    const atUs = this.#deps.nowUs();
+    this.#stepStartUs = atUs;
+    for (const { recording } of this.#running.values()) {
+      for (const event of events) {
+        if (event.kind === "receive") recording.markMessage(event.message, RECEIVED, atUs, event.message.from);
+        if (event.kind === "appended") recording.markIfAmong(event.append.entries, TracePoint.STORED, atUs);
+      }
+    }
+  };
+
+  readonly stepped = ({ appends, messages }: Pick<Effects<never>, "appends" | "messages">): void => {
+    if (this.#running.size === 0) return;
+    const atUs = this.#deps.nowUs();
+    const { commitIndex, appliedIndex } = this.#deps.raft();
+    for (const [key, { recording, onEnd }] of this.#running) {
+      for (const { entries } of appends) recording.markIfAmong(entries, TracePoint.STORING, atUs);
+      // A step first takes its events, which commit entries, and then applies them.
+      if (recording.isWithin(commitIndex)) recording.mark(TracePoint.COMMITTED, this.#stepStartUs);
+      if (recording.isWithin(appliedIndex)) recording.mark(TracePoint.APPLIED, atUs);
+      for (const message of messages) recording.markMessage(message, SENT, atUs, message.to);
+      if (onEnd !== undefined && this.#isComplete(recording)) this.cancel(key);
+    }
+  };
+
+  #isComplete(recording: Recording): boolean {
+    const isDoneWith = (peer: bigint): boolean =>
+      recording.has(TracePoint.ACK_RECEIVED, peer) && recording.has(TracePoint.COMMIT_SENT, peer);
+    const { raft, connectedPeers } = this.#deps;
+    return recording.has(TracePoint.APPLIED) && (!raft().isLeader || connectedPeers().every(isDoneWith));
+  }
+}

@@ -1,0 +1,79 @@
+/** Connects the services to a member, and to what counts, traces and inspects their calls. */
+import { randomBytes } from "node:crypto";
+import type { Passwords } from "@quorate/api";
+import { Prng } from "@quorate/base";
+import { type CallObserver, type HealthDeps, Services } from "@quorate/fronts";
+import type { Router } from "@quorate/grpc";
+import type { Traces } from "@quorate/http";
+import { newSha256, sha1 } from "@quorate/storage";
+import { type RecentLogs, type SlowLog, type StructuredLogger, type Tracer, TurnClock } from "@quorate/telemetry";
+import { newSecret } from "../auth/node-secret.ts";
+import type { Config } from "../config/config.ts";
+import { featureMetrics } from "../config/feature-gates.ts";
+import type { MemberInspector } from "../inspect/member-inspector.ts";
+import { type OpenInspectorDeps, openInspector } from "../inspect/node-open-inspector.ts";
+import { type CallObserverDeps, callObserver } from "../metrics/call-observer.ts";
+import { CallTrace } from "../metrics/call-trace.ts";
+import { TracedCalls } from "../tracing/traced-calls.ts";
+import { handledMember, promotionCounter } from "./node-handled-member.ts";
+import type { MemberServer } from "./node-member-server.ts";
+
+const MS = 1_000;
+const SEED_BYTES = 16;
+const JITTER_STEPS = 1_000;
+
+export type OpenServicesDeps = Omit<OpenInspectorDeps, "find"> & {
+  readonly router: Router;
+  readonly logger: StructuredLogger;
+  readonly slow: SlowLog;
+  readonly passwords: Passwords;
+  readonly tracer: Tracer | undefined;
+  /** Backs /debug/events. Only present at log level debug. */
+  readonly recentLines: RecentLogs | undefined;
+};
+
+export type OpenedServices = {
+  readonly services: Services;
+  readonly inspector: MemberInspector;
+  readonly health: HealthDeps;
+  readonly traces: Traces | undefined;
+};
+
+export function openServices(member: MemberServer, config: Config, deps: OpenServicesDeps): OpenedServices {
+  const { quotaBackendBytes: quotaBytes, featureGates } = config;
+  const { metrics, logger, tracer, passwords } = deps;
+  const jitter = new Prng(randomBytes(SEED_BYTES).toString("hex"));
+  const { observer, traces } = observersOf(deps, () => services.methods);
+  const tracing = tracer && new TracedCalls(tracer, observer);
+  const inspector = openInspector(member, config, { ...deps, find: (path) => services.served.find(path) });
+  const services: Services = new Services(deps.router, member, {
+    // The dashboards of its peers still see a member whose own is turned off.
+    inspector: config.dashboard === "off" ? undefined : inspector,
+    observer: tracing ?? observer,
+    tracing,
+    onPromotion: promotionCounter(metrics),
+    isServingWhileDefragmenting: !featureGates.StopGRPCServiceOnDefrag,
+    sha1,
+    newSha256,
+    passwords,
+    newSecret,
+    unixSeconds: () => Math.floor(Date.now() / MS),
+    random: () => jitter.below(JITTER_STEPS) / JITTER_STEPS,
+  });
+  const handled = handledMember(member, services, metrics, { quotaBytes, features: featureMetrics(featureGates) });
+  const health = { server: { ...handled, inspect: inspector.peerHandler }, metrics, logger };
+  return { services, inspector, health, traces };
+}
+
+/** Counts calls, and records them for /debug/requests if that endpoint is enabled. */
+function observersOf(
+  { metrics, slow, recentLines }: OpenServicesDeps,
+  methods: CallObserverDeps["methods"],
+): { readonly observer: CallObserver; readonly traces: Traces | undefined } {
+  const clock = new TurnClock(() => performance.now());
+  const observer = callObserver(metrics, { clock, slow, methods });
+  if (recentLines === undefined) return { observer, traces: undefined };
+  const trace = new CallTrace({ nowMs: () => clock.now(), wallMs: Date.now, methods });
+  const traces = { requests: () => trace.describe(), events: () => recentLines.describe() };
+  return { observer: trace.over(observer), traces };
+}
