@@ -4,13 +4,12 @@
 // anything is open, and the process stays the same. Node 20 and Windows cannot do that, and continue without them.
 // A client command needs no flags.
 const { readFileSync } = require("node:fs");
-const { dispatch } = require("../dist/dispatch.cjs");
+const { launch } = require("../dist/launch.cjs");
 
-if (dispatch(process.argv.slice(2)).program !== "ctl") {
+launch(() => {
   const [, , , ...flags] = readFileSync(`${__dirname}/quorate`, "utf8").split("\n", 1)[0].split(" ");
   const hasFlags = flags.every((flag) => process.execArgv.includes(flag));
   // This file runs again, by the path that it was called with: that path names the process.
   if (!hasFlags && process.execve !== undefined && process.platform !== "win32")
     process.execve(process.execPath, [process.execPath, ...flags, ...process.argv.slice(1)]);
-}
-require("../dist/quorate.cjs");
+});

@@ -1,5 +1,5 @@
 /**
- * Bundles the client commands, which must start almost as fast as Node itself. Their launchers are CommonJS, because
+ * Bundles the client commands, which must start almost as fast as Node itself. Their launcher is CommonJS, because
  * Node's loader of ES modules alone takes a quarter of its start. The commands are one script with commander inside, so
  * that V8's code cache covers everything (cli/src/node-cached-program.ts runs it).
  */
@@ -20,8 +20,7 @@ const require = (name) =>
 export async function bundleCommands(root: string, compiled: (name: string) => string): Promise<[string, string][]> {
   const asScript = { banner: { js: SCRIPT_START }, footer: { js: "})" }, minify: true, lineLimit: 200 };
   return [
-    ["quorate.cjs", await bundle(compiled("quorate-main"))],
-    ["dispatch.cjs", await bundle(compiled("dispatch"))],
+    ["launch.cjs", await bundle(compiled("node-launch"))],
     ["ctl-main.script.js", await bundle(compiled("ctl-main"), asScript)],
     ["commander.LICENSE", readFileSync(join(root, "node_modules/commander/LICENSE"), "utf8")],
   ];

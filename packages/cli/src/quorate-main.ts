@@ -1,21 +1,4 @@
-/** `bin/quorate`: loads only the requested program, which is next to this file whether or not it is bundled. */
-import { existsSync } from "node:fs";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
-import { dispatch } from "./dispatch.ts";
-import { runCached } from "./node-cached-program.ts";
-import { nameProcess } from "./node-process-name.ts";
+/** `bin/quorate`. */
+import { launch } from "./node-launch.ts";
 
-/** These do not connect. */
-const LOCAL = /^(--help|-h|help|version|completion|dev)$/;
-
-const { program, words } = dispatch(process.argv.slice(2));
-const main = join(import.meta.dirname, `${program}-main`);
-// A client command names its process itself, without passwords.
-if (program !== "ctl") {
-  nameProcess();
-  process.argv.splice(2, words.length, ...words);
-}
-if (existsSync(`${main}.script.js`)) runCached(`${main}.script.js`, !words.some((word) => LOCAL.test(word)));
-// An error ends the process as an unhandled rejection.
-else void import(pathToFileURL(`${main}.js`).href);
+launch();

@@ -1,0 +1,25 @@
+/** Loads only the requested program, which is next to this file whether or not it is bundled. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { dispatch } from "./dispatch.ts";
+import { runCached } from "./node-cached-program.ts";
+import { nameProcess } from "./node-process-name.ts";
+
+/** These do not connect. */
+const LOCAL = /^(--help|-h|help|version|completion|dev)$/;
+
+/** `prepare` is called before any program but a client command, and may replace the process. */
+export function launch(prepare?: () => void): void {
+  const { program, words } = dispatch(process.argv.slice(2));
+  const main = join(import.meta.dirname, `${program}-main`);
+  // A client command names its process itself, without passwords.
+  if (program !== "ctl") {
+    prepare?.();
+    nameProcess();
+    process.argv.splice(2, words.length, ...words);
+  }
+  if (existsSync(`${main}.script.js`)) runCached(`${main}.script.js`, !words.some((word) => LOCAL.test(word)));
+  // An error ends the process as an unhandled rejection.
+  else void import(pathToFileURL(`${main}.js`).href);
+}
