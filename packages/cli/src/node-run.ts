@@ -9,6 +9,7 @@ const CALLER = "server/node-run.ts";
 /** The process's log, and `exit`, which only a main file may implement. */
 export type ProcessHost = { readonly log: NodeLog; readonly exit: (code: number) => never };
 
+const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 /** As Go prints them. */
 const SIGNAL_WORDS = { SIGINT: "interrupt", SIGTERM: "terminated" } as const;
 
@@ -42,10 +43,25 @@ export function failOnUncaught({ log: { logger }, exit }: ProcessHost): void {
   });
 }
 
+/**
+ * A start can wait for its peers indefinitely, and process 1 of a container ignores signals that it does not handle.
+ * Returns a function that removes the handlers.
+ */
+export function exitOnSignals({ log, exit }: ProcessHost): () => void {
+  const end = (signal: NodeJS.Signals): void => {
+    log.flush();
+    endBySignal(signal, exit);
+  };
+  for (const signal of SIGNALS) process.on(signal, end);
+  return () => {
+    for (const signal of SIGNALS) process.off(signal, end);
+  };
+}
+
 /** The first signal stops gracefully, a second one at once. The returned function returns the first signal. */
 function stopOnSignals(server: RunningServer, { log, exit }: ProcessHost): () => NodeJS.Signals | undefined {
   let received: NodeJS.Signals | undefined;
-  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+  for (const signal of SIGNALS) {
     process.on(signal, () => {
       if (received !== undefined) {
         log.flush();

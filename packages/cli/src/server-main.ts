@@ -3,7 +3,7 @@ import { messageOf } from "@quorate/base";
 import { printableLines, redactCommandLine, redactText } from "@quorate/flags";
 import { createConfigHost, type Notice, type RunningServer, readConfig, startServer } from "@quorate/server";
 import { type NodeLog, notifySystemd, openLog } from "@quorate/telemetry";
-import { failOnUncaught, type ProcessHost, runToEnd } from "./node-run.ts";
+import { exitOnSignals, failOnUncaught, type ProcessHost, runToEnd } from "./node-run.ts";
 import { VERSION } from "./version.ts";
 
 const EXIT_FAILED = 1;
@@ -45,11 +45,12 @@ async function main(): Promise<void> {
     isLogged = true;
     logNotice(startLine(version));
   };
+  const started = exitOnSignals(host);
   try {
-    const starting = startServer(config, { logger: log.logger, claimed }).then((started) => {
+    const starting = startServer(config, { logger: log.logger, claimed }).then((running) => {
       // The log says that the member is ready before systemd is notified.
-      void started.ready.then(log.flush);
-      return started;
+      void running.ready.then(log.flush);
+      return running;
     });
     server = await notifySystemd(starting, { logger, env: process.env });
   } catch (error) {
@@ -58,6 +59,7 @@ async function main(): Promise<void> {
     logger.fatal("failed to start quorate", { error: messageOf(error) });
     process.exit(EXIT_FAILED);
   }
+  started();
   await runToEnd(server, host);
 }
 

@@ -24,6 +24,7 @@ import { type KnownPeers, lostDiskDeps, undoFirstStart, verifyRestart } from "./
 import { planStart, type StartPlan } from "./bootstrap/node-start-plan.ts";
 import type { Config } from "./config/config.ts";
 import type { MemberInspector } from "./inspect/member-inspector.ts";
+import { promoteIfJoining } from "./join/node-joining.ts";
 import { MemberServer, type MemberServerDeps, type MemberServerOptions } from "./member/node-member-server.ts";
 import { type FirstStart, type OpenedMember, openMember } from "./member/node-open-member.ts";
 import { openServices } from "./member/node-open-services.ts";
@@ -88,11 +89,12 @@ export async function startServer(options: Config, deps: ServerDeps): Promise<Ru
   let lock: DataDirLock | undefined;
   try {
     await checkPortsFree([...options.listenPeerUrls, ...clientUrls(options)]);
-    const plan = await planStart(options, dir, { client: peerClient, logger });
+    const plan = await planStart(options, dir, { client: peerClient, logger, peerTls });
     lock = plan.lock;
     const { claimed } = deps;
     const server = new QuorateServer(options, { dir, logger, recentLines, peerClient, lock, peerTls, claimed });
     await server.open(plan);
+    promoteIfJoining(options, dir, server, logger);
     return server;
   } catch (error) {
     peerClient.close();

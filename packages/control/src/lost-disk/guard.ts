@@ -122,7 +122,7 @@ function alreadyBootstrapped(id: bigint): StartError {
   return new StartError(
     "Forgetful",
     `member ${idToHex(id)} has already been bootstrapped: it has run before and its data is gone, including its ` +
-      "votes and acknowledged entries; remove it from the cluster, and add it again with --initial-cluster-state=existing",
+      "votes and acknowledged entries; start it with --join ENDPOINTS --replace, which gives it a new id",
   );
 }
 

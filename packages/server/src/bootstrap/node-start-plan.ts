@@ -22,10 +22,11 @@ import {
 } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { newSrvLookup, type SrvLookup } from "@quorate/tls";
-import type { Config } from "../config/config.ts";
+import type { Config, JoinConfig } from "../config/config.ts";
 import { withDiscoveredMembers } from "../discovery/node-found-members.ts";
+import { readJoinRecord, removeJoinRecord, writeJoinRecord } from "../join/node-join-record.ts";
+import { type JoiningDeps, seekAdmission } from "../join/node-joining.ts";
 import type { FirstStart } from "../member/node-open-member.ts";
-import type { PeerClient } from "../peers/node-peer-client.ts";
 import { planFirstStart, planJoining } from "./node-cluster-plan.ts";
 import { checkDataDir, foreignFilesIn, permissionProblem } from "./node-data-checks.ts";
 import { askClusterVersion, askMembers } from "./node-join.ts";
@@ -36,6 +37,8 @@ import { type ClusterPlan, planNewCluster } from "./plan.ts";
  * For the threads of the log, the backend and one image. V8 aborts the process if it cannot reserve a thread's share.
  */
 const THREADS_ADDRESS_BYTES = 2 * 1024 ** 3;
+/** A peer that does not accept a connection within this time counts as down. */
+const CONNECT_MS = 500;
 
 export type StartPlan = {
   readonly first: FirstStart | undefined;
@@ -44,9 +47,7 @@ export type StartPlan = {
   readonly version: string | undefined;
 };
 
-type StartDeps = {
-  readonly client: PeerClient;
-  readonly logger: StructuredLogger;
+type StartDeps = JoiningDeps & {
   /** Resolves SRV records. Default: the system's name servers. */
   readonly lookup?: SrvLookup;
 };
@@ -65,7 +66,8 @@ export async function planStart(
   const hadLog = hasLogIn(dir);
   try {
     for (const path of paths) {
-      if (existsSync(path === dir.wal ? path : `${path}/member`)) await locks.take(path);
+      // A join changes the cluster, so it needs a usable directory first.
+      if (options.join !== undefined || existsSync(path === dir.wal ? path : `${path}/member`)) await locks.take(path);
     }
     let plan = await planFor(options, dir, deps);
     checkAddressSpace(findBackend(dir) ?? dir.root, mapBytes(options.quotaBackendBytes) + THREADS_ADDRESS_BYTES);
@@ -112,6 +114,12 @@ async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<St
   // Refuse an unsupported version before peers learn of this member, and while etcd can still use the directory.
   const left = etcd && { version: etcd.version ?? "", by: `the cluster of ${etcd.path}` };
   const version = hasLog && left === undefined ? undefined : claim(left);
+  if (given.join !== undefined) {
+    const joined = await (hasLog
+      ? resumeJoin(given, dir, deps)
+      : planJoinFlag({ ...given, join: given.join }, dir, deps));
+    if (joined !== undefined) return joined;
+  }
   const options = hasLog ? given : await withDiscoveredMembers(given, { lookup, logger });
   if (options.initialClusterState === "existing") {
     if (hasLog) return { first: undefined, peers: [], version };
@@ -127,6 +135,31 @@ async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<St
   if (!hasLog) await verifyFirstStart({ client, id: plan.id, others: plan.members }, true);
   const bootstrap = plan.members.map((member) => ({ id: member.id, context: encodeMember(member) }));
   return { first: { id: plan.id, clusterId: plan.clusterId, bootstrap }, peers: plan.members, version };
+}
+
+/** Returns undefined if the member must bootstrap the cluster. */
+async function planJoinFlag(
+  options: Config & { readonly join: JoinConfig },
+  dir: DataDir,
+  deps: StartDeps,
+): Promise<StartPlan | undefined> {
+  removeJoinRecord(dir);
+  const { mayBootstrap } = options.join;
+  const founders = mayBootstrap ? await planFirstStart(options, sha1, warnUnknownHost(deps.logger)) : undefined;
+  const admission = await seekAdmission(options, founders, deps);
+  if (admission === undefined) return undefined;
+  const { id, clusterId, members, version } = admission;
+  writeJoinRecord(dir, members);
+  return { first: { id, clusterId, bootstrap: undefined }, peers: members, version };
+}
+
+/** Returns undefined unless a join was interrupted. Its backend may still lack the members and the version. */
+async function resumeJoin(options: Config, dir: DataDir, { client }: StartDeps): Promise<StartPlan | undefined> {
+  const peers = readJoinRecord(dir);
+  if (peers === undefined) return undefined;
+  const running = await askClusterVersion(client, peers, CONNECT_MS);
+  const version = running && claimVersion(options.advertiseVersion, { version: running, by: "the running cluster" });
+  return { first: undefined, peers, version };
 }
 
 function tryPlan(options: Config): ClusterPlan | undefined {

@@ -20,6 +20,7 @@ import { discoveryOf } from "./discovery.ts";
 import { applyFallbacks } from "./fallbacks.ts";
 import { OLD_GATE_FLAGS, parseFeatureGates, resolveFeatureGates } from "./feature-gates.ts";
 import { FLAGS } from "./flags.ts";
+import { joinOf } from "./join.ts";
 import { logOptions, type Refusal } from "./logging.ts";
 import type { Notice } from "./notice.ts";
 import { tlsOf } from "./tls.ts";
@@ -47,6 +48,8 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
   if (problem !== undefined) return { problem };
   const cluster = clusterSettings(input);
   if ("problem" in cluster) return cluster;
+  const join = joinOf(values, bareText(values.text("name")), cluster.value);
+  if ("problem" in join) return join;
   const gates = gatesOf(input);
   if ("problem" in gates) return gates;
   const autoCompaction = autoCompactionOf(input);
@@ -69,6 +72,7 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
       ...clocks(values),
       ...limits(values),
       ...cluster.value,
+      ...join.value,
       ...tls.value,
       ...gates.value,
       autoCompaction: autoCompaction.value,

@@ -5,7 +5,7 @@
 
 import type { MemberUrl, TlsConfig } from "@quorate/flags";
 import type { LogOptions } from "@quorate/telemetry";
-import type { Discovery } from "../discovery/discovery.ts";
+import type { Discovery, RemoteCluster } from "../discovery/discovery.ts";
 import type { AuthConfig } from "./auth.ts";
 import type { FeatureGates } from "./feature-gates.ts";
 
@@ -22,6 +22,13 @@ export type TracingConfig = {
   readonly instanceId: string;
   /** For calls that carry no sampling decision. */
   readonly samplesPerMillion: number;
+};
+
+/** The cluster that a member without data joins. */
+export type JoinConfig = RemoteCluster & {
+  readonly replaces: boolean;
+  /** Whether it bootstraps `initialCluster` instead, if none of those members has data. */
+  readonly mayBootstrap: boolean;
 };
 
 export type Config = {
@@ -64,6 +71,7 @@ export type Config = {
   readonly initialClusterToken: string;
   /** Replaces `initialCluster` as the source of a new cluster's members. */
   readonly discovery?: Discovery;
+  readonly join?: JoinConfig;
   readonly advertiseClientUrls: readonly MemberUrl[];
   readonly strictReconfigCheck: boolean;
   readonly preVote: boolean;

@@ -1,4 +1,4 @@
-/** The member and clustering flags. Names, types and defaults are etcd's. */
+/** The member and clustering flags. Except for --join, names, types and defaults are etcd's. */
 import { type FlagRow, type FlagSpec, specsOf } from "./flag-spec.ts";
 
 const NO_MLOCK = "Node.js cannot lock pages in memory";
@@ -76,6 +76,16 @@ const CLUSTERING: readonly FlagRow[] = [
   ["auto-compaction-retention", "word", "0", "History to keep, in hours, as a duration or a count; 0 is off."],
 ];
 
+const JOIN: readonly FlagRow[] = [
+  ["join", "strings", "", "Client endpoints of the cluster to join, if this member has no data."],
+  ["replace", "bool", "false", "With --join, first remove the dead member of the same name."],
+  ["join-user", "string", "", "User with the root role, for --join."],
+  ["join-password", "string", "", "Password of --join-user. Prefer ETCD_JOIN_PASSWORD, which ps does not show."],
+  ["join-cacert", "string", "", "CA of the endpoints of --join."],
+  ["join-cert", "string", "", "Client certificate for --join."],
+  ["join-key", "string", "", "Key of --join-cert."],
+];
+
 const CLIENT = "discovery-config/client";
 
 const DISCOVERY: readonly FlagRow[] = [
@@ -126,5 +136,5 @@ const DISCOVERY: readonly FlagRow[] = [
 ];
 
 export function memberFlags(): FlagSpec[] {
-  return [...specsOf("Member", MEMBER), ...specsOf("Clustering", [...CLUSTERING, ...DISCOVERY])];
+  return [...specsOf("Member", MEMBER), ...specsOf("Clustering", [...CLUSTERING, ...JOIN, ...DISCOVERY])];
 }

@@ -2,10 +2,10 @@
 import type { MemberUrl } from "@quorate/flags";
 import type { SrvDomain } from "@quorate/tls";
 
-/** The cluster in which the members of a new one register. Strings that were not given are "". */
-export type DiscoveryService = {
-  /** Names the new cluster in the service. Member ids are derived from it too. */
-  readonly token: string;
+/** A cluster that this member uses as a client. Strings that were not given are "". */
+export type RemoteCluster = {
+  /** Of its flags, for messages. */
+  readonly prefix: "discovery" | "join";
   readonly endpoints: readonly MemberUrl[];
   readonly dialTimeoutMs: number;
   readonly requestTimeoutMs: number;
@@ -19,6 +19,12 @@ export type DiscoveryService = {
   /** "" means no authentication. */
   readonly user: string;
   readonly password: string;
+};
+
+/** The cluster in which the members of a new one register. */
+export type DiscoveryService = RemoteCluster & {
+  /** Names the new cluster in the service. Member ids are derived from it too. */
+  readonly token: string;
 };
 
 export type Discovery = ({ readonly kind: "dns" } & SrvDomain) | ({ readonly kind: "service" } & DiscoveryService);

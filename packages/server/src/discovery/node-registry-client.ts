@@ -1,7 +1,4 @@
 /** Reads and writes one cluster's keys in a discovery service. */
-import { readFileSync } from "node:fs";
-import type { ConnectionOptions } from "node:tls";
-import { messageOf, StartError } from "@quorate/base";
 import type { ClientError, ClientErrorCode, RpcMethod } from "@quorate/client";
 import {
   CompareResult,
@@ -18,14 +15,11 @@ import {
   type RangeResponse,
   type TxnRequest,
 } from "@quorate/proto";
-import { readKeyPair } from "@quorate/tls";
 import type { DiscoveryService } from "./discovery.ts";
 import { type RegistryClient, RetryableError } from "./join.ts";
-import type * as Connection from "./node-service-connection.ts";
+import { openRemoteClient } from "./node-remote-client.ts";
 import { memberRange, type Registration, type Registry, refusal, sizeKey } from "./registry.ts";
 
-/** Not a literal in `import`, which the bundler would follow. */
-const CONNECTION_MODULE = "./node-service-connection.js";
 /** Errors that a retry would not change. */
 const FINAL: readonly ClientErrorCode[] = [
   "InvalidArgument",
@@ -42,9 +36,7 @@ const FINAL: readonly ClientErrorCode[] = [
 export async function openRegistry(
   service: DiscoveryService,
 ): Promise<RegistryClient & { readonly close: () => void }> {
-  const tls = service.endpoints.some(({ secure }) => secure) ? tlsOf(service) : {};
-  const { connectTo } = (await import(new URL(CONNECTION_MODULE, import.meta.url).href)) as typeof Connection;
-  const core = connectTo(service, tls);
+  const core = await openRemoteClient(service);
   const members = memberRange(service.token);
   const call = <Req, Res>(method: RpcMethod<Req, Res>, request: Req): Promise<Res> =>
     new Promise((resolve, reject) => {
@@ -109,21 +101,4 @@ function registryOf(size: RangeResponse, members: RangeResponse): Registry & { r
 /** Trims the newline that a shell may leave. Invalid UTF-8 can match nothing, and becomes "". */
 function textIn(bytes: Uint8Array): string {
   return decodeUtf8(bytes)?.trim() ?? "";
-}
-
-function tlsOf({ certFile, keyFile, caFile, skipsVerification }: DiscoveryService): ConnectionOptions {
-  const ca = caFile === "" ? {} : { ca: textOf("cacert", caFile) };
-  const options = { ...ca, rejectUnauthorized: !skipsVerification };
-  if (certFile === "" && keyFile === "") return options;
-  const pair = readKeyPair(textOf("cert", certFile), textOf("key", keyFile));
-  if (!("fault" in pair)) return { ...options, ...pair };
-  throw new StartError("BadTls", `--discovery-${pair.in}: ${pair.in === "cert" ? certFile : keyFile} ${pair.fault}`);
-}
-
-function textOf(flag: string, path: string): string {
-  try {
-    return readFileSync(path, "latin1");
-  } catch (error) {
-    throw new StartError("BadTls", `--discovery-${flag} cannot be read: ${messageOf(error)}`);
-  }
 }

@@ -1,16 +1,16 @@
 /**
- * The client of a discovery service. The build makes this file a bundle of its own, so that only a member that uses a
- * service loads the client. That bundle has its own copy of every class, so compare its errors by code.
+ * The client for a discovery service and for --join. The build makes this file a bundle of its own, so that other
+ * members do not load the client. That bundle has its own copy of every class, so compare its errors by code.
  */
 import type { ConnectionOptions } from "node:tls";
 import { ClientCore, grpcDial, realHost } from "@quorate/client";
-import type { DiscoveryService } from "./discovery.ts";
+import type { RemoteCluster } from "./discovery.ts";
 
 /** gRPC servers refuse more frequent keepalive pings. */
 const MIN_KEEPALIVE_MS = 10_000;
 
 /** The client fails fast, so that an unreachable service shows in the log instead of being waited for in silence. */
-export function connectTo(service: DiscoveryService, tls: ConnectionOptions): ClientCore {
+export function connectTo(service: RemoteCluster, tls: ConnectionOptions): ClientCore {
   const { endpoints, user, password, dialTimeoutMs, requestTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs } = service;
   const keepalive = { intervalMs: Math.max(keepaliveTimeMs, MIN_KEEPALIVE_MS), timeoutMs: keepaliveTimeoutMs };
   return new ClientCore(

@@ -46,6 +46,7 @@ const DAMAGES = ["bitrot", "latent", "misdirected"] as const;
 /** Some of these fit no cluster, and some only one that was upgraded. */
 const CLAIMS = ["same", "same", "same", "unset", "unset", "3.4.0", "3.5.0", "3.6.0", "3.7.0", "3.8.0"];
 const DISK_LEVELS = ["low", "full", "exhausted"] as const;
+const REPLACEMENTS = ["sameUrl", "sameUrl", "newUrl", "duplicate"] as const;
 const ONE_WAY = 0.3;
 
 const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
@@ -189,6 +190,12 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
     fields: { target },
     draw: ({ target }) => ({ target }),
     says: (f) => `${whom(f.target)} is removed`,
+  },
+  replace: {
+    needs: { voters: 3, spares: 0 },
+    fields: { target, what: oneOf(REPLACEMENTS), kills: whole },
+    draw: ({ prng, target }) => ({ target, what: prng.pick(REPLACEMENTS), kills: prng.below(4) }),
+    says: (f) => `--join --replace for ${whom(f.target)} (${f.what}), killed ${f.kills} times`,
   },
   restart: {
     needs: ANY,

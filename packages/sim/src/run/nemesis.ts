@@ -7,6 +7,7 @@ import type { DiskSpace } from "@quorate/member";
 import type { SimMember } from "../member/sim-member.ts";
 import { tryForcedCluster } from "../start/forced-cluster.ts";
 import { restartGracefully } from "../start/graceful-restart.ts";
+import { replaceByJoin } from "../start/replacement.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Operator } from "./operator.ts";
 import type { Fault, Target } from "./plan.ts";
@@ -108,6 +109,8 @@ export class Nemesis {
         const member = this.#find(fault.target);
         return member !== undefined && operator.remove(member);
       }
+      case "replace":
+        return replaceByJoin(cluster, operator, this.#find(fault.target), fault);
       case "restart":
         return this.#onRunning(fault.target, (member) => restartGracefully(cluster, member, fault));
       case "forceNewCluster":

@@ -31,6 +31,8 @@ export class Operator {
   readonly #tasks: Task[] = [];
   #sinceMs = 0;
   #isOff = false;
+  /** A member is joining by itself, and tasks wait for it. */
+  #isStandingBy = false;
   /** A slot that a new member is on its way to. */
   #awaited: Slot | undefined;
 
@@ -38,12 +40,21 @@ export class Operator {
     this.#cluster = cluster;
     this.#connect = connect;
     cluster.onLost = (member) => this.replace(member);
-    cluster.isOperatorBusy = () => this.#tasks.length > 0;
+    cluster.isOperatorBusy = () => this.#isStandingBy || this.#tasks.length > 0;
   }
 
   /** Does nothing new; what is under way is given up at its next step. */
   stop(): void {
     this.#isOff = true;
+  }
+
+  /** Starts no task until the returned function is called. Only while no task is under way. */
+  standBy(): () => void {
+    this.#isStandingBy = true;
+    return () => {
+      this.#isStandingBy = false;
+      this.#begin();
+    };
   }
 
   /** A new member in a free slot. */
@@ -107,7 +118,7 @@ export class Operator {
   #begin(): void {
     const [task] = this.#tasks;
     this.#sinceMs = this.#cluster.queue.nowMs;
-    if (task !== undefined) this.#look(task);
+    if (task !== undefined && !this.#isStandingBy) this.#look(task);
   }
 
   #end(task: Task, isDone: boolean): void {
@@ -133,7 +144,7 @@ export class Operator {
   }
 
   #look(task: Task): void {
-    const via = this.#connection();
+    const via = this.connection();
     if (via === undefined) return this.#again(task);
     via.unary(ClusterService.memberList, newMemberListRequest({ linearizable: true }), CALL_TIMEOUT_MS, (end) => {
       if (end.kind === "failed") return this.#again(task);
@@ -162,7 +173,7 @@ export class Operator {
   }
 
   #act(task: Task, done: () => void): void {
-    const via = this.#connection();
+    const via = this.connection();
     if (via === undefined) return done();
     if (task.kind === "promote") via.unary(ClusterService.memberPromote, { ID: task.id }, CALL_TIMEOUT_MS, done);
     else if (task.kind === "remove") via.unary(ClusterService.memberRemove, { ID: task.id }, CALL_TIMEOUT_MS, done);
@@ -187,11 +198,12 @@ export class Operator {
     const { roster, atlas } = this.#cluster;
     const member = roster.byId(id);
     this.#cluster.dismiss(id);
-    if (member !== undefined && atlas.isDamaged(id)) this.#addIn(member.slot, false);
+    if (member !== undefined && atlas.isDamaged(id) && roster.inSlot(member.slot) === undefined)
+      this.#addIn(member.slot, false);
   }
 
   /** To any member that is up. */
-  #connection(): Connection | undefined {
+  connection(): Connection | undefined {
     const up = this.#cluster.current.filter(({ isUp }) => isUp);
     return up.length === 0 ? undefined : this.#connect(this.#cluster.randomOf("operator").pick(up).id);
   }

@@ -63,6 +63,16 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: "addMember"; readonly isLearner: boolean }
   | { readonly kind: "promote" }
   | { readonly kind: "removeMember"; readonly target: Target }
+  /**
+   * A process with the member's name starts with --join --replace: after the member's directory was lost, or as a
+   * duplicate while the member still runs. It is killed `kills` times, at random steps.
+   */
+  | {
+      readonly kind: "replace";
+      readonly target: Target;
+      readonly what: "sameUrl" | "newUrl" | "duplicate";
+      readonly kills: number;
+    }
   /** A graceful restart. `claim` is the new --advertise-version: a version, "unset" or "same". */
   | { readonly kind: "restart"; readonly target: Target; readonly claim: string; readonly downMs: number }
   /** A copy of the member's directory is started with --force-new-cluster, apart from the run. */

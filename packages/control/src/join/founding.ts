@@ -1,0 +1,91 @@
+/**
+ * Decides whether a member without data, which has both --initial-cluster and --join, bootstraps the cluster or joins
+ * it. Its own disk cannot tell a first start from a lost volume, so it bootstraps only after every other initial member
+ * has shown that it has no entry from a leader and no vote from this one. Silence never counts: with an unreachable
+ * peer it waits, so it cannot start a second cluster or vote twice.
+ *
+ * What a peer has shown once stays valid, because this process has not voted since. A request shows the same about its
+ * sender. So when the first member bootstraps, all others already know that it had no data.
+ */
+import { idToHex } from "@quorate/base";
+import { ClusterService, decodeUtf8 } from "@quorate/proto";
+import { gather } from "../gather.ts";
+import type { LostDiskDeps, PeerAddress } from "../lost-disk/guard.ts";
+import { PROGRESS_REPORT_PATH, parseProgressReport } from "../lost-disk/peer-acks.ts";
+import { isDenied, type JoinRuntime } from "./ports.ts";
+import { retrier } from "./retry.ts";
+
+/** Peer endpoint of a member that is still deciding. The cluster's id and the sender's follow. */
+const FOUNDING_PATH = "/quorate/founding/";
+
+export type FoundingVerdict = "bootstrap" | "join";
+
+/** `id` and `members` are those that the flags give a new cluster. */
+export type FoundingDeps = JoinRuntime & LostDiskDeps & { readonly clusterId: bigint };
+
+export class Founding {
+  readonly #deps: FoundingDeps;
+  /** The peers that may have data. */
+  readonly #unconfirmed: Set<PeerAddress>;
+
+  constructor(deps: FoundingDeps) {
+    this.#deps = deps;
+    this.#unconfirmed = new Set(deps.members.filter(({ id }) => id !== deps.id));
+  }
+
+  /** Handles a GET on the peer port. Returns whether the response is 200, which says that this member has no data. */
+  serve(path: string): boolean {
+    const sender = this.#deps.members.find(({ id }) => path === this.#pathFrom(id));
+    if (sender !== undefined) this.#unconfirmed.delete(sender);
+    return sender !== undefined;
+  }
+
+  decide(done: (verdict: FoundingVerdict) => void): void {
+    const attempt = (): void =>
+      gather<PeerAddress, void>(
+        [...this.#unconfirmed],
+        (peer, asked) => this.#ask(peer, asked),
+        () => this.#findCluster(conclude),
+      );
+    const conclude = (running: readonly bigint[] | undefined): void => {
+      const isNew = this.#unconfirmed.size === 0;
+      // The others may have elected a leader already.
+      if (running !== undefined) return done(isNew && running.includes(this.#deps.id) ? "bootstrap" : "join");
+      if (isNew) return done("bootstrap");
+      const urls = [...this.#unconfirmed].flatMap(({ peerUrls }) => peerUrls).join(", ");
+      retry(`no endpoint of --join serves a cluster, and these members may have data: ${urls}`);
+    };
+    const retry = retrier(this.#deps, "waiting for the other members", attempt);
+    attempt();
+  }
+
+  #ask(peer: PeerAddress, done: () => void): void {
+    const { id, get, members } = this.#deps;
+    const finish = (isBlank: boolean): void => {
+      if (isBlank) this.#unconfirmed.delete(peer);
+      done();
+    };
+    get(peer, this.#pathFrom(id), (waiting) => {
+      if (waiting?.status === 200) return finish(true);
+      // It may have bootstrapped before this process started. Then its log has one entry for each initial member.
+      get(peer, `${PROGRESS_REPORT_PATH}${idToHex(id)}`, (response) => {
+        const report = response?.status === 200 ? parseProgressReport(decodeUtf8(response.body) ?? "") : undefined;
+        if (report === undefined || report.isRestored) return finish(false);
+        finish(report.lastIndex === members.length && report.voteTerm === 0 && report.acknowledgedTerm === 0);
+      });
+    });
+  }
+
+  /** Calls back with the member ids at the endpoints, or with undefined if no cluster there has had a leader. */
+  #findCluster(done: (ids: readonly bigint[] | undefined) => void): void {
+    this.#deps.call(ClusterService.memberList, { linearizable: false }, (result) => {
+      if (result.error !== undefined) return done(isDenied(result.error) ? [] : undefined);
+      const { members } = result.value;
+      done(members.some(({ name }) => name !== "") ? members.map(({ ID }) => ID) : undefined);
+    });
+  }
+
+  #pathFrom(sender: bigint): string {
+    return `${FOUNDING_PATH}${idToHex(this.#deps.clusterId)}/${idToHex(sender)}`;
+  }
+}

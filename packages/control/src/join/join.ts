@@ -1,0 +1,167 @@
+/**
+ * Carries out --join for a member without data: removes its predecessor, adds it as a learner, and later promotes it.
+ * It waits while the cluster is unreachable or refuses a change for now, and fails only if waiting cannot help.
+ */
+import { type Cancel, idToHex, StartError } from "@quorate/base";
+import { type ClusterMember, newMember } from "@quorate/machine";
+import { ClusterService, type Member, type MemberListResponse } from "@quorate/proto";
+import { gather } from "../gather.ts";
+import { claimVersion, runningClusterVersion, type VersionResponse } from "../version-claim.ts";
+import { type Joiner, type JoinStep, nextStep } from "./next-step.ts";
+import { type CallError, isDenied, type JoinRuntime } from "./ports.ts";
+import { type Retry, retrier } from "./retry.ts";
+
+const NEEDS_ROOT = "--join needs root's rights: set --join-user and ETCD_JOIN_PASSWORD, or --join-cert and --join-key";
+/** Each refused login costs the cluster a password check. */
+const DENIED_PAUSE_MS = 10_000;
+const CATCH_UP_POLL_MS = 100;
+
+export type JoinOptions = Joiner & {
+  /** The flag --advertise-version. */
+  readonly advertiseVersion: string | undefined;
+};
+
+export type JoinDeps = JoinRuntime & {
+  /** Requests /version from a member's peer URLs. Calls back exactly once, with undefined if there is no response. */
+  readonly askVersion: (member: ClusterMember, done: (response: VersionResponse | undefined) => void) => void;
+};
+
+/** The new identity. No other process has ever had it. */
+export type Admission = {
+  readonly id: bigint;
+  readonly clusterId: bigint;
+  readonly members: readonly ClusterMember[];
+  /** The version to advertise. */
+  readonly version: string;
+};
+
+/** Gets the member added as a learner. `failed` gets a StartError `JoinFailed` or `Incompatible`. */
+export function join(
+  options: JoinOptions,
+  deps: JoinDeps,
+  done: (admission: Admission) => void,
+  failed: (error: unknown) => void,
+): void {
+  new Join(options, deps, done, failed).list();
+}
+
+class Join {
+  readonly #options: JoinOptions;
+  readonly #deps: JoinDeps;
+  readonly #done: (admission: Admission) => void;
+  readonly #failed: (error: unknown) => void;
+  readonly #retry: Retry;
+  /** When each member was first probed. A predecessor that responds ends the join, so it has been silent since. */
+  readonly #probedSinceMs = new Map<bigint, number>();
+
+  constructor(options: JoinOptions, deps: JoinDeps, done: (to: Admission) => void, failed: (error: unknown) => void) {
+    this.#options = options;
+    this.#deps = deps;
+    this.#done = done;
+    this.#failed = failed;
+    this.#retry = retrier(deps, "waiting to join the cluster", () => this.list());
+  }
+
+  list(): void {
+    this.#deps.call(ClusterService.memberList, { linearizable: true }, (result) => {
+      if (result.error === undefined) this.#probe(result.value);
+      else this.#callFailed("nothing is changed until a member with a quorum responds", result.error);
+    });
+  }
+
+  #probe(list: MemberListResponse): void {
+    const { askVersion, now } = this.#deps;
+    const members = list.members.map(fromWire);
+    gather<ClusterMember, VersionResponse | undefined>(members, askVersion, (responses) => {
+      const responding = new Set(members.filter((_, i) => responses[i] !== undefined).map(({ id }) => id));
+      for (const { id } of members) if (!this.#probedSinceMs.has(id)) this.#probedSinceMs.set(id, now());
+      const silentMs = (id: bigint): number => now() - (this.#probedSinceMs.get(id) ?? now());
+      const step = nextStep(this.#options, { members, responding, silentMs });
+      this.#take(step, runningClusterVersion(responses.filter((response) => response !== undefined)));
+    });
+  }
+
+  #take(step: JoinStep, clusterVersion: string | undefined): void {
+    if (step.kind === "refuse") return this.#refuse(step.reason);
+    if (step.kind === "wait") return this.#retry(step.reason);
+    if (clusterVersion === undefined) return this.#retry("the cluster has not decided on its version");
+    let version: string;
+    try {
+      // Before any change, so that a member that cannot run removes nobody.
+      version = claimVersion(this.#options.advertiseVersion, { version: clusterVersion, by: "the running cluster" });
+    } catch (error) {
+      return this.#failed(error);
+    }
+    if (step.kind === "remove") this.#remove(step.member);
+    else this.#add(version);
+  }
+
+  #remove({ id, peerUrls }: ClusterMember): void {
+    const { call, logger } = this.#deps;
+    call(ClusterService.memberRemove, { ID: id }, ({ error }) => {
+      if (error !== undefined) return this.#callFailed("the old member is not removed yet", error);
+      logger.info("removed the member that this one replaces", { "member-id": idToHex(id), "peer-urls": peerUrls });
+      this.list();
+    });
+  }
+
+  #add(version: string): void {
+    const { call, logger } = this.#deps;
+    call(ClusterService.memberAdd, { peerURLs: [...this.#options.peerUrls], isLearner: true }, (result) => {
+      if (result.error !== undefined) return this.#callFailed("this member is not added yet", result.error);
+      const { header, member, members } = result.value;
+      if (header === undefined || member === undefined) return this.#refuse("the response to MemberAdd has no ids");
+      logger.info("added this member as a learner", { "local-member-id": idToHex(member.ID) });
+      this.#done({ id: member.ID, clusterId: header.clusterId, members: members.map(fromWire), version });
+    });
+  }
+
+  /** A change that failed may still have been applied. The next list shows it. */
+  #callFailed(state: string, error: CallError): void {
+    if (isDenied(error)) this.#refuse(`${error.message}; ${NEEDS_ROOT}`);
+    else if (error.reason === "InvalidArgument" || error.reason === "Unimplemented") this.#refuse(error.message);
+    else this.#retry(`${state}: ${error.message}`);
+  }
+
+  #refuse(reason: string): void {
+    this.#failed(new StartError("JoinFailed", `cannot join the cluster: ${reason}`));
+  }
+}
+
+/** A running member, as far as it has applied the log. */
+export type JoinedMember = {
+  readonly memberId: bigint;
+  readonly raft: { readonly isPublished: boolean };
+  readonly machine: { readonly parts: { readonly cluster: { readonly members: ReadonlyMap<bigint, ClusterMember> } } };
+};
+
+/** Promotes the learner once it has caught up, and calls back when it knows that it is a voter. */
+export function finishJoin(member: JoinedMember, deps: JoinRuntime, done: () => void): Cancel {
+  const { memberId: id } = member;
+  let isCancelled = false;
+  const attempt = (): void => {
+    if (isCancelled) return;
+    // It publishes through the log, so by then it has applied all entries from before its start.
+    const own = member.raft.isPublished ? member.machine.parts.cluster.members.get(id) : undefined;
+    if (own === undefined) return void deps.timers.after(CATCH_UP_POLL_MS, attempt);
+    if (!own.isLearner) {
+      deps.logger.info("joined the cluster as a voter", { "local-member-id": idToHex(id) });
+      return done();
+    }
+    deps.call(ClusterService.memberPromote, { ID: id }, ({ error }) => {
+      if (isCancelled) return;
+      if (error === undefined) deps.timers.after(CATCH_UP_POLL_MS, attempt);
+      else if (isDenied(error)) retry(`${error.message}; ${NEEDS_ROOT}`, DENIED_PAUSE_MS);
+      else retry(error.message);
+    });
+  };
+  const retry = retrier(deps, "waiting to be promoted", attempt);
+  attempt();
+  return () => {
+    isCancelled = true;
+  };
+}
+
+function fromWire({ ID, name, peerURLs, clientURLs, isLearner }: Member): ClusterMember {
+  return newMember({ id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner });
+}

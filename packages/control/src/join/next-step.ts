@@ -1,0 +1,75 @@
+/**
+ * Chooses the next membership change for a member without data, from the cluster's current members. It keeps no record
+ * of earlier steps, so an interrupted join continues wherever the cluster is.
+ *
+ * An id that is already listed is never reused: a process that had it may have voted or acknowledged entries.
+ */
+import { idToHex } from "@quorate/base";
+import type { ClusterMember } from "@quorate/machine";
+
+/** A member at another address must be silent for this long, so that a quick restart is not taken for its death. */
+const SILENCE_MS = 5_000;
+
+export type Joiner = {
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+  /** The flag --replace. */
+  readonly replaces: boolean;
+};
+
+export type ClusterView = {
+  /** From a linearizable read. */
+  readonly members: readonly ClusterMember[];
+  /** The members that have just responded. */
+  readonly responding: ReadonlySet<bigint>;
+  /** For how long a member has not responded to this process. */
+  readonly silentMs: (id: bigint) => number;
+};
+
+export type JoinStep =
+  | { readonly kind: "add" }
+  | { readonly kind: "remove"; readonly member: ClusterMember }
+  | { readonly kind: "wait"; readonly reason: string }
+  | { readonly kind: "refuse"; readonly reason: string };
+
+export function nextStep(joiner: Joiner, view: ClusterView): JoinStep {
+  const { members, responding } = view;
+  const predecessors = members.filter((member) => member.name === joiner.name || sharesUrl(joiner, member));
+  if (predecessors.filter(({ name }) => name === joiner.name).length > 1)
+    return { kind: "refuse", reason: `several members are named ${joiner.name}: remove the dead one by its id` };
+  for (const member of predecessors) {
+    const objection = objectionToRemoving(member, joiner, responding);
+    if (objection !== undefined) return { kind: "refuse", reason: `${describe(member)} ${objection}` };
+  }
+  // With fewer, the quorum may depend on the member to be removed, or this one could not reach its peers.
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const silent = voters.filter(({ id }) => !responding.has(id));
+  if (silent.length >= voters.length / 2) {
+    const who = silent.map(describe).join(", ");
+    return { kind: "wait", reason: `a change could cost the quorum: no response on the peer URLs of ${who}` };
+  }
+  const [member] = predecessors;
+  if (member === undefined) return { kind: "add" };
+  if (sharesUrl(joiner, member) || view.silentMs(member.id) >= SILENCE_MS) return { kind: "remove", member };
+  return { kind: "wait", reason: `making sure that ${describe(member)} stays down` };
+}
+
+function objectionToRemoving(
+  member: ClusterMember,
+  joiner: Joiner,
+  responding: ReadonlySet<bigint>,
+): string | undefined {
+  if (member.name !== "" && member.name !== joiner.name) return "has this member's peer URL, but another name";
+  if (responding.has(member.id)) return "is running: stop it first, or give this member another name and peer URL";
+  // A learner that never started is what an interrupted join leaves behind.
+  if (joiner.replaces || (member.name === "" && member.isLearner)) return undefined;
+  return "is already in the cluster, and this directory does not have its data: add --replace if that data is lost";
+}
+
+function sharesUrl({ peerUrls }: Joiner, member: ClusterMember): boolean {
+  return member.peerUrls.some((url) => peerUrls.includes(url));
+}
+
+function describe({ id, name, peerUrls }: ClusterMember): string {
+  return `member ${idToHex(id)} (${name === "" ? "" : `${name} at `}${peerUrls.join(",")})`;
+}

@@ -1,0 +1,20 @@
+/** What joining needs from the process: a client of the cluster, a timer and a log. */
+import type { Timers } from "@quorate/base";
+import type { Method } from "@quorate/proto";
+import type { Runtime } from "../ports.ts";
+
+/** `reason` is a code of `quorate/client`. */
+export type CallError = { readonly reason: string; readonly message: string };
+
+export type CallResult<T> = { readonly value: T; readonly error?: undefined } | { readonly error: CallError };
+
+export type JoinRuntime = Pick<Runtime, "now" | "logger"> & {
+  readonly timers: Pick<Timers, "after">;
+  /** Calls one of the endpoints of --join. Calls back exactly once. */
+  readonly call: <Req, Res>(method: Method<Req, Res>, request: Req, done: (result: CallResult<Res>) => void) => void;
+};
+
+/** Whether the cluster has rejected the credentials. */
+export function isDenied({ reason }: CallError): boolean {
+  return reason === "AuthFailed" || reason === "Unauthenticated" || reason === "PermissionDenied";
+}

@@ -1,0 +1,22 @@
+/** The settings of --join. */
+import type { FlagValues, Parsed } from "@quorate/flags";
+import type { Config } from "./config.ts";
+import { accessOf } from "./remote-cluster.ts";
+
+const TIMEOUTS = { dialTimeoutMs: 2_000, requestTimeoutMs: 10_000, keepaliveTimeMs: 10_000, keepaliveTimeoutMs: 6_000 };
+
+type Cluster = Pick<Config, "initialCluster" | "initialClusterState" | "discovery">;
+
+export function joinOf(values: FlagValues, name: string, cluster: Cluster): Parsed<Pick<Config, "join">> {
+  const replaces = values.isOn("replace");
+  if (values.texts("join").length === 0) return replaces ? { problem: "--replace needs --join" } : { value: {} };
+  if (cluster.discovery !== undefined) return { problem: "--join cannot be combined with discovery" };
+  if (name === "") return { problem: "--join needs a --name" };
+  const access = accessOf(values, "join", "join", false);
+  if ("problem" in access) return access;
+  const { initialCluster, initialClusterState } = cluster;
+  if (access.value.password !== "" && access.value.user === "") return { problem: "--join-password needs --join-user" };
+  // A member that is listed alone has nobody to confirm that the cluster is new.
+  const mayBootstrap = initialClusterState === "new" && initialCluster.has(name) && initialCluster.size > 1;
+  return { value: { join: { ...access.value, ...TIMEOUTS, skipsVerification: false, replaces, mayBootstrap } } };
+}

@@ -1,0 +1,26 @@
+/**
+ * The file that marks a join as unfinished, from before the WAL exists until the member is a voter. It tells a learner
+ * of --join from one that an operator added, and lists the peers, which an empty backend does not know.
+ */
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { type ClusterMember, formatMember, parseMembers } from "@quorate/machine";
+import type { DataDir } from "@quorate/storage";
+
+/** The directory is synced when the WAL is created. */
+export function writeJoinRecord(dir: DataDir, members: readonly ClusterMember[]): void {
+  mkdirSync(`${dir.root}/member`, { recursive: true, mode: 0o700 });
+  writeFileSync(pathOf(dir), `[${members.map((member) => formatMember(member)).join(",")}]\n`, { flush: true });
+}
+
+/** The members at the time of the join, or undefined if none is unfinished. */
+export function readJoinRecord(dir: DataDir): readonly ClusterMember[] | undefined {
+  return existsSync(pathOf(dir)) ? (parseMembers(readFileSync(pathOf(dir), "utf8")) ?? []) : undefined;
+}
+
+export function removeJoinRecord(dir: DataDir): void {
+  rmSync(pathOf(dir), { force: true });
+}
+
+function pathOf({ root }: DataDir): string {
+  return `${root}/member/joining.json`;
+}

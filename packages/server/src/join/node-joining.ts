@@ -1,0 +1,122 @@
+/** Runs control's decisions for --join on a real client, the peer ports and real time. */
+import type { Server } from "node:http";
+import { messageOf } from "@quorate/base";
+import type { ClientCore } from "@quorate/client";
+import {
+  type Admission,
+  Founding,
+  type FoundingVerdict,
+  finishJoin,
+  type JoinDeps,
+  type JoinedMember,
+  type JoinRuntime,
+  join,
+} from "@quorate/control";
+import { textsOf } from "@quorate/flags";
+import { listenOn, rejectionLog, uniqueUrls } from "@quorate/http";
+import { createPeerServer, type TlsOptions as PeerTls } from "@quorate/rafthttp";
+import type { DataDir } from "@quorate/storage";
+import type { StructuredLogger } from "@quorate/telemetry";
+import { askVersion } from "../bootstrap/node-join.ts";
+import { lostDiskDeps } from "../bootstrap/node-lost-disk.ts";
+import type { ClusterPlan } from "../bootstrap/plan.ts";
+import type { Config, JoinConfig } from "../config/config.ts";
+import { openRemoteClient } from "../discovery/node-remote-client.ts";
+import type { PeerClient } from "../peers/node-peer-client.ts";
+import { readJoinRecord, removeJoinRecord } from "./node-join-record.ts";
+
+/** A member that takes longer to respond counts as down. */
+const PROBE_MS = 3_000;
+
+export type JoiningDeps = {
+  readonly client: PeerClient;
+  readonly logger: StructuredLogger;
+  readonly peerTls?: PeerTls | undefined;
+};
+
+/**
+ * Gets a member without data added as a learner. Returns undefined if it must bootstrap the cluster instead.
+ *
+ * @param founders The new cluster that it may bootstrap.
+ * @throws StartError
+ */
+export async function seekAdmission(
+  options: Config & { readonly join: JoinConfig },
+  founders: ClusterPlan | undefined,
+  deps: JoiningDeps,
+): Promise<Admission | undefined> {
+  const core = await openRemoteClient(options.join);
+  const runtime = runtimeOf(core, deps.logger);
+  try {
+    if (founders !== undefined && (await decideFounding(options, founders, { ...deps, runtime })) === "bootstrap")
+      return undefined;
+    const { name, advertiseVersion, initialAdvertisePeerUrls } = options;
+    const own = {
+      name,
+      advertiseVersion,
+      peerUrls: textsOf(initialAdvertisePeerUrls),
+      replaces: options.join.replaces,
+    };
+    const probe: JoinDeps["askVersion"] = ({ peerUrls }, done) =>
+      void askVersion(deps.client, peerUrls, PROBE_MS).then(done, () => done(undefined));
+    return await new Promise((done, failed) => join(own, { ...runtime, askVersion: probe }, done, failed));
+  } finally {
+    core.pool.close();
+  }
+}
+
+/** Listens on the peer URLs meanwhile, for the other members that are deciding. */
+async function decideFounding(
+  { listenPeerUrls }: Config,
+  { id, clusterId, members }: ClusterPlan,
+  { client, logger, peerTls, runtime }: JoiningDeps & { readonly runtime: JoinRuntime },
+): Promise<FoundingVerdict> {
+  const founding = new Founding({ ...runtime, ...lostDiskDeps({ client, id, others: members }), clusterId });
+  const onRefused = rejectionLog(logger, "peer", runtime.now);
+  const servers: Server[] = [];
+  try {
+    for (const url of uniqueUrls(listenPeerUrls)) {
+      const server = createPeerServer(
+        url.secure ? peerTls : undefined,
+        (request, response) => response.writeHead(founding.serve(request.url ?? "") ? 200 : 503).end(),
+        onRefused,
+      );
+      servers.push(server);
+      await listenOn(server, url);
+    }
+    return await new Promise((done) => founding.decide(done));
+  } finally {
+    for (const server of servers) server.close().closeAllConnections();
+  }
+}
+
+/** If the member's own join is unfinished, promotes it in the background, until the server ends. */
+export function promoteIfJoining(
+  { join: remote }: Config,
+  dir: DataDir,
+  server: { readonly member: JoinedMember; readonly ended: Promise<unknown> },
+  logger: StructuredLogger,
+): void {
+  if (remote === undefined || readJoinRecord(dir) === undefined) return;
+  const promote = async (core: ClientCore): Promise<void> => {
+    const isVoter = await new Promise<boolean>((resolve) => {
+      const cancel = finishJoin(server.member, runtimeOf(core, logger), () => resolve(true));
+      void server.ended.then(cancel).then(() => resolve(false));
+    });
+    core.pool.close();
+    if (isVoter) removeJoinRecord(dir);
+  };
+  openRemoteClient(remote)
+    .then(promote)
+    .catch((error: unknown) => logger.error("cannot finish joining the cluster", { error: messageOf(error) }));
+}
+
+function runtimeOf(core: ClientCore, logger: StructuredLogger): JoinRuntime {
+  const { host } = core;
+  return {
+    logger,
+    now: () => host.now(),
+    timers: { after: (ms, wake) => host.after(ms, wake) },
+    call: (method, request, done) => void core.call(method, request)(done),
+  };
+}

@@ -1,0 +1,159 @@
+/** --join and --replace on real processes. conformance/contrib also runs them together with --initial-cluster. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { type Client, createClient } from "@quorate/client";
+import { ETCD_RELEASES, get, LabCluster, LabMember, newPlace, pairs } from "@quorate/harness";
+import { KVService } from "@quorate/proto";
+import { createCertificateAuthority } from "@quorate/testkit";
+
+const JOINED = "joined the cluster as a voter";
+
+function joinFlag(members: readonly LabMember[]): string {
+  return `--join=${members.map(({ place }) => `127.0.0.1:${place.clientPort}`).join(",")}`;
+}
+
+function clientOf({ place }: LabMember): Client {
+  return createClient({ endpoints: [`127.0.0.1:${place.clientPort}`], sync: false, timeoutMs: 60_000 });
+}
+
+/** Waits for a line of the current process. */
+function logs(member: LabMember, text: string): Promise<true> {
+  return member.waitAlive(`it logs ${text}`, () => member.process.output().includes(text) || undefined);
+}
+
+async function assertRefused(member: LabMember, flags: readonly string[], reason: RegExp): Promise<void> {
+  await member.start(flags);
+  const { output } = member.process;
+  assert.deepEqual(await member.ended(), { code: 1, signal: null });
+  assert.match(output(), reason);
+}
+
+async function rolesOf(db: Client): Promise<string[]> {
+  return (await db.cluster.members()).map(({ name, isLearner }) => `${name} ${isLearner ? "learner" : "voter"}`).sort();
+}
+
+describe("server/process-join", { concurrency: true }, () => {
+  const targets = [{ minor: "", program: undefined, skip: false }, ETCD_RELEASES[0]!, ETCD_RELEASES.at(-1)!];
+  for (const { minor, program, skip } of targets) {
+    it(`replaces a dead member of ${program ? `etcd ${minor}` : "Quorate"}, and no other`, { skip }, async (t) => {
+      const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, ...(program && { program }) });
+      const [first, , lost] = cluster.members as [LabMember, LabMember, LabMember];
+      const db = clientOf(first);
+      t.after(() => db.close());
+      await db.put("a", "1");
+      await Promise.all(cluster.members.map((member) => member.loggedReady()));
+      const flags = [joinFlag(cluster.members), "--replace"];
+      const twin = new LabMember({ ...(await newPlace(cluster.root, "twin")), name: "m3" }, "spawned");
+      const successor = new LabMember(lost.place, "spawned");
+      cluster.members.push(twin, successor);
+      await assertRefused(twin, flags, /member \w+ \(m3 at .*\) is running/);
+
+      const oldId = (await lost.ready()).header?.memberId;
+      await lost.kill();
+      rmSync(lost.place.dataDir, { recursive: true });
+      await assertRefused(successor, flags.slice(0, 1), /add --replace/);
+      await successor.start(flags);
+      await logs(successor, JOINED);
+      assert.deepEqual(await rolesOf(db), ["m1 voter", "m2 voter", "m3 voter"]);
+      const { header, kvs } = await successor.client.ok(KVService.range, get("a", { serializable: true }));
+      assert.deepEqual(pairs(kvs), ["a=1"]);
+      assert.notEqual(header?.memberId, oldId);
+    });
+  }
+
+  it("waits for a free learner slot, finishes its own interrupted join, and promotes no other learner", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
+    const [first, standing, joiner] = [cluster.members[0]!, await cluster.place(), await cluster.place()];
+    const db = clientOf(first);
+    t.after(() => db.close());
+    const flags = [joinFlag([first])];
+    const { member: added } = await db.cluster.add([standing.peerUrl], { learner: true });
+    await cluster.join(standing, [first]);
+    await standing.loggedReady();
+    await standing.kill();
+    await standing.start(flags);
+    await standing.loggedReady();
+    await joiner.start(flags);
+    await logs(joiner, "too many learner members");
+    assert.deepEqual(await rolesOf(db), ["m1 voter", "m2 learner"]);
+
+    // With its port taken, it is added and creates its WAL, and then exits before it has received anything.
+    const squatter = createServer().listen(joiner.place.clientPort, "127.0.0.1").unref();
+    await once(squatter, "listening");
+    await db.cluster.remove(added.id);
+    assert.deepEqual(await joiner.ended(), { code: 1, signal: null });
+    await once(squatter.close(), "close");
+    assert.deepEqual(await rolesOf(db), [" learner", "m1 voter"]);
+    await joiner.start(flags);
+    await logs(joiner, JOINED);
+    assert.doesNotMatch(joiner.process.output(), /as a learner/);
+    assert.deepEqual(await rolesOf(db), ["m1 voter", "m3 voter"]);
+    await joiner.wait(
+      "the record is gone",
+      () => !existsSync(`${joiner.place.dataDir}/member/joining.json`) || undefined,
+    );
+
+    // The two are the quorum, so the lost one cannot be removed.
+    await joiner.kill();
+    rmSync(joiner.place.dataDir, { recursive: true });
+    await joiner.start([...flags, "--replace"]);
+    await logs(joiner, "nothing is changed until a member with a quorum responds");
+    assert.deepEqual(await joiner.stop(), { code: null, signal: "SIGTERM" });
+    assert.equal((await db.cluster.members({ serializable: true })).length, 2);
+  });
+
+  it("needs root under auth, by a password from the environment or by a certificate", async (t) => {
+    const cluster = new LabCluster({ mode: "spawned", size: 1 });
+    t.after(() => cluster.stop());
+    const { ca, issue } = createCertificateAuthority("ca");
+    const file = (name: string, text: string): string => {
+      writeFileSync(join(cluster.root, name), text);
+      return join(cluster.root, name);
+    };
+    const pairOf = (name: string, certFlag: string, keyFlag: string): string[] => {
+      const { cert, key } = issue(name);
+      return [`${certFlag}=${file(`${name}.crt`, cert)}`, `${keyFlag}=${file(`${name}.key`, key)}`];
+    };
+    const caFile = file("ca.crt", ca);
+    const first = await cluster.place();
+    const url = `https://127.0.0.1:${first.place.clientPort}`;
+    const serving = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`, `--trusted-ca-file=${caFile}`];
+    await cluster.boot(first, [
+      ...serving,
+      ...pairOf("server", "--cert-file", "--key-file"),
+      "--client-cert-auth",
+      "--bcrypt-cost=4",
+    ]);
+    const db = createClient({ endpoints: [url], tls: { ca, ...issue("root") }, sync: false, timeoutMs: 60_000 });
+    t.after(() => db.close());
+    await db.auth.users.add("root", "open sesame");
+    await db.auth.users.grantRole("root", "root");
+    await db.auth.enable();
+
+    const spawn = { env: { ETCD_JOIN_PASSWORD: "open sesame", ETCD_JOIN_USER: "root" } };
+    const byCertificate = await cluster.place();
+    const byPassword = new LabMember(await newPlace(cluster.root, "m3"), "spawned", undefined, { spawn });
+    cluster.members.push(byPassword);
+    const as = (name: string): string[] => [
+      joinFlag([first]),
+      `--join-cacert=${caFile}`,
+      ...pairOf(name, "--join-cert", "--join-key"),
+    ];
+    // As if it had been killed after it was added, before it had any data.
+    await db.cluster.add([byCertificate.peerUrl], { learner: true });
+    const guest = as("guest");
+    await assertRefused(byCertificate, guest, /--join needs root's rights/);
+    await assertRefused(byCertificate, [...guest, "--join-user=root:wrong one"], /authentication failed/);
+    await byCertificate.start(as("root"));
+    await byPassword.start(guest);
+    for (const member of [byCertificate, byPassword]) {
+      await logs(member, JOINED);
+      assert.doesNotMatch(member.log, /sesame|wrong one/);
+    }
+    assert.deepEqual(await rolesOf(db), ["m1 voter", "m2 voter", "m3 voter"]);
+  });
+});

@@ -1,0 +1,187 @@
+/**
+ * Runs control's --join --replace for a process that has a member's name and no data, and kills it at random steps. It
+ * checks that the process never bootstraps a cluster that has run, never removes a member that responds, and never
+ * takes an id that was used before.
+ */
+import { messageOf, type Prng, type Timers } from "@quorate/base";
+import { classify } from "@quorate/client";
+import { type Admission, Founding, finishJoin, type JoinDeps, type JoinRuntime, join } from "@quorate/control";
+import { ClusterService, type MemberRemoveRequest } from "@quorate/proto";
+import type { Running, SimMember } from "../member/sim-member.ts";
+import type { Cluster } from "../run/cluster.ts";
+import type { Operator } from "../run/operator.ts";
+import type { Fault } from "../run/plan.ts";
+import { responder, violate } from "./checks.ts";
+
+type ReplaceFault = Extract<Fault, { readonly kind: "replace" }>;
+
+const CALL_TIMEOUT_MS = 3_000;
+const PEER_REQUEST_MS = 5;
+const MAX_DOWN_MS = 1_000;
+/** How often a new process of the learner is looked for. */
+const POLL_MS = 100;
+/** Of a kill after each request, while kills are left. */
+const KILL_CHANCE = 0.3;
+
+/** Returns false if the member cannot be spared now. */
+export function replaceByJoin(
+  cluster: Cluster,
+  operator: Operator,
+  old: SimMember | undefined,
+  fault: ReplaceFault,
+): boolean {
+  const listed = old?.running?.host.machine.parts.cluster.members.get(old.id);
+  // The cluster learns a member's name when it publishes.
+  if (old === undefined || listed === undefined || listed.name === "" || !cluster.mayDamage(old)) return false;
+  if (fault.what !== "duplicate") {
+    cluster.crash(old, "kill");
+    cluster.tell(old, "damage", "its directory is gone", "damage");
+    cluster.atlas.damaged(old.id);
+    cluster.lose(old);
+    old.wipe();
+  }
+  const peerUrls = fault.what === "sameUrl" ? listed.peerUrls : [cluster.roster.peerUrl(old.slot)];
+  new Replacement(cluster, operator, old, peerUrls, fault).start();
+  return true;
+}
+
+class Replacement {
+  readonly #cluster: Cluster;
+  readonly #operator: Operator;
+  readonly #old: SimMember;
+  readonly #peerUrls: readonly string[];
+  readonly #mayBootstrap: boolean;
+  readonly #random: Prng;
+  readonly #finish: () => void;
+  #killsLeft: number;
+  /** The members that responded to their latest probe. */
+  readonly #responding = new Set<bigint>();
+
+  constructor(cluster: Cluster, operator: Operator, old: SimMember, peerUrls: readonly string[], fault: ReplaceFault) {
+    this.#cluster = cluster;
+    this.#operator = operator;
+    this.#old = old;
+    this.#peerUrls = peerUrls;
+    this.#mayBootstrap = fault.what === "sameUrl" && old.options.bootstrap !== undefined;
+    this.#random = cluster.randomOf("replacement");
+    this.#finish = operator.standBy();
+    this.#killsLeft = fault.kills;
+  }
+
+  /** Starts a process without data. The healing ends it, and starts the learner that it may have added. */
+  start(): void {
+    const cluster = this.#cluster;
+    let isKilled = false;
+    const kill = (): void => {
+      isKilled = true;
+      cluster.tell(this.#old, "crash", "its replacement is killed", "kill");
+      cluster.queue.after(this.#random.below(MAX_DOWN_MS), () => this.start());
+    };
+    const runtime = this.#runtime(cluster.queue, () => !isKilled && !cluster.isHealing, kill);
+    if (!this.#mayBootstrap) return this.#join(runtime);
+    const { founders, clusterId } = cluster.roster;
+    const members = founders.map(({ id }) => ({ id, peerUrls: [] }));
+    new Founding({
+      ...runtime,
+      id: this.#old.id,
+      clusterId,
+      members,
+      get: ({ id }, path, done) =>
+        this.#askPeer(runtime, id, (peer) => {
+          if (peer === undefined) done(undefined);
+          else peer.server.servePeer({ method: "GET", path, contentType: "", body: new Uint8Array(0) }, done);
+        }),
+    }).decide((verdict) => {
+      if (verdict === "join") this.#join(runtime);
+      else violate(cluster, "C24 second bootstrap", `${this.#old.lane} has lost its data, and bootstraps again`);
+    });
+  }
+
+  #join(runtime: JoinRuntime): void {
+    const options = { name: this.#old.lane, peerUrls: this.#peerUrls, replaces: true, advertiseVersion: undefined };
+    const askVersion: JoinDeps["askVersion"] = ({ id }, done) =>
+      this.#askPeer(runtime, id, (peer) => {
+        if (peer === undefined) this.#responding.delete(id);
+        else this.#responding.add(id);
+        const cluster = peer?.host.machine.parts.cluster.version ?? "not_decided";
+        done(peer && { server: peer.server.version, cluster });
+      });
+    const refused = (error: unknown): void => {
+      this.#cluster.tell(this.#old, "stop", `its replacement exits: ${messageOf(error)}`);
+      if (this.#old.isLost) violate(this.#cluster, "C24 join refused", `${this.#old.lane}: ${messageOf(error)}`);
+      this.#finish();
+    };
+    join(options, { ...runtime, askVersion }, (admission) => this.#admit(admission), refused);
+  }
+
+  #admit({ id }: Admission): void {
+    const cluster = this.#cluster;
+    if (cluster.roster.byId(id) !== undefined) return violate(cluster, "C24 id reused", `${id.toString(16)} has run`);
+    cluster.dismiss(this.#old.id);
+    cluster.admit(this.#old.slot, id);
+    this.#supervise(cluster.roster.byId(id)!, undefined);
+  }
+
+  /** Every process of the learner continues the join, until one is a voter. */
+  #supervise(member: SimMember, last: Running | undefined): void {
+    const cluster = this.#cluster;
+    const { running } = member;
+    if (cluster.isHealing) return;
+    if (member.isRemoved || cluster.configuration.voters.has(member.id)) return this.#finish();
+    if (running !== undefined && running !== last) {
+      const kill = (): void => {
+        cluster.crash(member, "power");
+        cluster.startLater(member, this.#random.below(MAX_DOWN_MS));
+      };
+      const runtime = this.#runtime(running.clock, () => member.running === running && !cluster.isHealing, kill);
+      // It may also be killed before it has received anything.
+      if (this.#drawKill()) kill();
+      else finishJoin(running.server, runtime, () => {});
+    }
+    cluster.queue.after(POLL_MS, () => this.#supervise(member, running));
+  }
+
+  /** The process has the old member's place in the network. */
+  #askPeer({ timers }: JoinRuntime, id: bigint, done: (peer: Running | undefined) => void): void {
+    const old = this.#old;
+    const itself = (): Running | undefined => (old.running?.clock.isPaused === false ? old.running : undefined);
+    timers.after(PEER_REQUEST_MS, () => done(id === old.id ? itself() : responder(this.#cluster, old, id)));
+  }
+
+  #runtime(clock: Pick<Timers, "after">, isAlive: () => boolean, kill: () => void): JoinRuntime {
+    const cluster = this.#cluster;
+    const after: Timers["after"] = (ms, wake) => clock.after(ms, () => void (isAlive() && wake()));
+    const log = (line: string, fields: object = {}): void =>
+      cluster.tell(this.#old, "member", `--join: ${[line, ...Object.values(fields)].join(", ")}`, "join");
+    return {
+      now: () => cluster.queue.nowMs,
+      timers: { after },
+      logger: { debug: log, info: log, warn: log, error: log },
+      call: (method, request, done) => {
+        if (!isAlive()) return;
+        if (method.path === ClusterService.memberRemove.path) this.#checkRemoval(request as MemberRemoveRequest);
+        const via = this.#operator.connection();
+        if (via === undefined) return void after(0, () => done({ error: { reason: "Unavailable", message: "down" } }));
+        via.unary(method, request, CALL_TIMEOUT_MS, (end) =>
+          after(0, () => {
+            if (end.kind === "ok") return done({ value: end.response });
+            done({ error: { reason: classify(method.path, end.status).code, message: end.status.message } });
+          }),
+        );
+        // The request is on its way, and nobody will see the response.
+        if (method.path !== ClusterService.memberList.path && this.#drawKill()) after(0, kill);
+      },
+    };
+  }
+
+  #drawKill(): boolean {
+    if (this.#killsLeft === 0 || !this.#random.chance(KILL_CHANCE)) return false;
+    this.#killsLeft--;
+    return true;
+  }
+
+  #checkRemoval({ ID }: MemberRemoveRequest): void {
+    if (this.#responding.has(ID))
+      violate(this.#cluster, "C24 running member removed", `${ID.toString(16)} has just responded, and is removed`);
+  }
+}
