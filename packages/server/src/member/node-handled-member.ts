@@ -47,7 +47,8 @@ export function handledMember(
     storageVersion: () => (reportsStorageVersion ? (storageVersionOf(cluster().version) ?? "unknown") : undefined),
     hasLeader: () => server.raft.lead !== NONE,
     afterElection: (done) => services.afterElection(done),
-    isLearner: () => isLearner(server),
+    // A member that has joined is not ready before it has applied its own addition.
+    isLearner: () => server.machine.parts.cluster.members.get(server.memberId)?.isLearner ?? true,
     alarms: () => alarmsOf(server),
     shortDisk: () => server.disk.shortDir,
     isRoomShort: () => server.isDiskLow || server.isAway,

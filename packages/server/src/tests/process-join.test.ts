@@ -8,7 +8,7 @@ import { describe, it } from "node:test";
 import { type Client, createClient } from "@quorate/client";
 import { ETCD_RELEASES, get, LabCluster, LabMember, newPlace, pairs } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { createCertificateAuthority } from "@quorate/testkit";
+import { createCertificateAuthority, request } from "@quorate/testkit";
 
 const JOINED = "joined the cluster as a voter";
 
@@ -88,7 +88,11 @@ describe("server/process-join", { concurrency: true }, () => {
     assert.deepEqual(await joiner.ended(), { code: 1, signal: null });
     await once(squatter.close(), "close");
     assert.deepEqual(await rolesOf(db), [" learner", "m1 voter"]);
+    await first.kill();
     await joiner.start(flags);
+    await logs(joiner, "starting local member");
+    assert.equal((await request(joiner.place.clientPort, "GET", "/readyz/non_learner")).status, 503);
+    await cluster.boot(first);
     await logs(joiner, JOINED);
     assert.doesNotMatch(joiner.process.output(), /as a learner/);
     assert.deepEqual(await rolesOf(db), ["m1 voter", "m3 voter"]);
