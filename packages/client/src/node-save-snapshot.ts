@@ -5,6 +5,8 @@ import { basename, dirname, join } from "node:path";
 
 const DIGEST_BYTES = 32;
 const WRITE_BYTES = 1024 * 1024;
+/** A single sync of gigabytes at the end would delay the syncs of other files, such as a backup's change log. */
+const SYNC_BYTES = 32 * 1024 * 1024;
 
 /** Resolves to the size. `chunks` end with the SHA-256 of what precedes it. After a failure, `path` is unchanged. */
 export async function saveSnapshot(path: string, chunks: AsyncIterable<Uint8Array>): Promise<number> {
@@ -39,6 +41,7 @@ async function writeVerified(file: FileHandle, chunks: AsyncIterable<Uint8Array>
     tail = unhashed.subarray(-DIGEST_BYTES);
     size += batch.length;
     await file.writeFile(batch);
+    if (size % SYNC_BYTES < batch.length) await file.datasync();
   }
   if (size <= DIGEST_BYTES || !hash.digest().equals(tail))
     throw new Error("the snapshot is damaged or incomplete: its SHA-256 does not match");

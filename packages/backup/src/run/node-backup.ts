@@ -218,7 +218,7 @@ class Backup implements RunningBackup {
       await this.#removeExpired(this.#folder.catalog, Date.now() - retentionMs);
       this.#worked("retention");
     }
-    await sleep(Math.min(MINUTE_MS, retentionMs), undefined, { signal });
+    await sleep(Math.min(MINUTE_MS, Math.max(1_000, retentionMs)), undefined, { signal });
   }
 
   async #removeExpired(catalog: Catalog, cutoffMs: number): Promise<void> {

@@ -1,9 +1,9 @@
 /** `backup run`: connects the flags, the signals and the metrics endpoint to a running backup. */
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import { type RunningBackup, renderBackupMetrics, startBackup } from "@quorate/backup";
+import { formatTime, type RunningBackup, renderBackupMetrics, startBackup } from "@quorate/backup";
 import { messageOf } from "@quorate/base";
-import { createClient } from "@quorate/client";
+import { createClient, type TlsOptions } from "@quorate/client";
 import { quote } from "@quorate/flags";
 import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
 import { type Command, command } from "../ctl/command.ts";
@@ -28,11 +28,14 @@ export const run: Command = command({
     segmentInterval: option("DURATION", "finish a file of changes after this long; default 5m", longDuration),
     listenMetrics: option("HOST:PORT", "serve /metrics and /livez there", address),
   },
-  async run({ out, connectOptions, interruption }, _, flags) {
+  async run({ out, connectOptions, readTls, interruption }, _, flags) {
     if (!flags.to) throw usageError("--to is missing: name the folder for the backup");
-    // Like other commands that keep running, it also uses the members that the endpoints name.
-    const client = createClient({ ...(await connectOptions()), sync: undefined });
+    const options = await connectOptions();
+    const tls = typeof options.tls === "object" ? renewing(options.tls, readTls) : options.tls;
+    // Like other commands that keep running, it also uses the other members of the cluster.
+    const client = createClient({ ...options, tls, sync: undefined });
     const signal = interruption();
+    const report = (message: string): void => out.note(`${formatTime(Date.now())} ${message}`);
     let backup: RunningBackup | undefined;
     let server: Server | undefined;
     try {
@@ -42,10 +45,11 @@ export const run: Command = command({
         retentionMs: flags.retention,
         snapshotIntervalMs: flags.snapshotInterval,
         segmentIntervalMs: flags.segmentInterval,
-        report: (message) => out.note(`${new Date().toISOString()} ${message}`),
+        report,
         progress: (message) => out.progress(message),
       });
       if (flags.listenMetrics !== undefined) server = await serveMetrics(flags.listenMetrics, backup);
+      report(`Connecting to ${options.endpoints.join(", ")}`);
       if (!signal.aborted) await Promise.race([backup.done, once(signal, "abort")]);
     } finally {
       server?.close().closeAllConnections();
@@ -56,6 +60,19 @@ export const run: Command = command({
     await backup.done;
   },
 });
+
+/** Each connection uses the current files. If they cannot be read, as in the middle of a renewal, it uses the last. */
+function renewing(first: TlsOptions, read: () => TlsOptions | undefined): () => TlsOptions {
+  let last = first;
+  return () => {
+    try {
+      last = { ...first, ...read() };
+    } catch {
+      // The connection reports it if these are no longer valid.
+    }
+    return last;
+  };
+}
 
 async function serveMetrics({ host, port }: Address, backup: RunningBackup): Promise<Server> {
   const server = createServer(({ url = "" }, response) => {

@@ -1,5 +1,5 @@
 /** The rows of the command table, from which parsing, help and completion are generated, and what a command gets. */
-import type { Client, ConnectOptions } from "@quorate/client";
+import type { Client, ConnectOptions, TlsOptions } from "@quorate/client";
 import type { Globals } from "./global-flags.ts";
 import type { Output } from "./output.ts";
 
@@ -28,6 +28,8 @@ export type Context = {
   connect(options?: { readonly follow?: boolean }): Promise<Client>;
   /** What the connection flags say, for a command that makes its own clients. */
   connectOptions(): Promise<ConnectOptions & { readonly endpoints: readonly string[] }>;
+  /** Reads the files of the TLS flags again, for a command that outlives its certificates. */
+  readTls(): TlsOptions | undefined;
   /** The connection and output flags of the command line, without those from variables. */
   readonly givenFlags: Partial<Globals>;
   /** `--command-timeout`, if it was given. Clients apply it already; long calls use it to replace their own limit. */

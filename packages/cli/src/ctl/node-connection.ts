@@ -70,7 +70,13 @@ function adviceOn(problems: string, { endpoints }: ConnectOptions): string {
     : "Check --endpoints or ETCDCTL_ENDPOINTS. To wait for a member that is starting, give --dial-timeout.";
 }
 
-function tlsOf({ cacert, cert, key, insecureTransport, insecureSkipTlsVerify }: Globals): TlsOptions | undefined {
+export function tlsOf({
+  cacert,
+  cert,
+  key,
+  insecureTransport,
+  insecureSkipTlsVerify,
+}: Globals): TlsOptions | undefined {
   if (!cacert && !cert && !key && insecureTransport && !insecureSkipTlsVerify) return undefined;
   return {
     ca: readPem("--cacert", cacert),

@@ -4,7 +4,7 @@ import { errorText, printable, redactCommandLine } from "@quorate/flags";
 import type { Command, Context } from "./command.ts";
 import { EXIT, Failure, failureOf, hasCode } from "./failure.ts";
 import { type Globals, globalsOfEnvironment, mergeGlobals } from "./global-flags.ts";
-import { connectOptionsOf, connectOrExplain } from "./node-connection.ts";
+import { connectOptionsOf, connectOrExplain, tlsOf } from "./node-connection.ts";
 import { type Invocation, parseCommandLine } from "./node-parse.ts";
 import { abortOnSignals, ask, StdioSink } from "./node-stdio.ts";
 import { Output } from "./output.ts";
@@ -47,6 +47,7 @@ async function run(line: Invocation, words: readonly string[], { stdout, stderr,
       return client;
     },
     connectOptions: options,
+    readTls: () => tlsOf(globals),
     givenFlags: line.globals,
     timeoutMs: globals.commandTimeout,
     interruption: once(() => {

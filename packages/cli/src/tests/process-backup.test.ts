@@ -99,7 +99,7 @@ describe("cli/process-backup", () => {
     assert.deepEqual([code, out.split("\t").slice(0, 2)], [0, ["restorable", `${first}-${revision}`]]);
   });
 
-  it("waits for a cluster with TLS and auth, needs root there, and does not mix it into another backup", async (t) => {
+  it("waits for a cluster with a renewed CA and auth, and refuses another cluster for its folder", async (t) => {
     const secure = new LabCluster({ mode: "spawned", size: 1 });
     t.after(() => secure.stop());
     const member = await secure.place();
@@ -109,12 +109,16 @@ describe("cli/process-backup", () => {
       return join(secure.root, name);
     };
     const url = `https://127.0.0.1:${member.place.clientPort}`;
-    const anonymous = new Ctl({ ETCDCTL_ENDPOINTS: url, ETCDCTL_CACERT: file("ca.pem", ca) });
+    const anonymous = new Ctl({
+      ETCDCTL_ENDPOINTS: url,
+      ETCDCTL_CACERT: file("ca.pem", createCertificateAuthority("old").ca),
+    });
     const root = anonymous.with({ ETCDCTL_USER: "root:secret" });
     const dir = tempFolder();
     const running = root.start("backup", "run", "--to", dir, "--command-timeout", "2s");
     await running.shows(/cannot save changes, and will keep trying: .*127\.0\.0\.1/);
 
+    file("ca.pem", ca);
     const { cert, key } = issue("member");
     const tls = [`--cert-file=${file("cert.pem", cert)}`, `--key-file=${file("key.pem", key)}`, "--bcrypt-cost=4"];
     await secure.boot(member, [...tls, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`]);
@@ -133,6 +137,35 @@ describe("cli/process-backup", () => {
     const other = await ctl.run("backup", "run", "--to", dir);
     assert.equal(other.code, 4);
     assert.match(other.err, /holds the history of another cluster: the cluster's id is/);
+  });
+
+  it("does not take a restore with --bump-revision for a gap, although the cluster's id is the same", async (t) => {
+    const single = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
+    const member = single.members[0]!;
+    const { name, dataDir, clientPort } = member.place;
+    const dir = tempFolder();
+    const run = (): Running => local.start("backup", "run", "--to", dir, "--endpoints", urlOf(clientPort));
+    const first = run();
+    await saved(dir, 1);
+    await first.stop("SIGTERM");
+    await member.kill();
+    rmSync(dataDir, { recursive: true });
+    const restored = await local.run(
+      ...["snapshot", "restore", join(dir, (await readCatalog(dir)).snapshots[0]!.name), "--data-dir", dataDir],
+      ...[
+        "--name",
+        name,
+        `--initial-cluster=${name}=${member.peerUrl}`,
+        "--initial-advertise-peer-urls",
+        member.peerUrl,
+      ],
+      ...["--bump-revision=1000000", "--mark-compacted"],
+    );
+    assert.equal(restored.code, 0, restored.err);
+    await single.boot(member);
+    const { code, err } = await run().ended;
+    assert.equal(code, 4);
+    assert.match(err, /its revision has jumped from 1 to 1000000/);
   });
 
   it("refuses wrong flags", async () => {
