@@ -94,7 +94,7 @@ export {
   storedHardState,
 } from "./ready.ts";
 export { type ReadyParts, splitReady } from "./split-ready.ts";
-export { type BasicStatus, type Status, statusToJson } from "./status.ts";
+export { type BasicStatus, type Inspection, type Status, statusToJson } from "./status.ts";
 export type { Storage } from "./storage.ts";
 export type { TraceEvent, TraceLogger, TraceMessage, TraceProposal } from "./trace-event.ts";
 export { Inflights } from "./tracker/inflights.ts";

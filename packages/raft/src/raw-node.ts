@@ -31,7 +31,7 @@ import { hardState, type Raft, softState } from "./raft.ts";
 import { buildReady, hasReady, type Ready, storageAppendResponse, storageApplyResponse, type Told } from "./ready.ts";
 import { becomeFollower } from "./roles.ts";
 import { traceState } from "./state-trace.ts";
-import { type BasicStatus, basicStatus, type Status, status } from "./status.ts";
+import { type BasicStatus, basicStatus, type Inspection, inspect, type Status, status } from "./status.ts";
 import { step } from "./step.ts";
 import { tick } from "./tick.ts";
 import type { Progress } from "./tracker/progress.ts";
@@ -164,6 +164,11 @@ export class RawNode {
 
   basicStatus(): BasicStatus {
     return basicStatus(this.#raft);
+  }
+
+  /** Reads the whole log from the storage, so it is for debugging and for small logs. Changes nothing. */
+  inspect(): Inspection {
+    return inspect(this.#raft);
   }
 
   /** Visits every peer's progress, ascending; the records are live and must not be kept or changed. */

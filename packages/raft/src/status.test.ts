@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { newHardState } from "@quorate/proto";
+import { MessageType, newConfState, newHardState, newMessage, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
+import { MemoryStorage } from "./memory-storage.ts";
+import { RawNode, setRandomizedElectionTimeout } from "./raw-node.ts";
 import { type Status, statusToJson } from "./status.ts";
 import { Progress, ProgressState } from "./tracker/progress.ts";
 import { emptyConfig } from "./tracker/tracker.ts";
@@ -42,5 +44,37 @@ describe("raft/status", () => {
       statusToJson(leader),
       /"progress":\{"1f":\{"match":4,"next":5,"state":"StateReplicate"\}\},"leadtransferee":"1f"\}$/,
     );
+  });
+
+  it("shows the election timer, unstored entries and both outboxes, and leaves them for the next Ready", () => {
+    const storage = new MemoryStorage();
+    const metadata = newSnapshotMetadata({ index: 4, term: 1, confState: newConfState({ voters: [1n, 2n] }) });
+    storage.applySnapshot(newSnapshot({ metadata }));
+    storage.setHardState(newHardState({ term: 1, commit: 4 }));
+    const node = new RawNode({ id: 1n, electionTick: 10, heartbeatTick: 1, maxInflightMsgs: 8, storage });
+    setRandomizedElectionTimeout(node, 13);
+    node.tick();
+    const idle = { firstIndex: 5, entries: [], messages: [], messagesAfterAppend: [] };
+    assert.deepEqual(node.inspect(), { electionElapsed: 1, electionTimeout: 13, ...idle });
+
+    node.campaign();
+    storage.save(node.ready());
+    node.advance();
+    node.step(newMessage({ type: MessageType.MsgVoteResp, from: 2n, to: 1n, term: 2 }));
+    const { entries, messages, messagesAfterAppend } = node.inspect();
+    assert.deepEqual(
+      entries.map(({ index, term }) => [index, term]),
+      [[5, 2]],
+    );
+    assert.deepEqual(
+      messages.map(({ type, to }) => [type, to]),
+      [[MessageType.MsgApp, 2n]],
+    );
+    assert.deepEqual(
+      messagesAfterAppend.map(({ type, to }) => [type, to]),
+      [[MessageType.MsgAppResp, 1n]],
+    );
+    const ready = node.ready();
+    assert.deepEqual([ready.entries, ready.messages], [entries, messages]);
   });
 });

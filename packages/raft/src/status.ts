@@ -1,5 +1,5 @@
 /** What a member says about itself when asked. Copies: a status never changes after it was taken. */
-import type { HardState } from "@quorate/proto";
+import type { Entry, HardState, Message } from "@quorate/proto";
 import { hardState, isLeader, type Raft } from "./raft.ts";
 import { type Progress, progressStateName } from "./tracker/progress.ts";
 import type { TrackerConfig } from "./tracker/tracker.ts";
@@ -22,6 +22,22 @@ export type Status = BasicStatus & {
   readonly progress: ReadonlyMap<NodeId, Progress>;
 };
 
+/** The state that `Status` leaves out, for tools that show raft at work. Entries and messages must not be changed. */
+export type Inspection = {
+  /** Ticks since the election timer was reset. On a leader, since the last check of the quorum. */
+  readonly electionElapsed: number;
+  /** The randomized number of ticks after which a member that does not lead campaigns. */
+  readonly electionTimeout: number;
+  /** Entries before this index are in a snapshot. */
+  readonly firstIndex: Index;
+  /** The log from `firstIndex` on, including the entries that are not stored yet. */
+  readonly entries: readonly Entry[];
+  /** Messages for the next Ready that may be sent at once. */
+  readonly messages: readonly Message[];
+  /** Messages for the next Ready that wait for its append. */
+  readonly messagesAfterAppend: readonly Message[];
+};
+
 export function basicStatus(r: Raft): BasicStatus {
   return {
     id: r.id,
@@ -38,6 +54,18 @@ export function status(r: Raft): Status {
   const progress = new Map<NodeId, Progress>();
   if (isLeader(r)) for (const peer of r.tracker.peers) progress.set(peer.id, peer.clone());
   return { ...basicStatus(r), progress };
+}
+
+export function inspect(r: Raft): Inspection {
+  const firstIndex = r.log.firstIndex();
+  return {
+    electionElapsed: r.electionElapsed,
+    electionTimeout: r.randomizedElectionTimeout,
+    firstIndex,
+    entries: r.log.entries(firstIndex, Number.POSITIVE_INFINITY),
+    messages: r.messages.slice(),
+    messagesAfterAppend: r.messagesAfterAppend.slice(),
+  };
 }
 
 /** etcd's JSON form: hex ids, progress by id. */
