@@ -12,6 +12,7 @@ import { withConstants } from "./package/constants.ts";
 import { bundleDashboard } from "./package/dashboard-bundle.ts";
 import { entryDeclarations, standaloneDeclarations } from "./package/declarations.ts";
 import { withPlainFields } from "./package/fields.ts";
+import { buildPlaygroundPage } from "./package/playground-page.ts";
 import { replaceFolder } from "./package/replace-folder.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -108,6 +109,7 @@ replaceFolder(
     ...entryDeclarations(libraries),
     ...commonJs,
     ...[...(await bundleDashboard())].map(([name, text]) => [join("ui", name), text] as const),
+    ["playground.html", await buildPlaygroundPage()],
     ...(await bundleCommands(ROOT, (name) => fileOf(`cli/${name}`, "js"))),
   ]),
 );

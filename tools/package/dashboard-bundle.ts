@@ -1,25 +1,31 @@
 /** Bundles the dashboard for browsers. Scripts and styles have a hash in their names, so that they can be cached. */
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { build } from "esbuild";
+import { type BuildOptions, build } from "esbuild";
 
 const ROOT = join(import.meta.dirname, "../../..");
-const SOURCES = join(ROOT, "packages/dashboard/src");
+export const SOURCES: string = join(ROOT, "packages/dashboard/src");
+
+export const BROWSER_BUILD: BuildOptions & { metafile: true; write: false } = {
+  outdir: join(ROOT, "dist/ui"),
+  bundle: true,
+  minify: true,
+  format: "esm",
+  target: "es2023",
+  // The playground's tour reads the walkthroughs.
+  loader: { ".md": "text" },
+  logLevel: "warning",
+  metafile: true,
+  write: false,
+};
 
 /** Returns the files of `dist/ui` by their names. */
 export async function bundleDashboard(): Promise<Map<string, string>> {
   const { outputFiles, metafile } = await build({
+    ...BROWSER_BUILD,
     entryPoints: [join(SOURCES, "main.ts"), join(SOURCES, "styles/app.css")],
     entryNames: "[name]-[hash]",
-    outdir: join(ROOT, "dist/ui"),
-    bundle: true,
     splitting: true,
-    minify: true,
-    format: "esm",
-    target: "es2023",
-    logLevel: "warning",
-    metafile: true,
-    write: false,
   });
   const files = new Map(outputFiles.map(({ path, text }) => [basename(path), text]));
   const hashed = (start: string): string => `"${[...files.keys()].find((name) => name.startsWith(start))}"`;
@@ -30,7 +36,7 @@ export async function bundleDashboard(): Promise<Map<string, string>> {
   return files;
 }
 
-function licensesOf(inputs: readonly string[]): string {
+export function licensesOf(inputs: readonly string[]): string {
   const names = new Set(inputs.flatMap((path) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []));
   const texts = [...names].map((name) => `${name}\n\n${readFileSync(join(ROOT, "node_modules", name, "LICENSE"))}`);
   return texts.sort().join("\n\n");

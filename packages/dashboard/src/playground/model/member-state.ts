@@ -1,0 +1,73 @@
+/** Reads a member's state from raft and from its disk. Nothing here changes either. */
+import { type Inspection, type MemoryStorage, progressStateName, StateType, type Status } from "@quorate/raft";
+import type { MemberId } from "./settings.ts";
+import type { MemberState, Role } from "./state.ts";
+import { readEntry, Store } from "./store.ts";
+
+const ROLES: Readonly<Record<StateType, Role>> = {
+  [StateType.Follower]: "follower",
+  [StateType.PreCandidate]: "preCandidate",
+  [StateType.Candidate]: "candidate",
+  [StateType.Leader]: "leader",
+};
+
+export function roleOf(state: StateType): Role {
+  return ROLES[state];
+}
+
+/** The part of a running member's state that raft knows. */
+export function stateOfRaft(
+  { id, raftState, hardState, lead, progress }: Status,
+  inspection: Inspection,
+  disk: MemoryStorage,
+) {
+  const { electionElapsed, electionTimeout, firstIndex, entries } = inspection;
+  const role = roleOf(raftState);
+  const compacted = firstIndex - 1;
+  // Until its next sync the disk may have entries that raft has replaced, or lack a snapshot that raft has received.
+  const lastStored = entries.findLast(({ index, term }) => index <= disk.lastIndex() && disk.term(index) === term);
+  return {
+    id: Number(id),
+    role,
+    term: hardState.term,
+    vote: Number(hardState.vote),
+    leader: Number(lead),
+    electionTimer: role === "leader" ? undefined : { elapsed: electionElapsed, timeout: electionTimeout },
+    compacted,
+    entries: entries.map(readEntry),
+    stored: lastStored?.index ?? Math.min(compacted, disk.initialState().hardState.commit),
+    committed: hardState.commit,
+    progress: [...progress.values()].map((peer) => ({
+      id: Number(peer.id),
+      match: peer.match,
+      next: peer.next,
+      state: progressStateName(peer.state).replace("State", "").toLowerCase(),
+    })),
+  } satisfies Partial<MemberState>;
+}
+
+/** A stopped member is what its disk has. It will apply the entries after its snapshot again. */
+export function stateOfDisk(id: MemberId, disk: MemoryStorage): MemberState {
+  const { hardState } = disk.initialState();
+  const [first, last] = [disk.firstIndex(), disk.lastIndex()];
+  const store = new Store(disk.snapshot());
+  return {
+    id,
+    role: "stopped",
+    term: hardState.term,
+    vote: Number(hardState.vote),
+    leader: 0,
+    electionTimer: undefined,
+    compacted: first - 1,
+    entries: first > last ? [] : disk.entries(first, last + 1, Infinity).map(readEntry),
+    stored: last,
+    committed: hardState.commit,
+    applied: store.applied,
+    progress: [],
+    store: store.values,
+    waitingRequests: [],
+    outbox: [],
+    afterSync: [],
+    isSyncing: false,
+  };
+}

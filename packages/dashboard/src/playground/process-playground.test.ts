@@ -1,0 +1,161 @@
+import assert from "node:assert/strict";
+import { copyFileSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { it } from "node:test";
+import { pathToFileURL } from "node:url";
+import { tempFolder } from "@quorate/testkit";
+import type { Locator, Page } from "playwright-core";
+import { describeInBrowser } from "../testing/node-browser-lab.ts";
+import { parseWalkthrough } from "./tour/walkthrough.ts";
+
+const ROOT = join(import.meta.dirname, "../../../..");
+
+const button = (page: Page, name: string | RegExp): Locator => page.getByRole("button", { name, exact: true });
+const see = (page: Page, text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();
+
+/** The model is paused and deterministic, so the number of steps does not depend on the machine. */
+function stepUntil(page: Page, text: RegExp): Promise<void> {
+  return page.evaluate(async (wanted) => {
+    const main = document.querySelector("main")!;
+    for (let i = 0; i < 300; i++) {
+      if (wanted.test(main.textContent)) return;
+      await new Promise((rendered) => {
+        const observer = new MutationObserver(() => rendered(observer.disconnect()));
+        observer.observe(main, { subtree: true, characterData: true, attributes: true, childList: true });
+        document.dispatchEvent(new KeyboardEvent("keydown", { key: "n" }));
+      });
+    }
+    throw new Error(`the page never showed ${wanted}: ${main.textContent}`);
+  }, text);
+}
+
+describeInBrowser("dashboard/playground", { size: 1 }, (lab) => {
+  it("elects a leader, replicates, and replaces the entry of an isolated leader, message by message", async (t) => {
+    const page = await lab.open(t, "#/playground");
+    await button(page, "Run").waitFor();
+    await see(page, "The logs are empty");
+    await lab.check(page, "playground-start");
+
+    await button(page, "Time out").click();
+    await button(page, "Member 1 Pre-candidate term 0").waitFor();
+    await page.getByRole("button", { name: /^MsgPreVote 1→4/ }).click();
+    await see(page, "Member 1 asks whether member 4 would vote for it in term 1.");
+    await button(page, "Drop MsgPreVote 1→4").click();
+    await page.getByText("Lost", { exact: true }).waitFor();
+    await stepUntil(page, /MsgVoteResp/);
+    await lab.check(page, "playground-election");
+
+    await stepUntil(page, /Member 1 leads in term 1\./);
+    await page.keyboard.press("3");
+    await button(page, "Propose here").click();
+    await stepUntil(page, /Member 3 has applied x=1/);
+    await button(page, /^Member 1 /).press("Enter");
+    await button(page, "Isolate").click();
+    await button(page, "Propose here").click();
+    await button(page, /^Member 5 /).click();
+    await button(page, "Stop").click();
+    await stepUntil(page, /Member \d wins the election for term [2-9]/);
+    await stepUntil(page, /commits up to index 3/);
+    await page.keyboard.press("p");
+    await page.keyboard.press("n");
+    await page.getByRole("row", { name: /^1 .* stored 3 committed 2 applied 2 .*y=2 term 1$/ }).waitFor();
+    await lab.check(page, "playground-partition");
+
+    await page.keyboard.press("s");
+    await page.keyboard.press("1");
+    await page.keyboard.press("i");
+    await stepUntil(page, /Member 1 replaces its uncommitted entries from index 3/);
+    assert.equal(await page.getByRole("cell", { name: /y=2/ }).count(), 0);
+  });
+
+  it("runs by itself unless motion is reduced, and brings a member back with a snapshot", async (t) => {
+    const page = await lab.open(t, "#/playground", { context: { reducedMotion: "no-preference" } });
+    await button(page, "16×").click();
+    await see(page, /^Member \d leads in term/);
+    await button(page, "Pause").click();
+    await button(page, "Start over").click();
+    await see(page, "The logs are empty");
+    await button(page, "Time out").click();
+    await stepUntil(page, /commits up to index 1/);
+    for (const key of "5spppppppp") await page.keyboard.press(key);
+    await page.keyboard.press("r");
+    await see(page, "Member 1 takes a snapshot");
+    for (const key of "rs") await page.keyboard.press(key);
+    await stepUntil(page, /Member 5 restores the leader's snapshot/);
+    await page.locator('[data-link="2-3"]').click({ force: true });
+    await see(page, "The link between 2 and 3 is cut.");
+    await page.emulateMedia({ reducedMotion: "reduce" });
+    await lab.check(page, "playground-snapshot");
+
+    for (const key of "1i2i3i4in") await page.keyboard.press(key);
+    await see(page, "No message can be sent");
+    await see(page, /^No quorum/);
+  });
+
+  it("tours all steps with the text of both walkthroughs", async (t) => {
+    const page = await lab.open(t, "#/playground/tour?step=nonsense");
+    for (const [language, file] of [
+      ["English", "walkthrough.md"],
+      ["中文", "walkthrough.zh-CN.md"],
+    ] as const) {
+      await button(page, language).click();
+      await page.locator(".pg-steps a").first().click();
+      for (const { what, why, where } of parseWalkthrough(readFileSync(join(ROOT, "docs", file), "utf8"))) {
+        const texts = [what, why, where].map((text) => text.replaceAll("`", ""));
+        await texts.reduce((card, hasText) => card.filter({ hasText }), page.locator(".pg-step")).waitFor();
+        await page.keyboard.press("ArrowRight");
+      }
+    }
+    assert.match(page.url(), /#\/playground\/tour\?step=28&lang=zh-CN$/);
+    assert.equal(await page.locator(".pg").getAttribute("lang"), "zh-CN");
+    await lab.check(page, "playground-tour-28-chinese");
+  });
+
+  it("links to a step, orders the steps by time, and continues in free play", async (t) => {
+    const page = await lab.open(t, "#/playground/tour?step=13");
+    await see(page, "This jumps ahead in time: it happens after step 28.");
+    await page.getByRole("row", { name: /^1 Leader stored 2 committed 2 applied 1/ }).waitFor();
+    await lab.check(page, "playground-tour-13");
+    await button(page, "By time").click();
+    await button(page, "Previous").click();
+    await see(page, "Step 28 of 28");
+    await page.goBack();
+    await see(page, "Step 13 of 28");
+    await page.getByRole("link", { name: "Step 25", exact: true }).click();
+    await button(page, "Play from here").click();
+    await button(page, "Stop").click();
+    await stepUntil(page, /commits up to index 3/);
+    await page.getByRole("row", { name: /^2 .*greeting=hello/ }).waitFor();
+  });
+
+  it("works as one file, without any request, in the browser's language", async (t) => {
+    const file = join(tempFolder(), "alone.html");
+    copyFileSync(join(ROOT, "dist/playground.html"), file);
+    const url = pathToFileURL(file).href;
+    const page = await lab.open(t, "", { url: "about:blank", context: { locale: "zh-CN" } });
+    const requests: string[] = [];
+    page.on("request", (request) => requests.push(request.url()));
+    await page.goto(url);
+    await button(page, "提案").click();
+    await stepUntil(page, /成员 1 已应用 x=1/);
+    await lab.check(page, "playground-file-chinese");
+    await page.goto(`${url}#/playground/tour?step=15&lang=en`);
+    await see(page, "Step 15 of 28");
+    await lab.check(page, "playground-file-tour-15");
+    assert.deepEqual(requests, [url]);
+  });
+
+  it("is loaded only when it is opened, and needs no login", async (t) => {
+    await lab.enableAuth();
+    const page = await lab.open(t, "#/keys", { expectFailedRequests: true });
+    await page.getByLabel("Password", { exact: true }).waitFor();
+    const loads = (): Promise<number> =>
+      page.evaluate(
+        () => performance.getEntriesByType("resource").filter(({ name }) => /playground/.test(name)).length,
+      );
+    assert.equal(await loads(), 0);
+    await page.getByRole("link", { name: "Playground" }).click();
+    await button(page, "Next message").waitFor();
+    assert.equal(await loads(), 1);
+  });
+});

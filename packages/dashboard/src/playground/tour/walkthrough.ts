@@ -1,0 +1,35 @@
+/**
+ * Reads the steps of docs/walkthrough.md and of its translation. The build puts both pages into the playground, so
+ * they are the only source of the tour's text.
+ */
+
+/** The cells of one table row, in Markdown with code spans only. */
+export type StepText = {
+  readonly number: number;
+  readonly section: string;
+  readonly what: string;
+  readonly where: string;
+  readonly why: string;
+};
+
+/** "Ditto" in the Chinese page. */
+const SAME_AS_ABOVE = "\u540c\u4e0a";
+
+/** @throws Error if a row is incomplete or out of order. */
+export function parseWalkthrough(markdown: string): StepText[] {
+  const steps: StepText[] = [];
+  let section = "";
+  for (const line of markdown.split(/\r?\n/)) {
+    // A heading ends with the range of its steps in parentheses, which are full-width in Chinese.
+    if (line.startsWith("## ")) section = line.slice("## ".length).replace(/\s*[(\uff08].*/, "");
+    if (!/^\| \d+ \|/.test(line)) continue;
+    const cells = line.split("|").slice(1, -1);
+    const [number, what, where, why] = cells.map((cell) => cell.trim());
+    if (!what || !where || !why || cells.length !== 4 || Number(number) !== steps.length + 1) {
+      throw new Error(`expected step ${steps.length + 1} with four cells, found: ${line}`);
+    }
+    const place = where === SAME_AS_ABOVE ? (steps.at(-1)?.where ?? where) : where;
+    steps.push({ number: steps.length + 1, section, what, where: place, why });
+  }
+  return steps;
+}
