@@ -11,7 +11,7 @@ const MAX_RECORDINGS = 16;
 /** The member that began a trace may die before it ends it. */
 const ABANDONED_AFTER_MS = 30_000;
 /** How long the end of a trace waits for a member that is behind. */
-export const COMPLETION_MS = 2_000;
+export const COMPLETION_MS = 5_000;
 /** A short put starts with its key: after the tags and one-byte lengths of the put and of the key. */
 const KEY_OFFSET = 4;
 

@@ -24,7 +24,8 @@ import { COMPLETION_MS, RECEIVED, type Recording, SENT, type TraceRecorder } fro
 const VALUE = bytesFromLatin1("Trace a write");
 const LEASE_SECONDS = 30;
 const POSITIVE_ID = (1n << 63n) - 1n;
-const PEER_TIMEOUT_MS = 2_000;
+/** Only a peer that hangs takes this long: one that is down is not asked. */
+const PEER_TIMEOUT_MS = 5_000;
 
 export type TracerDeps = {
   readonly server: MemberServer;

@@ -150,10 +150,8 @@ describe("server/dashboard-service: three members", () => {
     await assert.rejects(ann.call(Dashboard.traceWrite, {}), { code: "PermissionDenied" });
     await assert.rejects(admin.call(Dashboard.reportByPassword, { name: "root", password: ROOT.password }), /log in/);
     const report = await reportWith(lab, root, ALL);
-    assert.deepEqual(report.members[0]!.report!.raft!.entries.map(({ kind, size }) => [kind, size]).at(-1), [
-      "auth",
-      0,
-    ]);
+    const { entries } = report.members[0]!.report!.raft!;
+    assert.deepEqual([...new Set(entries.flatMap(({ kind, size }) => (kind === "auth" ? [size] : [])))], [0]);
     assert.doesNotMatch(Buffer.from(Dashboard.report.encodeResponse(report)).toString("latin1"), /annabel|root|\$2/);
     assert.equal((await root.call(Dashboard.traceWrite, {})).isDeleted, true);
     const { clusterId } = report.header!;
@@ -246,6 +244,19 @@ describe("server/dashboard-service", () => {
     assert.deepEqual(await subjects(), ["server CN=first", "ca CN=our CA"]);
     install("second");
     assert.deepEqual(await subjects(), ["server CN=second", "ca CN=our CA"]);
+  });
+
+  it("obeys --dashboard, and still reports to its peers with off", async (t) => {
+    const lab = new LabCluster({ mode: "inside", size: 2 });
+    t.after(() => lab.stop());
+    const [first, second] = [await lab.place(), await lab.place()];
+    await Promise.all([lab.boot(first, ["--dashboard=read-only"]), lab.boot(second, ["--dashboard=off"])]);
+    const [readOnly, off] = [await pageOf(t, first), await pageOf(t, second)];
+    const { ID } = (await reportWith(lab, readOnly, [Contact.REPORTING, Contact.REPORTING])).members[0]!;
+    await assert.rejects(readOnly.call(Dashboard.traceWrite, {}), /read-only/);
+    await assert.rejects(readOnly.call(Dashboard.moveLeader, { targetID: ID }), /read-only/);
+    await assert.rejects(readOnly.call(Dashboard.defragment, { memberID: ID }), /read-only/);
+    await assert.rejects(off.call(Dashboard.report, {}), /turned off/);
   });
 
   it("shows a member of etcd as such, and traces a write that it leads", { skip: skipWithoutEtcd() }, async (t) => {
