@@ -1,12 +1,11 @@
 /** `quorate snapshot`: etcdutl's restore and status commands. A separate program, which a member never loads. */
 import { existsSync } from "node:fs";
-import { idToHex } from "@quorate/base";
 import { BboltImage } from "@quorate/storage";
 import type { Progress } from "@quorate/telemetry";
 import { runCommand } from "./node-command.ts";
 import { type RestoreRequest, readSnapshotCommand } from "./snapshot/command.ts";
 import { findMemberSource } from "./snapshot/node-member-source.ts";
-import { restoreSnapshot } from "./snapshot/node-restore.ts";
+import { describeMember, restoreSnapshot } from "./snapshot/node-restore.ts";
 import { BadFileError, checkCopy, withFile } from "./snapshot/node-saved-file.ts";
 import { formatStatus, type StatusFormat, statusOf } from "./snapshot/status.ts";
 
@@ -26,8 +25,7 @@ function status(file: string, format: StatusFormat, progress: Progress): string 
 
 async function restore(request: RestoreRequest, progress: Progress): Promise<undefined> {
   const { plan, revision } = await restoreSnapshot(request, progress);
-  const member = `member ${idToHex(plan.id)} of ${plan.members.length} in cluster ${idToHex(plan.clusterId)}`;
-  progress.say(`restored ${request.file} to ${request.dataDir}: revision ${revision}, ${member}`);
+  progress.say(`restored ${request.file} to ${request.dataDir}: revision ${revision}, ${describeMember(plan)}`);
 }
 
 await runCommand(async (argv, progress) => {

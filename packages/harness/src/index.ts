@@ -18,5 +18,6 @@ export {
 export { LabProxy } from "./node-lab-proxy.ts";
 export { ETCD_RELEASES, type LiveEtcd, startEtcd } from "./node-live-etcd.ts";
 export { MixedCluster } from "./node-mixed-cluster.ts";
+export { detachedKeys, keysAt, RandomWrites } from "./random-writes.ts";
 export * from "./requests.ts";
 export { stateOf, writeSome } from "./some-state.ts";

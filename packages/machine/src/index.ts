@@ -91,5 +91,6 @@ export {
 } from "./membership/version-table.ts";
 export { type MachineOptions, MachineRestore, openMachine } from "./open-machine.ts";
 export { fitsQuota, putCost, quotaCost, txnCost } from "./quota.ts";
+export { leaseKey } from "./schema.ts";
 export { UnknownEntryError } from "./unknown-entry.ts";
 export { isV2Request } from "./v2.ts";

@@ -41,7 +41,7 @@ const WRITE_OUT: Flag = {
   short: "w",
 };
 
-const RESTORE_FLAGS: readonly Flag[] = [
+export const RESTORE_FLAGS: readonly Flag[] = [
   flag("string", "name", "default", "name of this member"),
   flag("string", "data-dir", "", "directory to create; NAME.etcd if not set"),
   flag("string", "wal-dir", "", "directory for the WAL; inside the data directory if not set"),

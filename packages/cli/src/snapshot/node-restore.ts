@@ -47,21 +47,28 @@ import {
   openLmdbBackend,
   sha1,
 } from "@quorate/storage";
-import type { Progress } from "@quorate/telemetry";
 import { createMemberDir, isUnusedDir } from "../node-staged-member.ts";
 import type { RestoreRequest } from "./command.ts";
 import { findMemberSource, isRunning, type MemberSource, readEntriesAfter } from "./node-member-source.ts";
-import { BadFileError, checkSavedFile, missingHash } from "./node-saved-file.ts";
+import { BadFileError, checkSavedFile, missingHash, type Reporter } from "./node-saved-file.ts";
 
 /** The term of the initial log, as when etcd bootstraps a cluster. */
 const TERM = 1;
-/** Replayed entries are committed when their changes take this much memory. */
+/** Replayed changes are committed when they take this much memory. */
 const REPLAY_COMMIT_BYTES = 64 * 1024 * 1024;
 
-export type Restored = { readonly plan: ClusterPlan; readonly revision: number };
+export type Restored = { readonly plan: ClusterPlan; readonly revision: number; readonly sizeBytes: number };
+
+/** Changes that are applied on top of a snapshot. */
+export type Replay = {
+  /** About how much they add to the backend. */
+  readonly bytes: number;
+  /** Awaits `pace` after each change, which bounds the memory. Resolves to the revision after them. */
+  run(backend: HostBackend, pace: () => Promise<void> | undefined): Promise<number>;
+};
 
 /** @throws StartError, BadFileError or StorageError, and then leaves nothing behind. */
-export async function restoreSnapshot(request: RestoreRequest, progress: Progress): Promise<Restored> {
+export async function restoreSnapshot(request: RestoreRequest, progress: Reporter, replay?: Replay): Promise<Restored> {
   const { dataDir, walDir } = request;
   const plan = await planFirstStart(request.cluster, sha1, (host, { message }) =>
     progress.say(`cannot resolve the host ${host} of a peer URL yet: ${message}`),
@@ -70,12 +77,16 @@ export async function restoreSnapshot(request: RestoreRequest, progress: Progres
   const work = { request, progress };
   const member = await chooseSource(work);
   return createMemberDir({ root: dataDir, unfinished: UNFINISHED_RESTORE, walDir }, async (dir) => {
-    if (member === undefined) return fill(dir, plan, { image: request.file, entries: [] }, work);
+    if (member === undefined) return fill(dir, plan, { image: request.file, replay }, work);
     const source = await readMember(member, dir, work);
     const restored = await fill(dir, plan, source, work);
     rmSync(source.image);
     return restored;
   });
+}
+
+export function describeMember({ id, members, clusterId }: ClusterPlan): string {
+  return `member ${idToHex(id)} of ${members.length} in cluster ${idToHex(clusterId)}`;
 }
 
 /** Returns the stopped member that the file is a copy of. Otherwise verifies the file and returns undefined. */
@@ -94,8 +105,8 @@ async function chooseSource({ request: { file, skipHashCheck }, progress }: Work
   return undefined;
 }
 
-/** A bbolt file, and the entries to apply on top of it. */
-type Source = { readonly image: string; readonly entries: readonly Entry[] };
+/** `image` is a bbolt file. */
+type Source = { readonly image: string; readonly replay: Replay | undefined };
 
 /** Converts a member's backend to a bbolt file in `staging`, and reads the entries that only its WAL has. */
 async function readMember(member: MemberSource, staging: DataDir, { request, progress }: Work): Promise<Source> {
@@ -115,9 +126,9 @@ async function readMember(member: MemberSource, staging: DataDir, { request, pro
       await backend.close();
     }
     const entries = readEntriesAfter(member, backend.applied.index);
-    if (typeof entries !== "string") return { image, entries };
+    if (typeof entries !== "string") return { image, replay: entries.length > 0 ? replayOf(entries) : undefined };
     progress.say(`Warning: the newest writes may be missing, because the WAL cannot be used: ${entries}`);
-    return { image, entries: [] };
+    return { image, replay: undefined };
   } catch (error) {
     const advice = existsSync(file) ? `; to restore from ${file} alone, copy it to another directory` : "";
     throw new BadFileError(`${messageOf(error)}${advice}`, { cause: error });
@@ -125,25 +136,25 @@ async function readMember(member: MemberSource, staging: DataDir, { request, pro
 }
 
 /** Never overwrites existing data. The rule and the messages are etcd's. */
-function checkDirs({ dataDir: root, walDir }: RestoreRequest): void {
+export function checkDirs({ dataDir: root, walDir }: RestoreRequest): void {
   if (!isUnusedDir(root, UNFINISHED_RESTORE)) {
     throw new StartError("BadData", `data-dir ${quote(root)} not empty or could not be read`);
   }
   if (walDir !== undefined && existsSync(walDir)) throw new StartError("BadData", `wal-dir ${quote(walDir)} exists`);
 }
 
-type Work = { readonly request: RestoreRequest; readonly progress: Progress };
+type Work = { readonly request: RestoreRequest; readonly progress: Reporter };
 
 /** Writes everything under `member`. The WAL is last: it may be elsewhere, and it implies that the rest exists. */
 async function fill(
   dir: DataDir,
   plan: ClusterPlan,
-  { image, entries }: Source,
+  { image, replay }: Source,
   { request, progress }: Work,
 ): Promise<Restored> {
   const voters = plan.members.map(({ id }) => id);
   const metadata = newSnapshotMetadata({ index: voters.length, term: TERM, confState: newConfState({ voters }) });
-  const quotaBytes = entries.reduce((sum, { data }) => sum + (data?.length ?? 0), statSync(image).size);
+  const quotaBytes = statSync(image).size + (replay?.bytes ?? 0);
   const { file, lastKey } = await makeBackendOf(image, {
     dir,
     position: positionOf(metadata),
@@ -154,13 +165,14 @@ async function fill(
   const backend = await openLmdbBackend({ file, mapSizeBytes: mapBytes(quotaBytes), onFailure: () => {} });
   try {
     const imported = lastKey === undefined ? 0 : decodeRevision(lastKey).main;
-    const revision = (entries.length > 0 ? await replay(backend, entries) : imported) + request.bumpRevision;
+    const pace = () => (backend.bufferedBytes >= REPLAY_COMMIT_BYTES ? commit(backend) : undefined);
+    const revision = ((await replay?.run(backend, pace)) ?? imported) + request.bumpRevision;
     const data = addMembers(backend, plan, request.file);
     disarmAlarms(backend, progress);
     if (request.bumpRevision > 0) compactTo(backend, revision);
     await commit(backend);
     writeLog(dir, plan, { data, metadata });
-    return { plan, revision };
+    return { plan, revision, sizeBytes: backend.stats.sizeBytes };
   } finally {
     await backend.close();
   }
@@ -173,19 +185,24 @@ async function commit(backend: LmdbBackend): Promise<void> {
   await backend.flushed();
 }
 
-/** Applies entries of the old cluster, except its membership changes. Returns the revision after them. */
-async function replay(backend: LmdbBackend, entries: readonly Entry[]): Promise<number> {
-  const machine = openMachine(backend);
-  const options = { isWanted: () => false, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };
-  for (const { type, data } of entries) {
-    if (type === EntryType.EntryNormal) machine.apply({ index: machine.appliedIndex + 1, data }, options);
-    if (backend.bufferedBytes >= REPLAY_COMMIT_BYTES) await commit(backend);
-  }
-  return machine.parts.store.currentRev;
+/** Applies entries of the old cluster, except its membership changes. */
+function replayOf(entries: readonly Entry[]): Replay {
+  return {
+    bytes: entries.reduce((sum, { data }) => sum + (data?.length ?? 0), 0),
+    async run(backend, pace) {
+      const machine = openMachine(backend);
+      const options = { isWanted: () => false, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };
+      for (const { type, data } of entries) {
+        if (type === EntryType.EntryNormal) machine.apply({ index: machine.appliedIndex + 1, data }, options);
+        await pace();
+      }
+      return machine.parts.store.currentRev;
+    },
+  };
 }
 
 /** Alarms refer to old members, even if a new one gets the same ID. A new member over its quota raises its own. */
-function disarmAlarms(backend: HostBackend, progress: Progress): void {
+function disarmAlarms(backend: HostBackend, progress: Reporter): void {
   const alarms = new Alarms(backend);
   for (const { memberID, alarm } of alarms.list()) {
     alarms.apply({ action: AlarmAction.DEACTIVATE, memberID, alarm });

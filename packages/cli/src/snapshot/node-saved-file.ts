@@ -5,6 +5,8 @@ import { checkStamp, STAMP_BYTES } from "@quorate/server";
 import { BboltImage, type FileSource, hasDigest, newSha256, openFileSource, openSnapshot } from "@quorate/storage";
 import type { Progress } from "@quorate/telemetry";
 
+export type Reporter = Pick<Progress, "report" | "say">;
+
 /** A file cannot be used. The message names the file. */
 export class BadFileError extends Error {
   override readonly name = "BadFileError";
@@ -25,7 +27,7 @@ export function withFile<T>(path: string, read: (source: FileSource) => T): T {
 }
 
 /** Verifies the image and, unless skipped, its trailing SHA-256. @throws BadFileError */
-export function checkSavedFile(path: string, skipHashCheck: boolean, progress: Progress): void {
+export function checkSavedFile(path: string, skipHashCheck: boolean, progress: Reporter): void {
   withFile(path, (source) => {
     if (skipHashCheck) return checkCopy(path, source, progress);
     if (!hasDigest(source.size)) throw missingHash(path);
@@ -47,7 +49,7 @@ export function missingHash(path: string): BadFileError {
 }
 
 /** Verifies the image. For a file from a data directory, also verifies our checksum, if any, and reports its age. */
-export function checkCopy(path: string, source: FileSource, progress: Progress): void {
+export function checkCopy(path: string, source: FileSource, progress: Reporter): void {
   const image = new BboltImage(source);
   if (hasDigest(source.size)) return;
   const stamp = checkStamp(source, image);

@@ -15,7 +15,7 @@ export type Survey = {
 
 /** The default of --max-txn-ops, and a third of that of --max-request-bytes. */
 const BATCH_ROWS = 128;
-const BATCH_BYTES = 512 * 1024;
+export const BATCH_BYTES: number = 512 * 1024;
 
 export async function* rowsOf(chunks: AsyncIterable<Uint8Array>, prefix: Uint8Array): AsyncGenerator<Row, void> {
   for await (const line of linesOf(chunks)) {
@@ -90,7 +90,7 @@ export class Loader {
       this.count += rows.length;
       this.line = rows.at(-1)!.line;
     } catch (error) {
-      const isTooMany = hasCode(error, "InvalidArgument") && error.message.includes("too many operations");
+      const isTooMany = isTooManyOps(error);
       if (rows.length === 1 || !(isTooMany || hasCode(error, "RequestTooLarge"))) throw error;
       const half = Math.ceil(rows.length / 2);
       if (isTooMany) this.#maxRows = Math.min(this.#maxRows, half);
@@ -105,6 +105,11 @@ export class Loader {
     const granted = await Promise.all(ttls.map((ttl) => this.#db.leases.grant(ttl)));
     return new Map(granted.map(({ lease }, i) => [ttls[i], lease]));
   }
+}
+
+/** The transaction exceeds the members' --max-txn-ops. */
+export function isTooManyOps(error: unknown): boolean {
+  return hasCode(error, "InvalidArgument") && error.message.includes("too many operations");
 }
 
 function sizeOf({ key, value }: Row): number {

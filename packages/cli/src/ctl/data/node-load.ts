@@ -1,7 +1,8 @@
 /** `load`. It reads its input twice, first to check it and then to write it, so a pipe is copied to a file. */
-import { closeSync, fstatSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync, writeFileSync } from "node:fs";
 import { messageOf } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
+import { openTempFile } from "../../node-temp-file.ts";
 import { type Command, type Context, command } from "../command.ts";
 import { EXIT, Failure, failureOf, usageError } from "../failure.ts";
 import { counted } from "../text.ts";
@@ -77,10 +78,7 @@ function openInput(context: Context, file: string): Input {
 }
 
 function copied(source: AsyncIterable<Uint8Array>): Input {
-  const folder = mkdtempSync(`${process.getBuiltinModule("node:os").tmpdir()}/quorate-load-`);
-  const fd = openSync(`${folder}/input`, "wx+", 0o600);
-  // Deleted while it is open, so that not even a crash leaves the values behind.
-  rmSync(folder, { recursive: true });
+  const fd = openTempFile();
   async function* first(): AsyncGenerator<Uint8Array, void> {
     for await (const chunk of source) {
       try {

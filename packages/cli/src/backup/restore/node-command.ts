@@ -1,0 +1,94 @@
+/** The command line of `backup restore`, which creates a member's data directory, or with --prefix writes keys. */
+import { formatTime } from "@quorate/backup";
+import { type Command, type Context, command, type Flag, flagName } from "../../ctl/command.ts";
+import { usageError } from "../../ctl/failure.ts";
+import { option, text, toggle, whole } from "../../ctl/values.ts";
+import { RESTORE_FLAGS, type RestoreRequest, readSnapshotCommand } from "../../snapshot/command.ts";
+import { restoreMember } from "./node-member.ts";
+import { restorePrefix } from "./node-prefix.ts";
+import { Source, type Target } from "./node-source.ts";
+import { type Moment, parseTime } from "./time.ts";
+
+/** The flags of `snapshot restore`, whose own parser gets their values. */
+const MEMBER_FLAGS: Readonly<Record<string, Flag>> = Object.fromEntries(
+  RESTORE_FLAGS.map(({ name, form, initial, help }) => [
+    name.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase()),
+    form === "switch"
+      ? toggle(help)
+      : option(form === "number" ? "N" : "TEXT", initial === "" ? help : `${help}; default ${initial}`, text),
+  ]),
+);
+
+const PREFIX_FLAGS = {
+  deleteNew: toggle("with --prefix: delete the keys that the backup does not have"),
+  onlyMissing: toggle("with --prefix: only create keys, and change none"),
+  dryRun: toggle("with --prefix: only list the differences"),
+  yes: toggle("with --prefix: do not ask", { short: "y" }),
+};
+
+type Values = Readonly<Record<string, unknown>>;
+
+export const restore: Command = command({
+  name: "restore",
+  summary: "restore a member, or the keys of a prefix",
+  about:
+    "Creates the data directory of a new cluster's member, with the keys and revisions as they were at --revision or " +
+    "--time; by default the newest. Run it for every member with the same revision and --initial-cluster.\n\n" +
+    "With --prefix, puts only those keys back into the running cluster at --endpoints, after a preview. A key that " +
+    "changes after the preview is skipped.",
+  args: "<dir>",
+  flags: {
+    revision: option("N", "the revision to restore", whole),
+    time: option("TIME", 'such as 2026-03-01T14:05:00Z or "10m ago"', moment),
+    prefix: option("PREFIX", "put the keys with this prefix back into a running cluster", text),
+    ...PREFIX_FLAGS,
+    ...MEMBER_FLAGS,
+  },
+  examples: [
+    "quorate backup restore backups --revision 4711 --data-dir restored",
+    'quorate backup restore backups --time "10m ago" --prefix jobs/',
+  ],
+  async run(context, [dir = ""], flags) {
+    const { prefix } = flags;
+    const values: Values = flags;
+    if (prefix === undefined) return void (await runForMember(context, dir, flags));
+    const [misplaced] = givenOf(MEMBER_FLAGS, values).filter((key) => key !== "skipHashCheck");
+    if (misplaced !== undefined) throw usageError(`--${flagName(misplaced)} does not go with --prefix`);
+    if (flags.deleteNew && flags.onlyMissing) throw usageError("give only one of --delete-new and --only-missing");
+    // Node has replaced the bytes already, so the prefix would match other keys.
+    if (prefix.includes("\ufffd")) throw usageError("--prefix is not UTF-8: give a shorter prefix");
+    const source = await Source.open(dir, flags, context.out);
+    return restorePrefix(context, source, { ...flags, prefix, skipHashCheck: values["skipHashCheck"] === true });
+  },
+});
+
+async function runForMember({ out, givenFlags }: Context, dir: string, flags: Target & Values): Promise<void> {
+  const [misplaced] = givenOf({ ...PREFIX_FLAGS, endpoints: undefined }, { ...givenFlags, ...flags });
+  if (misplaced !== undefined)
+    throw usageError(`--${flagName(misplaced)} needs --prefix; without it the command creates a data directory`);
+  const request = requestOf(flags);
+  if (flags.time?.isRelative === true && request.cluster.initialCluster.size > 1)
+    throw usageError(
+      "a relative --time is ambiguous for a cluster, because it differs for each member: " +
+        `give all of them --time ${formatTime(flags.time.ms)}`,
+    );
+  await restoreMember(await Source.open(dir, flags, out), request, out);
+}
+
+function requestOf(values: Values): RestoreRequest {
+  const words = givenOf(MEMBER_FLAGS, values).map((key) => `--${flagName(key)}=${String(values[key])}`);
+  const read = readSnapshotCommand(["restore", "FILE", ...words]);
+  if (read.kind === "restore") return read.request;
+  // Its hint at the help would name the other command.
+  throw usageError(read.kind === "refuse" ? read.problem.split("\n")[0]! : "the flags are invalid");
+}
+
+function givenOf(flags: object, values: Values): string[] {
+  return Object.keys(flags).filter((key) => values[key] !== undefined && values[key] !== false);
+}
+
+function moment(given: string): Moment {
+  const parsed = parseTime(given, { nowMs: Date.now(), offsetAt: (ms) => 0 - new Date(ms).getTimezoneOffset() });
+  if ("problem" in parsed) throw usageError(parsed.problem);
+  return parsed.value;
+}

@@ -1,0 +1,105 @@
+/**
+ * Writes planned steps to a cluster. Each applies only if its key is still as the preview saw it, so a transaction
+ * can be repeated, and never overwrites a newer write.
+ */
+import { bytesFromLatin1 } from "@quorate/base";
+import { type Client, compare, op } from "@quorate/client";
+import { BATCH_BYTES, isTooManyOps } from "../../ctl/data/loader.ts";
+import { hasCode } from "../../ctl/failure.ts";
+import { isRestored } from "./node-plan.ts";
+import type { KeyRecord, Spool } from "./node-spool.ts";
+
+/** The default --max-txn-ops is 128, of which a nested transaction gets what the outer one leaves. */
+const BATCH_STEPS = 127;
+/** For a transaction whose outcome is unknown, or whose lease has just expired. */
+const MAX_ATTEMPTS = 5;
+
+export type Outcome = "written" | "changed after the preview" | "too large for the cluster";
+
+export type KeyWriterOptions = {
+  readonly values: Spool;
+  /** The TTL that a lease of the backup was granted with. */
+  readonly ttlOf: (lease: bigint) => number;
+  readonly onOutcome: (step: KeyRecord, outcome: Outcome) => void;
+};
+
+export class KeyWriter {
+  readonly #db: Client;
+  readonly #options: KeyWriterOptions;
+  #maxSteps = BATCH_STEPS;
+
+  constructor(db: Client, options: KeyWriterOptions) {
+    this.#db = db;
+    this.#options = options;
+  }
+
+  /** Awaits `afterBatch` between transactions. */
+  async write(steps: Iterable<KeyRecord>, afterBatch: () => Promise<void>): Promise<void> {
+    let batch: KeyRecord[] = [];
+    let bytes = 0;
+    for (const step of steps) {
+      // The key is in the comparison and in both branches.
+      const size = 3 * step.key.length + (step.value?.length ?? 0);
+      if (batch.length >= this.#maxSteps || bytes + size > BATCH_BYTES) {
+        await this.#write(batch);
+        await afterBatch();
+        batch = [];
+        bytes = 0;
+      }
+      batch.push(step);
+      bytes += size;
+    }
+    await this.#write(batch);
+  }
+
+  /** Halves a batch that exceeds a limit, which the cluster does not tell in advance. */
+  async #write(batch: readonly KeyRecord[], attempt = 1): Promise<void> {
+    if (batch.length === 0) return;
+    try {
+      await this.#commit(batch);
+    } catch (error) {
+      const isTooLarge = hasCode(error, "RequestTooLarge");
+      const isRepeatable = hasCode(error, "OutcomeUnknown") || hasCode(error, "LeaseNotFound");
+      if (isRepeatable && attempt < MAX_ATTEMPTS) return this.#write(batch, attempt + 1);
+      if (isTooLarge && batch.length === 1) return this.#options.onOutcome(batch[0]!, "too large for the cluster");
+      if (batch.length === 1 || !(isTooLarge || isTooManyOps(error))) throw error;
+      const half = Math.ceil(batch.length / 2);
+      if (!isTooLarge) this.#maxSteps = Math.min(this.#maxSteps, half);
+      await this.#write(batch.slice(0, half));
+      await this.#write(batch.slice(half));
+    }
+  }
+
+  async #commit(batch: readonly KeyRecord[]): Promise<void> {
+    const { values, onOutcome } = this.#options;
+    const leases = await this.#leasesFor(batch);
+    const success = batch.map(({ key: name, value, lease, modRevision }) => {
+      const key = bytesFromLatin1(name);
+      return op.txn({
+        compare: [compare.modRevision(key, "=", modRevision)],
+        success: [value === undefined ? op.delete(key) : op.put(key, values.read(value), { lease: leases.get(lease) })],
+        failure: [op.get(key)],
+      });
+    });
+    const { results } = await this.#db.txn({ success, failure: [] as typeof success });
+    for (const [i, result] of results.entries()) {
+      // An earlier attempt may have written it.
+      const isWritten = result.succeeded || isRestored(result.results[0], batch[i]!, values);
+      onOutcome(batch[i]!, isWritten ? "written" : "changed after the preview");
+    }
+  }
+
+  /**
+   * A lease that has ended is replaced, for each batch anew so that none expires during a long restore. Its id is not
+   * reused: its owner could renew it, and believe that it still holds its locks.
+   */
+  async #leasesFor(batch: readonly KeyRecord[]): Promise<Map<bigint, bigint>> {
+    const { leases } = this.#db;
+    const saved = [...new Set(batch.flatMap(({ lease }) => lease || []))];
+    const pairs = saved.map(async (id): Promise<[bigint, bigint]> => {
+      const { lease } = (await leases.get(id)) ?? (await leases.grant(this.#options.ttlOf(id)));
+      return [id, lease];
+    });
+    return new Map(await Promise.all(pairs));
+  }
+}
