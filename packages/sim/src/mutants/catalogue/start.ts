@@ -1,6 +1,8 @@
 /** Bugs in the decisions around a member's start and stop. */
 import type { Mutant } from "../mutant.ts";
 
+const QUIET_REPLACEMENTS = { only: [], voters: 3, durationMs: 20_000, workload: { rate: 1, watchers: 0 } } as const;
+
 export const START_MUTANTS: readonly Mutant[] = [
   {
     name: "old-copy-in-same-term",
@@ -27,7 +29,8 @@ export const START_MUTANTS: readonly Mutant[] = [
     module: "control/dist/join/founding.js",
     find: "return finish(false);",
     replace: "return finish(true);",
-    hint: { favour: ["replace", "isolate", "partition"], voters: 3 },
+    hint: { ...QUIET_REPLACEMENTS, favour: ["replace", "isolate", "partition"] },
+    firstSeed: 86,
   },
   {
     name: "replaces-running-member",
@@ -36,7 +39,8 @@ export const START_MUTANTS: readonly Mutant[] = [
     module: "control/dist/join/next-step.js",
     find: "if (responding.has(member.id))",
     replace: "if (false)",
-    hint: { favour: ["replace"], voters: 3 },
+    hint: { ...QUIET_REPLACEMENTS, favour: ["replace"] },
+    firstSeed: 115,
   },
   {
     name: "claims-default-version",
