@@ -15,11 +15,12 @@ export function roleOf(state: StateType): Role {
   return ROLES[state];
 }
 
-/** The part of a running member's state that raft knows. */
+/** A running member's state without its queues. */
 export function stateOfRaft(
   { id, raftState, hardState, lead, progress }: Status,
   inspection: Inspection,
   disk: MemoryStorage,
+  { applied, values }: Store,
 ) {
   const { electionElapsed, electionTimeout, firstIndex, entries } = inspection;
   const role = roleOf(raftState);
@@ -35,8 +36,10 @@ export function stateOfRaft(
     electionTimer: role === "leader" ? undefined : { elapsed: electionElapsed, timeout: electionTimeout },
     compacted,
     entries: entries.map(readEntry),
-    stored: lastStored?.index ?? Math.min(compacted, disk.initialState().hardState.commit),
+    stored: lastStored?.index ?? Math.min(compacted, Math.max(applied, disk.initialState().hardState.commit)),
     committed: hardState.commit,
+    applied,
+    store: values,
     progress: [...progress.values()].map((peer) => ({
       id: Number(peer.id),
       match: peer.match,

@@ -151,9 +151,7 @@ export class RunningMember {
     const appends = new Set([...this.#appends.map(({ append }) => append), this.#serving?.append]);
     const responses = [...appends].flatMap((append) => append?.responses ?? []);
     return {
-      ...stateOfRaft(this.#raw.status(), inspection, this.#disk),
-      applied: this.#store.applied,
-      store: this.#store.values,
+      ...stateOfRaft(this.#raw.status(), inspection, this.#disk, this.#store),
       waitingRequests: [...this.#requests.values()].map(({ write }) => write),
       outbox: [...(this.#serving?.unsent ?? []), ...inspection.messages],
       afterSync: [...responses, ...inspection.messagesAfterAppend].filter(
