@@ -95,6 +95,8 @@ class ReadState {
   #hardState: HardState = newHardState();
   #entries: Entry[] = [];
   #matched = false;
+  /** Of the last entry that was read at the index of `#start`. */
+  #termAtStart: number | undefined;
 
   constructor(start: WalSnapshot | undefined) {
     this.#start = start;
@@ -166,6 +168,7 @@ class ReadState {
     if (at < 0) {
       // It also replaces what follows it. Otherwise a stale entry would follow the snapshot with an older term.
       this.#entries = [];
+      this.#termAtStart = at === -1 ? entry.term : undefined;
       return;
     }
     if (entry.data !== undefined && entry.data.length > 0) entry.data = this.#payloads.copy(entry.data);
@@ -200,6 +203,8 @@ class ReadState {
         `the snapshot at ${snapshot.index} has term ${snapshot.term}, its file ${this.#start.term}`,
       );
     }
+    // Entries that followed another one at this index were replaced by the snapshot.
+    if (!this.#matched && (this.#termAtStart ?? snapshot.term) !== snapshot.term) this.#entries = [];
     this.#matched = true;
   }
 

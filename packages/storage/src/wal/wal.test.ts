@@ -49,6 +49,18 @@ describe("storage/wal/wal", () => {
     ]);
   });
 
+  it("drops entries that a received snapshot has replaced, and keeps those that follow its own entry", () => {
+    const entriesAfter = (term: number): number => {
+      const disk = new MemoryDisk();
+      const wal = Wal.create(disk, DIR, METADATA, {});
+      wal.save(sampleState(1, 1), sampleEntries(1, 5, 1, 10), true);
+      wal.saveSnapshot(at(3, term));
+      wal.save(sampleState(2, 3), [], true);
+      return readWal(disk, DIR, at(3, term)).entries.length;
+    };
+    assert.deepEqual([entriesAfter(2), entriesAfter(1)], [0, 2]);
+  });
+
   it("does not start where a log is", () => {
     const disk = new MemoryDisk();
     Wal.create(disk, DIR, METADATA, SMALL);
