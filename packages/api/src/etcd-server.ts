@@ -132,6 +132,10 @@ export interface EtcdServer {
   activeSince(id: bigint): number | undefined;
   /** Sends a request to the leader's peer port. The response is undefined if there is no leader, or on a timeout. */
   askLeader(request: LeaderRequest, done: (response: PeerResponse | undefined) => void): void;
+  /** A read has failed, and the member must stop. Without this method the error is thrown. */
+  fail?(error: unknown): void;
+  /** Maintenance has failed. If the cause is damage, the member may repair itself. */
+  noteFailure?(error: unknown): void;
   /** Reclaims the backend's free space beside reads and writes. */
   defragment(done: () => void, failed: Failed): void;
   /** The image of one applied index. Reads what is committed by the backend, after a commit of everything applied. */

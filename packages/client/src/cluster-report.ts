@@ -44,6 +44,7 @@ function stateOf({ version, report }: ReportedMember): MemberState | undefined {
     appliedIndex: raft.appliedIndex,
     quota: store.quota || undefined,
     memory: MEMORY_LEVELS.find((level) => level === store.memory),
+    repair: report?.repair,
   };
 }
 

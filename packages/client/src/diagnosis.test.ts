@@ -54,6 +54,18 @@ function cluster(changes: Partial<Observations>): Observations {
 const CASES: readonly (readonly [title: string, changes: Partial<Observations>, problems: string[], first?: RegExp])[] =
   [
     ["a healthy cluster", {}, []],
+    [
+      "a repair in progress",
+      withThird(member(3, { hasLeader: false, appliedIndex: 0, repair: { isInProgress: true, recent: 0 } })),
+      ["error Repairing"],
+    ],
+    ["a past repair", withThird(member(3, { repair: { isInProgress: false, recent: 1 } })), ["warning Repaired"]],
+    [
+      "repeated repairs",
+      withThird(member(3, { repair: { isInProgress: false, recent: 3 } })),
+      ["error Repaired"],
+      /^m3 .* 3 times/,
+    ],
     ["a dead member", withThird(dead(3)), ["error MemberUnreachable; member remove a3"], /^m3 .*: refused$/],
     [
       "a lost quorum, without commands that need one",

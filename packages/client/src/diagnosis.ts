@@ -20,6 +20,10 @@ export type MemberState = {
   readonly quota: number | undefined;
   /** Only Quorate reports it. */
   readonly memory: "ok" | "high" | "exhausted" | undefined;
+  /** Only Quorate reports it. While a repair is in progress, the other fields are empty. */
+  readonly repair?:
+    | { readonly isInProgress: boolean /** In the last 24 hours. */; readonly recent: number }
+    | undefined;
 };
 
 export type ObservedCertificate = {
@@ -74,6 +78,8 @@ export type Problem = {
     | "NoSpace"
     | "NearQuota"
     | "Corrupt"
+    | "Repairing"
+    | "Repaired"
     | "Memory"
     | "Certificate"
     | "AccessDenied"
@@ -88,6 +94,8 @@ export type Problem = {
 export const NEARLY_FULL = 0.8;
 /** In entries. With such a backlog of its own, a member refuses writes. */
 const MAX_LAG = 5_000;
+/** With this many repairs in a day, the hardware is the likely cause. */
+const SUSPECT_DISK_REPAIRS = 3;
 const DAY_MS = 86_400_000;
 /** A certificate is due for renewal in its last 30 days or, if it is short-lived, in the last fifth of its life. */
 const RENEW_WITHIN_MS = 30 * DAY_MS;
@@ -101,7 +109,11 @@ export function diagnose(cluster: Observations): Problem[] {
     ...checkAccess(cluster),
     ...checkCorruption(cluster),
     ...checkSpace(cluster),
-    ...cluster.members.flatMap((member) => [...checkMember(member, cluster), ...checkMemory(member)]),
+    ...cluster.members.flatMap((member) => [
+      ...checkMember(member, cluster),
+      ...checkRepair(member),
+      ...checkMemory(member),
+    ]),
     ...checkCertificates(cluster),
   ];
   return problems.sort((a, b) => Number(b.severity === "error") - Number(a.severity === "error"));
@@ -110,7 +122,7 @@ export function diagnose(cluster: Observations): Problem[] {
 /** The committed entries that a member has not applied yet. Undefined unless it and the leader have responded. */
 export function lagOf({ state }: ObservedMember, { members }: Observations): number | undefined {
   const commits = members.flatMap((member) => (member.state?.isLeader === true ? [member.state.commitIndex] : []));
-  if (state === undefined || commits.length === 0) return undefined;
+  if (state === undefined || state.repair?.isInProgress === true || commits.length === 0) return undefined;
   return Math.max(0, Math.max(...commits) - state.appliedIndex);
 }
 
@@ -132,7 +144,7 @@ function checkLeader(cluster: Observations): Problem[] {
     return [{ code: "Unreachable", severity: "error", summary: "No member responds", advice }];
   }
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const up = voters.filter(({ state }) => state !== undefined).length;
+  const up = voters.filter(({ state }) => state !== undefined && state.repair?.isInProgress !== true).length;
   const quorum = Math.floor(voters.length / 2) + 1;
   const count = hasMemberList ? `: ${up} of ${voters.length} voters respond, and a quorum is ${quorum}` : "";
   const advice =
@@ -184,6 +196,7 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
     const advice = [check, ...command("Only if its data is lost, remove it, and then add a new member", "remove")];
     return [{ code: "MemberUnreachable", severity: "error", summary, advice }];
   }
+  if (state.repair?.isInProgress === true) return [];
   if (!state.hasLeader) {
     if (!hasLeader(cluster)) return [];
     const advice = [{ text: "Check the network and the peer certificates between it and the other members" }];
@@ -246,6 +259,23 @@ function checkSpace({ alarms = [], members }: Observations): Problem[] {
   const cause = usage || "a database reached its quota, or a disk was full";
   const summary = `The NOSPACE alarm blocks all writes except deletions: ${cause}`;
   return [{ code: "NoSpace", severity: "error", summary, advice: [...free, DISARM, more] }];
+}
+
+function checkRepair(member: ObservedMember): Problem[] {
+  const { isInProgress = false, recent = 0 } = member.state?.repair ?? {};
+  const label = labelOf(member);
+  const problems: Problem[] = [];
+  if (isInProgress) {
+    const advice = [{ text: "Keep the other members running. It returns by itself; its log shows what it waits for" }];
+    problems.push({ code: "Repairing", severity: "error", summary: `${label} is repairing its data`, advice });
+  }
+  if (recent === 0) return problems;
+  const summary = `${label} has repaired its data ${recent === 1 ? "once" : `${recent} times`} in 24 hours`;
+  const [severity, text] =
+    recent < SUSPECT_DISK_REPAIRS
+      ? (["warning", "Its log names the cause. Check the kernel's log for disk errors"] as const)
+      : (["error", "Its disk or memory is probably failing: move the member to other hardware"] as const);
+  return [...problems, { code: "Repaired", severity, summary, advice: [{ text }] }];
 }
 
 function checkMemory(member: ObservedMember): Problem[] {

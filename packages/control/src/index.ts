@@ -33,5 +33,32 @@ export {
   type PeerGet,
   type PeerResponse,
 } from "./ports.ts";
+export { divergenceReason, RepairMonitor } from "./repair/monitor.ts";
+export { type RepairDeps, type RepairEnd, type RepairFiles, repairBackend } from "./repair/procedure.ts";
+export {
+  isRepairSnapshot,
+  REPAIR_PATH,
+  type RepairHttpRequest,
+  type RepairHttpResponse,
+  type RepairState,
+  repairingState,
+  stateResponse,
+} from "./repair/protocol.ts";
+export {
+  backoffMs,
+  NO_REPAIRS,
+  type PendingRepair,
+  parseRepairRecord,
+  REPAIR_CAUSES,
+  type RepairMode,
+  type RepairRecord,
+  type RepairRequest,
+  type RepairStatus,
+  repairStatusOf,
+  SUSPECT_DISK_REPAIRS,
+  withFinished,
+  withPending,
+} from "./repair/record.ts";
+export { peerUrlsInLog } from "./repair/stored-log.ts";
 export { chooseSuccessor } from "./successor.ts";
 export { type ClusterVersion, claimVersion, runningClusterVersion, type VersionResponse } from "./version-claim.ts";

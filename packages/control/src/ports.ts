@@ -19,9 +19,11 @@ export type Peer = { readonly id: bigint; readonly isLearner: boolean };
 
 export type PeerResponse = { readonly status: number; readonly body: Uint8Array };
 
-/** Sends a GET request to a peer URL. Calls back exactly once, with undefined if there is no response in time. */
+/** Sends a request to a peer URL. Calls back exactly once, with undefined if there is no response in time. */
 export type PeerGet = (
   request: {
+    /** Default: GET. */
+    readonly method?: "POST";
     readonly url: string;
     readonly path: string;
     readonly headers?: Readonly<Record<string, string>>;

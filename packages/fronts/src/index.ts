@@ -13,6 +13,7 @@ export {
   peerHandlers,
   protobuf,
 } from "./endpoints/peer-handlers.ts";
+export { repairingClientHandlers, repairingPeerHandlers } from "./endpoints/repairing-handlers.ts";
 export {
   type CallObserver,
   type CallTracing,

@@ -2,6 +2,7 @@
 export { AcknowledgedLoad } from "./acknowledged-load.ts";
 export * from "./bulk-data.ts";
 export { isFailure, runCampaign } from "./damage/node-damage-campaign.ts";
+export { haveEqualHashes } from "./equal-hashes.ts";
 export { type Answered, CallError, LabClient, type OpenStream } from "./lab-client.ts";
 export { filesIn } from "./node-files-in.ts";
 export { LabCluster } from "./node-lab-cluster.ts";
@@ -21,3 +22,4 @@ export { MixedCluster } from "./node-mixed-cluster.ts";
 export { detachedKeys, keysAt, RandomWrites } from "./random-writes.ts";
 export * from "./requests.ts";
 export { stateOf, writeSome } from "./some-state.ts";
+export { SteadyWrites } from "./steady-writes.ts";

@@ -7,6 +7,7 @@ import { type HostBackend, idToHex, messageOf } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
 import {
   type Effects,
+  isDamage,
   Member,
   type MemberEvent,
   type MemberOptions,
@@ -127,6 +128,18 @@ export class MemberHost<B extends HostBackend, I> {
 
   /** A fatal error: the log or the backend has failed. */
   fail(error: unknown): void {
+    if (this.#isStopped || !isDamage(error) || this.#around.damaged?.(error, true) !== true) return this.#abort(error);
+    this.#hasFailed = true;
+    this.#installs.fail();
+    this.member.freeze();
+  }
+
+  /** Work that the member can do without has failed. Only damage is reported. */
+  noteFailure(error: unknown): void {
+    if (!this.#isStopped && isDamage(error)) this.#around.damaged?.(error, false);
+  }
+
+  #abort(error: unknown): void {
     this.#hasFailed = true;
     this.#installs.fail();
     this.#over();
@@ -151,13 +164,16 @@ export class MemberHost<B extends HostBackend, I> {
       else if (effects.stepAgainMs !== undefined) this.#events.wakeAfter(effects.stepAgainMs);
       else this.#events.sleep();
     } catch (error) {
-      this.fail(error);
+      // Some of raft's effects may be lost.
+      this.#abort(error);
     }
   }
 
   #perform(effects: Effects<Waiter>): void {
     const { peers } = this.#ports;
     const around = this.#around;
+    if (effects.damage !== undefined) this.fail(effects.damage);
+    if (this.#isStopped) return;
     around.stepped?.(effects);
     for (const change of effects.membership) this.#follow(change);
     // Messages go first, because the followers' disks are further away.
@@ -165,7 +181,7 @@ export class MemberHost<B extends HostBackend, I> {
     for (const append of effects.appends) this.#appends.add(append);
     // The log may fail, which stops the member.
     if (this.#isStopped) return;
-    for (const m of effects.snapshots) this.#sendSnapshot(m);
+    for (const m of effects.snapshots) this.sendSnapshot(m);
     this.#answer(effects);
     if (effects.leadChanged) around.leadChanged();
     if (effects.saveSnapshot !== undefined) this.#saveSnapshot(effects.saveSnapshot);
@@ -200,7 +216,8 @@ export class MemberHost<B extends HostBackend, I> {
     );
   }
 
-  #sendSnapshot(m: Message): void {
+  /** Sends a MsgSnap with the state of the last commit. */
+  sendSnapshot(m: Message): void {
     const { backends, peers, logger } = this.#ports;
     backends.takeImage(
       (taken) => {
@@ -211,6 +228,7 @@ export class MemberHost<B extends HostBackend, I> {
       (error) => {
         logger.warn(`cannot send a snapshot to ${idToHex(m.to)}: ${messageOf(error)}`);
         this.push({ kind: "snapshotSent", id: m.to, outcome: "failure" });
+        this.noteFailure(error);
       },
     );
   }

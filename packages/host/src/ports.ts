@@ -66,6 +66,11 @@ export type HostEvents = {
   readonly askVersions: () => void;
   /** This member was removed from the cluster. It runs for a moment, so that the others learn of it, and stops. */
   readonly removed: () => void;
+  /**
+   * The backend is damaged. Returns true if the owner will stop the member, and raft should run until then. Otherwise
+   * fatal damage goes to `failed`.
+   */
+  readonly damaged?: (error: unknown, isFatal: boolean) => boolean;
   /** A fatal error: a disk failed, or an invariant broke. Called once. */
   readonly failed: (error: unknown) => void;
 };

@@ -123,6 +123,14 @@ export class ServedMember<B extends HostBackend, I> {
     return this.host.activeSince(id);
   }
 
+  fail(error: unknown): void {
+    this.host.fail(error);
+  }
+
+  noteFailure(error: unknown): void {
+    this.host.noteFailure(error);
+  }
+
   /** After each step of the member. */
   afterStep(): void {
     this.#waits.settle(this.raft.appliedIndex, this.now());

@@ -60,6 +60,8 @@ export type ApplierOptions = {
 export class Applier<W> {
   /** Requests that had a waiter and failed when they were applied. */
   failures = 0;
+  /** The state may be partial, so nothing more is applied or committed. */
+  isFrozen = false;
   readonly #proposals: Proposals<W>;
   readonly #options: ApplyOptions;
   readonly #figures: MemberFigures | undefined;
@@ -115,7 +117,7 @@ export class Applier<W> {
   }
 
   get hasWork(): boolean {
-    return this.#installing === undefined && this.#queue.length > 0 && !this.isBackendBehind;
+    return this.#installing === undefined && this.#queue.length > 0 && !this.isBackendBehind && !this.isFrozen;
   }
 
   /** Applying must wait for a commit. A started entry is finished first, because no commit starts inside an entry. */

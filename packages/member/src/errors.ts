@@ -2,6 +2,7 @@
  * Errors caused by the cluster's state rather than by the request: a closed set of codes, each with the message that
  * etcd's clients match byte for byte. The server maps them to gRPC statuses.
  */
+import { hasCode } from "@quorate/base";
 import type { MachineErrorCode } from "@quorate/machine";
 
 /** etcd's messages by code. */
@@ -26,3 +27,8 @@ export type MemberErrorCode = keyof typeof MEMBER_ERROR_TEXTS;
 
 /** Everything that a request may fail with. */
 export type FailureCode = MachineErrorCode | MemberErrorCode;
+
+/** Whether an unexpected error, or its cause, says that stored data fails its checks. */
+export function isDamage(error: unknown): boolean {
+  return hasCode(error, "Corrupt") || (error instanceof Error && isDamage(error.cause));
+}

@@ -97,6 +97,8 @@ export type Effects<W> = {
   leadChanged: boolean;
   /** This member was removed from the cluster. It runs for a moment, so that others learn of the commit, and stops. */
   removed: boolean;
+  /** The error, if this step found the backend damaged. The member has frozen (`Member.freeze`). */
+  damage: unknown;
   /** There is work left: step again in the next turn, with no events if there are none. */
   more: boolean;
   /** Step again after this many milliseconds, unless an event comes first. */
@@ -116,6 +118,7 @@ export function newEffects<W>(): Effects<W> {
     askVersions: false,
     leadChanged: false,
     removed: false,
+    damage: undefined,
     more: false,
     stepAgainMs: undefined,
   };

@@ -25,7 +25,7 @@ export class Maintenance {
 
   /** Returns the duration of a compaction that ended in this step. */
   step<W>(applier: Applier<W>, confState: ConfState, nowMs: number, effects: Effects<W>): number | undefined {
-    if (applier.isInstalling) return undefined;
+    if (applier.isInstalling || applier.isFrozen) return undefined;
     // An entry is committed together with its index, entirely or not at all.
     if (applier.isMidEntry) return undefined;
     const { index, term, backend, machine } = applier;

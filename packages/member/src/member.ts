@@ -123,7 +123,7 @@ export class Member<W> {
   /**
    * Processes the events in order, and returns the effects.
    * @param nowMs monotonic; never less than the last time.
-   * @throws InvariantViolation, UnknownEntryError, ProtoError, StorageError, MvccError `Corrupt`: the member must stop.
+   * @throws InvariantViolation, UnknownEntryError, ProtoError, StorageError: the member must stop.
    */
   step(nowMs: number, events: readonly MemberEvent<W>[]): Effects<W> {
     const { raft, applier, backlog, maintenance, confChanges, ports } = this.#parts;
@@ -137,11 +137,20 @@ export class Member<W> {
     for (let i = 0; i < events.length; i++) this.#take(events[i]!, nowMs, effects);
     this.#loop.run();
     const isBackendBehind = applier.isBackendBehind;
-    const compactedMs = maintenance.step(applier, confChanges.confState, nowMs, effects);
-    if (compactedMs !== undefined) ports.figures?.compacted(compactedMs);
+    try {
+      const compactedMs = maintenance.step(applier, confChanges.confState, nowMs, effects);
+      if (compactedMs !== undefined) ports.figures?.compacted(compactedMs);
+    } catch (error) {
+      this.#loop.freezeOn(error);
+    }
     if (isBackendBehind) effects.stepAgainMs = BACKEND_POLL_MS;
     raft.releaseMessages(nowMs, effects);
     return effects;
+  }
+
+  /** Stops using the backend. Raft continues, so that a leader can hand over without losing its peers' proposals. */
+  freeze(): void {
+    this.#loop.freeze();
   }
 
   /** Fails all waiters, because this member stops. */

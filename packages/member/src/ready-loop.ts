@@ -6,7 +6,7 @@ import type { Budget } from "@quorate/mvcc";
 import type { SoftState } from "@quorate/raft";
 import type { ApplyEvent } from "./applier.ts";
 import type { Duty } from "./duties.ts";
-import type { FailureCode } from "./errors.ts";
+import { type FailureCode, isDamage } from "./errors.ts";
 import { type Effects, newEffects } from "./events.ts";
 import { LEASE_ROUND, type Parts } from "./parts.ts";
 import type { Read } from "./reads.ts";
@@ -55,6 +55,19 @@ export class ReadyLoop<W> {
       this.#apply(budget);
     }
     this.#effects.more = applier.hasWork;
+  }
+
+  freeze(): void {
+    const { applier } = this.#parts;
+    applier.isFrozen = true;
+    applier.machine.parts.lessor.demote();
+  }
+
+  /** Lets the step finish after an error of the backend. @throws the error, unless it is damage. */
+  freezeOn(error: unknown): void {
+    if (!isDamage(error)) throw error;
+    this.freeze();
+    this.#effects.damage = error;
   }
 
   /** Does what a duty asks for. */
@@ -107,10 +120,14 @@ export class ReadyLoop<W> {
     const { applier, ports } = this.#parts;
     const before = applier.index;
     ports.figures?.applying();
-    for (;;) {
-      const event = applier.run(budget, this.#effects);
-      if (event === undefined) break;
-      this.#takeApplied(event);
+    try {
+      for (;;) {
+        const event = applier.run(budget, this.#effects);
+        if (event === undefined) break;
+        this.#takeApplied(event);
+      }
+    } catch (error) {
+      this.freezeOn(error);
     }
     ports.figures?.applied(applier.index - before);
   }

@@ -54,4 +54,5 @@ export {
 } from "./embed.ts";
 export { checkStamp, STAMP_BYTES } from "./etcd-backend/copy-stamp.ts";
 export { findEtcdBackend, positionOf, readEtcdBackend, writeEtcdBackend } from "./etcd-backend/node-etcd-data.ts";
-export { type RunningServer, type ServerDeps, type ServerEnd, startServer } from "./node-server.ts";
+export { startServer } from "./repair/node-repairing-server.ts";
+export type { RunningServer, ServerDeps, ServerEnd } from "./running-server.ts";

@@ -6,14 +6,20 @@
 import { setTimeout as after } from "node:timers/promises";
 import type { ServiceLimits } from "@quorate/api";
 import { assert, idToHex, messageOf } from "@quorate/base";
-import { type BlankLogGate, blankLogGateOf, CorruptionChecker, claimVersion } from "@quorate/control";
+import {
+  type BlankLogGate,
+  blankLogGateOf,
+  CorruptionChecker,
+  claimVersion,
+  type RepairRequest,
+} from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import type { HealthDeps, Services } from "@quorate/fronts";
 import { Router, Turn } from "@quorate/grpc";
 import { checkPortsFree, type Traces } from "@quorate/http";
 import { type ClusterMember, SimpleTokens } from "@quorate/machine";
-import { minLeaseTtl, requestTimeoutMs } from "@quorate/member";
-import type { Dialer, TlsOptions as PeerTls } from "@quorate/rafthttp";
+import { isDamage, minLeaseTtl, requestTimeoutMs } from "@quorate/member";
+import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import type { DataDir, DataDirLock } from "@quorate/storage";
 import { Metrics, RecentLogs, SlowLog, type StructuredLogger } from "@quorate/telemetry";
 import { NodePasswords } from "./auth/node-passwords.ts";
@@ -33,34 +39,10 @@ import { backendObserver, logObserver } from "./metrics/observers.ts";
 import { clientUrls, dataDirOf, memberOptions, peerTlsOf } from "./node-server-options.ts";
 import { PeerClient } from "./peers/node-peer-client.ts";
 import { Ports } from "./ports/node-ports.ts";
+import type { RepairJournal } from "./repair/node-repair-journal.ts";
+import { RepairNeeded } from "./repair/repair-needed.ts";
+import type { RunningServer, ServerDeps, ServerEnd } from "./running-server.ts";
 import { TracedMember, Tracing } from "./tracing/node-tracing.ts";
-
-/** Why a server exited. */
-export type ServerEnd =
-  | { readonly kind: "stopped" }
-  | { readonly kind: "removed" }
-  | { readonly kind: "failed"; readonly error: unknown };
-
-export type RunningServer = {
-  /** Resolves once the member knows a leader and has published its attributes, and so serves clients. */
-  readonly ready: Promise<void>;
-  readonly ended: Promise<ServerEnd>;
-  /** Stops gracefully: transfers leadership, lets open calls finish, closes the storage. */
-  readonly stop: () => void;
-  /** Stops without waiting for calls or a new leader. For a cluster that is being discarded. */
-  readonly abandon: () => void;
-  /** Stops as a crash would: sends nothing more and commits nothing. It still releases its threads and files. */
-  readonly kill: () => void;
-  readonly member: MemberServer;
-};
-
-export type ServerDeps = {
-  readonly logger: StructuredLogger;
-  /** Called once the etcd version that this member advertises is known. */
-  readonly claimed?: (version: string) => void;
-  /** Intercepts all connections that this member opens to its peers. */
-  readonly wrapDialer?: ((dialer: Dialer) => Dialer) | undefined;
-};
 
 /** `graceMs` is how long open calls may take to finish. */
 type ShutdownOptions = { readonly transfersLeadership: boolean; readonly graceMs: number };
@@ -80,7 +62,10 @@ const CLOCK_STEP_HEARTBEATS = 3;
  * Resolves once the ports are listening.
  * @throws StartError or StorageError, with nothing left running.
  */
-export async function startServer(options: Config, deps: ServerDeps): Promise<RunningServer> {
+export async function openServer(
+  options: Config,
+  deps: ServerDeps & Pick<OpenDeps, "journal">,
+): Promise<RunningServer> {
   const recentLines = options.log.level === "debug" ? new RecentLogs(deps.logger, Date.now) : undefined;
   const { logger } = recentLines ?? deps;
   const peerTls = peerTlsOf(options, logger);
@@ -91,8 +76,19 @@ export async function startServer(options: Config, deps: ServerDeps): Promise<Ru
     await checkPortsFree([...options.listenPeerUrls, ...clientUrls(options)]);
     const plan = await planStart(options, dir, { client: peerClient, logger, peerTls });
     lock = plan.lock;
-    const { claimed } = deps;
-    const server = new QuorateServer(options, { dir, logger, recentLines, peerClient, lock, peerTls, claimed });
+    // If a repair is still pending, the operator has chosen to use the data as it is.
+    deps.journal.cancel();
+    const { claimed, journal } = deps;
+    const server = new QuorateServer(options, {
+      dir,
+      logger,
+      recentLines,
+      peerClient,
+      lock,
+      peerTls,
+      claimed,
+      journal,
+    });
     await server.open(plan);
     promoteIfJoining(options, dir, server, logger);
     return server;
@@ -112,6 +108,7 @@ type OpenDeps = {
   readonly lock: DataDirLock;
   readonly peerTls: PeerTls | undefined;
   readonly claimed: ServerDeps["claimed"];
+  readonly journal: RepairJournal;
 };
 
 class QuorateServer implements RunningServer {
@@ -178,8 +175,7 @@ class QuorateServer implements RunningServer {
       if (!opened.storage.restored.isNew && !this.#options.forceNewCluster) {
         const known = this.#knownPeers(opened, peers);
         await verifyRestart(known, opened.start, this.#deps.dir);
-        const { initialCorruptCheck: extent } = this.#options;
-        if (extent !== "off") await verifyHash(known, opened, { extent, logger: this.#deps.logger });
+        await verifyHash(known, opened, this.#options, this.#deps.logger);
       }
       this.#member = this.#createMember(opened, version, this.#gateOf(opened, peers));
       this.#openServices(this.#member);
@@ -252,7 +248,8 @@ class QuorateServer implements RunningServer {
       tokens: this.#tokens,
       observer: backendObserver(this.#metrics),
       onCommitted: () => this.#member?.committed(),
-      onFailure: (error) => this.#end({ kind: "failed", error }),
+      onFailure: (error) =>
+        isDamage(error) && this.#member ? this.#member.fail(error) : this.#end({ kind: "failed", error }),
     };
   }
 
@@ -302,6 +299,7 @@ class QuorateServer implements RunningServer {
       dir,
       backend: this.#backendOptions(),
       autoDefrag: options.autoDefrag ?? true,
+      autoRepair: options.autoRepair ?? "all",
       memoryLimitBytes: options.memoryLimitBytes ?? 0,
       priorityRequests: options.featureGates.PriorityRequest,
       initialElectionTickAdvance: options.initialElectionTickAdvance,
@@ -326,6 +324,8 @@ class QuorateServer implements RunningServer {
       onLeadChanged: () => this.#leadChanged(),
       suspendClients: () => this.#ports.suspend(DRAIN_MS),
       resumeClients: () => this.#ports.resume(),
+      repairs: () => this.#deps.journal.status,
+      onRepair: (request, error) => this.#endForRepair(request, error),
       onRemoved: () => this.#end({ kind: "removed" }),
       onFatal: (error) => this.#end({ kind: "failed", error }),
     };
@@ -358,6 +358,7 @@ class QuorateServer implements RunningServer {
       {
         intervalMs: corruptCheckTimeMs,
         compactionIntervalMs: featureGates.CompactHashCheck ? compactHashCheckTimeMs : 0,
+        repair: member.repairMonitor,
       },
       { server: member, get: this.#deps.peerClient.get, logger },
     );
@@ -400,6 +401,17 @@ class QuorateServer implements RunningServer {
     );
   }
 
+  #endForRepair(request: RepairRequest, cause: unknown): void {
+    const { logger, journal } = this.#deps;
+    logger.error("stopping for a repair", request);
+    try {
+      journal.begin(request);
+    } catch (error) {
+      logger.warn("cannot record the repair yet", { error: messageOf(error) });
+    }
+    this.#end({ kind: "failed", error: new RepairNeeded(request, cause) }, { ...ABRUPT, transfersLeadership: true });
+  }
+
   #end(end: ServerEnd, shutdown: ShutdownOptions = ABRUPT): void {
     if (this.#isStopping) return;
     this.#isStopping = true;
@@ -420,7 +432,10 @@ class QuorateServer implements RunningServer {
     this.#corruptionChecker?.stop();
     const closed = this.#ports.closeForClients(graceMs);
     // A member that fails during the transfer never reports its end.
-    if (transfersLeadership) await Promise.race([this.#member?.handOver(), after(graceMs, undefined, { ref: false })]);
+    if (transfersLeadership) {
+      const timeout = after(this.member.limits.requestTimeoutMs, undefined, { ref: false });
+      await Promise.race([this.member.handOver(), timeout]);
+    }
     clearInterval(this.#pollTimer);
     this.#services?.stop();
     await closed;

@@ -18,7 +18,7 @@ export { Histogram } from "./metrics/histogram.ts";
 export { OperationTimes } from "./metrics/labelled.ts";
 export { Metrics, Operation, operationOf, type RequestKind } from "./metrics/metrics.ts";
 export { ProcessReader } from "./metrics/node-process-stats.ts";
-export { renderMetrics, writeProcessFamilies } from "./metrics/render.ts";
+export { renderMetrics, renderRepairingMetrics, writeProcessFamilies } from "./metrics/render.ts";
 export type { FeatureGate, MetricsSources, PeerSample, ProcessStats } from "./metrics/sources.ts";
 export { TurnClock } from "./metrics/turn-clock.ts";
 export { endBySignal } from "./process/node-end-by-signal.ts";

@@ -1,5 +1,7 @@
 /** Runs the validation of a request, and turns its error into a code or into the call's status. */
 import { failureCode, type MachineErrorCode } from "@quorate/machine";
+import { isDamage } from "@quorate/member";
+import type { EtcdServer } from "../etcd-server.ts";
 import type { Call } from "./call.ts";
 import { failCall } from "./statuses.ts";
 
@@ -11,7 +13,9 @@ export function faultOf(check: () => void): MachineErrorCode | undefined {
     check();
     return undefined;
   } catch (error) {
-    return codeOf(error);
+    const code = failureCode(error);
+    if (code === undefined) throw error;
+    return code;
   }
 }
 
@@ -22,13 +26,15 @@ export function passes(call: Failing, check: () => void): boolean {
   return fault === undefined;
 }
 
-/** Ends a call with an expected failure. @throws anything else, as `faultOf`. */
-export function failExpected(call: Failing, error: unknown): void {
-  failCall(call, codeOf(error));
+/** Ends a call whose read has thrown. After damage its client can ask another member. @throws as `stopOnDamage`. */
+export function failRead(server: EtcdServer, call: Failing, error: unknown): void {
+  const code = failureCode(error);
+  if (code === undefined) stopOnDamage(server, error);
+  failCall(call, code ?? "Stopped");
 }
 
-function codeOf(error: unknown): MachineErrorCode {
-  const code = failureCode(error);
-  if (code === undefined) throw error;
-  return code;
+/** @throws the error, unless it is damage in the backend, for which the member stops. */
+export function stopOnDamage(server: EtcdServer, error: unknown): void {
+  if (server.fail === undefined || !isDamage(error)) throw error;
+  server.fail(error);
 }

@@ -36,7 +36,7 @@ import {
   type TxnRequest,
 } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
-import { failExpected, faultOf, passes } from "../call/checks.ts";
+import { failRead, faultOf, passes } from "../call/checks.ts";
 import { newHeader } from "../call/header.ts";
 import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, ReadPace, Settled } from "../etcd-server.ts";
@@ -122,7 +122,7 @@ export class KvService {
       outcome = readRange(this.#server.machine.parts.store, request);
     } catch (error) {
       observer?.keyRead(false);
-      failExpected(call, error);
+      failRead(this.#server, call, error);
       return;
     }
     observer?.keyRead(true);

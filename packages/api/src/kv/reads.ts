@@ -7,11 +7,11 @@
  *          --longer--> queue --a slot is free--> rotation: a slice each --done--> respond
  */
 import { RingQueue } from "@quorate/base";
-import { checkMayRange, failureCode, type Work } from "@quorate/machine";
+import { checkMayRange, type Work } from "@quorate/machine";
 import type { Budget, Store } from "@quorate/mvcc";
 import type { RangeRequest } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
-import { passes } from "../call/checks.ts";
+import { failRead, passes } from "../call/checks.ts";
 import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, ReadPace } from "../etcd-server.ts";
 
@@ -121,7 +121,7 @@ export class KvReads {
     if (call.isFinished) failCall(call, "Timeout");
     else {
       read.work ??= read.begin(store);
-      state = stepped(call, read.work);
+      state = stepped(this.#server, call, read.work);
     }
     this.spend(units - this.budget.left);
     if (state === "running") {
@@ -142,14 +142,12 @@ export function mayRange<Req, Res>({ machine }: EtcdServer, request: RangeReques
 
 type ReadState = "running" | "done" | "failed";
 
-/** Steps the work, and fails the call on an expected read error. */
-function stepped(call: Call<unknown, unknown>, work: Work<void>): ReadState {
+/** Steps the work, and fails the call on a read error. */
+function stepped(server: EtcdServer, call: Call<unknown, unknown>, work: Work<void>): ReadState {
   try {
     return work.next().done === true ? "done" : "running";
   } catch (error) {
-    const code = failureCode(error);
-    if (code === undefined) throw error;
-    failCall(call, code);
+    failRead(server, call, error);
     return "failed";
   }
 }

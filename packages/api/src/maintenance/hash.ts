@@ -47,6 +47,7 @@ export function hashKv(
       isDone = isReplaced() || stepped(run, server);
     } catch (error) {
       run.close();
+      server.noteFailure?.(error);
       return failed(error);
     }
     if (!isDone) {

@@ -79,9 +79,18 @@ export class MaintenanceService {
       );
   }
 
+  /** Fails the call with the message of an unexpected error. */
+  #failBy<Req, Res>(call: Call<Req, Res>): Failed {
+    return (error) => {
+      if (hasCode(error, "Stopped")) failCall(call, "Stopped");
+      else call.fail(StatusCode.Unknown, error instanceof Error ? error.message : String(error));
+      this.#server.noteFailure?.(error);
+    };
+  }
+
   #defragment(call: Call<DefragmentRequest, DefragmentResponse>): void {
     const { health } = this.#deps;
-    const failed = failBy(call);
+    const failed = this.#failBy(call);
     health?.setServing(false);
     this.#server.defragment(
       () => {
@@ -138,7 +147,7 @@ export class MaintenanceService {
     const { currentRev } = this.#server.machine.parts.store;
     this.#server.hashBackend(({ hash }) => {
       call.respond({ header: newHeader(this.#server, currentRev), hash });
-    }, failBy(call));
+    }, this.#failBy(call));
   }
 
   #hashKv({ revision }: HashKVRequest, call: Call<HashKVRequest, HashKVResponse>): void {
@@ -149,13 +158,13 @@ export class MaintenanceService {
       const response = newHashKVResponse({ header, hash, compactRevision });
       call.respond(this.#behavior.reportsHashRevision ? { ...response, hashRevision } : response);
     };
-    hashKv(this.#server, revision, onHashed, failBy(call));
+    hashKv(this.#server, revision, onHashed, this.#failBy(call));
   }
 
   #snapshot(call: SnapshotCall): void {
     const sum = this.#deps.newSha256();
     const version = this.#behavior.reportsStorageVersion ? this.#storageVersion() : "";
-    sendSnapshot(call, this.#server, { sum, version, failed: failBy(call) });
+    sendSnapshot(call, this.#server, { sum, version, failed: this.#failBy(call) });
   }
 
   #moveLeader({ targetID }: MoveLeaderRequest, call: Call<MoveLeaderRequest, MoveLeaderResponse>): void {
@@ -223,12 +232,4 @@ function describeAlarm({ memberID, alarm }: AlarmMember): string {
   const fields = memberID === 0n ? [] : [`memberID:${memberID}`];
   if (alarm !== AlarmType.NONE) fields.push(`alarm:${alarm === AlarmType.NOSPACE ? "NOSPACE" : "CORRUPT"}`);
   return fields.join(" ");
-}
-
-/** Fails the call with the message of an unexpected error. */
-function failBy<Req, Res>(call: Call<Req, Res>): Failed {
-  return (error) => {
-    if (hasCode(error, "Stopped")) failCall(call, "Stopped");
-    else call.fail(StatusCode.Unknown, error instanceof Error ? error.message : String(error));
-  };
 }

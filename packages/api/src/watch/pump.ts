@@ -5,6 +5,7 @@
  * events. Changes committed meanwhile are sent afterwards, merged.
  */
 import type { Cancel } from "@quorate/base";
+import { stopOnDamage } from "../call/checks.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 
 /** How often lagging watchers are retried regardless (etcd: 100 ms for unsynced watchers, 10 ms for victims). */
@@ -49,7 +50,11 @@ export class WatchPump {
 
   /** Sends the events of the entries just applied. */
   flush(): void {
-    this.#sendAll();
+    try {
+      this.#sendAll();
+    } catch (error) {
+      return this.#fail(error);
+    }
     this.#watchOver();
   }
 
@@ -104,11 +109,21 @@ export class WatchPump {
     this.#turnBytes = 0;
     this.#drainReady();
     const { watchable } = this.#server;
-    // A victim that missed changes becomes unsynced, and catches up in the same pass.
-    watchable.retryVictims();
-    if (!watchable.syncUnsynced()) this.wake();
-    this.#sendAll();
+    try {
+      // A victim that missed changes becomes unsynced, and catches up in the same pass.
+      watchable.retryVictims();
+      if (!watchable.syncUnsynced()) this.wake();
+      this.#sendAll();
+    } catch (error) {
+      return this.#fail(error);
+    }
     this.#watchOver();
+  }
+
+  /** Ends all streams, because a watcher may have been moved past events that it did not get. */
+  #fail(error: unknown): void {
+    stopOnDamage(this.#server, error);
+    this.stop();
   }
 
   /** Sends what waits, then what was committed meanwhile. */

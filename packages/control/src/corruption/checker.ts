@@ -1,15 +1,17 @@
 /**
  * etcd's periodic and compaction hash checks. The leader compares a hash of its data with those of its peers at the
- * same revision, and raises the CORRUPT alarm for every member that differs from the majority, itself included. The
- * alarm stops all writes until an operator has replaced that member. A compaction hashes the rows that it reads anyway,
- * so comparing those hashes costs almost nothing.
+ * same revision, and blames every member that differs from the majority, itself included. Such a member repairs itself
+ * if it can. Otherwise the CORRUPT alarm stops all writes until an operator has replaced it. A compaction hashes the
+ * rows that it reads anyway, so comparing those hashes costs almost nothing.
  */
 import { hashKv } from "@quorate/api";
-import { type Cancel, messageOf } from "@quorate/base";
+import { type Cancel, idToHex, messageOf } from "@quorate/base";
 import type { HashResult } from "@quorate/mvcc";
-import { type CheckerDeps, compareHashes, raiseAlarms } from "./comparison.ts";
+import type { RepairMonitor } from "../repair/monitor.ts";
+import { refer } from "../repair/referral.ts";
+import { type CheckerDeps, type Comparison, compareHashes, describeMismatch, raiseAlarms } from "./comparison.ts";
 import { MixedChecker, type MixedPace } from "./mixed-checker.ts";
-import { HASH_TIMEOUT_MS } from "./peer-hash.ts";
+import { HASH_TIMEOUT_MS, revisionToAsk } from "./peer-hash.ts";
 import { corruptMembers, WHOLE_CLUSTER } from "./verdict.ts";
 
 export type CorruptionCheckerOptions = {
@@ -18,11 +20,14 @@ export type CorruptionCheckerOptions = {
   /** Between two comparisons of compaction hashes; 0 turns them off. */
   readonly compactionIntervalMs: number;
   readonly mixedPace?: MixedPace;
+  /** Without it, every mismatch raises the alarm. */
+  readonly repair?: Pick<RepairMonitor, "mode" | "check">;
 };
 
 export class CorruptionChecker {
   readonly #deps: CheckerDeps;
   readonly #mixed: MixedChecker;
+  readonly #repair: CorruptionCheckerOptions["repair"];
   readonly #timers: Cancel[] = [];
   #isChecking = false;
   #isStopped = false;
@@ -36,6 +41,7 @@ export class CorruptionChecker {
     // After a stop the store may be closed, so a check that waits for a peer never continues.
     this.#deps = { ...deps, get: (request, done) => deps.get(request, (reply) => this.#isStopped || done(reply)) };
     this.#mixed = new MixedChecker(this.#deps, options.mixedPace);
+    this.#repair = options.repair;
     this.#repeat(options.intervalMs, (done) => this.#periodicCheck(done));
     this.#repeat(options.compactionIntervalMs, (done) => this.#compactHashCheck(done));
   }
@@ -99,7 +105,7 @@ export class CorruptionChecker {
     check(newest, 1);
   }
 
-  /** Raises the alarm if a hash differs. Calls back with true if every member had a hash to compare. */
+  /** Acts if a hash differs. Calls back with true if every member had a hash to compare. */
   #compare(own: HashResult, done: (isComplete: boolean) => void): void {
     // If no key is left, the hash depends on how far a member has compacted.
     if (!own.isComparable) return done(false);
@@ -116,9 +122,26 @@ export class CorruptionChecker {
       } else if (corrupt.includes(WHOLE_CLUSTER) && !isComplete) {
         logger.error("found hash mismatch, but too few members respond to tell whose data is wrong", { revision });
       } else if (server.raft.isLeader) {
-        return raiseAlarms(this.#deps, corrupt, comparison, () => done(isComplete));
+        return this.#blame(corrupt, comparison, revisionToAsk(own), () => done(isComplete));
       }
       done(isComplete);
+    });
+  }
+
+  /** @param revision At which the blamed members can repeat the comparison. */
+  #blame(blamed: readonly bigint[], comparison: Comparison, revision: number, done: () => void): void {
+    const { server, get, logger } = this.#deps;
+    const repair = this.#repair;
+    const alarm = (): void => raiseAlarms(this.#deps, blamed, comparison, done);
+    if (repair?.mode !== "all" || blamed.includes(WHOLE_CLUSTER) || this.#mixed.kinds.isMixed) return alarm();
+    const { cluster } = server.machine.parts;
+    const peers = cluster.list().filter(({ id }) => id !== server.memberId && comparison.hashes.has(id));
+    refer({ get, clusterId: server.clusterId }, { blamed, peers, revision }, (remedy) => {
+      if (remedy === "alarm") return alarm();
+      const fields = { ...describeMismatch(server, comparison), corrupt: blamed.map(idToHex) };
+      logger.error("found hash mismatch; members that differ repair themselves", fields);
+      if (remedy === "repair" && blamed.includes(server.memberId)) repair.check(revision);
+      done();
     });
   }
 }

@@ -6,7 +6,7 @@ import type { HashResult } from "@quorate/mvcc";
 import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
 import { gather } from "../gather.ts";
 import type { Log, LogFields, PeerGet } from "../ports.ts";
-import { requestPeerHash } from "./peer-hash.ts";
+import { requestMatchingHash } from "./peer-hash.ts";
 import { type MemberHashes, WHOLE_CLUSTER } from "./verdict.ts";
 
 export type CheckerDeps = { readonly server: EtcdServer; readonly get: PeerGet; readonly logger: Log };
@@ -48,9 +48,8 @@ export function compareHashes(
     if (peer === undefined) return done({ revision, hashes, isComplete: hashes.size === members.length, slowestMs });
     if (peer.id === server.memberId || server.activeSince(peer.id) === undefined) return next(rest, slowestMs);
     const startedMs = server.now();
-    requestPeerHash({ get, clusterId: server.clusterId, revision, timeoutMs }, peer.peerUrls, (theirs) => {
-      // A different compaction leaves different rows, so that peer cannot be compared until it has caught up.
-      if (theirs.kind === "hashed" && theirs.compactRevision === own.compactRevision) hashes.set(peer.id, theirs.hash);
+    requestMatchingHash({ get, clusterId: server.clusterId, timeoutMs }, own, peer.peerUrls, (hash) => {
+      if (hash !== undefined) hashes.set(peer.id, hash);
       next(rest, Math.max(slowestMs, server.now() - startedMs));
     });
   };

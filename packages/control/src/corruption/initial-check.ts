@@ -2,13 +2,16 @@
  * etcd's InitialCorruptCheck: before a member rejoins, it compares a hash of its data with those of the running members
  * at the same revision. A mismatch stops the start; a peer without a comparable hash is only logged. The quick check,
  * which is the default, must not delay a start: it skips a large database, which the next compaction hash check covers.
+ * It also goes by the majority, if there is one: a member that agrees with it starts, and one that differs is repaired.
  */
 import { idToHex } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
 import type { HashResult, Store } from "@quorate/mvcc";
 import { gather } from "../gather.ts";
 import type { Log, LogFields, PeerGet } from "../ports.ts";
+import { refer } from "../repair/referral.ts";
 import { HASH_TIMEOUT_MS, type PeerHash, requestPeerHash } from "./peer-hash.ts";
+import { corruptMembers, type MemberHashes, WHOLE_CLUSTER } from "./verdict.ts";
 
 /** Rows hashed in one turn of the event loop. */
 const HASH_SLICE = 5_000;
@@ -18,6 +21,8 @@ const QUICK_TIMEOUT_MS = 1_000;
 
 export type InitialCheck = {
   readonly extent: "quick" | "full";
+  /** Whether members repair a divergence. */
+  readonly repairs?: boolean;
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly members: readonly ClusterMember[];
@@ -28,8 +33,13 @@ export type InitialCheck = {
   readonly logger: Log;
 };
 
-/** The peers that have different data at this member's revision. */
-export type InitialMismatch = { readonly revision: number; readonly peers: readonly bigint[] };
+export type InitialMismatch = {
+  readonly revision: number;
+  /** Those that have different data at that revision. */
+  readonly peers: readonly bigint[];
+  /** The member must be repaired, and not refused. */
+  readonly isRepairable: boolean;
+};
 
 /** Calls back with undefined if the member may start, or with `failed` if its data cannot be read. */
 export function initialCheck(
@@ -45,13 +55,18 @@ export function initialCheck(
   logger.info("starting initial corruption check", { ...local, timeout: `${timeoutMs / 1_000}s` });
   const compare = (own: HashResult): void => {
     const { revision } = own;
+    const hashes = new Map([[memberId, own.hash]]);
     const ask = ({ id, peerUrls }: ClusterMember, differs: (result: boolean) => void): void => {
       const fields = { ...local, ...ownFields(own), "remote-peer-id": idToHex(id), "remote-peer-endpoints": peerUrls };
       const request = { get, clusterId, revision, timeoutMs };
-      requestPeerHash(request, peerUrls, (theirs) => differs(isMismatch(own, theirs, logger, fields)));
+      requestPeerHash(request, peerUrls, (theirs) => {
+        if (theirs.kind === "hashed" && theirs.compactRevision === own.compactRevision) hashes.set(id, theirs.hash);
+        differs(isMismatch(own, theirs, logger, fields));
+      });
     };
     gather(peers, ask, (differs) => {
-      if (differs.includes(true)) return done({ revision, peers: peers.filter((_, i) => differs[i]).map((p) => p.id) });
+      const differing = peers.filter((_, i) => differs[i]).map(({ id }) => id);
+      if (differing.length > 0) return judge(check, hashes, { revision, peers: differing, isRepairable: false }, done);
       logger.info("initial corruption checking passed; no corruption", local);
       done(undefined);
     });
@@ -66,6 +81,24 @@ export function initialCheck(
     compare(run.result());
   };
   slice();
+}
+
+function judge(
+  check: InitialCheck,
+  hashes: MemberHashes,
+  mismatch: InitialMismatch,
+  done: (mismatch: InitialMismatch | undefined) => void,
+): void {
+  const { extent, memberId, members, logger } = check;
+  const blamed = corruptMembers(hashes, new Set([memberId, ...members.map(({ id }) => id)]).size);
+  if ((extent === "full" && check.repairs !== true) || blamed.includes(WHOLE_CLUSTER)) return done(mismatch);
+  const isBlamed = blamed.includes(memberId);
+  if (!isBlamed) logger.warn("this member's data equals a majority's", { corrupt: blamed.map(idToHex) });
+  if (check.repairs !== true) return done(isBlamed ? mismatch : undefined);
+  const peers = members.filter(({ id }) => id !== memberId && hashes.has(id));
+  refer(check, { blamed, peers, revision: mismatch.revision }, (remedy) =>
+    done(isBlamed ? { ...mismatch, isRepairable: remedy !== "alarm" } : undefined),
+  );
 }
 
 function ownFields({ revision, compactRevision, hash }: HashResult): LogFields {

@@ -44,6 +44,29 @@ export function requestPeerHash(request: HashRequest, urls: readonly string[], d
   next(urls, { kind: "unknown", why: "no answer" });
 }
 
+/** The rows that a hash covers. */
+export type HashScope = { readonly revision: number; readonly compactRevision: number };
+
+/** The revision to ask a member for. For the compacted one it would return that compaction's hash, of other rows. */
+export function revisionToAsk({ revision, compactRevision }: HashScope): number {
+  return revision > compactRevision ? revision : 0;
+}
+
+/** Requests a peer's hash of the same rows. Calls back with undefined if it has none. */
+export function requestMatchingHash(
+  request: Omit<HashRequest, "revision">,
+  scope: HashScope,
+  urls: readonly string[],
+  done: (hash: number | undefined) => void,
+): void {
+  const revision = revisionToAsk(scope);
+  requestPeerHash({ ...request, revision }, urls, (theirs) => {
+    // A different compaction leaves different rows, so that peer cannot be compared until it has caught up.
+    const isMatch = theirs.kind === "hashed" && theirs.compactRevision === scope.compactRevision;
+    done(isMatch && (revision > 0 || theirs.revision === scope.revision) ? theirs.hash : undefined);
+  });
+}
+
 export function parsePeerHash(status: number, body: string): PeerHash {
   if (status === 400) {
     if (body.includes("mvcc: required revision is a future revision")) return { kind: "behind" };

@@ -6,6 +6,7 @@ import { idToHex, StartError } from "@quorate/base";
 import { type ClusterMember, parseMembers } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
 import { decodeUtf8 } from "@quorate/proto";
+import type { Storage as RaftStorage } from "@quorate/raft";
 import { membershipAfter } from "../log-membership.ts";
 import type { PeerResponse } from "../ports.ts";
 import { BlankLogGate } from "./blank-log-gate.ts";
@@ -29,6 +30,12 @@ export type LostDiskDeps = {
   readonly get: (peer: PeerAddress, path: string, done: (response: PeerResponse | undefined) => void) => void;
 };
 
+/** The part of a member's start that the check of a restart reads. */
+export type RestartedLog = Pick<MemberStart, "confState"> & {
+  readonly log: RaftStorage;
+  readonly backend: { readonly committed: { readonly index: number } };
+};
+
 type Verdict = (refusal: StartError | undefined) => void;
 type Reports = ReadonlyMap<bigint, PeerProgressReport>;
 
@@ -48,7 +55,7 @@ export function checkFirstStart(deps: LostDiskDeps, isFounder: boolean, done: Ve
 }
 
 /** Checks a member that has a log, which may be an old copy. @param dataDir For the message. */
-export function checkRestart(deps: LostDiskDeps, start: MemberStart, dataDir: string, done: Verdict): void {
+export function checkRestart(deps: LostDiskDeps, start: RestartedLog, dataDir: string, done: Verdict): void {
   askPeers(deps, isBlankLog(start.log), (isPublished, reports) => {
     if (isPublished) return done(alreadyBootstrapped(deps.id));
     const lost = findRegression(deps.id, start, reports);
@@ -91,7 +98,7 @@ function isBlankLog(log: LogBounds): boolean {
   return log.term(log.lastIndex()) <= 1;
 }
 
-function findRegression(id: bigint, { log, confState, backend }: MemberStart, reports: Reports): string | undefined {
+function findRegression(id: bigint, { log, confState, backend }: RestartedLog, reports: Reports): string | undefined {
   const { term, vote } = log.initialState().hardState;
   const lastIndex = log.lastIndex();
   const check = (voters: readonly bigint[]): string | undefined =>

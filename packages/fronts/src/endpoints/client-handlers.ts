@@ -135,7 +135,7 @@ function metricsHandler({ server, metrics, logger }: HealthDeps): Handler {
   };
 }
 
-function controlAccess(handler: Handler, check: AccessCheck): Handler {
+export function controlAccess(handler: Handler, check: AccessCheck): Handler {
   return (request, respond) => {
     const admission = check(request);
     if (admission.kind === "handled") return respond(admission.response);

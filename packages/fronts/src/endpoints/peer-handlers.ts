@@ -4,7 +4,7 @@
  */
 import type { LeaseKeeper, LeaseResult } from "@quorate/api";
 import { idFromHex, idToHex, UINT64_MAX } from "@quorate/base";
-import { formatProgressReport, PROGRESS_REPORT_PATH, STATUS_PATH } from "@quorate/control";
+import { formatProgressReport, PROGRESS_REPORT_PATH, REPAIR_PATH, STATUS_PATH } from "@quorate/control";
 import {
   getOnly,
   type Handler,
@@ -48,6 +48,7 @@ export type PeerHandledServer = Pick<
   | "storageVersion"
   | "members"
   | "memberStatus"
+  | "serveRepair"
   | "shortDisk"
   | "promote"
   | "hashKv"
@@ -79,6 +80,8 @@ export function peerHandlers(server: PeerHandledServer): Handler {
     }
     const { path } = request;
     if (server.inspect !== undefined && path.startsWith(INSPECT_PATH)) return server.inspect(request, respond);
+    const repair = path.startsWith(REPAIR_PATH) ? server.serveRepair?.(request) : undefined;
+    if (repair !== undefined) return respond(json(repair.status, repair.body));
     const handler = path.startsWith(PROMOTE_PREFIX)
       ? promote
       : path.startsWith(PROGRESS_REPORT_PATH)

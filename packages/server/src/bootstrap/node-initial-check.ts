@@ -1,19 +1,27 @@
 /** Runs the initial corruption check on a member's opened data. */
 import { idToHex, StartError } from "@quorate/base";
-import { type InitialCheck, type InitialMismatch, initialCheck } from "@quorate/control";
+import { divergenceReason, type InitialMismatch, initialCheck } from "@quorate/control";
+import type { StructuredLogger } from "@quorate/telemetry";
+import type { Config } from "../config/config.ts";
 import type { OpenedMember } from "../member/node-open-member.ts";
+import { RepairNeeded } from "../repair/repair-needed.ts";
 import type { KnownPeers } from "./node-lost-disk.ts";
 
 /** @throws StartError `BadData` if a peer has different data at this member's revision. */
 export async function verifyHash(
   { id: memberId, others: members, client }: KnownPeers,
   { state, clusterId }: OpenedMember,
-  options: Pick<InitialCheck, "extent" | "logger">,
+  { initialCorruptCheck: extent, autoRepair = "all" }: Config,
+  logger: StructuredLogger,
 ): Promise<void> {
+  if (extent === "off") return;
+  const options = { extent, logger, repairs: autoRepair === "all" };
   const data = { store: state.machine.parts.store, sizeInUseBytes: state.backend.stats.sizeInUseBytes };
   const check = { ...options, ...data, memberId, clusterId, members, get: client.get, nextTurn: setImmediate };
   const mismatch = await new Promise<InitialMismatch | undefined>((done, failed) => initialCheck(check, done, failed));
   if (mismatch === undefined) return;
+  if (mismatch.isRepairable)
+    throw new RepairNeeded({ cause: "divergence", reason: divergenceReason(memberId, mismatch.revision) });
   throw new StartError(
     "BadData",
     `${idToHex(memberId)} found data inconsistency with peers: at revision ${mismatch.revision} they have other data ` +

@@ -1,5 +1,6 @@
 /** Validates flag values and derives a configuration from them as etcd does. No value is corrected silently. */
 
+import type { RepairMode } from "@quorate/control";
 import {
   bareText,
   type FlagValues,
@@ -18,7 +19,7 @@ import type { BuildInput } from "./build-input.ts";
 import type { AutoCompaction, Config, TracingConfig } from "./config.ts";
 import { discoveryOf } from "./discovery.ts";
 import { applyFallbacks } from "./fallbacks.ts";
-import { OLD_GATE_FLAGS, parseFeatureGates, resolveFeatureGates } from "./feature-gates.ts";
+import { type GateSettings, OLD_GATE_FLAGS, parseFeatureGates, resolveFeatureGates } from "./feature-gates.ts";
 import { FLAGS } from "./flags.ts";
 import { joinOf } from "./join.ts";
 import { logOptions, type Refusal } from "./logging.ts";
@@ -143,7 +144,10 @@ function limits(values: FlagValues) {
   } satisfies Partial<Config>;
 }
 
-function gatesOf({ values, notices }: BuildInput): Parsed<Pick<Config, "featureGates" | "initialCorruptCheck">> {
+function gatesOf({
+  values,
+  notices,
+}: BuildInput): Parsed<Pick<Config, "featureGates" | "initialCorruptCheck" | "autoRepair">> {
   const asked = parseFeatureGates(values.text("feature-gates"));
   if ("problem" in asked) return asked;
   const all = new Map(asked.value);
@@ -161,9 +165,16 @@ function gatesOf({ values, notices }: BuildInput): Parsed<Pick<Config, "featureG
   // With periodic checks, etcd identifies the corrupt member by an alarm. That member has to start for this.
   const byDefault = values.number("corrupt-check-time") > 0 ? "off" : "quick";
   const extent = isExplicit ? "full" : byDefault;
-  return {
-    value: { featureGates: gates.value, initialCorruptCheck: gates.value.InitialCorruptCheck ? extent : "off" },
-  };
+  const initialCorruptCheck = gates.value.InitialCorruptCheck ? extent : "off";
+  return { value: { featureGates: gates.value, initialCorruptCheck, autoRepair: repairModeOf(values, all) } };
+}
+
+/** Whoever enables etcd's checks expects etcd's reaction to a mismatch, unless they ask for repairs too. */
+function repairModeOf(values: BuildInput["values"], asked: GateSettings): RepairMode {
+  if (!values.isOn("auto-repair")) return "off";
+  const hasGate = ["InitialCorruptCheck", "CompactHashCheck"].some((name) => asked.get(name) ?? asked.get("AllAlpha"));
+  const expectsAlarm = hasGate || values.number("corrupt-check-time") > 0;
+  return expectsAlarm && !values.isGiven("auto-repair") ? "damage" : "all";
 }
 
 /** Undefined if tracing is disabled. */

@@ -3,6 +3,7 @@
  * milliseconds, sizes are in bytes, and Infinity means no limit.
  */
 
+import type { RepairMode } from "@quorate/control";
 import type { MemberUrl, TlsConfig } from "@quorate/flags";
 import type { LogOptions } from "@quorate/telemetry";
 import type { Discovery, RemoteCluster } from "../discovery/discovery.ts";
@@ -110,6 +111,8 @@ export type Config = {
   readonly bootstrapDefragThresholdMegabytes: number;
   /** On unless false. */
   readonly autoDefrag?: boolean;
+  /** Absent: "all". */
+  readonly autoRepair?: RepairMode;
   /** 0 or absent: the limit of the container or machine. Below 0: no memory guard. */
   readonly memoryLimitBytes?: number;
   readonly maxLearners: number;

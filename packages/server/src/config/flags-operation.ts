@@ -173,6 +173,7 @@ const UNSAFE: readonly FlagRow[] = [
 const QUORATE: readonly FlagRow[] = [
   ["advertise-version", "word", "3.5.30", "The etcd version to report, N.N.N; if not set, the cluster version."],
   ["auto-defrag", "bool", "true", "Defragment online, one member at a time, when much of the database is free."],
+  ["auto-repair", "bool", "true", "Replace a damaged or diverged backend with the state of a healthy member."],
   [
     "dashboard",
     "choice",

@@ -112,6 +112,7 @@ describe("server/config/read-config, accepted settings", () => {
         watchProgressNotifyIntervalMs: 600_000,
         bootstrapDefragThresholdMegabytes: 0,
         autoDefrag: true,
+        autoRepair: "all",
         memoryLimitBytes: 0,
         peerSkipClientSanVerification: false,
         maxLearners: 1,
@@ -222,6 +223,19 @@ describe("server/config/read-config, accepted settings", () => {
     }
     assert.equal(run(["--experimental-compact-hash-check-enabled=false"]).featureGates.CompactHashCheck, false);
     assert.equal(run(["--experimental-stop-grpc-service-on-defrag"]).featureGates.StopGRPCServiceOnDefrag, true);
+  });
+
+  it("leaves a divergence to the alarm if etcd's checks are enabled, unless repairs are asked for", () => {
+    for (const [flags, mode] of [
+      [["--auto-repair=false"], "off"],
+      [["--corrupt-check-time=1m"], "damage"],
+      [["--experimental-initial-corrupt-check"], "damage"],
+      [["--feature-gates=CompactHashCheck=true"], "damage"],
+      [["--feature-gates=InitialCorruptCheck=false"], "all"],
+      [["--corrupt-check-time=1m", "--auto-repair"], "all"],
+    ] as const) {
+      assert.equal(run([...flags]).autoRepair, mode);
+    }
   });
 
   it("sorts sets of URLs and keeps several URLs of a member", () => {

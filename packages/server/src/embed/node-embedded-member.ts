@@ -10,7 +10,8 @@ import type { Config } from "../config/config.ts";
 import { flagNamed } from "../config/flags.ts";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
-import { type RunningServer, type ServerDeps, type ServerEnd, startServer } from "../node-server.ts";
+import { startServer } from "../repair/node-repairing-server.ts";
+import type { RunningServer, ServerDeps, ServerEnd } from "../running-server.ts";
 import { definedFlags } from "./check-options.ts";
 import { clearStore } from "./clear-store.ts";
 import {

@@ -17,6 +17,8 @@ export type EtcdCopyDeps = {
   /** Returns the current backend. */
   readonly backend: () => LmdbBackend;
   readonly hasSpace: () => boolean;
+  /** A copy reads every row, so it is often the first to find damage. */
+  readonly onFailure?: (error: unknown) => void;
   readonly logger: StructuredLogger;
 };
 
@@ -83,6 +85,7 @@ export class EtcdCopy {
       if (!this.#hasFailed)
         logger.warn("the copy of the backend for etcd is not up to date", { error: messageOf(error) });
       this.#hasFailed = true;
+      this.#deps.onFailure?.(error);
     }
     this.#schedule.copied(bytes, startedMs, performance.now());
     this.#underWay = undefined;

@@ -46,6 +46,7 @@ export class MemberReporter {
   report(): MemberReport {
     const server = this.#server;
     const nowMs = server.now();
+    const { totals, ...repairs } = server.repairs;
     return {
       version: server.version,
       uptimeMs: Math.round(nowMs - this.#startedMs),
@@ -53,7 +54,7 @@ export class MemberReporter {
       store: storeOf(server),
       load: loadOf(this.#deps.metrics),
       certificates: this.#deps.certificates(),
-      repair: undefined,
+      repair: { ...repairs, total: totals.damage + totals.divergence },
     };
   }
 

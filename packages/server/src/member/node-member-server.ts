@@ -23,6 +23,10 @@ import {
   type HandOverDeps,
   handOver,
   type PeerAckTracker,
+  type RepairMode,
+  RepairMonitor,
+  type RepairRequest,
+  type RepairStatus,
   STATUS_PATH,
 } from "@quorate/control";
 import { type HostEvents, MemberHost, ServedMember, type Waiter } from "@quorate/host";
@@ -39,6 +43,7 @@ import { ServiceTimes } from "../metrics/service-times.ts";
 import { TickLog } from "../metrics/tick-log.ts";
 import type { PeerRequest } from "../peers/node-peer-client.ts";
 import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
+import { discardDamaged } from "../repair/node-damaged-backend.ts";
 import { NodeBackends, readerOf } from "./node-backends.ts";
 import { IndexCheckpoints } from "./node-index-checkpoints.ts";
 import { NodeMemory } from "./node-memory.ts";
@@ -64,6 +69,7 @@ export type MemberServerOptions = PeerLinksOptions & {
   readonly priorityRequests: boolean;
   readonly initialElectionTickAdvance: boolean;
   readonly autoDefrag: boolean;
+  readonly autoRepair: RepairMode;
   /** As `--memory-limit-bytes`. */
   readonly memoryLimitBytes: number;
 };
@@ -77,6 +83,9 @@ export type MemberServerDeps = Omit<PeerLinksDeps, "host"> & {
   readonly suspendClients: () => Promise<void>;
   readonly resumeClients: () => void;
   readonly onFatal: (error: unknown) => void;
+  readonly repairs: () => RepairStatus;
+  /** The member must stop for a repair. */
+  readonly onRepair: (request: RepairRequest, error: unknown) => void;
 };
 
 type Host = MemberHost<LmdbBackend, PeerImage>;
@@ -92,6 +101,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   readonly observer: ServiceTimes;
   readonly memory: NodeMemory;
   readonly controller: Controller;
+  readonly repairMonitor: RepairMonitor;
   readonly #options: MemberServerOptions;
   readonly #deps: MemberServerDeps;
   readonly #links: PeerLinks;
@@ -122,6 +132,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       dir: options.dir,
       backend: () => backends.maintenance.backend,
       hasSpace: () => this.disk.level === "enough",
+      onFailure: (error) => this.noteFailure(error),
       logger: deps.logger,
     });
     this.#checkpoints = new IndexCheckpoints({
@@ -132,6 +143,13 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.memory = new NodeMemory(() => this.machine, options.memoryLimitBytes);
     host.watchable.maxRevisionEvents = this.memory.maxRevisionEvents;
     this.controller = this.#newController();
+    this.repairMonitor = new RepairMonitor(options.autoRepair, {
+      server: this,
+      get: deps.peerClient.get,
+      logger: deps.logger,
+      sendSnapshot: (message) => host.sendSnapshot(message),
+      begin: deps.onRepair,
+    });
   }
 
   #newDiskGuard(): DiskGuard {
@@ -150,7 +168,11 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       transferLeadership: (done) => void this.handOver().then(done),
       suspendClients: (done) => void suspendClients().then(done),
       resumeClients,
-      onState: (space) => this.host.push({ kind: "disk", space }),
+      onState: (space) => {
+        this.host.push({ kind: "disk", space });
+        if (space === "enough") return;
+        discardDamaged(this.#options.dir).catch((error) => logger.warn(`freeing space failed: ${messageOf(error)}`));
+      },
     });
   }
 
@@ -194,6 +216,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       leadChanged: onLeadChanged,
       askVersions: () => this.#guard.poll((versions) => this.host.push({ kind: "versions", versions })),
       removed: () => void setTimeout(onRemoved, LINGER_AFTER_REMOVAL_MS),
+      damaged: (error, isFatal) => this.repairMonitor.damaged(error, isFatal),
       failed: onFatal,
     });
     if (this.#options.initialElectionTickAdvance) void this.#advanceTicks(peers.map(([id]) => id));
@@ -233,16 +256,18 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     if (this.#isStopping) return;
     this.#isStopping = true;
     this.controller.stop();
-    const isKilled = this.#killed !== undefined;
-    const abandoned = isKilled ? this.#checkpoints.abandon() : await this.#checkpoints.stop();
+    this.repairMonitor.stop();
+    // Before a repair nothing is worth saving.
+    const isAbrupt = this.#killed !== undefined || this.repairMonitor.hasBegun;
+    const abandoned = isAbrupt ? this.#checkpoints.abandon() : await this.#checkpoints.stop();
     clearInterval(this.#ticker);
     this.#guard.stop();
     this.endWaits();
     this.storage.endWaits?.();
     await (this.#killed ?? new Promise<void>((done) => this.host.stop(done)));
     this.transport.stop();
-    if (!isKilled && this.disk.level === "enough") await this.#commitApplied();
-    await (isKilled ? this.#etcdCopy.abandon() : this.#etcdCopy.stop());
+    if (!isAbrupt && this.disk.level === "enough") await this.#commitApplied();
+    await (isAbrupt ? this.#etcdCopy.abandon() : this.#etcdCopy.stop());
     try {
       await Promise.all([this.#backends.maintenance.close(), abandoned]);
     } finally {
@@ -291,6 +316,10 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     return this.controller.isMemoryLow;
   }
 
+  get repairs(): RepairStatus {
+    return this.#deps.repairs();
+  }
+
   get isAway(): boolean {
     return this.#guard.isAway;
   }
@@ -333,7 +362,10 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     disk.defragInflight++;
     timed(disk.backendDefragSeconds, () => this.#backends.maintenance.defragment())
       .finally(() => disk.defragInflight--)
-      .then(done, failed);
+      .then(done, (error: unknown) => {
+        failed(error);
+        this.noteFailure(error);
+      });
   }
 
   exportImage(done: (image: ServedImage) => void, failed: Failed): void {

@@ -28,7 +28,7 @@ import {
   type Restored,
   removeImagesAtStart,
   removeOtherBackends,
-  type StorageError,
+  StorageError,
   startStorageThread,
 } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
@@ -242,6 +242,7 @@ async function makeBackend(options: OpenOptions, restored: Restored): Promise<st
     `${dir.root} cannot be used: its log begins at index ${snapshot.index}, ` +
       "and neither the backend nor a received snapshot reaches that index; " +
       "remove this member from the cluster, delete its data directory, and add it again",
+    new StorageError("Corrupt", "the backend is missing", { path: dir.root }),
   );
 }
 

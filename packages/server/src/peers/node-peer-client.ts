@@ -62,7 +62,7 @@ export class PeerClient {
 
   /** `ask` with a callback, as the port of `control`. */
   readonly get: PeerGet = (request, done) => {
-    this.ask({ ...request, method: "GET" }).then(done, () => done(undefined));
+    this.ask({ method: "GET", ...request }).then(done, () => done(undefined));
   };
 
   close(): void {

@@ -22,7 +22,7 @@ export type PeerLinksOptions = {
 };
 
 export type PeerLinksDeps = {
-  readonly host: () => Pick<MemberHost<LmdbBackend, PeerImage>, "push" | "machine">;
+  readonly host: () => Pick<MemberHost<LmdbBackend, PeerImage>, "push" | "machine" | "noteFailure">;
   readonly peerClient: PeerClient;
   readonly metrics: Metrics;
   readonly logger: StructuredLogger;
@@ -115,6 +115,7 @@ export class PeerLinks implements Peers<PeerImage> {
       yield* chunks;
     } catch (error) {
       if (hasCode(error, "Corrupt")) this.#offersNative = false;
+      this.#deps.host().noteFailure(error);
       throw error;
     }
   }
@@ -126,7 +127,7 @@ export class PeerLinks implements Peers<PeerImage> {
   }
 }
 
-function snapshotStore({ snap }: DataDir, nativeFormat: string): SnapshotStore {
+export function snapshotStore({ snap }: DataDir, nativeFormat: string): SnapshotStore {
   const native: SnapshotStore = { openSink: (index) => openNativeSink(snap, index) };
   return { ...snapDbSink(snap), forFormat: (format) => (format === nativeFormat ? native : undefined) };
 }

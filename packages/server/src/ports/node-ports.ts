@@ -112,7 +112,7 @@ export class Ports {
     const options = this.#options;
     const { logger } = this.#deps;
     const endpoints = this.#endpointsOf(health, optional);
-    await this.#listenPeers(transport, health);
+    await this.#listenPeers(transport, peerHandlers(health.server));
     const hasHandlers = options.listenClientHttpUrls.length === 0;
     for (const urls of byAddress(options.listenClientUrls)) {
       const port = await this.#listenClients(urls, this.#grpcOptions(hasHandlers ? endpoints : undefined));
@@ -127,6 +127,16 @@ export class Ports {
       const port = await this.#listenHandlers([url], metrics, checkPeerNames);
       logger.info("serving metrics", { address: addressOfUrl(url, port) });
     }
+  }
+
+  /** Opens every port without gRPC, so that clients go to other members. @throws as `listen`. */
+  async listenWhileRepairing(transport: Pick<Transport, "handle">, peers: Handler, handler: Handler): Promise<void> {
+    const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls } = this.#options;
+    const endpoints = { handler, streams: undefined };
+    await this.#listenPeers(transport, peers);
+    for (const urls of byAddress([...listenClientUrls, ...listenClientHttpUrls]))
+      await this.#listenHandlers(urls, endpoints);
+    for (const url of uniqueUrls(listenMetricsUrls)) await this.#listenHandlers([url], endpoints, checkPeerNames);
   }
 
   /** Call it once the member is ready: tools wait for these log lines. */
@@ -167,12 +177,12 @@ export class Ports {
     }
   }
 
-  async #listenPeers(transport: Transport, health: HealthDeps): Promise<void> {
+  async #listenPeers(transport: Pick<Transport, "handle">, handlers: Handler): Promise<void> {
     const { logger, peerTls } = this.#deps;
     const onRefused = rejectionLog(logger, "peer", () => performance.now());
     for (const url of uniqueUrls(this.#options.listenPeerUrls)) {
       const { secure: isSecure } = url;
-      const handler = createPeerListener(peerHandlers(health.server), isSecure);
+      const handler = createPeerListener(handlers, isSecure);
       const server = createPeerServer(
         isSecure ? peerTls : undefined,
         (request, response) => {

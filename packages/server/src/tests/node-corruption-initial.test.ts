@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { LabCluster, type LabMember, put } from "@quorate/harness";
 import { KVService, newCompactionRequest } from "@quorate/proto";
-import type { RunningServer } from "../node-server.ts";
+import type { RunningServer } from "../running-server.ts";
 import { alterNewestRow } from "../testing/node-altered-row.ts";
 
 const PASSED = "initial corruption checking passed; no corruption";
@@ -51,13 +51,13 @@ describe("server/corruption-initial", () => {
     await cluster.settled();
   });
 
-  it("refuses a member whose data was changed on its disk, in the quick and in the full check", async () => {
+  it("refuses a member whose data was changed on its disk, without repairs and in the full check", async () => {
     const [member] = await cluster.followers();
     assert.ok(member !== undefined);
     await member.stop();
     await alterNewestRow(member);
     const id = /"local-member-id":"([0-9a-f]+)"/.exec(member.log)?.[1];
-    for (const flags of [[], ["--experimental-initial-corrupt-check=true"]]) {
+    for (const flags of [["--auto-repair=false"], ["--experimental-initial-corrupt-check=true"]]) {
       await assert.rejects(cluster.boot(member, flags), {
         code: "BadData",
         message: new RegExp(`^${id} found data inconsistency with peers: at revision 21 `),

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { describe, it } from "node:test";
-import { LabCluster, put } from "@quorate/harness";
+import { compactAll, LabCluster, put } from "@quorate/harness";
 import {
   AlarmAction,
   AlarmType,
@@ -23,10 +23,11 @@ const NO_START_CHECK = "--feature-gates=InitialCorruptCheck=false";
 const CHECKED = "successfully checked hash on whole cluster";
 
 /** Three members that hold ten keys, one of them a follower whose newest row differs. */
-async function clusterWithDamage(t, flags) {
+async function clusterWithDamage(t, flags, isCompacted = false) {
   const cluster = await LabCluster.startFor(t, { mode: "inside", size: 3, flags: [NO_START_CHECK, ...flags] });
   const leader = await cluster.leader();
   for (let i = 0; i < 10; i++) await leader.client.ok(KVService.put, put(`k${i}`, `${i}`));
+  if (isCompacted) await compactAll(leader.client);
   const applied = await cluster.settled();
   const [member] = await cluster.followers();
   await cluster.wait("the member has stored everything", () =>
@@ -69,7 +70,7 @@ describe("server/corruption-periodic", () => {
 
   it("finds it after a compaction too, and the member can be removed while the alarm is active", async (t) => {
     // Two checks are made: all members must have compacted by the second.
-    const { cluster, member, id } = await clusterWithDamage(t, ["--compact-hash-check-time=3s"]);
+    const { cluster, member, id } = await clusterWithDamage(t, ["--compact-hash-check-time=3s", "--auto-repair=false"]);
     const leader = await cluster.leader();
     assert.deepEqual(await alarmsOf(cluster), []);
     await leader.client.ok(KVService.compact, newCompactionRequest({ revision: 11 }));
@@ -87,6 +88,12 @@ describe("server/corruption-periodic", () => {
     await next.client.ok(KVService.put, put("a", "1"));
     const { members } = await next.client.ok(ClusterService.memberList, newMemberListRequest());
     assert.equal(members.length, 2);
+  });
+
+  it("finds it in an idle cluster that is compacted at its current revision", async (t) => {
+    const flags = ["--corrupt-check-time=200ms", "--compact-hash-check-time=1h"];
+    const { cluster, id } = await clusterWithDamage(t, flags, true);
+    assert.deepEqual(await untilAlarm(cluster), [{ memberID: id, alarm: AlarmType.CORRUPT }]);
   });
 
   it("raises no alarm in a healthy cluster", async (t) => {

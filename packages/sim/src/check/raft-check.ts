@@ -80,6 +80,13 @@ export class RaftCheck {
     if (process !== undefined) process.isRunning = false;
   }
 
+  /** Between two processes a repair records a snapshot, so the next one may find that its log ends there. */
+  repairing(id: bigint, snapshot: NonNullable<Append["snapshot"]>): void {
+    this.#processes
+      .get(id)
+      ?.pending.push({ snapshot, hardState: undefined, entries: [], mustSync: true, responses: [] });
+  }
+
   /** After each step of a member, before anything that comes of it leaves. @param appends those of this step's effects. */
   afterStep(id: bigint, view: RaftView, appends: readonly Append[]): void {
     this.#moment = undefined;

@@ -15,14 +15,20 @@ import {
 } from "@quorate/api";
 import { fail, type Prng, type Timers } from "@quorate/base";
 import type { CallHeaders } from "@quorate/client";
-import { type Controller, clusterPortOf, type PeerProgressReport, STATUS_PATH } from "@quorate/control";
+import {
+  type Controller,
+  clusterPortOf,
+  type PeerProgressReport,
+  type RepairMonitor,
+  STATUS_PATH,
+} from "@quorate/control";
 import { leaseHandlersOf, peerHandlers } from "@quorate/fronts";
 import { type Caller, ServedMember } from "@quorate/host";
 import { requestTimeoutMs } from "@quorate/member";
 import { newSha256, sha1 } from "@quorate/storage";
 import type { Process } from "./process.ts";
 import { type ControlWorld, controllerOf } from "./process-control.ts";
-import { type CorruptionWorld, startCorruptionChecks } from "./process-corruption.ts";
+import { type CorruptionWorld, repairMonitorOf, startCorruptionChecks } from "./process-corruption.ts";
 import { type DiskWorld, ProcessDisk } from "./process-disk.ts";
 import { type AuthPorts, authPorts } from "./sim-auth.ts";
 import type { SimBackend } from "./sim-backend.ts";
@@ -30,7 +36,7 @@ import { isSimCaller, SimCall } from "./sim-call.ts";
 
 /** A request to another member's peer port. */
 export type PeerRequest = {
-  readonly method?: "GET";
+  readonly method?: "GET" | "POST";
   readonly path: string;
   readonly contentType: string;
   readonly body: Uint8Array;
@@ -60,6 +66,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly signedTokens: AuthPorts["signedTokens"];
   /** Undefined unless the plan turns the full-disk policy on. */
   readonly disk: ProcessDisk | undefined;
+  readonly repairMonitor: RepairMonitor | undefined;
   readonly #process: Process;
   readonly #deps: ProcessServerDeps;
   readonly #registry = new MethodRegistry(this);
@@ -101,6 +108,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     const cluster = clusterPortOf(this, (id, done) => deps.askPeer(id, STATUS_REQUEST, done));
     this.#controller = controllerOf(process, cluster, deps.control, deps.random.fork("control"));
     this.disk = settings.guardsDisk === true ? new ProcessDisk(this, settings.tickMs, deps) : undefined;
+    this.repairMonitor = repairMonitorOf(this, settings.autoRepair === true, deps);
     this.#pages = peerHandlers(this.#pagesOf());
     process.clock.every(this.limits.electionTimeoutMs, () => this.#services.pollLeader());
   }
@@ -112,7 +120,11 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       this.#services.afterStep();
     };
     const askVersions = guard && (() => guard.poll((versions) => this.host.push({ kind: "versions", versions })));
-    this.#process.start(afterStep, askVersions);
+    this.#process.start(
+      afterStep,
+      (error, isFatal) => this.repairMonitor?.damaged(error, isFatal) === true,
+      askVersions,
+    );
     guard?.start();
     const { corruptCheckMs } = this.#process.settings;
     if (corruptCheckMs !== undefined) startCorruptionChecks(this, corruptCheckMs, this.#deps);
@@ -212,6 +224,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       clusterVersion: () => this.machine.parts.cluster.version,
       storageVersion: () => undefined,
       members: () => this.machine.parts.cluster.list(),
+      serveRepair: (request) => this.repairMonitor?.serve(request),
       memberStatus: () => this.#controller.status,
       promote: (id, _token, done) =>
         promoteMember(this, id, (code) => done(code === undefined ? { kind: "promoted" } : { kind: "failed", code })),

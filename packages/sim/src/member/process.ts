@@ -3,7 +3,15 @@
  * time. The host itself is the server's own. It lives as long as one process.
  */
 import { type Prng, silentLogger } from "@quorate/base";
-import { type Backends, type Image, MemberHost, type Opened, type Peers, type Waiter } from "@quorate/host";
+import {
+  type Backends,
+  type HostEvents,
+  type Image,
+  MemberHost,
+  type Opened,
+  type Peers,
+  type Waiter,
+} from "@quorate/host";
 import type { Effects, MemberOptions, MemberStart } from "@quorate/member";
 import type { Message, SnapshotMetadata } from "@quorate/proto";
 import type { Append } from "@quorate/raft";
@@ -89,7 +97,7 @@ export class Process {
   }
 
   /** @param afterStep the services' part. @param askVersions replaces the world's answer. */
-  start(afterStep: () => void, askVersions?: () => void): void {
+  start(afterStep: () => void, damaged: NonNullable<HostEvents["damaged"]>, askVersions?: () => void): void {
     const { clock, random } = this.#parts;
     const host = this.host;
     const world = this.#world;
@@ -104,6 +112,7 @@ export class Process {
           host.push({ kind: "versions", versions: world.versions(host) });
         });
       },
+      damaged,
       removed: () => world.removed(),
       failed: (error) => world.failed(error),
     });

@@ -4,11 +4,17 @@
  */
 import { type AppliedPosition, BUCKETS, type BucketName, concatBytes, equalBytes, MemoryBackend } from "@quorate/base";
 import { decodeRevision } from "@quorate/mvcc";
+import { StorageError } from "@quorate/storage";
+import type { BACKEND_DAMAGES } from "../run/plan.ts";
 
 /** Bytes of a row beyond key and value. */
 const ROW_OVERHEAD = 24;
 /** A field that KeyValue does not have: it changes the hash, but no response, so all other rules still apply. */
 const ALTERATION = Uint8Array.of(15 << 3, 1);
+
+export function damageError(): StorageError {
+  return new StorageError("Corrupt", "the backend is damaged", { path: "backend" });
+}
 
 export class SimBackend extends MemoryBackend {
   /** A commit has begun: `finishCommit` is to be called some time later. */
@@ -17,6 +23,8 @@ export class SimBackend extends MemoryBackend {
   indexCheckpoint: Uint8Array = new Uint8Array(0);
   /** The row of bucket `key` that is read with an alteration. Copies and snapshots have the original. */
   alteredKey: Uint8Array | undefined = undefined;
+  /** What finds that it is damaged, if it is. A start always does. */
+  damage: (typeof BACKEND_DAMAGES)[number] | undefined = undefined;
   #liveBytes = 0;
   #fileBytes = 0;
   #commitsStarted = 0;
@@ -74,6 +82,7 @@ export class SimBackend extends MemoryBackend {
   }
 
   override put(bucket: BucketName, key: Uint8Array, value: Uint8Array): void {
+    if (this.damage === "write") throw damageError();
     const before = super.get(bucket, key);
     if (before !== undefined) this.#liveBytes -= before.length + key.length + ROW_OVERHEAD;
     this.#liveBytes += key.length + value.length + ROW_OVERHEAD;
@@ -88,6 +97,7 @@ export class SimBackend extends MemoryBackend {
   }
 
   override startCommit(applied: AppliedPosition): boolean {
+    if (this.damage === "commit") throw damageError();
     const isStarted = super.startCommit(applied);
     if (!isStarted) return false;
     this.#commitsStarted++;

@@ -16,6 +16,7 @@ import { startCheckpoints } from "./index-checkpoints.ts";
 import { openState } from "./open-state.ts";
 import { Process, type SimHost, type World } from "./process.ts";
 import { ProcessServer, type ProcessServerDeps } from "./process-server.ts";
+import type { RepairProcess } from "./repair-process.ts";
 import { SimBackend } from "./sim-backend.ts";
 
 export type SimMemberOptions = {
@@ -63,6 +64,8 @@ export class SimMember {
   isRemoved = false;
   /** Its disk was damaged, wiped or set back: it never counts again under this id. */
   isLost = false;
+  /** Runs instead of a process. */
+  repairing: RepairProcess | undefined;
   readonly #deps: SimMemberDeps;
   readonly #random: Prng;
   #disk: SimDisk;
@@ -118,7 +121,7 @@ export class SimMember {
     const { settings, slot } = this.options;
     const clock = new MemberClock(timeline, { rate: settings.clockRates[slot] ?? 1, startMs: BOOT_MS });
     const world = this.#deps.worldOf(this);
-    const opened = this.#openLog(random, world);
+    const opened = this.openLog(random, world);
     const { restored } = opened;
     const log = { ...restored, snapshot: restored.snapshot?.metadata };
     const snapshotIndex = log.snapshot?.index ?? 0;
@@ -162,6 +165,7 @@ export class SimMember {
     this.#backend = SimBackend.copyOf(running.host.backend.crash(this.#random.chance(0.5)));
     this.#backend.indexCheckpoint = running.host.backend.indexCheckpoint;
     this.#backend.alteredKey = running.host.backend.alteredKey;
+    this.#backend.damage = running.host.backend.damage;
   }
 
   /** The process ends in good order. */
@@ -206,6 +210,11 @@ export class SimMember {
     this.#images.clear();
   }
 
+  /** Only while nothing runs. */
+  replaceBackend(backend: SimBackend): void {
+    this.#backend = backend;
+  }
+
   /** What its processes are told. */
   memberOptions(random: Prng): MemberOptions {
     const { settings, slot } = this.options;
@@ -242,7 +251,7 @@ export class SimMember {
     for (const at of [...this.#images.keys()]) if (at <= index) this.#images.delete(at);
   }
 
-  #openLog(random: Prng, world: World): SimLog {
+  openLog(random: Prng, world: Pick<World, "failed" | "powerLost">): SimLog {
     const { clusterId, disk: options } = this.options;
     return new SimLog({
       timeline: this.#deps.timeline,

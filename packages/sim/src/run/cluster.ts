@@ -4,9 +4,10 @@
  */
 
 import { assert, idToHex, messageOf, type Prng } from "@quorate/base";
+import { isRepairSnapshot } from "@quorate/control";
 import type { Waiter } from "@quorate/host";
-import { type Append, type Effects, requestTimeoutMs } from "@quorate/member";
-import { type Entry, EntryType, type Message, MessageType } from "@quorate/proto";
+import { type Effects, isDamage, requestTimeoutMs } from "@quorate/member";
+import { type Entry, EntryType, MessageType } from "@quorate/proto";
 import type { TraceLogger } from "@quorate/raft";
 import type { SimHost, World } from "../member/process.ts";
 import type { SimBackend } from "../member/sim-backend.ts";
@@ -20,21 +21,11 @@ import { type NetworkHost, SimNetwork } from "../world/network.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
 import { DefragCheck } from "./defrag-check.ts";
 import { FullDiskCheck } from "./full-disk-check.ts";
+import type { MemberObserver } from "./member-observer.ts";
 import { PeerRequests } from "./peer-requests.ts";
 import type { Loss, Plan, Slot } from "./plan.ts";
+import { Repairs } from "./repairs.ts";
 import { Roster } from "./roster.ts";
-
-/** What checks want to hear of members. Whatever breaks a rule throws, and the run ends. */
-export interface MemberObserver {
-  started(member: SimMember): void;
-  ended(member: SimMember): void;
-  durable(member: SimMember, append: Append): void;
-  leaving(member: SimMember, messages: readonly Message[]): void;
-  /** Before anything that comes of the step happens. */
-  stepped(member: SimMember, host: SimHost, effects: Effects<Waiter>): void;
-  /** A member can not go on, and no fault excuses it. */
-  failed(member: SimMember, error: unknown): void;
-}
 
 export type ClusterDeps = {
   readonly queue: EventQueue;
@@ -69,6 +60,7 @@ export class Cluster {
   readonly lostDisks: LostDisks;
   readonly versionClaims: VersionClaims = new VersionClaims(this);
   readonly corruption: CorruptionCheck;
+  readonly repairs: Repairs;
   readonly fullDisk: FullDiskCheck;
   /** Told of members whose identity is to be replaced. */
   onLost: (member: SimMember) => void = () => {};
@@ -110,6 +102,7 @@ export class Cluster {
     );
     this.lostDisks = new LostDisks(this, plan.options.member.protectsLostDisks === true, this.#peerRequests);
     this.corruption = new CorruptionCheck(this, plan.options.member);
+    this.repairs = new Repairs(this, plan.options.member, { requests: this.#peerRequests, observer: deps.observer });
     this.fullDisk = new FullDiskCheck(this, plan.options.member);
     const ids = this.roster.founders.map(({ id }) => id);
     this.#configuration = { index: 0, voters: new Set(ids), learners: new Set() };
@@ -166,7 +159,7 @@ export class Cluster {
   }
 
   start(member: SimMember): void {
-    if (member.isUp || member.isRemoved) return;
+    if (member.isUp || this.repairs.intercept(member) || member.isRemoved) return;
     this.counts.starts++;
     this.tell(
       member,
@@ -228,7 +221,7 @@ export class Cluster {
   }
 
   mayDamage(member: SimMember): boolean {
-    if (this.isChanging || member.isLost) return false;
+    if (this.isChanging || member.isLost || this.repairs.needsRepair(member)) return false;
     const voters = [...this.#configuration.voters];
     // Whoever was added and has not started yet decides nothing.
     return voters.every((id) => this.roster.byId(id) !== undefined) && this.atlas.mayDamage(member.id, voters);
@@ -357,6 +350,7 @@ export class Cluster {
     const { isUp } = member;
     if (isUp) this.crash(member, "kill");
     if (this.atlas.isDamaged(member.id)) return this.lose(member);
+    if (isUp && member.backend.damage !== undefined && isDamage(error)) return this.startLater(member, LINGER_MS);
     const injected = this.#forgiven.get(member.id);
     if (injected === undefined || injected === member.disk.injected) return this.#deps.observer.failed(member, error);
     this.#forgiven.set(member.id, member.disk.injected);
@@ -374,6 +368,7 @@ export class Cluster {
         this.network.send(from, messages);
       },
       sendSnapshot: (from, message, image) => {
+        if (isRepairSnapshot(message)) return this.repairs.carry(member, message, image);
         observer.leaving(member, [message]);
         this.network.sendSnapshot(from, message, image);
       },

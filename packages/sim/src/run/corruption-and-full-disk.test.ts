@@ -5,7 +5,7 @@ import { AlarmAction, AlarmType } from "@quorate/proto";
 import { REFUSALS } from "../model/model-result.ts";
 import { silentTraceSink } from "../trace/trace-event.ts";
 import { drawPlan } from "./draw-plan.ts";
-import { CURRENT_VERSION, type Fault, type MemberSettings, OLD_VERSION } from "./plan.ts";
+import { BACKEND_DAMAGES, CURRENT_VERSION, type Fault, type MemberSettings, OLD_VERSION } from "./plan.ts";
 import { Roster } from "./roster.ts";
 import type { RunResult } from "./run-result.ts";
 import { runPlan } from "./simulation.ts";
@@ -26,18 +26,33 @@ function run(voters: number, member: Partial<MemberSettings>, fault: Fault): Run
 }
 
 describe("sim/corruption", () => {
-  for (const [cluster, versions] of [
-    ["three members", [CURRENT_VERSION, CURRENT_VERSION, CURRENT_VERSION]],
-    ["a member between two of etcd", [OLD_VERSION, CURRENT_VERSION, OLD_VERSION]],
-    ["two members, as the whole cluster", [CURRENT_VERSION, CURRENT_VERSION]],
+  for (const [cluster, versions, autoRepair] of [
+    ["three members without repairs", [CURRENT_VERSION, CURRENT_VERSION, CURRENT_VERSION], false],
+    ["a member between two of etcd", [OLD_VERSION, CURRENT_VERSION, OLD_VERSION], true],
+    ["two members, as the whole cluster", [CURRENT_VERSION, CURRENT_VERSION], true],
   ] as const) {
     it(`raises the alarm for a divergence among ${cluster}`, () => {
       const fault = { atMs: 5_000, kind: "diverge", target: { who: "slot", nth: 1 }, row: 0 } as const;
-      const { log } = run(versions.length, { corruptCheckMs: 500, versions }, fault);
+      const { log } = run(versions.length, { corruptCheckMs: 500, versions, autoRepair }, fault);
       const alarms = log.flatMap(({ body }) => (body?.kind === "alarm" ? body.value : []));
       const memberID = versions.length === 2 ? 0n : new Roster(3, 0).founders[1]!.id;
       assert.deepEqual(alarms[0], { action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.CORRUPT });
       assert.equal(alarms.at(-1)?.action, AlarmAction.DEACTIVATE);
+    });
+  }
+});
+
+describe("sim/repair", () => {
+  const target = { who: "leader", nth: 0 } as const;
+  const faults: Fault[] = [
+    { atMs: 5_000, kind: "diverge", target, row: 0 },
+    ...BACKEND_DAMAGES.map((found): Fault => ({ atMs: 5_000, kind: "damageBackend", target, found })),
+  ];
+  for (const fault of faults) {
+    it(`repairs the leader without an alarm after ${"found" in fault ? `a ${fault.found}` : "a divergence"}`, () => {
+      const versions = [CURRENT_VERSION, CURRENT_VERSION, CURRENT_VERSION];
+      const { log, counts } = run(3, { corruptCheckMs: 500, autoRepair: true, versions }, fault);
+      assert.deepEqual([counts.repairs, log.some(({ body }) => body?.kind === "alarm")], [1, false]);
     });
   }
 });

@@ -1,15 +1,16 @@
 /**
- * The fault `diverge`, the operator's reaction to it, and rule C15: only a divergence raises the CORRUPT alarm or
- * refuses a start, the alarm names the member that diverged, and a divergence that can be seen is found.
+ * The fault `diverge`, the operator's reaction to an alarm, and rule C15: only a divergence raises the CORRUPT alarm,
+ * refuses a start or begins a repair; they concern the member that diverged; and a divergence that can be seen is found.
  *
  * One member diverges in a run at most, so the majority is always right.
  */
 import { idToHex } from "@quorate/base";
-import { type InitialMismatch, WHOLE_CLUSTER } from "@quorate/control";
+import { type InitialMismatch, type RepairRequest, WHOLE_CLUSTER } from "@quorate/control";
 import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import type { CorruptionWorld } from "../member/process-corruption.ts";
 import type { SimMember } from "../member/sim-member.ts";
+import { violate } from "../start/checks.ts";
 import type { Cluster } from "./cluster.ts";
 import { type MemberSettings, OLD_VERSION } from "./plan.ts";
 
@@ -23,7 +24,7 @@ const CALM_WAIT_MS = 5_000;
 
 type Divergence = {
   readonly member: SimMember;
-  state: "hidden" | "detected" | "repaired";
+  state: "hidden" | "detected" | "restored";
   /** At the time of the fault. */
   readonly memberCount: number;
   readonly membershipChanges: number;
@@ -51,6 +52,7 @@ export class CorruptionCheck {
         return isEtcd;
       },
       refused: (mismatch) => this.#refused(member(), mismatch),
+      repair: (request) => this.#repairBegins(member(), request, true),
     };
   }
 
@@ -71,15 +73,15 @@ export class CorruptionCheck {
   /** Call repeatedly after the faults, until it returns true. Then no member has a divergence. @throws RuleBroken */
   settle(): boolean {
     const divergence = this.#divergence;
-    if (divergence?.state === "hidden") {
+    if (divergence?.state === "hidden" && divergence.member.backend.alteredKey !== undefined) {
       const { nowMs } = this.#cluster.queue;
       const isVisible = this.#isVisible(divergence.member);
       if (this.#visibility?.isVisible !== isVisible) this.#visibility = { isVisible, sinceMs: nowMs };
       if (nowMs - this.#visibility.sinceMs < (isVisible ? DETECTION_MS : CALM_WAIT_MS)) return false;
-      const sentence = `${divergence.member.lane} has had a different hash for ${DETECTION_MS / 1_000} s, without an alarm`;
+      const sentence = `${divergence.member.lane} has had a different hash for ${DETECTION_MS / 1_000} s, without an alarm or a repair`;
       if (isVisible) throw broken("missed divergence", sentence);
     }
-    this.#repair();
+    this.#restore();
     return true;
   }
 
@@ -101,9 +103,11 @@ export class CorruptionCheck {
     if (divergence === undefined) throw broken("false alarm", `${alarm}, but no member has diverged`);
     if (!this.#mayBlame(memberID, divergence))
       throw broken("wrong member", `${alarm}, but ${divergence.member.lane} has diverged`);
+    if (memberID === divergence.member.id && this.#settings.autoRepair === true && !this.#hasMetEtcd)
+      throw broken("needless alarm", `${alarm}, which could have repaired itself`);
     this.#detected(divergence, alarm);
     const server = at.running?.server;
-    if (divergence.state !== "repaired" || server?.raft.isLeader !== true) return;
+    if (divergence.state !== "restored" || server?.raft.isLeader !== true) return;
     const value = newAlarmRequest({ action: AlarmAction.DEACTIVATE, memberID, alarm: AlarmType.CORRUPT });
     server.propose(server.machine.parts.auth.ofMembers, { kind: "alarm", value }, () => {});
   }
@@ -117,8 +121,20 @@ export class CorruptionCheck {
     return id === member.id || !(configuration.voters.has(id) || configuration.learners.has(id));
   }
 
-  /** As in etcd, the initial check also refuses a healthy member whose peer has diverged. */
-  #refused(member: SimMember, { revision, peers }: InitialMismatch): void {
+  #repairBegins(member: SimMember, request: RepairRequest, isServing: boolean): void {
+    const cluster = this.#cluster;
+    const divergence = this.#divergence;
+    if (request.cause === "divergence") {
+      if (divergence === undefined || !this.#mayBlame(member.id, divergence))
+        return violate(cluster, "C15 false repair", `${member.lane} begins a repair, but has not diverged`);
+      cluster.tell(member, "damage", "it finds that its data differs", "detected");
+    }
+    cluster.repairs.begin(member, request, isServing);
+  }
+
+  /** If too few members respond for a majority, it also refuses a healthy member whose peer has diverged. */
+  #refused(member: SimMember, { revision, peers, isRepairable }: InitialMismatch): void {
+    if (isRepairable) return this.#repairBegins(member, { cause: "divergence", reason: "the initial check" }, false);
     const cluster = this.#cluster;
     const divergence = this.#divergence;
     const refusal = `the initial check refuses ${member.lane} at revision ${revision}`;
@@ -133,14 +149,15 @@ export class CorruptionCheck {
     if (divergence.state !== "hidden") return;
     divergence.state = "detected";
     this.#cluster.tell(divergence.member, "damage", how, "detected");
-    this.#cluster.queue.after(OPERATOR_MS, () => this.#repair());
+    this.#cluster.queue.after(OPERATOR_MS, () => this.#restore());
   }
 
-  /** The operator restores the row. The restart drops the compaction hashes that included it. */
-  #repair(): void {
+  /** The operator restores the row, where no repair did. The restart drops the compaction hashes that included it. */
+  #restore(): void {
     const divergence = this.#divergence;
-    if (divergence === undefined || divergence.state === "repaired") return;
-    divergence.state = "repaired";
+    if (divergence === undefined || divergence.state === "restored") return;
+    divergence.state = "restored";
+    if (divergence.member.backend.alteredKey === undefined) return;
     if (divergence.member.isUp) this.#restart(divergence.member);
     divergence.member.backend.alteredKey = undefined;
   }
@@ -150,7 +167,7 @@ export class CorruptionCheck {
     this.#cluster.startLater(member, OPERATOR_MS);
   }
 
-  /** All members are connected and at one uncompacted revision, some run the checks, and this one's hash differs. */
+  /** All members are connected and at one revision (beside etcd, an uncompacted one), some run the checks, and this one's hash differs. */
   #isVisible(diverged: SimMember): boolean {
     const { configuration, roster, network, leader } = this.#cluster;
     const ids = [...configuration.voters, ...configuration.learners];
@@ -163,7 +180,7 @@ export class CorruptionCheck {
     if (leader === undefined || hashes.length < ids.length || own === undefined) return false;
     return (
       own.isComparable &&
-      own.revision > own.compactRevision &&
+      (own.revision > own.compactRevision || !this.#hasMetEtcd) &&
       members.some(({ version }) => version !== OLD_VERSION) &&
       hashes.every(
         ({ revision, compactRevision }) => revision === own.revision && compactRevision === own.compactRevision,

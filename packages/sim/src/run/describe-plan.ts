@@ -45,6 +45,7 @@ function describeMember({ member }: SimOptions): string[] {
     member.memoryBytes === undefined ? "" : `memory ${kib(member.memoryBytes)}, automatic defragmentation`,
     member.snapshotBytes === undefined ? "" : `a snapshot after ${counted(member.snapshotBytes, "byte")}`,
     member.corruptCheckMs === undefined ? "" : `corruption checks every ${member.corruptCheckMs} ms`,
+    member.autoRepair === true ? "automatic repair" : "",
     member.guardsDisk === true ? "full-disk policy" : "",
     member.quotaBytes === undefined ? "" : `quota ${kib(member.quotaBytes)}`,
   ].filter((text) => text !== "");

@@ -113,6 +113,7 @@ function drawMember(prng: Prng, mix: Mix): MemberSettings {
     tokens: prng.fork("tokens").pick(TOKEN_KINDS),
     protectsLostDisks: prng.fork("lostDisks").chance(0.8),
     corruptCheckMs: drawCorruptCheck(prng.fork("corruptCheck"), mix),
+    autoRepair: mix.meanMs.has("damageBackend") || prng.fork("autoRepair").chance(0.6) || undefined,
     guardsDisk: mix.meanMs.has("diskFull") || undefined,
     clockRates: drawClocks(prng.fork("clocks"), mix.voters + mix.spares),
     versions: drawVersions(prng.fork("versions"), mix),

@@ -7,6 +7,7 @@ import { duration } from "../trace/describe-time.ts";
 import { between, logBetween } from "./draw.ts";
 import { type Check, flag, list, number, oneOf, record, text, whole } from "./json-checks.ts";
 import {
+  BACKEND_DAMAGES,
   CURRENT_VERSION,
   electionMs,
   type Fault,
@@ -146,6 +147,12 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
     fields: { target, row: whole },
     draw: ({ prng, target }) => ({ target, row: prng.below(10_000) }),
     says: (f) => `a stored row of ${whom(f.target)} changes silently`,
+  },
+  damageBackend: {
+    needs: PAIR,
+    fields: { target, found: oneOf(BACKEND_DAMAGES) },
+    draw: ({ prng, target }) => ({ target, found: prng.pick(BACKEND_DAMAGES) }),
+    says: (f) => `the backend of ${whom(f.target)} is damaged, which the next ${f.found} finds`,
   },
   damage: {
     // Where a whole directory is lost, the others still have to be a quorum.

@@ -85,10 +85,12 @@ export class Nemesis {
           member.disk.armError(fault.what, fault.operations);
         });
       case "diskFull":
+      case "damageBackend":
       case "diverge": {
         const member = this.#find(fault.target);
         if (member === undefined) return false;
         if (fault.kind === "diskFull") return cluster.fullDisk.fill(member, fault);
+        if (fault.kind === "damageBackend") return cluster.repairs.damage(member, fault);
         return cluster.corruption.diverge(member, fault.row);
       }
       case "damage":

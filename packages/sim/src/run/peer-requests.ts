@@ -36,7 +36,7 @@ export class PeerRequests {
   /** Gets there and back, or is answered with undefined when its time is up. The answer dies with the process that asked. */
   ask({ from, to, request }: RoutedRequest, answer: (answer: PeerResponse | undefined) => void): void {
     const { queue, roster, network } = this.#cluster;
-    const asker = roster.byId(from)?.running;
+    const asker = roster.byId(from)?.running ?? roster.byId(from)?.repairing;
     let isAnswered = false;
     const once = (result: PeerResponse | undefined): void => {
       if (isAnswered) return;
@@ -45,15 +45,16 @@ export class PeerRequests {
     };
     queue.after(this.#timeoutMs, () => once(undefined));
     queue.after(this.#wayMs(), () => {
-      const running = roster.byId(to)?.running;
-      if (running === undefined || !network.isOpen(from, to)) return once(undefined);
+      const { running, repairing } = roster.byId(to) ?? {};
+      const [server, clock] = running === undefined ? [repairing, repairing?.clock] : [running.server, running.clock];
+      if (server === undefined || !network.isOpen(from, to)) return once(undefined);
       const serve = (): void =>
-        running.server.servePeer(request, (result) => {
+        server.servePeer(request, (result) => {
           queue.after(this.#wayMs(), () => {
             if (network.isOpen(to, from)) once(result);
           });
         });
-      running.clock.after(0, () => this.#cluster.guard(to, serve));
+      clock?.after(0, () => this.#cluster.guard(to, serve));
     });
   }
 

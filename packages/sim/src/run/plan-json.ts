@@ -54,6 +54,7 @@ const MEMBER = {
   tokens: optional(oneOf(TOKEN_KINDS)),
   protectsLostDisks: optional(flag),
   corruptCheckMs: optional(whole),
+  autoRepair: optional(flag),
   guardsDisk: optional(flag),
   clockRates: list(number),
   versions: list(text),
@@ -117,6 +118,7 @@ export function parsePlan(source: string): Plan {
     snapshotBytes,
     sliceUnits,
     corruptCheckMs: options.member.corruptCheckMs,
+    autoRepair: options.member.autoRepair,
     guardsDisk: options.member.guardsDisk,
   };
   const maxOperations = (options.workload.maxOperations as number | null) ?? Infinity;

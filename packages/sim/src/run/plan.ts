@@ -47,6 +47,8 @@ export type Fault = { readonly atMs: number } & (
     }
   /** One stored row of the keyspace changes silently: the one with this number, modulo their count. */
   | { readonly kind: "diverge"; readonly target: Target; readonly row: number }
+  /** The backend fails its checks, in the next operation of this kind. The log is intact. */
+  | { readonly kind: "damageBackend"; readonly target: Target; readonly found: (typeof BACKEND_DAMAGES)[number] }
   /** Bits flip in what is on disk, a sector cannot be read, or a write landed elsewhere. The member is down meanwhile and found damaged. */
   | {
       readonly kind: "damage";
@@ -132,6 +134,8 @@ export type MemberSettings = {
   readonly protectsLostDisks?: boolean | undefined;
   /** Turns on the corruption checks, with this interval for the periodic one. `diverge` needs them. */
   readonly corruptCheckMs?: number | undefined;
+  /** Members repair their backends. `damageBackend` needs it. */
+  readonly autoRepair?: boolean | undefined;
   /** Turns on the full-disk policy. `diskFull` needs it. */
   readonly guardsDisk?: boolean | undefined;
   /** The clock of slot i runs this much faster than the world's (1: exact). */
@@ -189,3 +193,6 @@ export function slotsOf({ voters, spares }: SimOptions): number {
 export function electionMs({ member }: SimOptions): number {
   return member.tickMs * member.electionTicks;
 }
+
+/** What finds a damaged backend. A member that has found it in a scan can continue. */
+export const BACKEND_DAMAGES = ["start", "write", "commit", "scan"] as const;

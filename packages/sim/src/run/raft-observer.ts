@@ -5,7 +5,7 @@ import { RuleBroken } from "../check/raft-rule-broken.ts";
 import type { Moment } from "../history/history.ts";
 import type { SimMember } from "../member/sim-member.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
-import type { MemberObserver } from "./cluster.ts";
+import type { MemberObserver } from "./member-observer.ts";
 
 export type RaftObserverDeps = {
   readonly now: () => Moment;
@@ -32,6 +32,9 @@ export function observeRaft(deps: RaftObserverDeps): { readonly check: RaftCheck
     },
     ended(member) {
       check.crashed(member.id);
+    },
+    repairing(member, snapshot) {
+      check.repairing(member.id, snapshot);
     },
     durable(member, append) {
       check.appendDurable(member.id, append);

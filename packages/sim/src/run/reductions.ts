@@ -129,6 +129,7 @@ function plainerMembers(plan: Plan): Plan[] {
     { memoryBytes: undefined },
     { sliceUnits: undefined },
     { corruptCheckMs: undefined },
+    { autoRepair: undefined },
     { guardsDisk: undefined },
   ];
   return changed(member, plain).map((plainer) => withOptions(plan, { member: { ...member, ...plainer } }));

@@ -14,6 +14,7 @@ export type RunCounts = {
   readonly messages: number;
   readonly leaderChanges: number;
   readonly snapshotsInstalled: number;
+  readonly repairs?: number;
   readonly membershipChanges: number;
   readonly starts: number;
   readonly compactions: number;

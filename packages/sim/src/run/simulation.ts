@@ -144,10 +144,10 @@ class Simulation {
     }
   }
 
-  /** Gives a divergence time to be found, and full disks time to recover. Each check bounds its own wait. */
+  /** Gives bad data time to be found and repaired, and full disks time to recover. Each check bounds its own wait. */
   #settle(): void {
-    const { fullDisk, corruption } = this.#cluster;
-    while (!(fullDisk.settle() && corruption.settle())) {
+    const { fullDisk, corruption, repairs } = this.#cluster;
+    while (!(fullDisk.settle() && repairs.settle() && corruption.settle())) {
       const untilMs = this.#queue.nowMs + SETTLE_STEP_MS;
       while (this.#queue.step(untilMs));
     }
@@ -195,6 +195,7 @@ class Simulation {
         snapshotsInstalled: installs,
         membershipChanges,
         starts,
+        repairs: this.#cluster.repairs.count,
         compactions: log.reduce((n, { body }) => (body?.kind === "compaction" ? n + 1 : n), 0),
         faults: this.#nemesis.hits,
       },

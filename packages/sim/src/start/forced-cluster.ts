@@ -13,7 +13,8 @@ import { checkConvergence, type MemberDump } from "../check/convergence-check.ts
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import { openState } from "../member/open-state.ts";
 import type { SimMember } from "../member/sim-member.ts";
-import type { Cluster, MemberObserver } from "../run/cluster.ts";
+import type { Cluster } from "../run/cluster.ts";
+import type { MemberObserver } from "../run/member-observer.ts";
 import { liveDump, rebuiltDump } from "../run/rebuild.ts";
 import { silentTraceSink } from "../trace/trace-event.ts";
 import { EventQueue } from "../world/event-queue.ts";

@@ -11,7 +11,11 @@ import { violate } from "./checks.ts";
 
 const RULE = "C22 successor";
 
-export function restartGracefully(cluster: Cluster, member: SimMember, fault: Fault & { kind: "restart" }): void {
+export function restartGracefully(
+  cluster: Cluster,
+  member: SimMember,
+  fault: Pick<Fault & { kind: "restart" }, "claim" | "downMs">,
+): void {
   const running = member.running!;
   const { server, clock } = running;
   const untried = candidatesOf(running);

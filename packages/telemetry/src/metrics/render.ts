@@ -1,8 +1,8 @@
 /** Renders /metrics. */
-import { MEMORY_KINDS, MEMORY_LEVELS } from "@quorate/control";
+import { MEMORY_KINDS, MEMORY_LEVELS, REPAIR_CAUSES, type RepairStatus } from "@quorate/control";
 import { Exposition } from "./exposition.ts";
 import type { Metrics } from "./metrics.ts";
-import { writePeerFamilies, writeServerFamilies } from "./server-families.ts";
+import { writeMemberId, writePeerFamilies, writeServerFamilies } from "./server-families.ts";
 import type { ControlStats, MetricsSources, ProcessStats } from "./sources.ts";
 import { writeStoreFamilies } from "./store-families.ts";
 
@@ -14,8 +14,18 @@ export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: 
   writePeerFamilies(out, metrics, sources);
   metrics.grpc.writeTo(out);
   if (sources.control !== undefined) writeControlFamilies(out, sources.control());
+  if (sources.repairs !== undefined) writeRepairFamilies(out, sources.repairs());
   writeProcessFamilies(out, stats);
   writeScrapeFamilies(out, metrics);
+  return out.text();
+}
+
+/** The exposition of a member that has stopped for a repair. */
+export function renderRepairingMetrics(id: bigint, repairs: RepairStatus, stats: ProcessStats): string {
+  const out = new Exposition();
+  writeMemberId(out, id);
+  writeRepairFamilies(out, repairs);
+  writeProcessFamilies(out, stats);
   return out.text();
 }
 
@@ -69,4 +79,12 @@ function writeControlFamilies(
   out.gauge("quorate_memory_refusing_writes", "1 while this member or another voter lacks memory.", Number(isRefusing));
   out.family("quorate_auto_defrag_total", "counter", "Automatic defragmentations by result.");
   out.sample(autoDefrags.succeeded, ["result", "success"]).sample(autoDefrags.failed, ["result", "failure"]);
+}
+
+function writeRepairFamilies(out: Exposition, { isInProgress, totals, recent, lastEndedMs }: RepairStatus): void {
+  out.gauge("quorate_repair_in_progress", "1 while this member repairs its backend.", Number(isInProgress));
+  out.family("quorate_repairs_total", "counter", "Finished repairs of this data directory by cause.");
+  for (const cause of REPAIR_CAUSES) out.sample(totals[cause], ["cause", cause]);
+  out.gauge("quorate_repairs_recent", "Repairs that finished in the last 24 hours.", recent);
+  out.gauge("quorate_repair_last_timestamp_seconds", "When the last repair finished; 0 if none.", lastEndedMs / 1_000);
 }

@@ -13,12 +13,16 @@ export function writeServerFamilies(out: Exposition, metrics: Metrics, sources: 
   writeWatchSendLoop(out, metrics);
 }
 
+export function writeMemberId(out: Exposition, id: bigint): void {
+  out.family("etcd_server_id", "gauge", "1 for the id of this member, in hexadecimal.");
+  out.sample(1, ["server_id", idToHex(id)]);
+}
+
 function writeIdentity(out: Exposition, sources: MetricsSources): void {
   const clusterVersion = sources.clusterVersion();
   out.family("etcd_cluster_version", "gauge", "1 for the current cluster version.");
   if (clusterVersion !== undefined) out.sample(1, ["cluster_version", clusterVersion]);
-  out.family("etcd_server_id", "gauge", "1 for the id of this member, in hexadecimal.");
-  out.sample(1, ["server_id", idToHex(sources.memberId)]);
+  writeMemberId(out, sources.memberId);
   out.family("etcd_server_version", "gauge", "1 for the version that this server claims.");
   out.sample(1, ["server_version", sources.serverVersion]);
   out.family("etcd_server_feature_enabled", "gauge", "1 for an enabled feature gate.");

@@ -1,5 +1,5 @@
 /** The values that a scrape reads from the server. All are synchronous and come from memory. */
-import type { MemoryLevel, MemorySample } from "@quorate/control";
+import type { MemoryLevel, MemorySample, RepairStatus } from "@quorate/control";
 
 export type PeerSample = {
   readonly id: bigint;
@@ -38,6 +38,7 @@ export interface MetricsSources {
   /** Free space on the fullest disk that this member writes to; undefined before the first check. */
   diskFreeBytes?(): number | undefined;
   control?(): ControlStats;
+  repairs?(): RepairStatus;
   backendSizeBytes(): number;
   backendSizeInUseBytes(): number;
   openReadTransactions(): number;

@@ -16,6 +16,7 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
     quota: quota > 0 ? quota : undefined,
     compactRevision: gaugeIn(metrics, "etcd_debugging_mvcc_compact_revision"),
     memory: MEMORY_LEVELS[gaugeIn(metrics, "quorate_memory_level") ?? -1],
+    repair: repairIn(metrics),
   };
   if (status !== undefined) {
     const { memberId: id, isLearner, leader, version, revision, dbSize, dbSizeInUse } = status;
@@ -37,6 +38,13 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
     ...common,
   };
   return { id, isLearner: gauge("etcd_server_is_learner") === 1, state };
+}
+
+export function repairIn(metrics: string): MemberState["repair"] {
+  const recent = gaugeIn(metrics, "quorate_repairs_recent");
+  return recent === undefined
+    ? undefined
+    : { isInProgress: gaugeIn(metrics, "quorate_repair_in_progress") === 1, recent };
 }
 
 /** The alarms among the errors of a status. Unlike the Alarm call, these need no quorum. */

@@ -13,7 +13,7 @@ import {
 } from "@quorate/client";
 import { httpGet } from "../../node-http-get.ts";
 import { hasCode } from "../failure.ts";
-import { alarmsIn, type Identified, stateOf } from "./member-state.ts";
+import { alarmsIn, type Identified, repairIn, stateOf } from "./member-state.ts";
 import { advertisedUrls, type Direct, direct, givenUrls, statusOf } from "./members.ts";
 import { certificatesAt, clientCertificateOf, type Dialing } from "./node-certificates.ts";
 
@@ -102,8 +102,9 @@ async function probe(db: Client, url: string, dialing: Dialing): Promise<Probe> 
     httpGet(address!, "/metrics", dialing),
     certificatesAt(address!, "server", dialing),
   ]);
-  // A member that serves metrics but no gRPC is of no use to a client, and must count as unreachable.
-  const metrics = reply?.status === 200 && isConnected(connection.client) ? reply.text : "";
+  // A member that serves metrics but no gRPC is of no use to a client, and counts as unreachable, unless it says why.
+  const text = reply?.status === 200 ? reply.text : "";
+  const metrics = isConnected(connection.client) || repairIn(text)?.isInProgress === true ? text : "";
   return { url, connection, ...answer, metrics, certificates };
 }
 

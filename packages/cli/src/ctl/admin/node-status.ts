@@ -64,7 +64,8 @@ function printMembers(out: Output, cluster: Observations): void {
 }
 
 function rowOf(member: ObservedMember, cluster: Observations): Cell[] {
-  const { name, id, endpoint, state, certificates } = member;
+  const { name, id, endpoint, certificates } = member;
+  const state = member.state?.repair?.isInProgress === true ? undefined : member.state;
   const quota = state?.quota === undefined ? "" : ` of ${formatBytes(state.quota)}`;
   const expiryMs = Math.min(...certificates.map(({ validToMs }) => validToMs));
   const cells = [
@@ -77,6 +78,7 @@ function rowOf(member: ObservedMember, cluster: Observations): Cell[] {
 
 function roleOf({ state, endpoint, isLearner }: ObservedMember): string {
   if (state === undefined) return endpoint === undefined ? "unstarted" : "unreachable";
+  if (state.repair?.isInProgress === true) return "repairing";
   if (!state.hasLeader) return "leaderless";
   if (state.isLeader) return "leader";
   return isLearner ? "learner" : "follower";

@@ -1,4 +1,4 @@
-/** Bugs in the corruption checks and in the full-disk policy. */
+/** Bugs in the corruption checks, in repair and in the full-disk policy. */
 import type { Mutant } from "../mutant.ts";
 
 export const CORRUPTION_AND_FULL_DISK_MUTANTS: readonly Mutant[] = [
@@ -6,8 +6,8 @@ export const CORRUPTION_AND_FULL_DISK_MUTANTS: readonly Mutant[] = [
     name: "compares-across-compactions",
     bug: "The corruption check compared hashes that were taken after different compactions.",
     expects: "C15 no alarm without a divergence",
-    module: "control/dist/corruption/comparison.js",
-    find: " && theirs.compactRevision === own.compactRevision",
+    module: "control/dist/corruption/peer-hash.js",
+    find: " && theirs.compactRevision === scope.compactRevision",
     replace: "",
     hint: { favour: ["crash"], only: [], voters: 3, member: { corruptCheckMs: 500, autoCompactionMs: 2_000 } },
   },
@@ -19,6 +19,24 @@ export const CORRUPTION_AND_FULL_DISK_MUTANTS: readonly Mutant[] = [
     find: "const right = found.find(",
     replace: "const right = found[0] ?? found.find(",
     hint: { favour: ["diverge"], voters: 3 },
+  },
+  {
+    name: "repairs-from-unconfirmed-member",
+    bug: "A repair copied from the first member that called itself healthy, although another had different data.",
+    expects: "C25 no copy from a member that has diverged",
+    module: "control/dist/repair/source.js",
+    find: "if (isTrusted(opinions))",
+    replace: "if (true)",
+    hint: { favour: ["diverge", "damageBackend"], only: [], voters: 3, member: { corruptCheckMs: 3_000 } },
+  },
+  {
+    name: "repair-forgets-vote",
+    bug: "A repair whose snapshot was ahead of the log saved a hard state without the vote of the current term.",
+    expects: "C9 vote lost",
+    module: "control/dist/repair/stored-log.js",
+    find: "term === hardState.term ? hardState.vote : 0n",
+    replace: "0n",
+    hint: { favour: ["damageBackend"], only: [], voters: 3 },
   },
   {
     name: "counts-own-full-disk-as-free",

@@ -1,0 +1,202 @@
+/**
+ * A running member's part in repairs: it decides when the member stops for its own, and serves the peer endpoints for
+ * those of the others. The repair itself is in procedure.ts.
+ */
+import { type EtcdServer, hashKv } from "@quorate/api";
+import { type Cancel, idFromHex, idToHex, messageOf } from "@quorate/base";
+import type { Machine } from "@quorate/machine";
+import { AlarmType, decodeUtf8, type Message } from "@quorate/proto";
+import { type CheckerDeps, compareHashes, describeMismatch } from "../corruption/comparison.ts";
+import { HASH_TIMEOUT_MS } from "../corruption/peer-hash.ts";
+import { corruptMembers, WHOLE_CLUSTER } from "../corruption/verdict.ts";
+import type { PeerAddress } from "../lost-disk/guard.ts";
+import { fieldsOf, wholeOf } from "./json-fields.ts";
+import {
+  CHECK_PATH,
+  REPAIR_PATH,
+  type RepairHttpRequest,
+  type RepairHttpResponse,
+  type RepairState,
+  repairSnapshotMessage,
+  SNAPSHOT_REQUEST_PATH,
+  stateResponse,
+} from "./protocol.ts";
+import type { RepairMode, RepairRequest } from "./record.ts";
+import { askPeers, mayHaveSource } from "./source.ts";
+
+const MAX_CHECKS = 5;
+const ACCEPTED: RepairHttpResponse = { status: 202, body: "{}" };
+
+export type RepairMonitorDeps = CheckerDeps & {
+  readonly server: EtcdServer & { readonly backend: { readonly committed: { readonly index: number } } };
+  /** Sends this message with an image of the backend, as for raft. */
+  readonly sendSnapshot: (message: Message) => void;
+  /** The member must transfer its leadership, stop, and be repaired. Called once at most. */
+  readonly begin: (request: RepairRequest, error?: unknown) => void;
+};
+
+export class RepairMonitor {
+  readonly mode: RepairMode;
+  readonly #deps: RepairMonitorDeps;
+  /** The state in which damage was found. A snapshot from the leader replaces it, and so repairs it too. */
+  #damaged: Machine | undefined;
+  #hasBegun = false;
+  #isStopped = false;
+  #isChecking = false;
+  #cancelCheck: Cancel | undefined;
+  #cancelWait: Cancel | undefined;
+  /** When each member was last sent a snapshot. */
+  readonly #sentMs = new Map<bigint, number>();
+
+  constructor(mode: RepairMode, deps: RepairMonitorDeps) {
+    this.mode = mode;
+    // After a stop the store may be closed, so nothing that waits for a peer continues.
+    this.#deps = { ...deps, get: (request, done) => deps.get(request, (reply) => this.#isStopped || done(reply)) };
+  }
+
+  get hasBegun(): boolean {
+    return this.#hasBegun;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelCheck?.();
+    this.#cancelWait?.();
+  }
+
+  /**
+   * Takes a report of damage in the backend. Returns true if the member is stopping for a repair.
+   * @param isFatal The member cannot continue. Otherwise it keeps its place in the quorum until a repair is possible.
+   */
+  damaged(error: unknown, isFatal: boolean): boolean {
+    const { server, logger } = this.#deps;
+    const isNew = this.#damaged !== server.machine;
+    this.#damaged = server.machine;
+    if (this.mode === "off" || this.#peers.length === 0) return this.#hasBegun;
+    if (isFatal) this.#begin({ cause: "damage", reason: messageOf(error) }, error);
+    else if (isNew) {
+      logger.error("found damage; a repair starts when a healthy member is available", { error: messageOf(error) });
+      this.#awaitSource(error);
+    }
+    return this.#hasBegun;
+  }
+
+  /** Compares this member's data with the others', and begins a repair if it differs from a majority. */
+  check(revision: number): void {
+    if (this.mode !== "all" || this.#isChecking) return;
+    this.#isChecking = true;
+    this.#check(revision, 1);
+  }
+
+  /** Repeats an incomplete comparison: the member that asked for it may still be starting. */
+  #check(revision: number, attempt: number): void {
+    const { server, logger } = this.#deps;
+    const { machine, timers, limits } = server;
+    if (this.#isStopped) return;
+    const finish = (isComplete: boolean, next = revision): void => {
+      this.#isChecking = !isComplete && attempt < MAX_CHECKS && !this.#isStopped;
+      if (this.#isChecking)
+        this.#cancelCheck = timers.after(limits.electionTimeoutMs, () => this.#check(next, attempt + 1));
+    };
+    hashKv(
+      server,
+      revision,
+      (own) => {
+        if (own.kind === "failed" || !own.isComparable) return finish(false, 0);
+        compareHashes(this.#deps, { ...own, revision: own.hashRevision }, HASH_TIMEOUT_MS, (comparison) => {
+          finish(comparison.isComplete);
+          const corrupt = corruptMembers(comparison.hashes, machine.parts.cluster.members.size);
+          if (server.machine !== machine || !corrupt.includes(server.memberId)) return;
+          logger.error("this member's data differs from a majority's", describeMismatch(server, comparison));
+          this.#begin({ cause: "divergence", reason: divergenceReason(server.memberId, comparison.revision) });
+        });
+      },
+      () => finish(true),
+    );
+  }
+
+  serve({ method, path, body }: RepairHttpRequest): RepairHttpResponse {
+    if (![REPAIR_PATH, CHECK_PATH, SNAPSHOT_REQUEST_PATH].includes(path)) return refusal(404, "unknown path");
+    if (method !== (path === REPAIR_PATH ? "GET" : "POST")) return refusal(405, "method not allowed");
+    if (path === REPAIR_PATH) return stateResponse(this.#state);
+    const { clusterId, revision, to } = fieldsOf(decodeUtf8(body));
+    if (clusterId !== idToHex(this.#deps.server.clusterId)) return refusal(412, "cluster ID mismatch");
+    if (path === SNAPSHOT_REQUEST_PATH) return this.#sendSnapshot(idFromHex(String(to)));
+    this.check(wholeOf(revision));
+    return ACCEPTED;
+  }
+
+  get #peers(): PeerAddress[] {
+    return this.#members.filter(({ id }) => id !== this.#deps.server.memberId);
+  }
+
+  get #members(): PeerAddress[] {
+    const { machine, memberId } = this.#deps.server;
+    const served = machine.parts.cluster
+      .list()
+      .filter(({ id, clientUrls }) => id === memberId || clientUrls.length > 0);
+    return served.map(({ id, peerUrls }) => ({ id, peerUrls }));
+  }
+
+  get #health(): RepairState["health"] {
+    const { machine, memberId } = this.#deps.server;
+    if (this.#hasBegun) return "repairing";
+    const blamed = machine.parts.alarms.list(AlarmType.CORRUPT).map(({ memberID }) => memberID);
+    return this.#damaged === machine || blamed.includes(memberId) || blamed.includes(WHOLE_CLUSTER)
+      ? "damaged"
+      : "healthy";
+  }
+
+  get #state(): RepairState {
+    const { clusterId, memberId: id, raft, backend, backendSize } = this.#deps.server;
+    return {
+      clusterId,
+      id,
+      health: this.#health,
+      repairsDivergence: this.mode === "all",
+      term: raft.term,
+      storedIndex: backend.committed.index,
+      sizeBytes: backendSize.sizeInUseBytes,
+      members: this.#members,
+    };
+  }
+
+  #sendSnapshot(to: bigint | undefined): RepairHttpResponse {
+    const { server, sendSnapshot, logger } = this.#deps;
+    const { members } = server.machine.parts.cluster;
+    if (to === undefined || to === server.memberId || !members.has(to)) return refusal(403, "not a peer");
+    if (this.#health !== "healthy" || this.#isStopped) return refusal(503, "this member is not healthy");
+    const nowMs = server.now();
+    for (const [id, ms] of this.#sentMs) if (nowMs - ms >= server.limits.electionTimeoutMs) this.#sentMs.delete(id);
+    if (this.#sentMs.has(to)) return refusal(429, "a snapshot was sent a moment ago");
+    this.#sentMs.set(to, nowMs);
+    logger.info("sending a snapshot for a repair", { "remote-peer-id": idToHex(to) });
+    sendSnapshot(repairSnapshotMessage(server.memberId, to));
+    return ACCEPTED;
+  }
+
+  /** Members that can wait take turns, so that the others keep their quorum. */
+  #awaitSource(error: unknown): void {
+    const { server, get } = this.#deps;
+    if (this.#isStopped || this.#damaged !== server.machine) return;
+    askPeers({ get, clusterId: server.clusterId }, this.#peers, (peers) => {
+      const isTaken = peers.some(({ reply }) => typeof reply === "object" && reply.health === "repairing");
+      if (!isTaken && mayHaveSource(peers)) this.#begin({ cause: "damage", reason: messageOf(error) }, error);
+      else this.#cancelWait = server.timers.after(server.limits.electionTimeoutMs, () => this.#awaitSource(error));
+    });
+  }
+
+  #begin(request: RepairRequest, error?: unknown): void {
+    if (this.#hasBegun || this.#isStopped) return;
+    this.#hasBegun = true;
+    this.#deps.begin(request, error);
+  }
+}
+
+export function divergenceReason(id: bigint, revision: number): string {
+  return `${idToHex(id)} found data inconsistency with peers: at revision ${revision} a majority has other data`;
+}
+
+function refusal(status: number, message: string): RepairHttpResponse {
+  return { status, body: JSON.stringify({ message }) };
+}

@@ -1,0 +1,124 @@
+/**
+ * The peer endpoints of repair, which etcd and earlier releases answer with 404. Bodies are JSON, ids hexadecimal.
+ *
+ *     GET  /quorate/repair            the member's `RepairState`
+ *     POST /quorate/repair/check      {clusterId, revision}: compare your data with the others'
+ *     POST /quorate/repair/snapshot   {clusterId, to}: send a snapshot to this member
+ *
+ * No response contains data. The snapshot goes the way of raft's: to the peer URL that the membership lists.
+ */
+import { idFromHex, idToHex } from "@quorate/base";
+import { decodeUtf8, encodeUtf8, type Message, MessageType, newMessage } from "@quorate/proto";
+import { CONNECT_MS } from "../corruption/peer-hash.ts";
+import type { PeerAddress } from "../lost-disk/guard.ts";
+import type { PeerGet, PeerResponse } from "../ports.ts";
+import { fieldsOf, textsOf, wholeOf } from "./json-fields.ts";
+
+export const REPAIR_PATH = "/quorate/repair";
+export const CHECK_PATH = "/quorate/repair/check";
+export const SNAPSHOT_REQUEST_PATH = "/quorate/repair/snapshot";
+const TIMEOUT_MS = 2_000;
+/** No leader has this term, so raft ignores such a snapshot if it arrives after the repair. */
+const REPAIR_TERM = 1;
+
+/** `damaged`: it still runs, but its data is known or alleged to be wrong. */
+const HEALTH = ["healthy", "damaged", "repairing"] as const;
+
+export type RepairState = {
+  readonly clusterId: bigint;
+  readonly id: bigint;
+  readonly health: (typeof HEALTH)[number];
+  readonly repairsDivergence: boolean;
+  readonly term: number;
+  /** A snapshot that it sends has at least this index. */
+  readonly storedIndex: number;
+  readonly sizeBytes: number;
+  /** Those that have ever served; the others have no data to compare. */
+  readonly members: readonly PeerAddress[];
+};
+
+/** `unsupported`: etcd, or an earlier release. */
+export type StateReply = RepairState | "unsupported" | "silent";
+
+export type RepairHttpRequest = { readonly method: string; readonly path: string; readonly body: Uint8Array };
+export type RepairHttpResponse = { readonly status: number; readonly body: string };
+
+export type Asker = { readonly get: PeerGet; readonly clusterId: bigint };
+
+export function stateResponse(state: RepairState): RepairHttpResponse {
+  const body = JSON.stringify(state, (_name, value: unknown) => (typeof value === "bigint" ? idToHex(value) : value));
+  return { status: 200, body };
+}
+
+/** The state of a member that has stopped for its repair. */
+export function repairingState(clusterId: bigint, id: bigint): RepairState {
+  const nothing = { term: 0, storedIndex: 0, sizeBytes: 0, members: [] };
+  return { clusterId, id, health: "repairing", repairsDivergence: true, ...nothing };
+}
+
+export function isHealthy(reply: StateReply): reply is RepairState {
+  return typeof reply === "object" && reply.health === "healthy";
+}
+
+/** A member of another cluster counts as silent. */
+export function requestState(asker: Asker, urls: readonly string[], done: (reply: StateReply) => void): void {
+  request(asker, urls, { path: REPAIR_PATH }, (response) => {
+    if (response?.status === 404) return done("unsupported");
+    const state = response?.status === 200 ? parseState(decodeUtf8(response.body)) : undefined;
+    done(state?.clusterId === asker.clusterId ? state : "silent");
+  });
+}
+
+/** Calls back with true if the peer has accepted the request. */
+export function post(
+  asker: Asker,
+  urls: readonly string[],
+  { path, ...fields }: { readonly path: string; readonly revision?: number; readonly to?: string },
+  done: (isAccepted: boolean) => void,
+): void {
+  const body = encodeUtf8(JSON.stringify({ clusterId: idToHex(asker.clusterId), ...fields }));
+  request(asker, urls, { method: "POST", path, body }, (response) => done(response?.status === 202));
+}
+
+/** The host fills in the snapshot when it takes the image. */
+export function repairSnapshotMessage(from: bigint, to: bigint): Message {
+  return newMessage({ type: MessageType.MsgSnap, from, to, term: REPAIR_TERM });
+}
+
+export function isRepairSnapshot({ type, term }: Message): boolean {
+  return type === MessageType.MsgSnap && term === REPAIR_TERM;
+}
+
+/** Tries the URLs in order, until one responds. */
+export function request(
+  asker: Pick<Asker, "get">,
+  [url, ...rest]: readonly string[],
+  what: Pick<Parameters<PeerGet>[0], "method" | "path" | "body">,
+  done: (response: PeerResponse | undefined) => void,
+): void {
+  if (url === undefined) return done(undefined);
+  asker.get({ ...what, url, connectMs: CONNECT_MS, timeoutMs: TIMEOUT_MS }, (response) =>
+    response === undefined ? request(asker, rest, what, done) : done(response),
+  );
+}
+
+function parseState(json: string | undefined): RepairState | undefined {
+  const fields = fieldsOf(json);
+  const [clusterId, id] = [fields["clusterId"], fields["id"]].map((text) => idFromHex(String(text)));
+  const health = HEALTH.find((known) => known === fields["health"]);
+  const listed = fields["members"];
+  if (clusterId === undefined || id === undefined || health === undefined || !Array.isArray(listed)) return undefined;
+  return {
+    clusterId,
+    id,
+    health,
+    repairsDivergence: fields["repairsDivergence"] === true,
+    term: wholeOf(fields["term"]),
+    storedIndex: wholeOf(fields["storedIndex"]),
+    sizeBytes: wholeOf(fields["sizeBytes"]),
+    members: listed.map(fieldsOf).map((member) => ({
+      id: idFromHex(String(member["id"])) ?? 0n,
+      peerUrls: textsOf(member["peerUrls"]),
+    })),
+  };
+}

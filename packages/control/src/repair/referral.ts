@@ -1,0 +1,37 @@
+/**
+ * Decides between a repair and the CORRUPT alarm for members whose data differs from a majority's. Nobody is ordered to
+ * repair: a blamed member is asked to compare again, and stops only if it reaches the same verdict.
+ */
+import { gather } from "../gather.ts";
+import type { PeerAddress } from "../lost-disk/guard.ts";
+import { type Asker, CHECK_PATH, post } from "./protocol.ts";
+import { askPeers, type PeerReply } from "./source.ts";
+
+/** `undecided`: a blamed member does not respond, as when it has just stopped for its repair. */
+export type Remedy = "repair" | "alarm" | "undecided";
+
+/** @param peers The members that were compared, except the one that decides. */
+export function remedyFor(blamed: readonly bigint[], peers: readonly PeerReply[]): Remedy {
+  // Beside another implementation, the majority may be the one with the bug.
+  if (peers.some(({ reply }) => reply === "unsupported")) return "alarm";
+  const replies = peers.filter(({ id }) => blamed.includes(id)).map(({ reply }) => reply);
+  if (replies.some((reply) => typeof reply === "object" && !reply.repairsDivergence)) return "alarm";
+  return peers.some(({ reply }) => reply === "silent") ? "undecided" : "repair";
+}
+
+/** Chooses the remedy. If it is a repair, asks the blamed peers to compare their data at `revision`. */
+export function refer(
+  asker: Asker,
+  { blamed, peers, revision }: { blamed: readonly bigint[]; peers: readonly PeerAddress[]; revision: number },
+  done: (remedy: Remedy) => void,
+): void {
+  askPeers(asker, peers, (replies) => {
+    const remedy = remedyFor(blamed, replies);
+    const referred = remedy === "repair" ? peers.filter(({ id }) => blamed.includes(id)) : [];
+    gather<PeerAddress, boolean>(
+      referred,
+      ({ peerUrls }, posted) => post(asker, peerUrls, { path: CHECK_PATH, revision }, posted),
+      () => done(remedy),
+    );
+  });
+}

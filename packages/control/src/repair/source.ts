@@ -1,0 +1,123 @@
+/**
+ * Finds the member from which a repair may copy. A copy of wrong data would give that data a majority, and the good
+ * members would then be repaired in turn. So a source must either agree with a majority of all members, or be the best
+ * that is left: every other member agrees with it or reports that its own data is bad.
+ */
+import { idToHex } from "@quorate/base";
+import { requestMatchingHash, requestPeerHash } from "../corruption/peer-hash.ts";
+import { gather } from "../gather.ts";
+import type { PeerAddress } from "../lost-disk/guard.ts";
+import { type Asker, isHealthy, type RepairState, requestState, type StateReply } from "./protocol.ts";
+
+/** Longer than any member needs to hash a database of the largest size. */
+const HASH_TIMEOUT_MS = 120_000;
+
+/** How a peer's data relates to a candidate's. The candidate itself agrees. */
+export type Opinion = "agrees" | "differs" | "damaged" | "unknown";
+
+export type PeerReply = PeerAddress & { readonly reply: StateReply };
+
+export type Search = Asker & {
+  /** Of the member that needs the repair. */
+  readonly id: bigint;
+  /** The peer URLs of each member that it knows of. The list may be out of date. */
+  readonly seeds: readonly (readonly string[])[];
+  /** Where its log begins. An older state would leave a gap. */
+  readonly minIndex: number;
+};
+
+export type Found =
+  | { readonly kind: "source"; readonly source: RepairState & PeerAddress; readonly peers: readonly PeerAddress[] }
+  /** @param isFinal Waiting will not help. */
+  | { readonly kind: "none"; readonly why: string; readonly isFinal: boolean };
+
+/** @param opinions One for each member except the one that needs the repair. */
+export function isTrusted(opinions: readonly Opinion[]): boolean {
+  const agreeing = opinions.filter((opinion) => opinion === "agrees").length;
+  if (2 * agreeing > opinions.length + 1) return true;
+  return agreeing > 0 && opinions.every((opinion) => opinion === "agrees" || opinion === "damaged");
+}
+
+/** Whether there will be a source if the hashes agree. */
+export function mayHaveSource(peers: readonly PeerReply[]): boolean {
+  const hopes = peers.map(({ reply }) => opinionWithoutHash(reply) ?? "agrees");
+  return peers.some(({ reply }) => isHealthy(reply)) && isTrusted(hopes);
+}
+
+export function askPeers(asker: Asker, peers: readonly PeerAddress[], done: (replies: PeerReply[]) => void): void {
+  gather<PeerAddress, PeerReply>(
+    peers,
+    ({ id, peerUrls }, replied) =>
+      requestState(asker, peerUrls, (reply) =>
+        replied({ id, peerUrls, reply: typeof reply === "object" && reply.id !== id ? "silent" : reply }),
+      ),
+    done,
+  );
+}
+
+export function findSource(search: Search, done: (found: Found) => void): void {
+  gather<readonly string[], StateReply>(
+    search.seeds,
+    (urls, replied) => requestState(search, urls, replied),
+    (replies) => {
+      // The member that is furthest ahead has the newest membership.
+      const [newest] = replies.filter(isHealthy).sort((a, b) => b.storedIndex - a.storedIndex);
+      if (newest === undefined) {
+        const isFinal = replies.every((reply) => reply === "unsupported");
+        const why = isFinal ? "the other members run etcd or an earlier release" : "no healthy member responds";
+        return done({ kind: "none", why, isFinal });
+      }
+      const others = newest.members.filter(({ id }) => id !== search.id);
+      askPeers(search, others, (peers) => tryCandidates(search, peers, candidatesOf(peers, search.minIndex), done));
+    },
+  );
+}
+
+/** The one that is furthest behind comes first, because the others have its revision. */
+function candidatesOf(peers: readonly PeerReply[], minIndex: number): (RepairState & PeerAddress)[] {
+  return peers
+    .flatMap(({ reply, peerUrls }) => (isHealthy(reply) && reply.storedIndex >= minIndex ? { ...reply, peerUrls } : []))
+    .sort((a, b) => a.storedIndex - b.storedIndex);
+}
+
+function tryCandidates(
+  search: Search,
+  peers: readonly PeerReply[],
+  [source, ...rest]: readonly (RepairState & PeerAddress)[],
+  done: (found: Found) => void,
+): void {
+  if (source === undefined || !mayHaveSource(peers)) {
+    const states = peers.map(({ id, reply }) => `${idToHex(id)}: ${typeof reply === "object" ? reply.health : reply}`);
+    return done({ kind: "none", why: `no majority confirms any member's data (${states.join(", ")})`, isFinal: false });
+  }
+  collectOpinions(search, source, peers, (opinions) => {
+    if (isTrusted(opinions)) done({ kind: "source", source, peers });
+    else tryCandidates(search, peers, rest, done);
+  });
+}
+
+function collectOpinions(
+  { get, clusterId }: Asker,
+  candidate: PeerAddress,
+  peers: readonly PeerReply[],
+  done: (opinions: Opinion[]) => void,
+): void {
+  const request = { get, clusterId, timeoutMs: HASH_TIMEOUT_MS };
+  requestPeerHash({ ...request, revision: 0 }, candidate.peerUrls, (own) => {
+    if (own.kind !== "hashed") return done([]);
+    const ask = ({ id, peerUrls, reply }: PeerReply, answered: (opinion: Opinion) => void): void => {
+      const known = id === candidate.id ? "agrees" : opinionWithoutHash(reply);
+      if (known !== undefined) return answered(known);
+      requestMatchingHash(request, own, peerUrls, (hash) =>
+        answered(hash === undefined ? "unknown" : hash === own.hash ? "agrees" : "differs"),
+      );
+    };
+    gather(peers, ask, done);
+  });
+}
+
+/** Undefined if it depends on the peer's hash. etcd and earlier releases can confirm a source, but not be one. */
+function opinionWithoutHash(reply: StateReply): Opinion | undefined {
+  if (reply === "silent") return "unknown";
+  return reply === "unsupported" || isHealthy(reply) ? undefined : "damaged";
+}

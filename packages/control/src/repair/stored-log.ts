@@ -1,0 +1,89 @@
+/** What a repair reads from the member's log, and what it must add to it. The backend cannot be asked. */
+
+import { idFromHex } from "@quorate/base";
+import { type FoundLog, lastIndexOf } from "@quorate/member";
+import {
+  ConfChangeType,
+  decodeUtf8,
+  type Entry,
+  type HardState,
+  newConfState,
+  newSnapshot,
+  newSnapshotMetadata,
+  type Snapshot,
+  type SnapshotMetadata,
+} from "@quorate/proto";
+import { confChangeOfEntry, MemoryStorage } from "@quorate/raft";
+import { membershipAfter } from "../log-membership.ts";
+import type { RestartedLog } from "../lost-disk/guard.ts";
+import { fieldsOf, textsOf } from "./json-fields.ts";
+
+export type StoredLog = {
+  readonly hardState: HardState;
+  readonly snapshot: Snapshot | undefined;
+  /** After the snapshot. */
+  readonly entries: readonly Entry[];
+};
+
+/**
+ * Returns the peer URLs of the other members that the log lists, or undefined if it shows that there are none. URLs may
+ * be missing: the snapshots of etcd 3.7 have none.
+ */
+export function peerUrlsInLog({ hardState, snapshot, entries }: StoredLog, own: bigint): string[][] | undefined {
+  const committed = entries.filter(({ index }) => index <= hardState.commit);
+  // A change that is not known to be committed may or may not be in force.
+  const memberships = [committed, entries].map((some) => membershipAfter(snapshot?.metadata.confState, some));
+  const ids = new Set(memberships.flatMap(({ voters, learners }) => [...voters, ...learners]));
+  if (ids.delete(own) && ids.size === 0) return undefined;
+  const urls = urlsInSnapshot(snapshot);
+  for (const entry of entries) {
+    const found = confChangeOfEntry(entry);
+    if (found?.kind !== "v1" || found.change.type === ConfChangeType.ConfChangeRemoveNode) continue;
+    const { nodeId, context } = found.change;
+    // A promotion has none.
+    const given = textsOf(fieldsOf(context && decodeUtf8(context))["peerURLs"]);
+    if (given.length > 0) urls.set(nodeId, given);
+  }
+  return [...urls].flatMap(([id, peerUrls]) => (ids.has(id) ? [peerUrls] : []));
+}
+
+/** The data of a snapshot is a tree in the format of etcd's v2 store. */
+function urlsInSnapshot(snapshot: Snapshot | undefined): Map<bigint, string[]> {
+  const childrenOf = (node: unknown): Readonly<Record<string, unknown>> => fieldsOf(fieldsOf(node)["Children"]);
+  const root = fieldsOf(snapshot?.data && decodeUtf8(snapshot.data))["Root"];
+  const members = childrenOf(childrenOf(childrenOf(root)["0"])["members"]);
+  return new Map(
+    Object.entries(members).map(([id, member]) => {
+      const attributes = fieldsOf(fieldsOf(childrenOf(member)["raftAttributes"])["Value"]);
+      return [idFromHex(id) ?? 0n, textsOf(attributes["peerURLs"])];
+    }),
+  );
+}
+
+/** The log as the lost-disk check wants it, as if nothing after its snapshot were applied. */
+export function restartedLogOf({ hardState, snapshot, entries }: StoredLog): RestartedLog {
+  const metadata = snapshot?.metadata ?? newSnapshotMetadata({ confState: newConfState() });
+  const log = new MemoryStorage();
+  if (metadata.index > 0) log.applySnapshot(newSnapshot({ metadata }));
+  log.setHardState(hardState);
+  log.append(entries);
+  return { log, confState: metadata.confState, backend: { committed: metadata } };
+}
+
+/**
+ * Returns the hard state to save after the received snapshot, or undefined if the log has the snapshot's entry and so
+ * stays as it is. This is raft's rule for a snapshot from the leader: the entries that are given up either are in the
+ * snapshot, or conflict with it and can never be committed.
+ *
+ * @param sourceTerm The member enters the sender's term, as with any message.
+ */
+export function hardStateWith(log: StoredLog, received: SnapshotMetadata, sourceTerm: number): HardState | undefined {
+  const found: FoundLog = { ...log, snapshot: log.snapshot?.metadata };
+  const { index } = received;
+  const first = log.entries[0]?.index ?? lastIndexOf(found) + 1;
+  const own = index < first ? found.snapshot : log.entries[index - first];
+  if (own?.index === index && own.term === received.term) return undefined;
+  const { hardState } = log;
+  const term = Math.max(hardState.term, received.term, sourceTerm);
+  return { ...hardState, term, vote: term === hardState.term ? hardState.vote : 0n, commit: index };
+}

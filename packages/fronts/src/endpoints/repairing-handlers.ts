@@ -1,0 +1,25 @@
+/** What a member serves while it repairs its backend: that it is alive, and that it must not be used. */
+import { REPAIR_PATH, type RepairState, stateResponse } from "@quorate/control";
+import { type AccessRules, accessCheck, getOnly, type Handler, json, textLine } from "@quorate/http";
+import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
+import { controlAccess, route } from "./client-handlers.ts";
+import { healthResponse } from "./health-handlers.ts";
+
+const REASON = "the member is repairing its backend";
+
+export function repairingClientHandlers(metricsText: () => string, rules: AccessRules): Handler {
+  const handler: Handler = ({ path, query }, respond) => {
+    if (path === "/metrics")
+      return respond({ status: 200, headers: [["Content-Type", EXPOSITION_CONTENT_TYPE]], body: metricsText() });
+    // Liveness probes, the second in the form before etcd 3.6. A restart would only begin the repair again.
+    if (path === "/livez" || path.startsWith("/livez/")) return respond(textLine(200, "ok"));
+    if (path === "/health") return respond(healthResponse(query.get("serializable") === "true" ? "" : REASON));
+    respond(textLine(503, REASON));
+  };
+  return controlAccess(handler, accessCheck(rules));
+}
+
+export function repairingPeerHandlers(state: RepairState): Handler {
+  const { status, body } = stateResponse(state);
+  return route(new Map([[REPAIR_PATH, getOnly((_request, respond) => respond(json(status, body)))]]));
+}

@@ -1,0 +1,61 @@
+/**
+ * Keeps the backend that a repair replaced, with its index checkpoint, as `member/damaged-TIME` for whoever looks for
+ * the cause. There is one at most, and none if the member needs the space.
+ */
+import { existsSync } from "node:fs";
+import { readdir, rename, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { hasCode } from "@quorate/base";
+import {
+  createNodeDisk,
+  type DataDir,
+  discardBackend,
+  findBackend,
+  freeBytes,
+  LOW_DISK_BYTES,
+  removeImagesAtStart,
+} from "@quorate/storage";
+import { removeEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
+
+const PREFIX = "damaged-";
+
+/** The same for every attempt at one repair. */
+export function damagedPath(dir: DataDir, sinceMs: number): string {
+  return join(dirname(dir.snap), `${PREFIX}${new Date(sinceMs).toISOString().replace(/[-:.]/g, "")}`);
+}
+
+/** Leaves nothing from which a start could take the old state. */
+export async function setAside(dir: DataDir, path: string): Promise<void> {
+  await removeEtcdBackend(dir);
+  for (let file = findBackend(dir); file !== undefined; file = findBackend(dir)) {
+    // If an interrupted attempt has moved the damaged one, this is what it installed.
+    if (!existsSync(path)) await moveUnlessOnOtherDisk(dirname(file), path);
+    await discardBackend(file);
+    for (const parent of [dirname(path), dirname(dirname(file))]) createNodeDisk().syncDir(parent);
+  }
+}
+
+/** Makes room for a snapshot: first at the cost of an earlier damaged backend, then of the present one. */
+export async function makeRoom(dir: DataDir, path: string, sizeBytes: number): Promise<void> {
+  await discardDamaged(dir, path);
+  await removeImagesAtStart(dir, 0);
+  if ((await freeBytes(dir.snap)) >= sizeBytes + LOW_DISK_BYTES) return;
+  await setAside(dir, path);
+  await discardDamaged(dir);
+}
+
+export async function discardDamaged(dir: DataDir, except?: string): Promise<void> {
+  const member = dirname(dir.snap);
+  for (const name of await readdir(member)) {
+    const path = join(member, name);
+    if (name.startsWith(PREFIX) && path !== except) await rm(path, { recursive: true, force: true });
+  }
+}
+
+async function moveUnlessOnOtherDisk(from: string, to: string): Promise<void> {
+  try {
+    await rename(from, to);
+  } catch (error) {
+    if (!hasCode(error, "EXDEV")) throw error;
+  }
+}

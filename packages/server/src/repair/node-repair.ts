@@ -1,0 +1,206 @@
+/** Runs control's repair procedure on the data directory and the ports of a member whose server is closed. */
+import { EMPTY_BYTES, idToHex, messageOf, StartError } from "@quorate/base";
+import {
+  backoffMs,
+  claimVersion,
+  type PendingRepair,
+  peerUrlsInLog,
+  type RepairDeps,
+  type RepairEnd,
+  type RepairRequest,
+  repairBackend,
+  repairingState,
+  SUSPECT_DISK_REPAIRS,
+} from "@quorate/control";
+import { textsOf } from "@quorate/flags";
+import { repairingClientHandlers, repairingPeerHandlers } from "@quorate/fronts";
+import { Router, Turn } from "@quorate/grpc";
+import { nodeTimers } from "@quorate/http";
+import { decodeWalMetadata } from "@quorate/proto";
+import {
+  type DataDir,
+  type DurableStorage,
+  dataDir,
+  importSnapshot,
+  lockDataDir,
+  startStorageThread,
+  withCallbacks,
+} from "@quorate/storage";
+import { ProcessReader, renderRepairingMetrics, type StructuredLogger } from "@quorate/telemetry";
+import type { Config } from "../config/config.ts";
+import { positionOf } from "../etcd-backend/node-etcd-data.ts";
+import { dataDirOf, peerTlsOf } from "../node-server-options.ts";
+import { PeerClient } from "../peers/node-peer-client.ts";
+import { Ports } from "../ports/node-ports.ts";
+import type { ServerDeps } from "../running-server.ts";
+import { damagedPath, makeRoom, setAside } from "./node-damaged-backend.ts";
+import type { RepairJournal } from "./node-repair-journal.ts";
+import { SnapshotReceiver } from "./node-snapshot-receiver.ts";
+
+export type RepairRunDeps = ServerDeps & { readonly journal: RepairJournal; readonly signal: AbortSignal };
+
+/**
+ * Resolves to false if the member is alone in its cluster, and otherwise when it is repaired or `signal` aborts.
+ * @throws StartError `BadData` if no member can give it the data; StorageError.
+ */
+export async function runRepair(config: Config, request: RepairRequest, deps: RepairRunDeps): Promise<boolean> {
+  const run = new RepairRun(config, deps);
+  try {
+    return await run.run(request);
+  } finally {
+    await run.close();
+  }
+}
+
+class RepairRun {
+  readonly #config: Config;
+  readonly #deps: RepairRunDeps;
+  readonly #dir: DataDir;
+  /** In the order of opening. */
+  readonly #closers: (() => unknown)[] = [];
+  #isOver = false;
+
+  constructor(config: Config, deps: RepairRunDeps) {
+    this.#config = config;
+    this.#deps = deps;
+    this.#dir = dataDirOf(config);
+  }
+
+  async run(request: RepairRequest): Promise<boolean> {
+    const { journal, logger } = this.#deps;
+    const storage = await this.#openLog();
+    const { nodeId: id, clusterId } = decodeWalMetadata(storage.restored.metadata);
+    if (peerUrlsInLog(storage.restored, id) === undefined) {
+      journal.cancel();
+      return false;
+    }
+    const pending = journal.begin(request);
+    logger.error("repairing the backend from a healthy member", { cause: pending.cause, reason: pending.reason });
+    const end = await this.#repair(storage, { id, clusterId }, pending);
+    if (end?.kind === "failed") throw this.#giveUp(pending, end.why);
+    if (end === undefined) return true;
+    journal.finish(pending);
+    logRepaired(logger, end, { recent: journal.status.recent, pending, dir: this.#dir });
+    return true;
+  }
+
+  async close(): Promise<void> {
+    this.#isOver = true;
+    for (const close of this.#closers.reverse()) {
+      try {
+        await close();
+      } catch (error) {
+        this.#deps.logger.warn("closing after a repair failed", { error: messageOf(error) });
+      }
+    }
+  }
+
+  async #openLog(): Promise<DurableStorage> {
+    const dir = this.#dir;
+    for (const path of dir.wal === dataDir(dir.root).wal ? [dir.root] : [dir.root, dir.wal])
+      this.#closers.push((await lockDataDir(path)).release);
+    const storage = await startStorageThread({ dir, metadata: EMPTY_BYTES, logger: this.#deps.logger });
+    this.#closers.push(() => storage.close());
+    return storage;
+  }
+
+  /** The next start finds damage again, unless it was passing. It may not find a divergence, so that stays pending. */
+  #giveUp({ cause, reason }: PendingRepair, why: string): StartError {
+    if (cause === "damage") this.#deps.journal.cancel();
+    const advice =
+      cause === "damage" ? "" : "; the next start tries again, and --auto-repair=false uses the data as it is";
+    return new StartError("BadData", `${reason}; the automatic repair failed: ${why}${advice}`);
+  }
+
+  /** Resolves to undefined if it is aborted. */
+  async #repair(storage: DurableStorage, identity: Identity, pending: PendingRepair): Promise<RepairEnd | undefined> {
+    const { journal, logger, signal } = this.#deps;
+    const { name, initialCluster, electionTimeoutMs: electionMs } = this.#config;
+    const { client, receiver } = await this.#connect(identity);
+    if (signal.aborted) return undefined;
+    return new Promise((resolve, reject) => {
+      const abort = (): void => resolve(undefined);
+      signal.addEventListener("abort", abort);
+      this.#closers.push(() => signal.removeEventListener("abort", abort));
+      const deps: RepairDeps = {
+        ...identity,
+        dataDir: this.#dir.root,
+        stored: storage.restored,
+        log: withCallbacks(storage, reject),
+        files: this.#filesOf(receiver, damagedPath(this.#dir, pending.sinceMs), reject),
+        givenPeers: [...initialCluster].flatMap(([other, urls]) => (other === name ? [] : [textsOf(urls)])),
+        backoffMs: backoffMs(journal.record, Date.now(), electionMs),
+        electionMs,
+        get: (request, done) => client.get(request, (response) => this.#isOver || done(response)),
+        now: () => performance.now(),
+        timers: {
+          after: (ms, wake) => {
+            const cancel = nodeTimers.after(ms, () => this.#isOver || wake());
+            this.#closers.push(cancel);
+            return cancel;
+          },
+        },
+        logger,
+      };
+      repairBackend(deps, resolve);
+    });
+  }
+
+  async #connect({ id, clusterId }: Identity): Promise<{ client: PeerClient; receiver: SnapshotReceiver }> {
+    const config = this.#config;
+    const { logger, journal, wrapDialer } = this.#deps;
+    const peerTls = peerTlsOf(config, logger);
+    const client = new PeerClient(peerTls, logger, wrapDialer);
+    this.#closers.push(() => client.close());
+    const version = claimVersion(config.advertiseVersion, undefined);
+    const receiver = await SnapshotReceiver.open({ id, clusterId, version, urls: [] }, this.#dir, logger);
+    const ports = new Ports(config, { logger, peerTls, router: new Router(), turn: new Turn() });
+    this.#closers.push(
+      () => receiver.stop(),
+      () => ports.close(),
+    );
+    const reader = new ProcessReader();
+    const rules = { hostWhitelist: config.hostWhitelist, corsOrigins: config.cors };
+    await ports.listenWhileRepairing(
+      receiver,
+      repairingPeerHandlers(repairingState(clusterId, id)),
+      repairingClientHandlers(() => renderRepairingMetrics(id, journal.status, reader.read()), rules),
+    );
+    return { client, receiver };
+  }
+
+  #filesOf(receiver: SnapshotReceiver, aside: string, fail: (error: unknown) => void): RepairDeps["files"] {
+    const dir = this.#dir;
+    // The directory stays locked until the work has ended.
+    const run = (start: () => Promise<unknown>, done: () => void): void => {
+      if (this.#isOver) return;
+      const work = start()
+        .then(() => this.#isOver || done())
+        .catch(fail);
+      this.#closers.push(() => work);
+    };
+    return {
+      makeRoom: (sizeBytes, done) => run(() => makeRoom(dir, aside, sizeBytes), done),
+      receive: (from, done) => receiver.receive(from, done),
+      setAside: (done) => run(() => setAside(dir, aside), done),
+      install: (snapshot, done) =>
+        run(() => importSnapshot(dir, positionOf(snapshot), this.#config.quotaBackendBytes), done),
+    };
+  }
+}
+
+type Identity = Pick<RepairDeps, "id" | "clusterId">;
+
+function logRepaired(
+  logger: StructuredLogger,
+  { source, index }: RepairEnd & { readonly kind: "repaired" },
+  { recent, pending, dir }: { readonly recent: number; readonly pending: PendingRepair; readonly dir: DataDir },
+): void {
+  const fields = { "source-member-id": idToHex(source), index, "old-backend": damagedPath(dir, pending.sinceMs) };
+  logger.warn("repaired the backend", { ...fields, "took-ms": Date.now() - pending.sinceMs });
+  if (recent < SUSPECT_DISK_REPAIRS) return;
+  logger.error("the backend needs repairs again and again: check the disk and the memory of this machine", {
+    "repairs-in-24-hours": recent,
+    "data-dir": dir.root,
+  });
+}

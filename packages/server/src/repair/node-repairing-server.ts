@@ -1,0 +1,115 @@
+/**
+ * Starts a member, and keeps it running through repairs. A repair happens between two servers in one process, so the
+ * second one starts as after any restart, and nothing derived from the bad data stays in memory.
+ *
+ *     open -> serve -> damage -> hand over, close -> repair -> open -> ...
+ */
+import { assert } from "@quorate/base";
+import { createNodeDisk, hasWal } from "@quorate/storage";
+import type { Config } from "../config/config.ts";
+import type { MemberServer } from "../member/node-member-server.ts";
+import { openServer } from "../node-server.ts";
+import { dataDirOf } from "../node-server-options.ts";
+import type { RunningServer, ServerDeps, ServerEnd } from "../running-server.ts";
+import { runRepair } from "./node-repair.ts";
+import { RepairJournal } from "./node-repair-journal.ts";
+import { RepairNeeded, repairRequestOf } from "./repair-needed.ts";
+
+type Exit = "stop" | "abandon" | "kill";
+
+/**
+ * Resolves once the ports are listening, after a repair if the start needs one.
+ * @throws StartError or StorageError, with nothing left running.
+ */
+export async function startServer(config: Config, deps: ServerDeps): Promise<RunningServer> {
+  const server = new RepairingServer(config, deps);
+  await server.open();
+  return server;
+}
+
+class RepairingServer implements RunningServer {
+  readonly ready: Promise<void>;
+  readonly ended: Promise<ServerEnd>;
+  readonly #deps: ServerDeps & { readonly journal: RepairJournal };
+  readonly #exiting = new AbortController();
+  #config: Config;
+  #current: RunningServer | undefined;
+  #exit: Exit | undefined;
+  #resolveReady: () => void = () => {};
+  #resolveEnded: (end: ServerEnd) => void = () => {};
+
+  constructor(config: Config, deps: ServerDeps) {
+    this.#config = config;
+    this.#deps = { ...deps, journal: new RepairJournal(dataDirOf(config)) };
+    this.ready = new Promise((resolve) => {
+      this.#resolveReady = resolve;
+    });
+    this.ended = new Promise((resolve) => {
+      this.#resolveEnded = resolve;
+    });
+  }
+
+  get member(): MemberServer {
+    assert(this.#current !== undefined, "the server is open");
+    return this.#current.member;
+  }
+
+  stop(): void {
+    this.#end("stop");
+  }
+
+  abandon(): void {
+    this.#end("abandon");
+  }
+
+  kill(): void {
+    this.#end("kill");
+  }
+
+  async open(): Promise<void> {
+    const { pending } = this.#deps.journal.record;
+    await this.#open(pending && this.#mayRepair ? new RepairNeeded(pending) : undefined);
+    // The flag is meant for one start. A later one would remove the members that have been added since.
+    this.#config = { ...this.#config, forceNewCluster: false };
+  }
+
+  get #mayRepair(): boolean {
+    const config = this.#config;
+    return config.autoRepair !== "off" && !config.forceNewCluster && hasWal(createNodeDisk(), dataDirOf(config));
+  }
+
+  /** @param failure Why the last server ended. @throws it, unless a repair is the remedy. */
+  async #open(failure: unknown): Promise<void> {
+    for (let error = failure; ; ) {
+      if (error !== undefined) await this.#repair(error);
+      if (this.#exit !== undefined) return this.#resolveEnded({ kind: "stopped" });
+      try {
+        return this.#follow(await openServer(this.#config, this.#deps));
+      } catch (thrown) {
+        error = thrown;
+      }
+    }
+  }
+
+  async #repair(error: unknown): Promise<void> {
+    const request = repairRequestOf(error, dataDirOf(this.#config));
+    if (request === undefined || !this.#mayRepair) throw error;
+    if (this.#exit !== undefined) return;
+    if (!(await runRepair(this.#config, request, { ...this.#deps, signal: this.#exiting.signal }))) throw error;
+  }
+
+  #follow(server: RunningServer): void {
+    this.#current = server;
+    if (this.#exit !== undefined) server[this.#exit]();
+    void server.ready.then(this.#resolveReady);
+    server.ended
+      .then((end) => (end.kind === "failed" ? this.#open(end.error) : this.#resolveEnded(end)))
+      .catch((error: unknown) => this.#resolveEnded({ kind: "failed", error }));
+  }
+
+  #end(exit: Exit): void {
+    this.#exit = exit;
+    this.#exiting.abort();
+    this.#current?.[exit]();
+  }
+}
