@@ -32,7 +32,7 @@ export const CORRUPTION_AND_FULL_DISK_MUTANTS: readonly Mutant[] = [
   {
     name: "repair-forgets-vote",
     bug: "A repair whose snapshot was ahead of the log saved a hard state without the vote of the current term.",
-    expects: "C9 vote lost",
+    expects: "C20 or C9 a vote is never lost",
     module: "control/dist/repair/stored-log.js",
     find: "term === hardState.term ? hardState.vote : 0n",
     replace: "0n",
