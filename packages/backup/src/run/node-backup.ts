@@ -58,7 +58,7 @@ const ACTIONS: Record<Task, string> = {
 };
 const AUTH_CODES = ["AuthFailed", "Unauthenticated", "PermissionDenied"];
 
-/** Resolves when the folder is locked, before the cluster is reached. @throws BackupError, StorageError */
+/** Resolves when the folder is locked, before the cluster is reached. @throws BackupError */
 export async function startBackup(options: BackupOptions): Promise<RunningBackup> {
   const { dir, segmentIntervalMs = DEFAULTS.segmentIntervalMs, report = () => {} } = options;
   return new Backup(options, await FolderWriter.open(dir, { segmentIntervalMs, report }));
@@ -165,7 +165,7 @@ class Backup implements RunningBackup {
     const { client, progress } = this.#options;
     const onGap = (span: Span): void => {
       this.#gaps++;
-      this.#report(`Warning: the cluster was compacted past the backup, so ${describeSpan(span)} cannot be restored`);
+      this.#report(`Warning: the cluster was compacted past the backup, so the log lacks ${describeSpan(span)}`);
     };
     const onSaved = (mark: Mark | undefined): void => {
       if (!this.#hasWorked.has("changes") || this.#troubles.has("changes"))

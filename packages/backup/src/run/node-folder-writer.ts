@@ -7,7 +7,7 @@ import { copyFile, type FileHandle, open, readdir, rename, rm, stat, truncate, w
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { constants, deflateRaw } from "node:zlib";
-import { assert, hasCode } from "@quorate/base";
+import { assert, hasCode, messageOf } from "@quorate/base";
 import { type DataDirLock, lockDataDir, renameDurably, syncPath } from "@quorate/storage";
 import { BackupError } from "../errors.ts";
 import { type Block, encodePayload, extend, frame, NO_FINGERPRINT } from "../folder/block.ts";
@@ -60,10 +60,11 @@ export class FolderWriter {
     this.#options = options;
   }
 
-  /** Creates and locks the folder, and finishes what a killed process has left. @throws BackupError, StorageError */
+  /** Creates and locks the folder, and finishes what a killed process has left. @throws BackupError */
   static async open(dir: string, options: WriterOptions): Promise<FolderWriter> {
     const lock = await lockDataDir(dir).catch((error: unknown) => {
-      throw hasCode(error, "Locked") ? new BackupError("Locked", `${dir} is in use by another process`) : error;
+      if (hasCode(error, "Locked")) throw new BackupError("Locked", `${dir} is in use by another process`);
+      throw new BackupError("NotABackup", messageOf(error).replace("a data directory", "a backup folder"), error);
     });
     const writer = new FolderWriter(dir, lock, options);
     try {

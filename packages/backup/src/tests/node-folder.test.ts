@@ -177,5 +177,6 @@ describe("backup/node-folder", () => {
     await assert.rejects(FolderWriter.open(dir, OPTIONS), /has format 2, and this version reads 1/);
     writeFileSync(join(dir, "backup.json"), "null");
     await assert.rejects(readCatalog(dir), { code: "Damaged" });
+    await assert.rejects(FolderWriter.open(join(dir, "backup.json"), OPTIONS), /cannot be used as a backup folder/);
   });
 });

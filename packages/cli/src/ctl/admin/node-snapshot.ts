@@ -37,7 +37,7 @@ function elsewhere(name: string, summary: string): Command {
 
 export const snapshot: Command = {
   name: "snapshot",
-  summary: "back up and restore",
+  summary: "save or restore a file",
   commands: [
     save,
     elsewhere("restore", "create a data directory from a snapshot"),
