@@ -6,7 +6,13 @@ import { closeSync, existsSync, ftruncateSync, openSync, readFileSync, rmSync, w
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Prng } from "@quorate/base";
-import { KVService, MaintenanceService, newHashRequest, newMoveLeaderRequest } from "@quorate/proto";
+import {
+  KVService,
+  MaintenanceService,
+  newDefragmentRequest,
+  newHashRequest,
+  newMoveLeaderRequest,
+} from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
 import { compactAll, scatteredPuts } from "../bulk-data.ts";
 import { haveEqualHashes } from "../equal-hashes.ts";
@@ -66,6 +72,8 @@ export class RepairTrial {
   async round(prng: Prng, { isRunning, isLeader }: Situation): Promise<RoundResult> {
     const victim = this.#victim;
     await this.#makeLeader(isLeader ? victim : this.#others[0]!);
+    // Otherwise most pages may be free, and damage to them has no effect.
+    await victim.client.ok(MaintenanceService.defragment, newDefragmentRequest());
     const repairsBefore = this.#repairs;
     const clients = this.#others.map(({ client }) => client);
     const writes = new SteadyWrites(clients, `round${++this.#rounds}/`, () => sleep(REST_MS));
