@@ -148,16 +148,17 @@ export class RepairTrial {
 /** Writes only the bytes that change, because the member may be writing others. */
 function damageBackend(prng: Prng, { place }: LabMember): string {
   const file = findBackend(dataDir(place.dataDir))!;
-  const bytes = new Uint8Array(readFileSync(file));
-  const { description, content } = drawDamage(prng, file, { bytes, size: bytes.length });
+  const whole = new Uint8Array(readFileSync(file));
+  const bytes = whole.subarray(0, whole.findLastIndex((byte) => byte !== 0) + 1);
+  const { description, content } = drawDamage(prng, file, { bytes, size: whole.length });
   if (content === undefined) {
     rmSync(file);
     return description;
   }
   const fd = openSync(file, "r+");
   try {
-    if (content.size < bytes.length) ftruncateSync(fd, content.size);
-    for (let at = 0; at < content.size; at++)
+    if (content.size < whole.length) ftruncateSync(fd, content.size);
+    for (let at = 0; at < content.bytes.length; at++)
       if (content.bytes[at] !== bytes[at]) writeSync(fd, content.bytes, at, 1, at);
   } finally {
     closeSync(fd);
