@@ -23,6 +23,7 @@ jobs:
           - sim -- --seeds 2000
           - sim:mutants
           - damage
+          - test:repair
           - fuzz
     steps:
       - uses: actions/checkout@v6
