@@ -9,6 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { messageOf } from "@quorate/base";
+import { findChromium, NO_CHROMIUM } from "@quorate/testkit";
 import { tryConsumers } from "./package/consumers.ts";
 import { commandsOf, stagesOf } from "./package/dockerfile.ts";
 import { trySetupExamples } from "./package/manual-setup.ts";
@@ -44,6 +45,7 @@ try {
   await tell("the Dockerfile's commands", () => buildAsDocker(own));
   await trySetupExamples({ clone, tarball: packed("quorate-0"), folder }, tell);
   await tryConsumers(packed("quorate-0"), folder, tell);
+  await tell("the installed dashboard in Chromium", () => tryDashboard(own));
   for (const version of asked.length === 0 ? Object.keys(GENERATIONS) : asked) await tryGeneration(version);
 } finally {
   rmSync(folder, { recursive: true, force: true });
@@ -87,6 +89,15 @@ async function tryServer(toolchain: Toolchain, source: string): Promise<void> {
   const user = install(toolchain, source);
   expect(await serveOneKey(toolchain, user), "hello, quorum");
   expect(runRaftExample(toolchain, user, "quorate/raft"), PRINTED);
+}
+
+function tryDashboard(toolchain: Toolchain): void {
+  if (findChromium() === undefined) throw new Error(NO_CHROMIUM);
+  const command = join(install(toolchain, packed("quorate-0")), "node_modules/quorate/bin/quorate");
+  const env = { ...environment(toolchain.node), QUORATE_INSTALLED: command };
+  // The runner reports failures on its standard output.
+  const test = [join(ROOT, "tools/dist/run-tests.js"), "dashboard/dist/frame/process-shell"];
+  execFileSync(toolchain.node, test, { env, stdio: ["ignore", "inherit", "pipe"] });
 }
 
 /** Installs into an empty folder, which it gives. */

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { get, initialCluster, LabMember, newPlace, put } from "@quorate/harness";
+import { get, initialCluster, LabMember, newPlace, put, urlOf } from "@quorate/harness";
 import { decodeUtf8, KVService } from "@quorate/proto";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -29,7 +29,7 @@ export function npm({ node, npm: program }: Toolchain, args: readonly string[], 
   });
 }
 
-/** Starts a command `quorate` with data of its own, writes a key, reads it, and stops the member. @returns what was read */
+/** Starts a command `quorate` with data of its own, writes a key, gets the dashboard, reads the key, and stops the member. @returns what was read */
 export async function serveOneKey(
   { node }: Toolchain,
   folder: string,
@@ -42,6 +42,8 @@ export async function serveOneKey(
   try {
     await member.loggedReady();
     await member.client.ok(KVService.put, put("greeting", "hello, quorum"));
+    const page = await fetch(`${urlOf(place.clientPort)}/ui/`);
+    if (!page.ok) throw new Error(`it has no dashboard: ${await page.text()}`);
     const { kvs } = await member.client.ok(KVService.range, get("greeting"));
     return kvs.map(({ value }) => decodeUtf8(value)).join();
   } finally {

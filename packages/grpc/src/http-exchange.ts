@@ -19,8 +19,6 @@ export type HttpRequest = {
   readonly authority: string;
   readonly headers: Metadata;
   readonly body: Uint8Array;
-  /** The same as a call's `peer`. */
-  readonly peer: unknown;
 };
 
 export type HttpResponse = {
@@ -102,7 +100,7 @@ export class HttpExchange implements Exchange {
     const { httpMethod: method, path, authority, metadata: headers } = this.#head;
     const body = this.#body.subarray(0, this.#length);
     this.#work = new HttpWork(this.#context, body.length, (work) => {
-      this.#handler({ method, path, authority, headers, body, peer: this.#context.peer }, (response) => {
+      this.#handler({ method, path, authority, headers, body }, (response) => {
         work.finish();
         this.#respond(response);
       });

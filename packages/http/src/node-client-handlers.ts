@@ -2,16 +2,14 @@
 import { createServer, type IncomingMessage, type RequestListener, type Server, ServerResponse } from "node:http";
 import type { TlsOptions } from "node:tls";
 import { fail } from "@quorate/base";
-import type { HttpHandler, HttpRequest, HttpStreams, Metadata } from "@quorate/grpc";
+import type { HttpHandler, HttpStreams, Metadata } from "@quorate/grpc";
 import { type AcceptorOptions, guardHttp, type HandshakeOptions, handshakeOf } from "@quorate/tls";
 import {
   badRequest,
   type Handler,
   type Header,
   parseTarget,
-  type RequestHead,
   type Respond,
-  type Target,
   textLine,
   varyingByEncoding,
 } from "./handler.ts";
@@ -113,7 +111,7 @@ function newServer(handler: Handler, isSecure: boolean, options: HandlerOptions)
 export function createHttpHandler(handler: Handler, isSecure: boolean): HttpHandler {
   const varying = varyingByEncoding(handler);
   return (request, respond) => {
-    const { body } = request;
+    const { method, authority, body } = request;
     const header = headerReader(request.headers);
     const send: Respond = (response) => {
       encodeBody(response, header("accept-encoding"), (bytes, isGzip) => {
@@ -124,7 +122,7 @@ export function createHttpHandler(handler: Handler, isSecure: boolean): HttpHand
     };
     const target = parseTarget(request.path);
     if (target === undefined) return send(badRequest());
-    varying({ ...http2HeadOf(request, target, isSecure), body }, send);
+    varying({ method, ...target, header, host: authority || (header("host") ?? ""), isSecure, body }, send);
   };
 }
 
@@ -133,19 +131,15 @@ export function createHttpStreams({ owns, serve }: StreamedPaths, isSecure: bool
   return {
     owns: (path) => owns(parseTarget(path)?.path ?? ""),
     serve: (request, stream) => {
+      const { method, authority } = request;
       const target = parseTarget(request.path) ?? fail("owns saw the path before");
-      const head = http2HeadOf(request, target, isSecure);
-      if (head.header("expect")?.toLowerCase() === "100-continue") stream.head(100, []);
+      const header = headerReader(request.headers);
+      const commonName = (): string | undefined => (request.peer as GrpcPeer).commonName;
+      const head = { ...target, method, header, host: authority || (header("host") ?? ""), isSecure, commonName };
+      if (header("expect")?.toLowerCase() === "100-continue") stream.head(100, []);
       return serve(head, { ...stream, head: (status, fields) => stream.head(status, http2Fields(fields)) });
     },
   };
-}
-
-function http2HeadOf(request: Omit<HttpRequest, "body">, target: Target, isSecure: boolean): RequestHead {
-  const { method, authority, headers, peer } = request;
-  const header = headerReader(headers);
-  const commonName = (): string | undefined => (peer as GrpcPeer).commonName;
-  return { ...target, method, header, host: authority || (header("host") ?? ""), isSecure, commonName };
 }
 
 /** Fields with the same name form one list (RFC 9110 section 5.3). */

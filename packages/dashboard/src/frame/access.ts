@@ -12,8 +12,6 @@ export type Settings = {
   readonly hasGateway: boolean;
   readonly isAuthEnabled: boolean;
   readonly hasLeader: boolean;
-  /** The user that the browser's client certificate names. */
-  readonly certificateUser?: string;
 };
 
 export type Access =
@@ -22,8 +20,10 @@ export type Access =
   | { readonly kind: "login" }
   | { readonly kind: "open"; readonly session: Session; readonly connection: Connection };
 
-/** A certificate's login has no token. `isRoot` is kept because a member without a quorum cannot look up roles. */
-type Login = { readonly name: string; readonly token?: string | undefined; readonly isRoot?: boolean };
+export type Credentials = { readonly name: string; readonly password: string };
+
+/** `isRoot` is kept because a member without a quorum cannot look up roles. */
+type Login = { readonly name: string; readonly token: string; readonly isRoot?: boolean };
 
 /** One origin can serve several clusters, under different paths. */
 const STORED_LOGIN = `quorate.login ${MEMBER_URL}`;
@@ -52,7 +52,7 @@ export async function resume(): Promise<void> {
   }
 }
 
-export async function logIn(name: string, password: string): Promise<void> {
+export async function logIn({ name, password }: Credentials): Promise<void> {
   const token = await authenticate(name, password);
   const current = access.peek();
   if (current.kind !== "open" || current.session.user?.name !== name)
@@ -62,10 +62,6 @@ export async function logIn(name: string, password: string): Promise<void> {
   needsLogin.value = false;
 }
 
-export async function logInWithCertificate(name: string): Promise<void> {
-  await open(await loadSettings(), { name });
-}
-
 /** Forgets the token. etcd's API cannot revoke one, so it stays valid until it expires. */
 export function logOut(): void {
   writeStored("sessionStorage", STORED_LOGIN, undefined);
@@ -73,15 +69,17 @@ export function logOut(): void {
 }
 
 async function open({ isReadOnly }: Settings, login: Login | undefined): Promise<void> {
-  const connection = new Connection(login?.token);
+  const connection: Connection = new Connection(login?.token, () => {
+    const current = access.peek();
+    if (current.kind === "open" && current.connection === connection) needsLogin.value = true;
+  });
   const { client } = connection;
   try {
     const permissions = login === undefined || login.isRoot ? EVERY_KEY : await permissionsOf(login.name, connection);
     const isRoot = permissions === EVERY_KEY;
     const user: User | undefined = login && { name: login.name, permissions };
     if (login !== undefined) store({ ...login, isRoot });
-    const requests = { post: connection.post.bind(connection), fetch: connection.fetch.bind(connection) };
-    change({ kind: "open", session: { client, user, isRoot, isReadOnly, ...requests }, connection });
+    change({ kind: "open", session: { client, user, isRoot, isReadOnly }, connection });
   } catch (error) {
     await client.close({ force: true });
     throw error;

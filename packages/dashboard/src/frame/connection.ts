@@ -4,22 +4,27 @@
  */
 import { messageOf } from "@quorate/base";
 import { type Client, ClientError, classify, createClient, errorOf } from "@quorate/client";
-import { isActive, needsLogin } from "./activity.ts";
+import { isActive } from "./activity.ts";
 
 /** The member's address, with the path of a reverse proxy and without a final slash. */
 export const MEMBER_URL: string = new URL("..", location.href).href.slice(0, -1);
 
 const PROBE_URL = `${MEMBER_URL}/v3/cluster/member/list`;
-/** Longer than a member waits for its peers or for a quorum. */
-const TIMEOUT_MS = 20_000;
+/** Without it, the gateway refuses a browser whose client certificate has a name. Only the token names the user. */
+const IGNORE_COMMON_NAME = "Quorate-Ignore-Common-Name";
+/** Longer than a member waits for a quorum. */
+const LOGIN_TIMEOUT_MS = 20_000;
 
 export class Connection {
   /** Replaced by a new login of the same user, so that the client and the views that use it can stay. */
   token: string | undefined;
   readonly client: Client;
+  readonly #onRefused: () => void;
 
-  constructor(token: string | undefined) {
+  /** `onRefused`: the member needs a token, or another one. */
+  constructor(token: string | undefined, onRefused: () => void = () => {}) {
     this.token = token;
+    this.#onRefused = onRefused;
     this.client = createClient({
       endpoints: MEMBER_URL,
       sync: false,
@@ -28,29 +33,29 @@ export class Connection {
     });
   }
 
-  fetch(path: string, init: RequestInit = {}): Promise<Response> {
-    return this.#send(MEMBER_URL + path, init);
-  }
-
-  post<T>(path: string, body: object, signal?: AbortSignal): Promise<T> {
-    return jsonOf(this.fetch(path, postOf(body, signal)));
-  }
-
   async #send(url: string, init: RequestInit): Promise<Response> {
     const { token } = this;
     const headers = new Headers(init.headers);
+    headers.set(IGNORE_COMMON_NAME, "true");
     if (token !== undefined) headers.set("Authorization", token);
-    const response = await fetch(url, { redirect: "manual", ...init, headers });
+    const response = await fetch(url, { ...init, headers });
     const isRefused = !response.ok && (await failureOf(response.clone())).code === "Unauthenticated";
-    if (isRefused && token === this.token) needsLogin.value = true;
+    if (isRefused && token === this.token) this.#onRefused();
     return response;
   }
 }
 
 /** Resolves to a token. Fails at once, instead of after a timeout, if the member has no leader. */
 export async function authenticate(name: string, password: string): Promise<string> {
-  const init = postOf({ name, password }, undefined, { "Grpc-Metadata-Hasleader": "true" });
-  return (await jsonOf<{ token: string }>(fetch(`${MEMBER_URL}/v3/auth/authenticate`, init))).token;
+  const response = fetch(`${MEMBER_URL}/v3/auth/authenticate`, {
+    method: "POST",
+    headers: { "Content-Type": "application/json", "Grpc-Metadata-Hasleader": "true", [IGNORE_COMMON_NAME]: "true" },
+    body: JSON.stringify({ name, password }),
+    signal: AbortSignal.timeout(LOGIN_TIMEOUT_MS),
+    // A redirect could carry the password to another host.
+    redirect: "manual",
+  });
+  return (await jsonOf<{ token: string }>(response)).token;
 }
 
 /** @throws ClientError, as the client's own calls do. */
@@ -64,17 +69,6 @@ export async function jsonOf<T>(pending: Promise<Response>): Promise<T> {
     const isTimeout = error instanceof DOMException && error.name === "TimeoutError";
     throw new ClientError(isTimeout ? "Timeout" : "Unavailable", messageOf(error), { cause: error });
   }
-}
-
-/** Without a signal of the caller, the request has a timeout. */
-function postOf(body: object, signal: AbortSignal | undefined, headers: Record<string, string> = {}): RequestInit {
-  return {
-    method: "POST",
-    headers: { "Content-Type": "application/json", ...headers },
-    body: JSON.stringify(body),
-    signal: signal ?? AbortSignal.timeout(TIMEOUT_MS),
-    redirect: "manual",
-  };
 }
 
 async function failureOf(response: Response): Promise<ClientError> {

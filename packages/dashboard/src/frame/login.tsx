@@ -1,34 +1,50 @@
 /** The login form: as a page before the first login, and as a dialog over the view when the token has expired. */
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { Leaderless } from "../cluster/leaderless.tsx";
 import { useAction } from "../ui/action.ts";
 import { Button } from "../ui/button.tsx";
 import { Dialog } from "../ui/dialog.tsx";
+import { isNoLeader } from "../ui/explain.ts";
 import { Field } from "../ui/layout.tsx";
 import { explain, Notice } from "../ui/states.tsx";
-import { Name } from "../ui/text.tsx";
-import { loadSettings, logIn, logInWithCertificate, logOut, resume } from "./access.ts";
+import { type Credentials, loadSettings, logIn, logOut, resume } from "./access.ts";
 import { usePoll } from "./hooks.ts";
 
 const SETTINGS_INTERVAL_MS = 3_000;
 
 export function LoginPage() {
+  const [leaderless, setLeaderless] = useState<Credentials>();
+  const [refusal, setRefusal] = useState<unknown>();
   const { value: settings } = usePoll(loadSettings, SETTINGS_INTERVAL_MS, []);
   useEffect(() => {
     if (settings?.isAuthEnabled === false) void resume();
   }, [settings]);
+  const submit = async (credentials: Credentials): Promise<void> => {
+    setRefusal(undefined);
+    try {
+      await logIn(credentials);
+    } catch (error) {
+      if (!isNoLeader(error)) throw error;
+      setLeaderless(credentials);
+    }
+  };
+  const leave = (error?: unknown): void => {
+    setLeaderless(undefined);
+    setRefusal(error);
+  };
+  if (leaderless !== undefined) return <Leaderless credentials={leaderless} onEnd={leave} />;
   return (
     <section class="card login stack">
       <div>
         <h1>Log in</h1>
-        <p class="muted">The dashboard has the permissions of your user.</p>
+        <p class="muted">Auth is enabled in this cluster.</p>
       </div>
       {settings?.hasLeader === false && (
         <Notice tone="danger" title="This member has no leader">
-          The cluster has lost its quorum, or this member is cut off from it. Nobody can log in here until a majority of
-          the members is running and connected.
+          The cluster has lost its quorum, or this member is cut off from it. Root can log in to see what is wrong.
         </Notice>
       )}
-      <LoginForm name={undefined} certificateUser={settings?.certificateUser} />
+      <LoginForm onSubmit={submit} refusal={refusal} />
     </section>
   );
 }
@@ -42,21 +58,28 @@ export function LoginDialog({ name }: { readonly name: string | undefined }) {
           ? "Auth has been enabled in this cluster."
           : "Your login has expired. Log in to continue where you left off."}
       </p>
-      <LoginForm name={name} certificateUser={undefined} />
+      <LoginForm onSubmit={logIn} name={name} />
     </Dialog>
   );
 }
 
-function LoginForm(props: { readonly name: string | undefined; readonly certificateUser: string | undefined }) {
-  const { certificateUser } = props;
+type FormProps = {
+  readonly onSubmit: (credentials: Credentials) => Promise<void>;
+  readonly name?: string | undefined;
+  /** Why an earlier attempt has failed. */
+  readonly refusal?: unknown;
+};
+
+function LoginForm(props: FormProps) {
   const [name, setName] = useState(props.name ?? "");
   const [password, setPassword] = useState("");
-  const { isRunning, error, run } = useAction();
+  const { isRunning, error = props.refusal, run } = useAction();
   const form = useRef<HTMLFormElement>(null);
-  useEffect(() => form.current?.querySelectorAll("input")[props.name === undefined ? 0 : 1]?.focus(), []);
+  // Outside a dialog, `autofocus` works only while the page loads.
+  useLayoutEffect(() => form.current?.querySelector("input")?.focus(), []);
   const submit = (event: Event): void => {
     event.preventDefault();
-    run(() => logIn(name, password));
+    run(() => props.onSubmit({ name, password }));
   };
   return (
     <form ref={form} class="stack" onSubmit={submit}>
@@ -73,6 +96,7 @@ function LoginForm(props: { readonly name: string | undefined; readonly certific
       <Field label="Password">
         <input
           type="password"
+          autofocus={props.name !== undefined}
           autocomplete="current-password"
           value={password}
           onInput={({ currentTarget }) => setPassword(currentTarget.value)}
@@ -82,11 +106,6 @@ function LoginForm(props: { readonly name: string | undefined; readonly certific
       <Button type="submit" kind="primary" busy={isRunning}>
         Log in
       </Button>
-      {certificateUser !== undefined && (
-        <Button icon="lock" onClick={() => run(() => logInWithCertificate(certificateUser))}>
-          Use the certificate of <Name value={certificateUser} />
-        </Button>
-      )}
     </form>
   );
 }

@@ -19,9 +19,6 @@ export type Session = {
   readonly isRoot: boolean;
   /** Views leave out every control that writes. */
   readonly isReadOnly: boolean;
-  /** Sends JSON to a path of the member, with the user's token. Rejects with a `ClientError`. */
-  post<T>(path: string, body: object, signal?: AbortSignal): Promise<T>;
-  fetch(path: string, init?: RequestInit): Promise<Response>;
 };
 
 export const SessionContext = createContext<Session | undefined>(undefined);

@@ -39,6 +39,7 @@ export function Shell({ view, session, children }: ShellProps) {
             </a>
           ))}
         </nav>
+        {session?.isReadOnly && <Badge tone="warn">Read-only</Badge>}
         <Account session={session} />
       </header>
       <main ref={main} tabIndex={-1} class="stack">
@@ -53,7 +54,6 @@ function Account({ session }: { readonly session: Session | undefined }) {
   const user = session?.user;
   return (
     <div class="account">
-      {session?.isReadOnly && <Badge tone="warn">Read-only</Badge>}
       <span class="account-user">
         {session !== undefined && <Icon name="user" />}
         {session !== undefined && (user === undefined ? "Auth is disabled" : <Name value={user.name} />)}

@@ -31,11 +31,15 @@ export type OpenOptions = {
 };
 
 export const PASSWORD = "correct horse";
+/** For tests that a busy machine must not disturb with an election. */
+export const STEADY_LEADER = "--election-timeout=3000";
 const WITHIN_MS = 60_000;
 const DESKTOP = { width: 1360, height: 860 };
 const PHONE = { width: 375, height: 740 };
 const FAILED_REQUEST = /^Failed to load resource/;
 const SCREENSHOTS = process.env["QUORATE_SCREENSHOTS"];
+/** The command of an installed package, to test that instead of this checkout. */
+const INSTALLED = process.env["QUORATE_INSTALLED"];
 
 /** A suite whose tests share one browser and one cluster. */
 export function describeInBrowser(name: string, options: LabOptions, tests: (lab: BrowserLab) => void): void {
@@ -64,7 +68,8 @@ export class BrowserLab {
 
   async start({ size = 3, flags = [] }: LabOptions): Promise<void> {
     this.#browser = await chromium.launch({ ...findChromium(), timeout: 0 });
-    this.#cluster = await LabCluster.start({ mode: "spawned", size, flags: ["--bcrypt-cost=4", ...flags] });
+    const program = INSTALLED === undefined ? {} : { program: [INSTALLED] };
+    this.#cluster = await LabCluster.start({ mode: "spawned", size, flags: ["--bcrypt-cost=4", ...flags], ...program });
     await this.#connect({});
   }
 
@@ -72,11 +77,13 @@ export class BrowserLab {
     await Promise.all([this.#browser?.close(), this.#db?.close({ force: true }), this.#cluster?.stop()]);
   }
 
-  /** Restarts a member with more flags, and waits until the cluster has a leader. */
+  /** Restarts a member with more flags, and waits until it is healthy. */
   async restart(member: LabMember, flags: readonly string[] = []): Promise<void> {
     await member.dispose();
     await this.cluster.boot(member, flags);
-    await this.cluster.leader();
+    // Unlike Status, this needs no login.
+    const ask = (): Promise<Response> => fetch(`${urlOf(member.place.clientPort)}/health`);
+    await member.waitAlive("it is healthy", async () => (await ask().catch(() => undefined))?.ok || undefined);
   }
 
   /** Adds root and these users, each with a role of its own name and with `PASSWORD`. */

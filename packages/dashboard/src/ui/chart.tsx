@@ -46,11 +46,15 @@ export function Chart({ title, hint, times, series, format }: ChartProps) {
     };
   }, [colors.join()]);
   useEffect(() => plot.current?.setData([[...times], ...series.map(({ values }) => [...values])]), [times, series]);
+  const isEmpty = series.every(({ values }) => values.every((value) => value === null));
   const at = pointed ?? times.length - 1;
   const note = pointed === undefined ? hint : clock.format(1000 * (times[at] ?? 0));
   return (
     <Card title={title} actions={note && <span class="muted small">{note}</span>}>
-      <div ref={box} class="chart" role="img" aria-label={`${title} over time`} />
+      <div class="chart-box">
+        <div ref={box} class="chart" role="img" aria-label={`${title} over time`} />
+        {isEmpty && <p class="chart-empty">Nothing measured yet</p>}
+      </div>
       <ul class="legend">
         {series.map(({ label, values }, i) => (
           <li key={label}>
@@ -79,7 +83,7 @@ function optionsOf(
   return {
     width: element.clientWidth,
     height: HEIGHT,
-    padding: [8, 8, 0, 0],
+    padding: [8, 12, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false }, points: { size: 7 } },
     hooks: { setCursor: [({ cursor }) => onPoint(cursor.idx ?? undefined)] },
@@ -88,9 +92,28 @@ function optionsOf(
       y: { range: (_, __, max) => [0, 1.1 * (max || 1)] },
     },
     axes: [
-      { ...axis, size: 26, space: 80, grid: { show: false }, values: (_, at) => at.map((s) => clock.format(1000 * s)) },
-      { ...axis, size: 60, grid: { stroke: paint("--border"), width: 1 }, values: (_, at) => at.map(format) },
+      { ...axis, size: 26, space: 80, grid: { show: false }, values: timeLabels },
+      { ...axis, size: 52, grid: { stroke: paint("--border"), width: 1 }, values: (_, at) => at.map(format) },
     ],
-    series: [{}, ...colors.map((token) => ({ stroke: paint(token), width: 1.75, points: { show: false } }))],
+    series: [
+      {},
+      ...colors.map((token) => ({
+        stroke: paint(token),
+        width: 1.75,
+        points: { show: false, filter: lonePoints, size: 4, fill: paint(token) },
+      })),
+    ],
   };
+}
+
+/** A label near the right edge would be cut off. */
+function timeLabels(plot: UPlot, seconds: readonly number[]): (string | null)[] {
+  const right = plot.valToPos(plot.scales["x"]?.max ?? 0, "x");
+  return seconds.map((at) => (right - plot.valToPos(at, "x") < 14 ? null : clock.format(1000 * at)));
+}
+
+/** The values that no line reaches, as on a cluster with only occasional requests. */
+function lonePoints(plot: UPlot, series: number): number[] {
+  const has = (i: number): boolean => typeof plot.data[series]?.[i] === "number";
+  return Array.from(plot.data[0], (_, i) => i).filter((i) => has(i) && !has(i - 1) && !has(i + 1));
 }

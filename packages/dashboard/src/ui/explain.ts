@@ -13,10 +13,15 @@ export function explain(error: unknown): string {
   const message = escapeText(messageOf(error)).replace(/^(etcdserver: |quorate: )(mvcc: )?/, "");
   if (!(error instanceof ClientError)) return sentenceOf(message);
   if (error.code !== "Unavailable" && error.code !== "Timeout") return SENTENCES[error.code] ?? sentenceOf(message);
-  if (message.includes("no leader")) return "This member has no leader: it is not connected to a quorum.";
+  if (isNoLeader(error)) return "This member has no leader: it is not connected to a quorum.";
+  if (message.includes("for learner")) return "This member is a learner. Open the dashboard of a voting member.";
   // Each browser has its own words for a request that got no response.
   if (/Failed to fetch|NetworkError|Load failed/.test(message)) return "This member does not respond.";
   return sentenceOf(message);
+}
+
+export function isNoLeader(error: unknown): boolean {
+  return error instanceof ClientError && error.message.includes("etcdserver: no leader");
 }
 
 function sentenceOf(text: string): string {

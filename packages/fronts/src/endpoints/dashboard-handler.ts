@@ -57,7 +57,7 @@ const TO_FOLDER: HandlerResponse = { status: 302, headers: [["Location", "ui/"],
 export function dashboardHandler(deps: DashboardDeps): Handler {
   const serve = getOnly((request, respond) => {
     const name = request.path.slice(FOLDER.length) || "index.html";
-    if (name === "settings.json") return respond(settingsOf(deps, request));
+    if (name === "settings.json") return respond(settingsOf(deps));
     deps.files().then(
       (files) => respond(fileResponse(name, files.get(name))),
       (error) => respond(textLine(500, `the dashboard's files cannot be read: ${messageOf(error)}`)),
@@ -76,13 +76,12 @@ function leadsToDashboard({ method, path, header }: HandlerRequest): boolean {
 }
 
 /** What the page must know before a login. Any caller can also find it out from /health and the API's errors. */
-function settingsOf(deps: DashboardDeps, request: HandlerRequest): HandlerResponse {
+function settingsOf(deps: DashboardDeps): HandlerResponse {
   const settings = {
     isReadOnly: deps.isReadOnly,
     hasGateway: deps.hasGateway,
     isAuthEnabled: deps.isAuthEnabled(),
     hasLeader: deps.hasLeader(),
-    certificateUser: request.commonName?.(),
   };
   return json(200, JSON.stringify(settings), [NO_STORE, NO_SNIFF]);
 }

@@ -42,6 +42,8 @@ const OLD_PREFIX = "/v3beta/";
 
 /** The certificate may be a proxy's, so it authenticates nobody here, although its owner may expect it to. */
 const IGNORED_NAME = "CommonName of client sending a request against gateway will be ignored and not used as expected";
+/** Sent by a caller that does not expect it, such as the dashboard: a browser cannot leave its certificate out. */
+const IGNORE_NAME = "quorate-ignore-common-name";
 
 /** How much larger than the wire format JSON may be, given base64, field names and whitespace. */
 const JSON_GROWTH = 2;
@@ -75,9 +77,8 @@ export class JsonGateway implements HttpFront {
 
   /** Serves a request for a path of the gateway. */
   readonly serve: StreamHandler = (request, stream) => {
-    if (this.#deps.methods.identities.areAsked && request.commonName?.() !== undefined) {
-      return respondNow(stream, textLine(400, IGNORED_NAME));
-    }
+    const hasName = this.#deps.methods.identities.areAsked && request.commonName?.() !== undefined;
+    if (hasName && request.header(IGNORE_NAME) !== "true") return respondNow(stream, textLine(400, IGNORED_NAME));
     const { notFound, methodNotAllowed, errorResponse } = this.#style;
     const path = request.path.startsWith(OLD_PREFIX) ? PREFIX + request.path.slice(OLD_PREFIX.length) : request.path;
     const method = JSON_PATHS.get(path);

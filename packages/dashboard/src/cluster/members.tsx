@@ -1,0 +1,127 @@
+/** The table of the members. */
+import { idToHex } from "@quorate/base";
+import { lagOf, NEARLY_FULL, type Observations } from "@quorate/client";
+import { type ClusterReport, Contact, RaftRole, type ReportedMember, type StoreReport } from "@quorate/proto";
+import type { ComponentChildren } from "preact";
+import { escapeText } from "../ui/bytes.ts";
+import { formatBytes, formatCount, formatSeconds, plural } from "../ui/format.ts";
+import { Icon } from "../ui/icon.tsx";
+import { Badge, Card, Meter } from "../ui/layout.tsx";
+import { type Column, Table } from "../ui/table.tsx";
+import { Name } from "../ui/text.tsx";
+import { labelOf } from "./member-label.ts";
+import { leaderOf, ownMemberOf } from "./report-facts.ts";
+
+type MembersProps = {
+  readonly report: ClusterReport;
+  readonly cluster: Observations;
+  readonly actionsOf?: ((member: ReportedMember) => ComponentChildren) | undefined;
+};
+
+export function Members({ report, cluster, actionsOf }: MembersProps) {
+  const observed = (member: ReportedMember) => cluster.members.find(({ id }) => id === member.ID)!;
+  const figure = (title: string, of: (member: ReportedMember) => number | undefined, format = formatCount) => ({
+    title,
+    numeric: true,
+    cell: (member: ReportedMember) => {
+      const value = of(member);
+      return value === undefined ? <Unknown /> : format(value);
+    },
+  });
+  const status = (member: ReportedMember) => {
+    const repair = member.report?.repair;
+    return (
+      <span class="row cluster-badges">
+        <Role member={member} isLeader={member === leaderOf(report)} />
+        {repair?.isInProgress && <Badge tone="warn">Repairing</Badge>}
+        {repair !== undefined && repair.recent > 0 && <Badge tone="warn">{plural(repair.recent, "repair")}</Badge>}
+      </span>
+    );
+  };
+  const columns: Column<ReportedMember>[] = [
+    { title: "Member", cell: (member) => <Identity member={member} isOwn={member === ownMemberOf(report)} /> },
+    { title: "Status", cell: status },
+    { title: "Version", cell: (member) => <Version member={member} /> },
+    figure("Term", (member) => member.report?.raft?.term),
+    figure("Applied", (member) => member.report?.raft?.appliedIndex),
+    figure("Lag", (member) => lagOf(observed(member), cluster)),
+    { title: "Database", cell: (member) => <Size store={member.report?.store} /> },
+    figure(
+      "Uptime",
+      (member) => member.report?.uptimeMs,
+      (ms) => formatSeconds(ms / 1000),
+    ),
+    ...(actionsOf === undefined ? [] : [{ title: "Actions", hidesTitle: true, cell: actionsOf }]),
+  ];
+  return (
+    <Card title="Members" flush>
+      <div class="cluster-members">
+        <Table label="Members" rows={report.members} rowKey={({ ID }) => idToHex(ID)} columns={columns} />
+      </div>
+    </Card>
+  );
+}
+
+function Identity({ member, isOwn }: { readonly member: ReportedMember; readonly isOwn: boolean }) {
+  return (
+    <div class="cluster-identity">
+      <strong>
+        <Name value={labelOf(member)} />
+      </strong>
+      {isOwn && <span class="muted small"> this member</span>}
+      <div class="muted small mono">{idToHex(member.ID)}</div>
+      <div class="muted small mono">{escapeText(member.clientURLs[0] ?? member.peerURLs[0] ?? "")}</div>
+    </div>
+  );
+}
+
+function Role({ member, isLeader }: { readonly member: ReportedMember; readonly isLeader: boolean }) {
+  const raft = member.report?.raft;
+  if (member.contact === Contact.UNREACHABLE)
+    return <Badge tone="danger">{member.name === "" ? "Not started" : "Unreachable"}</Badge>;
+  if (isLeader) {
+    return (
+      <Badge tone="accent">
+        <Icon name="crown" />
+        Leader
+      </Badge>
+    );
+  }
+  if (raft?.leader === 0n)
+    return <Badge tone="warn">{raft.role === RaftRole.FOLLOWER ? "No leader" : "Candidate"}</Badge>;
+  return member.isLearner ? <Badge>Learner</Badge> : <Badge tone="ok">Follower</Badge>;
+}
+
+function Version({ member: { contact, version } }: { readonly member: ReportedMember }) {
+  if (contact === Contact.UNREACHABLE) return <Unknown />;
+  return (
+    <>
+      {escapeText(version)}
+      {contact !== Contact.REPORTING && (
+        <div class="muted small">{contact === Contact.ETCD ? "etcd" : "older Quorate"}, no details</div>
+      )}
+    </>
+  );
+}
+
+function Size({ store }: { readonly store: StoreReport | undefined }) {
+  if (store === undefined) return <Unknown />;
+  const { dbSize, dbSizeInUse, quota } = store;
+  const fraction = dbSize / quota;
+  return (
+    <div class="cluster-size">
+      <span>
+        {formatBytes(dbSize)}
+        {quota > 0 && <span class="muted"> of {formatBytes(quota)}</span>}
+      </span>
+      {quota > 0 && (
+        <Meter fraction={fraction} label="Quota used" tone={fraction > NEARLY_FULL ? "danger" : "accent"} />
+      )}
+      <span class="muted small">{formatBytes(dbSizeInUse)} in use</span>
+    </div>
+  );
+}
+
+function Unknown() {
+  return <span class="muted">{"\u2013"}</span>;
+}

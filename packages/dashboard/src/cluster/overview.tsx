@@ -1,0 +1,32 @@
+/** One report as a page: the figures, the problems and the members. It needs no session. */
+import { idToHex } from "@quorate/base";
+import { diagnose, observationsOf } from "@quorate/client";
+import type { ClusterReport, ReportedMember } from "@quorate/proto";
+import type { ComponentChildren } from "preact";
+import { Members } from "./members.tsx";
+import { Problems } from "./problems.tsx";
+import { Summary } from "./summary.tsx";
+
+type OverviewProps = {
+  readonly report: ClusterReport;
+  /** The member has stopped reporting. */
+  readonly isStale?: boolean;
+  readonly actionsOf?: ((member: ReportedMember) => ComponentChildren) | undefined;
+};
+
+export function Overview({ report, isStale = false, actionsOf }: OverviewProps) {
+  const cluster = observationsOf(report);
+  const problems = diagnose(cluster);
+  return (
+    <>
+      <Summary report={report} problems={problems} isStale={isStale} />
+      <Problems problems={problems} />
+      <Members report={report} cluster={cluster} actionsOf={actionsOf} />
+    </>
+  );
+}
+
+export function subtitleOf({ header, clusterVersion }: ClusterReport): string {
+  const version = clusterVersion === "" ? "" : `, cluster version ${clusterVersion}`;
+  return `ID ${idToHex(header?.clusterId ?? 0n)}${version}`;
+}

@@ -1,0 +1,36 @@
+/** The problems that `quorate status` would report, each with its advice. */
+
+import type { Problem } from "@quorate/client";
+import { shellWord } from "@quorate/flags";
+import { CopyButton } from "../ui/button.tsx";
+import { escapeText } from "../ui/bytes.ts";
+import { Notice } from "../ui/states.tsx";
+
+export function Problems({ problems }: { readonly problems: readonly Problem[] }) {
+  return (
+    <>
+      {problems.map(({ severity, summary, advice }) => (
+        <Notice tone={severity === "error" ? "danger" : "warn"} title={escapeText(summary)}>
+          <ul class="cluster-advice">
+            {advice.map(({ text, command }) => (
+              <li key={text}>
+                {escapeText(text)}
+                {command === undefined ? "." : <Command words={command} />}
+              </li>
+            ))}
+          </ul>
+        </Notice>
+      ))}
+    </>
+  );
+}
+
+function Command({ words }: { readonly words: readonly string[] }) {
+  const line = ["quorate", ...words].map(shellWord).join(" ");
+  return (
+    <>
+      : <code>{escapeText(line)}</code>
+      <CopyButton text={line} label="Copy the command" />
+    </>
+  );
+}
