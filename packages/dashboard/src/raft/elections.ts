@@ -1,0 +1,48 @@
+/** Reconstructs elections from the changes of role that each member remembers. */
+import { RaftRole, type RoleChange } from "@quorate/proto";
+
+export type Witness = { readonly id: bigint; readonly changes: readonly RoleChange[] };
+
+export type Election = {
+  readonly term: number;
+  /** Undefined if no member knows of a winner. */
+  readonly leader: bigint | undefined;
+  readonly candidates: readonly bigint[];
+  /** The leader, and the others that are known to have voted for it. */
+  readonly voters: readonly bigint[];
+  /** When a member first knew the leader or, without one, the term. */
+  readonly ageMs: number;
+  /** From when a member first missed the previous leader. Undefined if none did. */
+  readonly tookMs: number | undefined;
+};
+
+/** The newest first. */
+export function electionsOf(witnesses: readonly Witness[]): Election[] {
+  const all = witnesses.flatMap(({ id, changes }) => changes.map((change) => ({ id, ...change })));
+  const isContested = ({ leader, role }: RoleChange): boolean => leader !== 0n || role === RaftRole.CANDIDATE;
+  const terms = [...new Set(all.filter(isContested).map(({ term }) => term))].sort((a, b) => b - a);
+  return terms.map((term) => {
+    const changes = all.filter((change) => change.term === term);
+    const led = changes.filter(({ leader }) => leader !== 0n);
+    const leader = led[0]?.leader;
+    const idsOf = (some: typeof changes): bigint[] => [...new Set(some.map(({ id }) => id))];
+    const ageMs = Math.max(...(leader === undefined ? changes : led).map((change) => change.ageMs));
+    const losses = witnesses.flatMap((witness) => lossBefore(term, witness.changes) ?? []);
+    return {
+      term,
+      leader,
+      candidates: idsOf(changes.filter(({ role }) => role === RaftRole.CANDIDATE || role === RaftRole.LEADER)),
+      voters:
+        leader === undefined ? [] : [...new Set([leader, ...idsOf(changes.filter(({ vote }) => vote === leader))])],
+      ageMs,
+      tookMs: leader === undefined || losses.length === 0 ? undefined : Math.max(0, Math.max(...losses) - ageMs),
+    };
+  });
+}
+
+/** How long ago a member lost the leader that it had before the one of `term`. */
+function lossBefore(term: number, changes: readonly RoleChange[]): number | undefined {
+  const found = changes.findIndex((change) => change.term === term && change.leader !== 0n);
+  const previous = changes.slice(0, Math.max(0, found)).findLastIndex(({ leader }) => leader !== 0n);
+  return previous < 0 || previous + 1 === found ? undefined : changes[previous + 1]!.ageMs;
+}
