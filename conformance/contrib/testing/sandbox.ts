@@ -1,0 +1,76 @@
+/**
+ * Runs a container's command without a container engine: in a network namespace of its own on a bridge, with its volume
+ * at its mount path, a read-only root and user 1000. The caller must be in the private namespaces of `UNSHARE`.
+ */
+import { execFileSync } from "node:child_process";
+import { appendFileSync, mkdirSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { type Spawned, spawnLogged } from "@quorate/testkit";
+import type { Container } from "./containers.ts";
+
+export const QUORATE: string = join(import.meta.dirname, "../../../../bin/quorate");
+export const UNSHARE: readonly string[] = ["unshare", "--map-root-user", "--net", "--mount"];
+/** Succeeds if this user may do everything that is needed below. */
+export const CAN_SANDBOX: readonly string[] = [
+  ...UNSHARE,
+  "sh",
+  "-ec",
+  `mount -t tmpfs none /run; ip netns add a; ip link add br0 type bridge; ip link add v0 type veth peer name v1 netns a
+   nsenter --net=/run/netns/a mount -o remount,bind,ro /; unshare --map-user=1000 true
+   mount -t tmpfs none /var/lib; test -e "$0"; test -e "$1"`,
+  QUORATE,
+  process.execPath,
+];
+
+const SUBNET = "10.0.0";
+const ENTER = `mount --bind "$1" "$2"; mount -o remount,bind,rw "$2"; cd "$2"; mount -o remount,bind,ro /; shift 2
+exec unshare --map-user=1000 --map-group=1000 "$@"`;
+
+export class Sandbox {
+  readonly #root: string;
+  #hosts = 0;
+
+  /** @param root For volumes and logs. */
+  constructor(root: string) {
+    this.#root = root;
+    appendFileSync(join(root, "hosts"), "127.0.0.1 localhost\n");
+    shell(`mount --bind "$1/hosts" /etc/hosts; mount -t tmpfs none /run; mount -t tmpfs none /var/lib`, root);
+    shell(`ip link set lo up; ip link add bridge0 up type bridge; ip address add ${SUBNET}.254/24 dev bridge0`);
+  }
+
+  /** Gives the container an address, a name and an empty volume. */
+  create(container: Container): void {
+    const { host, mountPath } = container;
+    const n = ++this.#hosts;
+    shell(
+      `ip netns add "$1"; ip link add veth${n} up master bridge0 type veth peer name eth0 netns "$1"
+       nsenter --net="/run/netns/$1" sh -ec 'ip link set lo up; ip link set eth0 up; ip address add ${SUBNET}.${n}/24 dev eth0'`,
+      host,
+    );
+    appendFileSync(join(this.#root, "hosts"), `${SUBNET}.${n} ${host}\n`);
+    mkdirSync(mountPath, { recursive: true });
+    this.emptyVolume(container);
+  }
+
+  volumeOf({ host }: Container): string {
+    return join(this.#root, host);
+  }
+
+  emptyVolume(container: Container): void {
+    rmSync(this.volumeOf(container), { recursive: true, force: true });
+    mkdirSync(this.volumeOf(container));
+  }
+
+  /** Runs the image's entry point with the container's arguments, or `command`. */
+  run(container: Container, command: readonly string[] = [QUORATE, ...container.args]): Spawned {
+    const { host, mountPath, env } = container;
+    const enter = ["nsenter", `--net=/run/netns/${host}`, "unshare", "--mount", "sh", "-ec", ENTER, "sh"];
+    const PATH = `${dirname(process.execPath)}:${process.env["PATH"]}`;
+    const volume = this.volumeOf(container);
+    return spawnLogged([...enter, volume, mountPath, ...command], `${volume}.log`, { env: { ...env, PATH } });
+  }
+}
+
+function shell(script: string, ...args: readonly string[]): void {
+  execFileSync("sh", ["-ec", script, "sh", ...args]);
+}

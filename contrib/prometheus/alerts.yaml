@@ -1,0 +1,83 @@
+# Alerts on Quorate's own metrics; add this file to `rule_files`. Scrape every member, and the address that
+# `quorate backup run` gets in --listen-metrics. Leaders, quotas and latencies have etcd's metrics, so use etcd's alerts too.
+groups:
+  - name: quorate-members
+    rules:
+      - alert: QuorateRefusingWrites
+        expr: quorate_memory_refusing_writes == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Writes are rejected because a member is near its memory limit. Delete keys and compact, or add memory.
+      - alert: QuorateMemoryHigh
+        expr: quorate_memory_level >= 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The member is approaching its memory limit, at which writes are rejected.
+      - alert: QuorateDiskFillingUp
+        expr: predict_linear(quorate_disk_free_bytes[1h], 4 * 3600) < 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: At the rate of the last hour, the member's disk is full within four hours.
+      - alert: QuorateDiskLow
+        expr: quorate_disk_free_bytes < 512 * 1024 * 1024
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Less than 512 MiB are free on the member's disk.
+      - alert: QuorateEventLoopSlow
+        expr: quorate_event_loop_delay_seconds{quantile="0.99"} > 0.1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Work waits over 100 ms for the event loop, which can cause elections. The member needs more CPU.
+      - alert: QuorateDefragFailed
+        expr: increase(quorate_auto_defrag_total{result="failure"}[2h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: An automatic defragmentation failed. The member's log says why.
+  - name: quorate-repair
+    rules:
+      - alert: QuorateRepaired
+        expr: time() - quorate_repair_last_timestamp_seconds < 3600 and quorate_repair_last_timestamp_seconds > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The member has replaced its damaged data with that of a healthy member.
+      - alert: QuorateRepairStuck
+        expr: quorate_repair_in_progress == 1
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: The member serves no clients because its repair does not finish. Check its log and its peers.
+      - alert: QuorateRepeatedRepairs
+        expr: quorate_repairs_recent >= 3
+        labels: { severity: critical }
+        annotations:
+          summary: The member was repaired at least three times in a day. Replace its disk.
+  - name: quorate-backup
+    rules:
+      - alert: QuorateBackupMissing
+        expr: absent(quorate_backup_age_seconds)
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: No backup process reports metrics.
+      - alert: QuorateBackupBehind
+        expr: quorate_backup_age_seconds > 60
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The newest state that can be restored is more than a minute old.
+      - alert: QuorateBackupSnapshotOld
+        expr: time() - quorate_backup_last_snapshot_timestamp_seconds > 2 * quorate_backup_snapshot_interval_seconds
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: The last full snapshot is older than two intervals.
+      - alert: QuorateBackupGap
+        expr: increase(quorate_backup_gaps_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Changes were compacted before they were saved, so some revisions cannot be restored.
