@@ -132,6 +132,7 @@ const NO_VALUE = new Uint8Array(0);
 export type OpBuilders = {
   get(key: Bytes, options?: ReadOptions): Op<Entry | undefined>;
   range(options: KeyRange & RangeOptions): Op<RangeResult>;
+  count(options: KeyRange & ReadOptions): Op<number>;
   put(key: Bytes, value: Bytes, options?: PutOptions): Op<PutResult>;
   delete(keys: Bytes | KeyRange, options?: DeleteOptions): Op<DeleteResult>;
   txn<const S extends readonly Op[] = [], const F extends readonly Op[] = []>(txn: Txn<S, F>): Op<TxnResult<S, F>>;
@@ -146,6 +147,11 @@ export const op: OpBuilders = {
   range(options) {
     checkOptions(options, RANGE_OPTIONS, LIST_OPTIONS);
     return opOf({ kind: "requestRange", value: rangeRequest(options) }, rangeResult);
+  },
+  count(options) {
+    checkOptions(options, RANGE_OPTIONS, READ_OPTIONS);
+    const value = { ...rangeRequest(options), countOnly: true };
+    return opOf({ kind: "requestRange", value }, ({ count }: RangeResponse) => count);
   },
   put(key, value, options = {}) {
     checkOptions(options, PUT_OPTIONS);

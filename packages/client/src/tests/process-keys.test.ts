@@ -120,7 +120,7 @@ forEachTarget("client/keys", (target) => {
     const txn = {
       compare: [compare.missing("a")],
       success: [op.put("a", "1"), inner],
-      failure: [op.get("b")],
+      failure: [op.get("b"), op.count({ prefix: "" })],
     } as const;
     const first = await db.txn(txn);
     assert.ok(first.succeeded);
@@ -130,7 +130,7 @@ forEachTarget("client/keys", (target) => {
     assert.deepEqual(pairs(nested.results[1].entries), ["a=1", "b=2"]);
     const second = await db.txn(txn);
     assert.ok(!second.succeeded);
-    assert.equal(second.results[0]?.text(), "2");
+    assert.deepEqual([second.results[0]?.text(), second.results[1]], ["2", 2]);
     await failsWith("InvalidArgument", db.txn({ success: [op.put("a", "1"), op.put("a", "2")] }));
     await failsWith("InvalidArgument", db.txn({ success: times(129, (i) => op.put(`k${i}`, "")) }));
   });
