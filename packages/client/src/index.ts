@@ -48,6 +48,7 @@ export {
   type Problem,
 } from "./diagnosis.ts";
 export { connect as connectWithFetch } from "./fetch-library.ts";
+export { readHistory } from "./history.ts";
 export { realHost } from "./host.ts";
 export * from "./library.ts";
 export { resolveSrv } from "./node-connect.ts";

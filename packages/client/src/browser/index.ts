@@ -13,3 +13,4 @@ export {
 } from "../diagnosis.ts";
 export * from "../fetch-library.ts";
 export { errorOf } from "../gateway.ts";
+export { readHistory } from "../history.ts";
