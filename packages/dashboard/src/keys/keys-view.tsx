@@ -1,6 +1,97 @@
-/** The Keys view. */
-import { PageHeader } from "../ui/layout.tsx";
+/** The Keys view: its sections, and the notices that apply to all of them. */
+import { loadSettings } from "../frame/access.ts";
+import { usePoll } from "../frame/hooks.ts";
+import { href, route } from "../frame/router.ts";
+import { Icon } from "../ui/icon.tsx";
+import { Card, PageHeader, Tabs } from "../ui/layout.tsx";
+import { Empty, Notice } from "../ui/states.tsx";
+import { Browse } from "./browse.tsx";
+import { isChanged, NEW_KEY, useDrafts } from "./drafts.ts";
+import { covers, folderOf, under } from "./intervals.ts";
+import { Lease, Leases } from "./leases-view.tsx";
+import { browseHref, keyParam } from "./links.ts";
+import { useRights } from "./live.ts";
+import { Locks } from "./locks-view.tsx";
+import { KeyLink } from "./path.tsx";
+import { Space } from "./space-view.tsx";
+
+const SECTIONS = { "": "Browse", space: "Space", leases: "Leases", locks: "Locks" };
+const LEADER_POLL_MS = 3_000;
 
 export function KeysView() {
-  return <PageHeader title="Keys" />;
+  const { readable, writable } = useRights();
+  const section = Object.hasOwn(SECTIONS, route.value.section) ? route.value.section : "";
+  const tabs = Object.entries(SECTIONS).map(([name, label]) => {
+    return { label, href: href(name === "" ? "keys" : `keys/${name}`), isCurrent: name === section };
+  });
+  const here = keyParam("folder") ?? keyParam("prefix") ?? folderOf(keyParam("key") ?? "");
+  const newName = covers(writable, under(here)) ? here : (writable[0]?.from.replace(/^\0$/, "") ?? "");
+  const isRestricted = readable.length > 0 && !covers(readable, under(""));
+  return (
+    <div class="stack">
+      <PageHeader title="Keys" subtitle={isRestricted && "Only the keys that your roles may read are shown."}>
+        {writable.length > 0 && (
+          <a class="button primary" href={browseHref("new", newName)}>
+            <Icon name="plus" />
+            New key
+          </a>
+        )}
+      </PageHeader>
+      <Tabs label="Sections" items={tabs} />
+      <NoLeader />
+      <OtherDrafts />
+      {readable.length > 0 ? (
+        <Section name={section} />
+      ) : (
+        <Card>
+          <Empty icon="lock" title="You may not read any key">
+            An administrator can grant a permission to one of your roles. Reload the page afterwards.
+          </Empty>
+        </Card>
+      )}
+    </div>
+  );
+}
+
+function Section({ name }: { readonly name: string }) {
+  const prefix = keyParam("prefix") ?? "";
+  const lease = route.value.params.get("id");
+  if (name === "space") return <Space key={prefix} prefix={prefix} />;
+  if (name === "leases") return lease === null ? <Leases /> : <Lease text={lease} />;
+  return name === "locks" ? <Locks name={keyParam("name")} /> : <Browse />;
+}
+
+/** The view reads what its member has, which is current only while that is part of a quorum. */
+function NoLeader() {
+  if (usePoll(loadSettings, LEADER_POLL_MS, []).value?.hasLeader !== false) return null;
+  return (
+    <Notice tone="warn" title="This member has no leader">
+      You see the keys as it last knew them, and changes will fail. The <a href={href("cluster")}>Cluster</a> view says
+      what is wrong.
+    </Notice>
+  );
+}
+
+/** The drafts whose editor is not shown. */
+function OtherDrafts() {
+  const drafts = useDrafts();
+  const shown = keyParam("new") === undefined ? keyParam("key") : NEW_KEY;
+  const others = [...drafts].filter(([key, draft]) => key !== shown && isChanged(draft));
+  if (others.length === 0) return null;
+  return (
+    <Notice tone="accent">
+      <span class="row">
+        You have not saved your changes to
+        {others.map(([key]) =>
+          key === NEW_KEY ? (
+            <a key={key} href={browseHref("new", "")}>
+              a new key
+            </a>
+          ) : (
+            <KeyLink key={key} path={key} />
+          ),
+        )}
+      </span>
+    </Notice>
+  );
 }

@@ -1,0 +1,101 @@
+/** The tree beside what is selected in it. On a phone, a key or a form takes the tree's place. */
+import { useEffect, useMemo, useRef } from "preact/hooks";
+import { navigate } from "../frame/router.ts";
+import { Icon } from "../ui/icon.tsx";
+import { Card } from "../ui/layout.tsx";
+import { Await, Empty } from "../ui/states.tsx";
+import { FolderPanel } from "./folder-panel.tsx";
+import { folderOf, type Key } from "./intervals.ts";
+import { KeyPanel } from "./key-panel.tsx";
+import { browseHref, browseParams, keyParam, parseKey, textOf } from "./links.ts";
+import type { Node } from "./listing.ts";
+import { useLive, useRights } from "./live.ts";
+import { NewKey } from "./new-key.tsx";
+import { Tree } from "./tree.ts";
+import { TreeView } from "./tree-view.tsx";
+
+export function Browse() {
+  const prefix = keyParam("prefix") ?? "";
+  const key = keyParam("key") || undefined;
+  const folder = keyParam("folder") || undefined;
+  const newName = useRights().writable.length > 0 ? keyParam("new") : undefined;
+  const selected: Node | undefined = key
+    ? { kind: "key", path: key }
+    : folder
+      ? { kind: "folder", path: folder }
+      : undefined;
+  const detail = newName ?? key;
+  return (
+    <div class={detail === undefined ? "keys-browse" : "keys-browse keys-has-detail"}>
+      <TreeCard prefix={prefix} selected={selected} />
+      <div class="stack">
+        {detail !== undefined && (
+          <a class="keys-back" href={browseHref("folder", folderOf(detail))}>
+            {"\u2190"} Back to the keys
+          </a>
+        )}
+        {newName !== undefined ? (
+          <NewKey name={newName} />
+        ) : key !== undefined ? (
+          <KeyPanel key={key} path={key} />
+        ) : (
+          <FolderPanel key={folder ?? prefix} prefix={folder ?? prefix} />
+        )}
+      </div>
+    </div>
+  );
+}
+
+function TreeCard({ prefix, selected }: { readonly prefix: Key; readonly selected: Node | undefined }) {
+  const tree = useMemo(() => new Tree(prefix), [prefix]);
+  const live = useLive((reader) => tree.load(reader, true), [tree], { before: (reader) => tree.load(reader, false) });
+  useEffect(() => {
+    if (selected !== undefined && tree.reveal(selected)) live.reload();
+  }, [tree, selected?.kind, selected?.path]);
+  const onSelect = ({ kind, path }: Node): void => navigate("keys", browseParams(kind, path));
+  return (
+    <Card flush>
+      <Filter prefix={prefix} />
+      <Await loaded={{ ...live, value: tree.isEmpty }}>
+        {(isEmpty) =>
+          !isEmpty ? (
+            <TreeView tree={tree} selected={selected} onSelect={onSelect} onChange={live.reload} />
+          ) : prefix === "" ? (
+            <Empty icon="key" title="No keys yet">
+              Keys appear here as soon as they are written.
+            </Empty>
+          ) : (
+            <Empty icon="search" title="No key starts with this">
+              The filter matches the start of a key, including any first slash.
+            </Empty>
+          )
+        }
+      </Await>
+    </Card>
+  );
+}
+
+function Filter({ prefix }: { readonly prefix: Key }) {
+  const input = useRef<HTMLInputElement>(null);
+  // An escape that is being typed must stay as it is.
+  useEffect(() => {
+    if (parseKey(input.current!.value) !== prefix) input.current!.value = textOf(prefix);
+  }, [prefix]);
+  const onInput = (): void =>
+    navigate("keys", { prefix: input.current!.value || undefined }, { replace: prefix !== "" });
+  return (
+    <label class="keys-filter">
+      <Icon name="search" />
+      <input
+        ref={input}
+        type="search"
+        class="mono"
+        aria-label="Filter by prefix"
+        placeholder="Filter by prefix"
+        autocapitalize="off"
+        spellcheck={false}
+        onInput={onInput}
+      />
+    </label>
+  );
+}

@@ -1,0 +1,54 @@
+/** Asks before a key is deleted or its value replaced, and changes only the version that it has shown. */
+import { EMPTY_BYTES } from "@quorate/base";
+import { useState } from "preact/hooks";
+import { useSession } from "../frame/session.ts";
+import { Confirm } from "../ui/dialog.tsx";
+import { formatBytes } from "../ui/format.ts";
+import { toast } from "../ui/toast.tsx";
+import { deleteKey, type KeyState, saveKey } from "./changes.ts";
+import { DiffView } from "./diff-view.tsx";
+import type { Key } from "./intervals.ts";
+import { KeyText } from "./path.tsx";
+
+/** What the parts of a key's panel get. `onState` takes what a write has found or left. */
+export type KeyProps = { readonly path: Key; readonly state: KeyState; readonly onState: (state: KeyState) => void };
+
+type ChangeProps = KeyProps & {
+  readonly title: string;
+  readonly action: string;
+  /** Without a value, the key is deleted. */
+  readonly value?: Uint8Array;
+  readonly onDone?: () => void;
+  readonly onClose: () => void;
+};
+
+export function ConfirmChange({ path, state, onState, title, action, value, onDone, onClose }: ChangeProps) {
+  const { client } = useSession();
+  const [seen, setSeen] = useState(state.entry);
+  const run = async (): Promise<void> => {
+    const outcome = await (value === undefined ? deleteKey(client, path, seen) : saveKey(client, path, seen, value));
+    onState(outcome.state);
+    if (!outcome.isDone) {
+      setSeen(outcome.state.entry);
+      throw new Error("Nothing was written, because somebody else has just changed the key. Check it again above.");
+    }
+    toast(value === undefined ? "Deleted" : `Saved at revision ${outcome.state.entry?.modRevision}`, "ok");
+    onDone?.();
+  };
+  return (
+    <Confirm title={title} action={action} danger={seen !== undefined} run={run} onClose={onClose}>
+      {seen === undefined ? (
+        <p>
+          This creates <KeyText path={path} /> again, without a lease.
+        </p>
+      ) : (
+        <p>
+          This {value === undefined ? "deletes" : "replaces the value of"} <KeyText path={path} />, as written at
+          revision {seen.modRevision} ({formatBytes(seen.value.length)}). The old value stays in the history until the
+          next compaction.
+        </p>
+      )}
+      <DiffView label="The change" before={seen?.value ?? EMPTY_BYTES} after={value ?? EMPTY_BYTES} />
+    </Confirm>
+  );
+}

@@ -1,0 +1,84 @@
+/** A folder or a filter's prefix: how many keys it has, and what can be done with all of them. */
+import { useState } from "preact/hooks";
+import { useLoad } from "../frame/hooks.ts";
+import { useSession } from "../frame/session.ts";
+import { Button } from "../ui/button.tsx";
+import { Confirm } from "../ui/dialog.tsx";
+import { formatCount, plural } from "../ui/format.ts";
+import { Card, Facts } from "../ui/layout.tsx";
+import { Await, Empty } from "../ui/states.tsx";
+import { toast } from "../ui/toast.tsx";
+import { deleteFolder } from "./changes.ts";
+import { clip, covers, type Key, keyOf, under } from "./intervals.ts";
+import { browseHref, spaceHref } from "./links.ts";
+import { noteWrite, useLive, useReader, useRights } from "./live.ts";
+import { KeyList, KeyText, Path } from "./path.tsx";
+
+const NAMED_KEYS = 5;
+
+export function FolderPanel({ prefix }: { readonly prefix: Key }) {
+  const { readable, writable } = useRights();
+  const [isDeleting, setDeleting] = useState(false);
+  const keys = under(prefix);
+  const live = useLive(async (reader) => (await reader.counts([keys]))[0]!, [prefix]);
+  const isWhole = covers(readable, keys);
+  const mayWrite = covers(writable, keys);
+  const actions = (
+    <>
+      <a class="button compact" href={spaceHref(prefix)}>
+        Measure space
+      </a>
+      {mayWrite && prefix !== "" && Boolean(live.value) && (
+        <Button small icon="trash" onClick={() => setDeleting(true)}>
+          Delete all
+        </Button>
+      )}
+    </>
+  );
+  const title = prefix === "" ? "All keys" : <Path path={prefix} hrefOf={(folder) => browseHref("folder", folder)} />;
+  const access = mayWrite ? "Read and write" : clip(writable, keys).length > 0 ? "Write to some keys" : "Read only";
+  return (
+    <Card title={title} actions={actions}>
+      <Await loaded={live}>
+        {(count) => (
+          <Facts
+            items={[
+              [isWhole ? "Keys" : "Keys that you may read", formatCount(count)],
+              ["Your access", clip(readable, keys).length === 0 ? "None" : access],
+            ]}
+          />
+        )}
+      </Await>
+      {Boolean(live.value) && (
+        <div class="keys-hint">
+          <Empty icon="file" title="Select a key to see its value">
+            In the tree, the arrow keys move and open folders, and <kbd>Enter</kbd> selects.
+          </Empty>
+        </div>
+      )}
+      {isDeleting && <DeleteFolder prefix={prefix} onClose={() => setDeleting(false)} />}
+    </Card>
+  );
+}
+
+function DeleteFolder({ prefix, onClose }: { readonly prefix: Key; readonly onClose: () => void }) {
+  const { client } = useSession();
+  const newReader = useReader();
+  const seen = useLoad((signal) => newReader(signal).range(under(prefix), { limit: NAMED_KEYS, keysOnly: true }), []);
+  const run = async (): Promise<void> => {
+    const deleted = await deleteFolder(client, prefix, seen.value!.revision);
+    noteWrite();
+    if (deleted !== undefined) return toast(`Deleted ${plural(deleted, "key")}`, "ok");
+    seen.reload();
+    throw new Error("Nothing was deleted, because a key was created or changed meanwhile. Check the list again.");
+  };
+  const action = seen.value === undefined ? "Delete" : `Delete ${plural(seen.value.count, "key")}`;
+  return (
+    <Confirm danger title="Delete all these keys?" action={action} disabled={!seen.value} run={run} onClose={onClose}>
+      <p>
+        This deletes every key that starts with <KeyText path={prefix} />.
+      </p>
+      <Await loaded={seen}>{({ entries, count }) => <KeyList keys={entries.map(keyOf)} count={count} />}</Await>
+    </Confirm>
+  );
+}

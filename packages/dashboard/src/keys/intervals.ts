@@ -1,0 +1,100 @@
+/**
+ * Keys as latin1 strings, one character for each byte, so that `<`, `slice` and `Map` work on bytes. Intervals of such
+ * keys, and those that a user may read or write.
+ */
+import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
+import type { Bytes, Entry, KeyRange, Permission } from "@quorate/client";
+import { encodeUtf8 } from "@quorate/proto";
+
+/** Never shown as it is: see `path.tsx`. */
+export type Key = string;
+
+/** Without `to` itself. */
+export type Interval = { readonly from: Key; readonly to: Key };
+
+/** Both lists are sorted, and their intervals do not touch. */
+export type Rights = { readonly readable: readonly Interval[]; readonly writable: readonly Interval[] };
+
+/** Above every key. */
+const END = "\u0100";
+/** There is no empty key. */
+const LOWEST = "\0";
+
+export function keyOf({ keyBytes }: Pick<Entry, "keyBytes">): Key {
+  return latin1FromBytes(keyBytes);
+}
+
+/** The keys that start with `prefix`. */
+export function under(prefix: Key): Interval {
+  let last = prefix.length - 1;
+  while (prefix[last] === "\xff") last--;
+  const to = last < 0 ? END : prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1);
+  return { from: prefix || LOWEST, to };
+}
+
+export function only(key: Key): Interval {
+  return { from: key, to: key + LOWEST };
+}
+
+export function rangeOf({ from, to }: Interval): KeyRange {
+  return { from: bytesFromLatin1(from), to: to === END ? undefined : bytesFromLatin1(to) };
+}
+
+/** The parts of `intervals` between `from` and `to`. */
+export function clip(intervals: readonly Interval[], { from, to }: Interval): Interval[] {
+  return intervals
+    .map((one) => ({ from: one.from > from ? one.from : from, to: one.to < to ? one.to : to }))
+    .filter((one) => one.from < one.to);
+}
+
+export function covers(intervals: readonly Interval[], { from, to }: Interval): boolean {
+  return intervals.some((one) => one.from <= from && to <= one.to);
+}
+
+/** A change is a compare-and-swap, which also reads. So what cannot be read does not count as writable. */
+export function rightsOf(permissions: readonly Permission[]): Rights {
+  const granted = (except: Permission["access"]): Interval[] =>
+    merge(permissions.filter(({ access }) => access !== except).map(({ keys }) => intervalOf(keys)));
+  const readable = granted("write");
+  return { readable, writable: granted("read").flatMap((interval) => clip(readable, interval)) };
+}
+
+/** The folders that contain `key`, outermost first. A folder ends with `/`. */
+export function foldersOf(key: Key, most: number = Number.POSITIVE_INFINITY): Key[] {
+  const folders: Key[] = [];
+  for (let at = key.indexOf("/"); at >= 0 && folders.length < most; at = key.indexOf("/", at + 1))
+    folders.push(key.slice(0, at + 1));
+  return folders;
+}
+
+/** Up to and including the last `/`. */
+export function folderOf(key: Key): Key {
+  return key.slice(0, key.lastIndexOf("/") + 1);
+}
+
+export function commonLength(a: Key, b: Key): number {
+  let length = 0;
+  while (length < a.length && a[length] === b[length]) length++;
+  return length;
+}
+
+export function compareKeys(a: Key, b: Key): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}
+
+function intervalOf({ key, prefix, from, to }: KeyRange): Interval {
+  const latin1 = (bytes: Bytes): Key => latin1FromBytes(typeof bytes === "string" ? encodeUtf8(bytes) : bytes);
+  if (key !== undefined) return only(latin1(key));
+  if (prefix !== undefined) return under(latin1(prefix));
+  return { from: latin1(from) || LOWEST, to: to === undefined ? END : latin1(to) };
+}
+
+function merge(intervals: readonly Interval[]): Interval[] {
+  const merged: Interval[] = [];
+  for (const next of intervals.toSorted((a, b) => compareKeys(a.from, b.from))) {
+    const last = merged.at(-1);
+    if (last === undefined || last.to < next.from) merged.push(next);
+    else if (last.to < next.to) merged[merged.length - 1] = { from: last.from, to: next.to };
+  }
+  return merged.filter(({ from, to }) => from < to);
+}

@@ -1,0 +1,151 @@
+/**
+ * Lists a page of a folder's children. etcd has no such call, so this is a skip scan: read the first keys of a gap, and
+ * jump over the folder that the last one is in. One jump for each round trip would be slow, so the rest of a gap is
+ * split where further names are likely, and one transaction probes many gaps. The work does not depend on the number of
+ * keys in the subfolders.
+ */
+import { clip, commonLength, compareKeys, type Interval, type Key, keyOf, only, under } from "./intervals.ts";
+import { BATCH, type Reader } from "./reader.ts";
+
+/** A key that ends with `/` has the same path as its folder. */
+export type Node = { readonly kind: "key" | "folder"; readonly path: Key };
+
+export type Child =
+  | { readonly kind: "key"; readonly path: Key; readonly hasLease: boolean }
+  | { readonly kind: "folder"; readonly path: Key; readonly count: number };
+
+export type Listing = {
+  readonly children: readonly Child[];
+  /** The keys before the page, and after it. */
+  readonly before: number;
+  readonly after: number;
+};
+
+export type ListRequest = {
+  readonly prefix: Key;
+  /** The path of the page's first child, or anything below it. */
+  readonly start: Key;
+  readonly size: number;
+  /** An earlier result. Its folders are not searched for again. */
+  readonly known?: Listing | undefined;
+};
+
+/** Keys that have not been read yet. `previous` is the child before them, if it is known. */
+type Gap = Interval & { readonly limit: number; readonly previous?: Key | undefined };
+
+/** The names that are guessed for each of two positions: enough for decimal digits. */
+const GUESSES = 9;
+const PROBE_LIMIT = 2;
+
+/** The child of `prefix` that is `key` or contains it. */
+export function childTowards(key: Key, prefix: Key): Node {
+  const slash = key.indexOf("/", prefix.length);
+  return slash < 0 ? { kind: "key", path: key } : { kind: "folder", path: key.slice(0, slash + 1) };
+}
+
+export function intervalOf({ kind, path }: Node): Interval {
+  return kind === "folder" ? under(path) : only(path);
+}
+
+export async function list(reader: Reader, { prefix, start, size, known }: ListRequest): Promise<Listing> {
+  const whole = under(prefix);
+  const from = start > whole.from ? start : whole.from;
+  const found = await scan(reader, prefix, size, firstGaps(reader, { from, to: whole.to }, size, known));
+  const folders = found.filter(({ kind }) => kind === "folder");
+  const last = found.at(-1);
+  const end = last === undefined || found.length < size ? whole.to : intervalOf(last).to;
+  const [before = 0, after = 0, ...counts] = await reader.counts([
+    { from: whole.from, to: from },
+    { from: end, to: whole.to },
+    ...folders.map(intervalOf),
+  ]);
+  const children = found
+    .map((child) => (child.kind === "folder" ? { ...child, count: counts.shift() ?? 0 } : child))
+    .filter((child) => child.kind === "key" || child.count > 0);
+  // Known folders that are gone have kept others off the page.
+  if (known !== undefined && children.length < found.length && after > 0) return list(reader, { prefix, start, size });
+  return { children, before, after };
+}
+
+/** The known folders, which stay unless their count is 0, and the gaps around them. */
+function firstGaps({ readable }: Reader, page: Interval, size: number, known: Listing | undefined) {
+  const found: Child[] = [];
+  const gaps: Gap[] = [];
+  let { from } = page;
+  let keys = 0;
+  const addGap = (to: Key, limit: number): void => {
+    for (const part of clip(readable, { from, to })) gaps.push({ ...part, limit });
+  };
+  for (const child of known?.children ?? []) {
+    if (child.path < page.from) continue;
+    keys++;
+    if (child.kind === "key") continue;
+    addGap(child.path, keys);
+    found.push(child);
+    from = under(child.path).to;
+    keys = 0;
+  }
+  addGap(page.to, Math.max(size - found.length, 1));
+  return { found, gaps };
+}
+
+/** The first `size` children in order, without the counts of folders. */
+async function scan(reader: Reader, prefix: Key, size: number, first: { found: Child[]; gaps: Gap[] }) {
+  let { found, gaps } = first;
+  while (gaps.length > 0) {
+    const probes = nextProbes(gaps, size);
+    const byPath = new Map(found.map((child) => [child.path, child]));
+    const left: Gap[] = [];
+    for (const [i, { entries, more }] of (await reader.firstKeys(probes)).entries()) {
+      const children = entries.map((entry): Child => {
+        const { kind, path } = childTowards(keyOf(entry), prefix);
+        if (kind === "folder") return { kind, path, count: 0 };
+        return { kind, path, hasLease: entry.lease !== undefined };
+      });
+      for (const child of children) byPath.set(child.path, child);
+      if (more) left.push(...restOf(probes[i]!, children, prefix.length, size));
+    }
+    found = [...byPath.values()].sort((a, b) => compareKeys(a.path, b.path)).slice(0, size);
+    const lastWanted = found[size - 1]?.path;
+    gaps = [...left, ...gaps.slice(probes.length)].filter(({ from }) => lastWanted === undefined || from < lastWanted);
+  }
+  return found;
+}
+
+/** The first gaps, as far as their rows stay bounded. */
+function nextProbes(gaps: readonly Gap[], size: number): Gap[] {
+  let rows = 0;
+  return gaps.slice(0, BATCH).filter(({ limit }) => {
+    rows += limit;
+    return rows - limit < size + BATCH;
+  });
+}
+
+/** What is left of a gap after its first `children`, split into the gaps to probe next. */
+function restOf(gap: Gap, children: readonly Child[], nameStart: number, size: number): Gap[] {
+  const last = children.at(-1)!;
+  const rest = { from: intervalOf(last).to, to: gap.to };
+  if (rest.from >= rest.to) return [];
+  // Plain keys, or small folders: many children fit into one response.
+  const isDense = last.kind === "key" || children[0]!.path !== last.path;
+  const limit = isDense ? Math.min(gap.limit * 4, size) : PROBE_LIMIT;
+  const previous = children.findLast(({ path }) => path !== last.path)?.path ?? gap.previous;
+  const guesses = previous === undefined || last.kind === "key" ? [] : namesAfter(last.path, previous, nameStart);
+  const bounds = [rest.from, ...guesses.filter((guess) => rest.from < guess && guess < rest.to), rest.to];
+  return bounds.slice(1).map((to, i) => {
+    const from = bounds[i]!;
+    return i === 0 ? { from, to, limit, previous: last.path } : { from, to, limit: PROBE_LIMIT };
+  });
+}
+
+/** After `a10/` and `a11/` come, in order, `a12`, `a13`, ... and `a2`, `a3`, ... */
+function namesAfter(path: Key, previous: Key, nameStart: number): Key[] {
+  const differs = commonLength(path, previous);
+  const names: Key[] = [];
+  for (let at = differs; at >= Math.max(differs - 1, nameStart); at--) {
+    const byte = path.charCodeAt(at);
+    for (let next = byte + 1; next <= Math.min(byte + GUESSES, 0xff); next++)
+      names.push(path.slice(0, at) + String.fromCharCode(next));
+  }
+  return names;
+}

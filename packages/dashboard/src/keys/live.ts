@@ -1,0 +1,74 @@
+/**
+ * Keeps what is shown up to date. It polls the store's revision and reads again when that has changed. A watch would
+ * send every write of a busy cluster to the page, and would hold one of the browser's six connections.
+ */
+import { signal } from "@preact/signals";
+import { useEffect, useMemo } from "preact/hooks";
+import { type Loaded, usePoll } from "../frame/hooks.ts";
+import { useSession } from "../frame/session.ts";
+import { only, type Rights, rightsOf } from "./intervals.ts";
+import { Reader } from "./reader.ts";
+
+type Read<T> = (reader: Reader, last: T | undefined) => Promise<T>;
+
+type LiveOptions = {
+  /** For leases, which change without a new revision. */
+  readonly ignoresRevision?: boolean;
+  /** Runs first in every round, and after `reload`. */
+  readonly before?: (reader: Reader) => Promise<unknown>;
+};
+
+const POLL_MS = 1_000;
+/** An expensive read is repeated less often, which bounds the page's share of a member's time. */
+const PAUSE = { msPerRow: 5, perSlowMs: 50, mostForSlowMs: 10_000 } as const;
+const EVERY_KEY = [{ access: "readwrite", keys: { prefix: "" } }] as const;
+
+const writes = signal(0);
+
+/** Shows the user's own change at once. */
+export function noteWrite(): void {
+  writes.value++;
+}
+
+export function useRights(): Rights {
+  const { user, isReadOnly } = useSession();
+  return useMemo(() => {
+    const rights = rightsOf(user?.permissions ?? EVERY_KEY);
+    return isReadOnly ? { ...rights, writable: [] } : rights;
+  }, [user, isReadOnly]);
+}
+
+export function useReader(): (signal: AbortSignal) => Reader {
+  const { client } = useSession();
+  const { readable } = useRights();
+  return (signal) => new Reader(client, readable, signal);
+}
+
+export function useLive<T>(read: Read<T>, deps: readonly unknown[], options: LiveOptions = {}): Loaded<T> {
+  const newReader = useReader();
+  const state = useMemo(() => ({ value: undefined as T | undefined, revision: -1, dueMs: 0, writes: -1 }), deps);
+  const load = async (signal: AbortSignal): Promise<T> => {
+    await options.before?.(newReader(signal));
+    const seenWrites = writes.peek();
+    if (state.writes === seenWrites && performance.now() < state.dueMs) return state.value as T;
+    const reader = newReader(signal);
+    const revision = options.ignoresRevision ? Number.NaN : await revisionOf(reader);
+    if (revision === state.revision) return state.value as T;
+    const roundTripMs = reader.slowestMs;
+    const value = await read(reader, state.value);
+    signal.throwIfAborted();
+    const slowPauseMs = Math.min((reader.slowestMs - roundTripMs) * PAUSE.perSlowMs, PAUSE.mostForSlowMs);
+    const dueMs = performance.now() + Math.max(reader.cost * PAUSE.msPerRow, slowPauseMs);
+    return Object.assign(state, { value, revision, dueMs, writes: seenWrites }).value;
+  };
+  const loaded = usePoll(load, POLL_MS, deps);
+  useEffect(() => {
+    if (state.writes >= 0) loaded.reload();
+  }, [writes.value]);
+  return loaded;
+}
+
+/** Any read reports it, so this reads the first key that the user may. */
+async function revisionOf(reader: Reader): Promise<number> {
+  return (await reader.range(only(reader.readable[0]!.from), { keysOnly: true })).revision;
+}

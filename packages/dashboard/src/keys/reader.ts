@@ -1,0 +1,98 @@
+/**
+ * The reads of one task of the view, within the user's rights, and their cost to the member. They are serializable, so
+ * they work without a leader. Ranges are read at the current revision: there a member counts keys in logarithmic time,
+ * while at an older one it must visit each.
+ */
+import { hasCode } from "@quorate/base";
+import { type Keyspace, type Op, op, type RangeOptions, type RangeResult } from "@quorate/client";
+import { clip, type Interval, rangeOf } from "./intervals.ts";
+
+/** Half of the default `--max-txn-ops`. */
+export const BATCH = 64;
+/** In rows of a response. */
+const COST = { request: 20, operation: 2, bytesPerRow: 1024 } as const;
+/** A browser has six connections to a member, for all its tabs. */
+const PARALLEL = 3;
+
+export class Reader {
+  readonly db: Keyspace;
+  readonly readable: readonly Interval[];
+  readonly signal: AbortSignal;
+  /** What the member has done so far, in rows. */
+  cost = 0;
+  /** The longest wait for a range. It shows work that the rows do not, such as passing over deleted keys. */
+  slowestMs = 0;
+
+  constructor(db: Keyspace, readable: readonly Interval[], signal: AbortSignal) {
+    this.db = db;
+    this.readable = readable;
+    this.signal = signal;
+  }
+
+  async range(interval: Interval, options: RangeOptions): Promise<RangeResult> {
+    const result = await this.#timed(
+      this.db.range({ ...rangeOf(interval), ...options, serializable: true, signal: this.signal }),
+    );
+    let bytes = 0;
+    for (const { keyBytes, value } of result.entries) bytes += keyBytes.length + value.length;
+    this.charge(result.entries.length + bytes / COST.bytesPerRow);
+    return result;
+  }
+
+  /** The first keys of each interval, without values. */
+  async firstKeys(probes: readonly (Interval & { readonly limit: number })[]): Promise<RangeResult[]> {
+    if (probes.length === 1) return [await this.range(probes[0]!, { limit: probes[0]!.limit, keysOnly: true })];
+    const results = await this.#batch(
+      probes.map((probe) => op.range({ ...rangeOf(probe), limit: probe.limit, keysOnly: true, serializable: true })),
+    );
+    for (const { entries } of results) this.cost += entries.length;
+    return results;
+  }
+
+  /** The number of readable keys in each interval. */
+  async counts(intervals: readonly Interval[]): Promise<number[]> {
+    const parts = intervals.map((interval) => clip(this.readable, interval));
+    const counts = await this.#batch(parts.flat().map((part) => op.count({ ...rangeOf(part), serializable: true })));
+    return parts.map(({ length }) => counts.splice(0, length).reduce((sum, count) => sum + count, 0));
+  }
+
+  /** Adds a request that has read so many rows. */
+  charge(rows: number): void {
+    this.cost += COST.request + rows;
+  }
+
+  async #timed<T>(call: Promise<T>): Promise<T> {
+    const startMs = performance.now();
+    const result = await call;
+    this.slowestMs = Math.max(this.slowestMs, performance.now() - startMs);
+    return result;
+  }
+
+  async #batch<T>(ops: readonly Op<T>[], size = BATCH): Promise<T[]> {
+    const results: T[] = [];
+    for (let at = 0; at < ops.length; at += size) {
+      const success = ops.slice(at, at + size);
+      this.charge(success.length * COST.operation);
+      try {
+        results.push(...((await this.#timed(this.db.txn({ success }, { signal: this.signal }))).results as T[]));
+      } catch (error) {
+        // The member may allow fewer operations, or the keys may be very long.
+        const isTooLarge = hasCode(error, "InvalidArgument") || hasCode(error, "RequestTooLarge");
+        if (!isTooLarge || success.length === 1) throw error;
+        return [...results, ...(await this.#batch(ops.slice(at), Math.ceil(success.length / 2)))];
+      }
+    }
+    return results;
+  }
+}
+
+/** `Promise.all` of `items.map(work)`, with few calls at a time. */
+export async function mapFew<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+  const results: R[] = [];
+  let next = 0;
+  const run = async (): Promise<void> => {
+    for (let i = next++; i < items.length; i = next++) results[i] = await work(items[i]!);
+  };
+  await Promise.all(Array.from({ length: PARALLEL }, run));
+  return results;
+}

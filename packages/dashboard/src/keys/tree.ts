@@ -1,0 +1,144 @@
+/** The state of the tree: which folders are open, at which page, and the rows that follow from that. All is bounded. */
+import { signal } from "@preact/signals";
+import { folderOf, type Key } from "./intervals.ts";
+import { type Child, childTowards, type Listing, list, type Node } from "./listing.ts";
+import { mapFew, type Reader } from "./reader.ts";
+
+/** `folder` is the prefix whose page the row is on. */
+export type Row = { readonly id: string; readonly level: number; readonly folder: Key } & (
+  | (Child & { readonly name: Key; readonly isOpen: boolean })
+  | { readonly kind: "earlier" | "later"; readonly count: number }
+  | { readonly kind: "loading" }
+);
+
+type Folder = {
+  /** Where each page up to the current one starts. */
+  readonly starts: readonly Key[];
+  /** Shown until the next one arrives. */
+  readonly listing: Listing | undefined;
+  readonly isLoaded: boolean;
+};
+
+export const PAGE_SIZE = 100;
+const MAX_OPEN = 16;
+const UNREAD: Folder = { starts: [""], listing: undefined, isLoaded: false };
+
+export function idOf({ kind, path }: Node): string {
+  return `${kind} ${path}`;
+}
+
+export class Tree {
+  /** The tree has the keys that start with this. It need not end with `/`. */
+  readonly root: Key;
+  /** In the order of opening. */
+  readonly #folders = signal<ReadonlyMap<Key, Folder>>(new Map());
+  /** The node that is being revealed, and the folder that has been reached on the way. */
+  #target: { readonly node: Node; readonly at: Key } | undefined;
+
+  constructor(root: Key) {
+    this.root = root;
+    this.#set(root, UNREAD);
+  }
+
+  /** Undefined until the root is loaded. */
+  get isEmpty(): boolean | undefined {
+    const listing = this.#folders.value.get(this.root)?.listing;
+    return listing && listing.children.length + listing.before === 0;
+  }
+
+  get rows(): Row[] {
+    return this.#rowsOf(this.root, 1);
+  }
+
+  /** Closes the folder that was opened first, if too many are open. */
+  open(prefix: Key): void {
+    const open = [...this.#folders.value.keys()];
+    const oldest = open.find((other) => !prefix.startsWith(other));
+    if (!open.includes(prefix) && open.length >= MAX_OPEN && oldest !== undefined) this.close(oldest);
+    this.#set(prefix, { ...(this.#folders.value.get(prefix) ?? UNREAD), isLoaded: false });
+  }
+
+  close(prefix: Key): void {
+    this.#folders.value = new Map([...this.#folders.value].filter(([other]) => !other.startsWith(prefix)));
+  }
+
+  turnPage(prefix: Key, to: "earlier" | "later"): void {
+    const folder = this.#folders.value.get(prefix);
+    const last = folder?.listing?.children.at(-1);
+    if (folder === undefined || !folder.isLoaded) return;
+    const { starts } = folder;
+    // The last child becomes the first, so that the reader keeps their place.
+    if (to === "later" && last !== undefined) this.#turnTo(prefix, [...starts, last.path]);
+    else if (to === "earlier" && starts.length > 1) this.#turnTo(prefix, starts.slice(0, -1));
+  }
+
+  /** Opens the folders and pages that lead to a node. Returns whether there is something to load. */
+  reveal(node: Node): boolean {
+    const id = idOf(node);
+    if (!node.path.startsWith(this.root) || this.rows.some((row) => row.id === id)) return false;
+    this.#target = { node, at: this.root };
+    this.open(this.root);
+    return true;
+  }
+
+  /** Reads what the calls above have asked for, and with `isChanged` all other open folders too. */
+  async load(reader: Reader, isChanged: boolean): Promise<void> {
+    for (let isAll = isChanged; ; isAll = false) {
+      const due = [...this.#folders.value].filter(([, { isLoaded }]) => isAll || !isLoaded);
+      if (due.length === 0) return;
+      await mapFew(due, ([prefix, folder]) => this.#read(reader, prefix, folder));
+    }
+  }
+
+  async #read(reader: Reader, prefix: Key, folder: Folder): Promise<void> {
+    const known = folder.listing;
+    const listing = await list(reader, { prefix, start: folder.starts.at(-1)!, size: PAGE_SIZE, known });
+    // It was closed or turned meanwhile.
+    if (this.#folders.value.get(prefix) !== folder) return;
+    this.#set(prefix, { ...folder, listing, isLoaded: true });
+    const paths = new Set(listing.children.map(({ path }) => path));
+    for (const { kind, path } of known?.children ?? [])
+      if (kind === "folder" && !paths.has(path) && this.#folders.value.has(path)) this.close(path);
+    const [first, second] = listing.children;
+    if (this.#target?.at === prefix) this.#approach(this.#target.node, prefix, folder.starts, listing);
+    else if (known === undefined && first?.kind === "folder" && second === undefined) this.#openOnlyChild(first.path);
+  }
+
+  #openOnlyChild(prefix: Key): void {
+    if (this.#folders.value.size < MAX_OPEN) this.open(prefix);
+  }
+
+  #approach(node: Node, prefix: Key, starts: readonly Key[], { children, before, after }: Listing): void {
+    const next = childTowards(node.path, prefix);
+    const start = starts.at(-1)!;
+    const isOffPage = next.path < start ? before > 0 : after > 0 && next.path > children.at(-1)!.path;
+    if (isOffPage) return this.#turnTo(prefix, ["", next.path]);
+    const isFolder = next.kind === "folder" && children.some((child) => idOf(child) === idOf(next));
+    const goesOn = isFolder && idOf(next) !== idOf(node) && next.path.split("/").length <= 2 * MAX_OPEN;
+    this.#target = goesOn ? { node, at: next.path } : undefined;
+    if (goesOn || (isFolder && idOf(next) === idOf(node))) this.open(next.path);
+  }
+
+  #turnTo(prefix: Key, starts: readonly Key[]): void {
+    this.#set(prefix, { starts, listing: this.#folders.value.get(prefix)?.listing, isLoaded: false });
+  }
+
+  #set(prefix: Key, folder: Folder): void {
+    this.#folders.value = new Map(this.#folders.value).set(prefix, folder);
+  }
+
+  #rowsOf(folder: Key, level: number): Row[] {
+    const folders = this.#folders.value;
+    const listing = folders.get(folder)?.listing;
+    if (listing === undefined) return [{ id: `loading ${folder}`, level, folder, kind: "loading" }];
+    const pager = (kind: "earlier" | "later", count: number): Row[] =>
+      count === 0 ? [] : [{ id: `${kind} ${folder}`, level, folder, kind, count }];
+    const nameStart = folderOf(folder).length;
+    const rows = listing.children.flatMap((child) => {
+      const isOpen = child.kind === "folder" && folders.has(child.path);
+      const row = { ...child, id: idOf(child), level, folder, name: child.path.slice(nameStart), isOpen };
+      return isOpen ? [row, ...this.#rowsOf(child.path, level + 1)] : [row];
+    });
+    return [...pager("earlier", listing.before), ...rows, ...pager("later", listing.after)];
+  }
+}

@@ -1,0 +1,122 @@
+/** A value as text, JSON or hex. A long one is shown in parts, and no character in it is invisible. */
+import type { ComponentChildren } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import { CopyButton, IconButton } from "../ui/button.tsx";
+import { ESCAPE, escapeBytes, escapeText } from "../ui/bytes.ts";
+import { Segmented } from "../ui/layout.tsx";
+import type { Key } from "./intervals.ts";
+import { Pager } from "./pager.tsx";
+import { type Format, formatOf, HEX_COLUMNS, hexLines, indentJson, stringEnd, utf8Of } from "./value-text.ts";
+
+type ValueViewProps = { readonly value: Uint8Array; readonly name: Key; readonly children?: ComponentChildren };
+
+const PART = { characters: 32 * 1024, bytes: 4 * 1024 } as const;
+const LABELS: Readonly<Record<Format, string>> = { text: "Text", json: "JSON", hex: "Hex" };
+/** Runs of anything but printable ASCII, tabs and line feeds, captured. */
+const UNUSUAL = /([^\t\n -~]+)/;
+
+/** The children are further actions. */
+export function ValueView({ value, name, children }: ValueViewProps) {
+  const [natural, text] = useMemo(() => [formatOf(value), utf8Of(value)] as const, [value]);
+  const [chosen, choose] = useState<Format>();
+  const formats: Format[] = natural === "json" ? ["text", "json", "hex"] : ["text", "hex"];
+  const format = chosen !== undefined && formats.includes(chosen) ? chosen : natural;
+  const options = formats.map((one) => ({ value: one, label: LABELS[one] }));
+  return (
+    <div class="stack keys-tight">
+      <div class="spread">
+        <Segmented label="Show as" value={format} options={options} onChange={choose} />
+        <span class="row">
+          {text !== undefined && <CopyButton text={text} label="Copy the value" />}
+          <IconButton small icon="download" label="Download the value" onClick={() => download(value, name)} />
+          {children}
+        </span>
+      </div>
+      {value.length === 0 ? (
+        <p class="keys-code muted">The value is empty.</p>
+      ) : (
+        <Parts key={format} value={value} text={text} format={format} />
+      )}
+    </div>
+  );
+}
+
+function Parts(props: { readonly value: Uint8Array; readonly text: string | undefined; readonly format: Format }) {
+  const { value, text, format } = props;
+  const whole = useMemo(() => (format === "hex" ? undefined : format === "json" ? indentJson(text!) : text), [value]);
+  const size = whole === undefined ? PART.bytes : PART.characters;
+  const count = Math.ceil((whole ?? value).length / size);
+  const [wanted, setPart] = useState(0);
+  const part = Math.min(wanted, count - 1);
+  const content = useMemo(() => {
+    const [from, to] = [part * size, (part + 1) * size];
+    if (format === "hex") return hexDump(value.subarray(from, to), from);
+    if (whole === undefined) return marked(escapeBytes(value.subarray(from, to)));
+    const shown = whole.slice(characterStart(whole, from), characterStart(whole, to));
+    return format === "json" && count === 1 ? highlighted(shown) : visible(shown.replaceAll("\r\n", "\n"));
+  }, [value, part]);
+  return (
+    <>
+      <Code label="Value" class={format === "hex" ? "keys-hex" : ""}>
+        {content}
+      </Code>
+      <Pager noun="Part" page={part} pages={count} onChange={setPart} />
+    </>
+  );
+}
+
+export function Code(props: { readonly label: string; readonly class: string; readonly children: ComponentChildren }) {
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
+    <section class={`keys-code ${props.class}`} aria-label={props.label} dir="ltr" tabIndex={0}>
+      {props.children}
+    </section>
+  );
+}
+
+/** Text with its invisible characters as marked escapes. Unlike in a key, a backslash stays as it is. */
+export function visible(text: string): ComponentChildren {
+  return text.split(UNUSUAL).map((run, i) => (i % 2 === 0 ? run : marked(escapeText(run))));
+}
+
+function marked(escaped: string): ComponentChildren {
+  return escaped.split(ESCAPE).map((part, i) => (i % 2 === 0 ? part : <span class="escape">{part}</span>));
+}
+
+/** Colours the names and strings of indented JSON. */
+function highlighted(json: string): ComponentChildren {
+  const parts: ComponentChildren[] = [];
+  let at = 0;
+  for (let start = json.indexOf('"'); start >= 0; start = json.indexOf('"', at)) {
+    parts.push(visible(json.slice(at, start)));
+    at = stringEnd(json, start);
+    parts.push(
+      <span class={json[at] === ":" ? "keys-json-name" : "keys-json-string"}>{visible(json.slice(start, at))}</span>,
+    );
+  }
+  return [parts, json.slice(at)];
+}
+
+/** Does not split a surrogate pair. */
+function characterStart(text: string, index: number): number {
+  return /[\udc00-\udfff]/.test(text.charAt(index)) ? index - 1 : index;
+}
+
+function hexDump(bytes: Uint8Array, offset: number): string {
+  const printable = (byte: number): string => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : ".");
+  const lines = hexLines(bytes).map((hex, i) => {
+    const at = i * HEX_COLUMNS;
+    const text = Array.from(bytes.subarray(at, at + HEX_COLUMNS), printable).join("");
+    return `${(offset + at).toString(16).padStart(6, "0")}  ${hex.padEnd(3 * HEX_COLUMNS)} ${text}`;
+  });
+  return lines.join("\n");
+}
+
+function download(value: Uint8Array, key: Key): void {
+  const link = document.createElement("a");
+  // Of this type a browser never shows a blob as a page.
+  link.href = URL.createObjectURL(new Blob([value.slice()], { type: "application/octet-stream" }));
+  link.download = /[\w.-]{1,100}$/.exec(key.slice(-100))?.[0] ?? "value";
+  link.click();
+  URL.revokeObjectURL(link.href);
+}

@@ -1,0 +1,78 @@
+/**
+ * The past versions of a key, newest first. Back to its creation each is one lookup, whatever the size of the store.
+ * What was before a deletion only a search through the store's history can find.
+ */
+import { bytesFromLatin1, hasCode } from "@quorate/base";
+import { type Entry, type Keyspace, readHistory } from "@quorate/client";
+import type { Key } from "./intervals.ts";
+
+/** `entry` is undefined for a deletion. */
+export type Version = { readonly revision: number; readonly entry: Entry | undefined };
+
+/**
+ * What is before the oldest version: `more` versions; the key was `created` there, and a search may find more; the rest
+ * is `compacted`; `nothing`; or `unknown`, because a search has timed out.
+ */
+export type Before = "more" | "created" | "compacted" | "nothing" | "unknown";
+
+export type Versions = { readonly versions: readonly Version[]; readonly before: Before };
+
+const PAGE_VERSIONS = 20;
+const PAGE_BYTES = 4 * 1024 * 1024;
+/** A search for a deleted key has no event that ends it. It gets this long, and more for a long history. */
+const SEARCH_MS = 2_000;
+const REVISIONS_PER_MS = 50;
+const MAX_SEARCH_MS = 30_000;
+
+export function versionOf(entry: Entry): Version {
+  return { revision: entry.modRevision, entry };
+}
+
+/** A page of the versions before `entry`. */
+export async function versionsBefore(db: Keyspace, entry: Entry, signal: AbortSignal): Promise<Versions> {
+  const versions: Version[] = [];
+  let oldest = entry;
+  for (let bytes = 0; oldest.version > 1; bytes += oldest.value.length) {
+    if (versions.length === PAGE_VERSIONS || bytes > PAGE_BYTES) return { versions, before: "more" };
+    try {
+      const older = await db.get(entry.keyBytes, { revision: oldest.modRevision - 1, serializable: true, signal });
+      // Only one transaction that wrote the key twice leaves such a gap.
+      if (older === undefined) break;
+      oldest = older;
+      versions.push(versionOf(oldest));
+    } catch (error) {
+      if (hasCode(error, "Compacted")) return { versions, before: "compacted" };
+      throw error;
+    }
+  }
+  return { versions, before: "created" };
+}
+
+/** The last deletion of a key up to revision `to`, and a page of the versions before it. */
+export async function searchVersions(db: Keyspace, key: Key, to: number, signal: AbortSignal): Promise<Versions> {
+  let last: Version[] = [];
+  let isCompacted = false;
+  const add = (version: Version): void => {
+    last = [version, ...last.slice(0, 1)];
+  };
+  const isComplete = await readHistory(db, {
+    range: { key: bytesFromLatin1(key) },
+    from: 1,
+    to,
+    timeoutMs: Math.min(SEARCH_MS + to / REVISIONS_PER_MS, MAX_SEARCH_MS),
+    signal,
+    async onCompacted(_, kept) {
+      isCompacted = true;
+      for await (const entry of kept) if (entry.modRevision <= to) add(versionOf(entry));
+    },
+    onEvents(events) {
+      for (const event of events) add({ revision: event.modRevision, entry: event.type === "put" ? event : undefined });
+    },
+  });
+  signal.throwIfAborted();
+  const oldest = last.at(-1)?.entry;
+  if (oldest === undefined)
+    return { versions: last, before: isCompacted ? "compacted" : isComplete ? "nothing" : "unknown" };
+  const { versions, before } = await versionsBefore(db, oldest, signal);
+  return { versions: [...last, ...versions], before };
+}
