@@ -27,6 +27,7 @@ export function kindOf(path: string, request: unknown): RequestKind {
     case "/etcdserverpb.KV/Range":
       return (request as RangeRequest).serializable ? "local" : "read";
     case "/etcdserverpb.KV/Txn":
+      if (isSerializable(request as TxnRequest)) return "local";
       return isReadOnly(request as TxnRequest) ? "read" : "write";
     case "/etcdserverpb.Cluster/MemberList":
       return (request as MemberListRequest).linearizable ? "read" : "local";
@@ -36,6 +37,16 @@ export function kindOf(path: string, request: unknown): RequestKind {
       if (READS.test(path)) return "read";
       return LOCAL.test(path) ? "local" : "write";
   }
+}
+
+/** One without any operation only compares, which callers expect to be current. */
+function isSerializable({ success, failure }: TxnRequest): boolean {
+  const hasOps = success.length + failure.length > 0;
+  return hasOps && success.every(isSerializableRange) && failure.every(isSerializableRange);
+}
+
+function isSerializableRange({ request }: RequestOp): boolean {
+  return request?.kind === "requestRange" && request.value.serializable;
 }
 
 function isReadOnly({ success, failure }: TxnRequest): boolean {
