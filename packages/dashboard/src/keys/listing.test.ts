@@ -101,6 +101,18 @@ describe("dashboard/keys/listing", () => {
     assert.ok(ids().includes("key a/1199/k"));
   });
 
+  it("lists at a learner", async () => {
+    await putAll(["a/1", "a/2", "b/1", "c"]);
+    const learner = await cluster.place();
+    await db.cluster.add([learner.peerUrl], { learner: true });
+    await cluster.join(learner, [cluster.members[0]!]);
+    await cluster.settled();
+    await using there = await connectWithFetch({ endpoints: urlOf(learner.place.clientPort), timeoutMs: 60_000 });
+    const request = { prefix: "", start: "", size: 2 };
+    const listing = await list(new Reader(there, [under("")], new AbortController().signal), request);
+    assert.deepEqual(listing, expected(["a/1", "a/2", "b/1", "c"], "", "", 2));
+  });
+
   it("measures within a budget, and exactly once all is read", async () => {
     await putAll(["small/a", "small/b", "key"], "123");
     const value = "x".repeat(1_000_000);

@@ -313,28 +313,30 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
   });
 
   it("says when its member has no leader or is gone, and keeps the keys and the draft", async (t) => {
+    await putAll(2, (i) => ["outage/a", "outage/sub/b"][i]!, "stored");
     const [member, ...others] = lab.cluster.members;
-    const page = await lab.open(t, "#/keys?key=live/a", { member: member!, expectFailedRequests: true });
+    const page = await lab.open(t, "#/keys?key=outage/a", { member: member!, expectFailedRequests: true });
     await button(page, "Edit").click();
     await field(page, "Value").fill("draft");
     for (const other of others) await other.kill();
     await page.getByText("This member has no leader", { exact: true }).waitFor();
-    await row(page, "jobs/ 250 keys").click();
-    await row(page, "1000").click();
-    await shows(region(page, "Value"), "queued");
+    await row(page, "sub/ 1 key").click();
+    await row(page, "b").click();
+    await shows(region(page, "Value"), "stored");
     await member!.kill();
     await page.getByText("This may be out of date").nth(1).waitFor();
     await lab.check(page, "keys-unavailable");
 
     await Promise.all(lab.cluster.members.map((one) => lab.cluster.boot(one)));
     await lab.cluster.settled();
-    await link(page, "live/a").click();
+    await link(page, "outage/a").click();
     await button(page, "Save").click();
     await shows(region(page, "Value"), "draft");
   });
 
   it("gives a restricted user a working view of their keys", async (t) => {
-    await lab.db.put("secret", "", { ttl: 3600 });
+    await putAll(4, (i) => ["app/config/api", "app/config/worker", "app/users/ann", "jobs/1007"][i]!, "stored");
+    for (const key of ["secret", "app/config/token"]) await lab.db.put(key, "", { ttl: 3600 });
     await lab.enableAuth({
       ann: [
         { access: "readwrite", keys: { prefix: "app/config/" } },
@@ -342,7 +344,7 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
       ],
     });
     const page = await lab.open(t, "#/keys?key=jobs/1007", { user: "ann", expectFailedRequests: true });
-    await shows(region(page, "Value"), "queued");
+    await shows(region(page, "Value"), "stored");
     assert.equal(await button(page, "Edit").count(), 0);
     await row(page, "app/ 3 keys").click();
     await row(page, "api").click();
@@ -355,7 +357,6 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
       "jobs/",
       "1007",
     ]);
-    await shows(region(page, "Value"), "replicas");
     await button(page, "Edit").click();
     await field(page, "Value").fill("by ann");
     await button(page, "Save").click();

@@ -4,7 +4,7 @@
  * while at an older one it must visit each.
  */
 import { hasCode } from "@quorate/base";
-import { type Keyspace, type Op, op, type RangeOptions, type RangeResult } from "@quorate/client";
+import { type Client, type Op, op, type RangeOptions, type RangeResult } from "@quorate/client";
 import { clip, type Interval, rangeOf } from "./intervals.ts";
 
 /** Half of the default `--max-txn-ops`. */
@@ -15,7 +15,7 @@ const COST = { request: 20, operation: 2, bytesPerRow: 1024 } as const;
 const PARALLEL = 3;
 
 export class Reader {
-  readonly db: Keyspace;
+  readonly db: Client;
   readonly readable: readonly Interval[];
   readonly signal: AbortSignal;
   /** What the member has done so far, in rows. */
@@ -23,7 +23,7 @@ export class Reader {
   /** The longest wait for a range. It shows work that the rows do not, such as passing over deleted keys. */
   slowestMs = 0;
 
-  constructor(db: Keyspace, readable: readonly Interval[], signal: AbortSignal) {
+  constructor(db: Client, readable: readonly Interval[], signal: AbortSignal) {
     this.db = db;
     this.readable = readable;
     this.signal = signal;
@@ -41,7 +41,8 @@ export class Reader {
 
   /** The first keys of each interval, without values. */
   async firstKeys(probes: readonly (Interval & { readonly limit: number })[]): Promise<RangeResult[]> {
-    if (probes.length === 1) return [await this.range(probes[0]!, { limit: probes[0]!.limit, keysOnly: true })];
+    if (probes.length === 1 || this.#isAtLearner)
+      return mapFew(probes, (probe) => this.range(probe, { limit: probe.limit, keysOnly: true }));
     const results = await this.#batch(
       probes.map((probe) => op.range({ ...rangeOf(probe), limit: probe.limit, keysOnly: true, serializable: true })),
     );
@@ -52,13 +53,20 @@ export class Reader {
   /** The number of readable keys in each interval. */
   async counts(intervals: readonly Interval[]): Promise<number[]> {
     const parts = intervals.map((interval) => clip(this.readable, interval));
-    const counts = await this.#batch(parts.flat().map((part) => op.count({ ...rangeOf(part), serializable: true })));
+    const counts = this.#isAtLearner
+      ? await mapFew(parts.flat(), async (part) => (await this.range(part, { limit: 1, keysOnly: true })).count)
+      : await this.#batch(parts.flat().map((part) => op.count({ ...rangeOf(part), serializable: true })));
     return parts.map(({ length }) => counts.splice(0, length).reduce((sum, count) => sum + count, 0));
   }
 
   /** Adds a request that has read so many rows. */
   charge(rows: number): void {
     this.cost += COST.request + rows;
+  }
+
+  /** A learner serves ranges, but no transactions. */
+  get #isAtLearner(): boolean {
+    return this.db.endpoints.every(({ isLearner }) => isLearner);
   }
 
   async #timed<T>(call: Promise<T>): Promise<T> {
