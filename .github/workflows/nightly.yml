@@ -24,6 +24,7 @@ jobs:
           - sim:mutants
           - damage
           - test:repair
+          - test:restores
           - fuzz
     steps:
       - uses: actions/checkout@v6
