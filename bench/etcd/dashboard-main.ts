@@ -12,7 +12,7 @@ import { findChromium, NO_CHROMIUM, tempFolder } from "@quorate/testkit";
 import { Cluster, LARGE_QUOTA, removeFolder } from "./cluster.ts";
 import { h2loadThroughput } from "./h2load.ts";
 import { singlePut } from "./messages.ts";
-import { ratioOf } from "./paired.ts";
+import { compare, type Fraction } from "./paired.ts";
 import { statusOf } from "./queries.ts";
 import { CONNECTIONS, PUT_PATH, STREAMS } from "./scenarios.ts";
 import { findH2load, findSubject, PlainError } from "./systems.ts";
@@ -118,15 +118,14 @@ async function measureCluster(windows: Map<string, Window[]>): Promise<void> {
 
 function tableOf(windows: ReadonlyMap<string, readonly Window[]>): string[] {
   const [baseline = []] = windows.values();
-  const columns = (all: readonly Window[], figureOf: (window: Window) => number, digits: number): string => {
-    const mean = all.reduce((sum, window) => sum + figureOf(window), 0) / all.length;
-    const { ratio, margin } = ratioOf(all.map(figureOf), baseline.map(figureOf));
+  const columns = (all: readonly Window[], fractionOf: (window: Window) => Fraction, digits: number): string => {
+    const { quotient, ratio, margin } = compare(all.map(fractionOf), baseline.map(fractionOf));
     const change = `${ratio >= 1 ? "+" : ""}${(100 * (ratio - 1)).toFixed(1)} % +/- ${(100 * margin).toFixed(1)}`;
-    return `${mean.toLocaleString("en", { maximumFractionDigits: digits })} | ${all === baseline ? "" : change}`;
+    return `${quotient.toLocaleString("en", { maximumFractionDigits: digits })} | ${all === baseline ? "" : change}`;
   };
   const rows = [...windows].map(([name, all]) => {
-    const rate = columns(all, ({ puts, seconds }) => puts / seconds, 0);
-    return `| ${name} | ${rate} | ${columns(all, ({ puts, cpuSeconds }) => (1e6 * cpuSeconds) / puts, 1)} |`;
+    const rate = columns(all, ({ puts, seconds }) => [puts, seconds], 0);
+    return `| ${name} | ${rate} | ${columns(all, ({ puts, cpuSeconds }) => [1e6 * cpuSeconds, puts], 1)} |`;
   });
   const head = ["| dashboard | puts/s | change | members' CPU per put, us | change |", "|---|---|---|---|---|"];
   return [`${baseline.length} windows each; the margins are 95 % intervals`, ...head, ...rows];

@@ -3,11 +3,26 @@
 /** Covers 95 % of a normal distribution, which the mean of some dozens of pairs has. */
 const STANDARD_ERRORS = 2;
 
-/** The ratio of the means, and the half width of its confidence interval; NaN for one pair. */
-export function ratioOf(figures: readonly number[], baseline: readonly number[]): { ratio: number; margin: number } {
-  const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
-  const count = figures.length;
-  const ratio = sum(figures) / sum(baseline);
-  const variance = sum(figures.map((figure, i) => (figure - ratio * baseline[i]!) ** 2)) / (count - 1);
-  return { ratio, margin: (STANDARD_ERRORS * Math.sqrt(variance * count)) / sum(baseline) };
+export type Fraction = readonly [numerator: number, denominator: number];
+
+/** `margin` is half the width of the ratio's confidence interval; NaN for one pair. */
+type Comparison = { readonly quotient: number; readonly ratio: number; readonly margin: number };
+
+/** Compares the quotients of the totals. Those of single measurements would be infinite where a load has stalled. */
+export function compare(measured: readonly Fraction[], baseline: readonly Fraction[]): Comparison {
+  const [ours, theirs] = [totalOf(measured), totalOf(baseline)];
+  const count = measured.length;
+  const ratio = ours.quotient / theirs.quotient;
+  const variance = (sum(ours.errors.map((error, i) => (error - theirs.errors[i]!) ** 2)) * count) / (count - 1);
+  return { quotient: ours.quotient, ratio, margin: STANDARD_ERRORS * ratio * Math.sqrt(variance) };
+}
+
+/** `errors` are the relative changes of the quotient that each measurement causes. */
+function totalOf(fractions: readonly Fraction[]): { readonly quotient: number; readonly errors: number[] } {
+  const [above, below] = [sum(fractions.map(([n]) => n)), sum(fractions.map(([, d]) => d))];
+  return { quotient: above / below, errors: fractions.map(([n, d]) => n / above - d / below) };
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((a, b) => a + b, 0);
 }
