@@ -14,8 +14,8 @@ export function observationsOf(cluster: ClusterReport): Observations {
       endpoint: member.clientURLs[0],
       peerUrls: member.peerURLs,
       isLearner: member.isLearner,
-      state: member.contact === Contact.UNREACHABLE ? undefined : (stateOf(member) ?? assumedState(member, cluster)),
-      error: member.contact === Contact.UNREACHABLE ? member.error : undefined,
+      state: isDown(member) ? undefined : (stateOf(member) ?? assumedState(member, cluster)),
+      error: isDown(member) ? member.error : undefined,
       certificates: (member.report?.certificates ?? []).flatMap((certificate): ObservedCertificate[] => {
         const use = USES.find((known) => known === certificate.use);
         return use === undefined ? [] : [{ ...certificate, use }];
@@ -30,6 +30,10 @@ export function observationsOf(cluster: ClusterReport): Observations {
     foreignEndpoints: [],
     clientCertificate: undefined,
   };
+}
+
+function isDown({ contact, isRepairing }: ReportedMember): boolean {
+  return contact === Contact.UNREACHABLE && !isRepairing;
 }
 
 function stateOf({ version, report }: ReportedMember): MemberState | undefined {
@@ -49,10 +53,10 @@ function stateOf({ version, report }: ReportedMember): MemberState | undefined {
 }
 
 /**
- * For etcd and older releases, which respond but do not report. Their lag is what the leader knows of their log. The
- * rest is chosen so that it causes no advice, and must not be displayed.
+ * For etcd, older releases and members under repair, which respond but do not report. Their lag is what the leader
+ * knows of their log. The rest is chosen so that it causes no advice, and must not be displayed.
  */
-function assumedState({ ID, version }: ReportedMember, { members }: ClusterReport): MemberState {
+function assumedState({ ID, version, isRepairing }: ReportedMember, { members }: ClusterReport): MemberState {
   const rafts = members.flatMap(({ report }) => report?.raft ?? []);
   const commitIndex = Math.max(0, ...rafts.map((raft) => raft.commitIndex));
   const match = rafts.flatMap(({ progress }) => progress).find((peer) => peer.ID === ID)?.match;
@@ -62,5 +66,6 @@ function assumedState({ ID, version }: ReportedMember, { members }: ClusterRepor
     isLeader: rafts.some(({ leader }) => leader === ID),
     hasLeader: rafts.some(({ leader }) => leader !== 0n),
     appliedIndex: match ?? commitIndex,
+    repair: { isInProgress: isRepairing, recent: 0 },
   };
 }

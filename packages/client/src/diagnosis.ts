@@ -20,10 +20,8 @@ export type MemberState = {
   readonly quota: number | undefined;
   /** Only Quorate reports it. */
   readonly memory: "ok" | "high" | "exhausted" | undefined;
-  /** Only Quorate reports it. While a repair is in progress, the other fields are empty. */
-  readonly repair?:
-    | { readonly isInProgress: boolean /** In the last 24 hours. */; readonly recent: number }
-    | undefined;
+  /** From Quorate only. `recent` counts the last 24 hours. During a repair the other fields are empty. */
+  readonly repair?: { readonly isInProgress: boolean; readonly recent: number } | undefined;
 };
 
 export type ObservedCertificate = {

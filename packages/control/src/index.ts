@@ -42,6 +42,7 @@ export {
   type RepairHttpResponse,
   type RepairState,
   repairingState,
+  requestState as requestRepairState,
   stateResponse,
 } from "./repair/protocol.ts";
 export {

@@ -33,7 +33,6 @@ export function Members({ report, cluster, actionsOf }: MembersProps) {
     return (
       <span class="row cluster-badges">
         <Role member={member} isLeader={member === leaderOf(report)} />
-        {repair?.isInProgress && <Badge tone="warn">Repairing</Badge>}
         {repair !== undefined && repair.recent > 0 && <Badge tone="warn">{plural(repair.recent, "repair")}</Badge>}
       </span>
     );
@@ -77,6 +76,7 @@ function Identity({ member, isOwn }: { readonly member: ReportedMember; readonly
 
 function Role({ member, isLeader }: { readonly member: ReportedMember; readonly isLeader: boolean }) {
   const raft = member.report?.raft;
+  if (member.isRepairing) return <Badge tone="warn">Repairing</Badge>;
   if (member.contact === Contact.UNREACHABLE)
     return <Badge tone="danger">{member.name === "" ? "Not started" : "Unreachable"}</Badge>;
   if (isLeader) {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { it } from "node:test";
 import { AlarmAction, AlarmType, MaintenanceService } from "@quorate/proto";
 import type { Locator, Page } from "playwright-core";
@@ -96,6 +97,29 @@ describeInBrowser("dashboard/cluster/process-cluster", { flags: ["--auto-defrag=
     await confirm(page, "Disarm");
     await statusIs(page, "Healthy");
     assert.deepEqual(await lab.db.maintenance.alarms(), []);
+  });
+
+  it("shows a repair while it lasts, and afterwards", async (t) => {
+    const [member] = await lab.cluster.followers();
+    const page = await lab.open(t, "", { member: await lab.cluster.leader() });
+    const row = rowOf(page, member!.place.name);
+    const restartWithRepair = async (endedMs: readonly number[]): Promise<void> => {
+      await member!.kill();
+      const pending = { cause: "damage", reason: "a test", sinceMs: Date.now() };
+      writeFileSync(join(member!.place.dataDir, "member/repair.json"), JSON.stringify({ pending, endedMs }));
+      await lab.cluster.boot(member!);
+    };
+    // After so many repairs, the next one waits for 64 election timeouts.
+    await restartWithRepair(Array(10).fill(Date.now()));
+    await row.getByText("Repairing", { exact: true }).waitFor();
+    await page.getByRole("alert").getByText("is repairing its data").waitFor();
+    assert.equal(await page.getByText("cannot be reached").count(), 0);
+    await restartWithRepair([]);
+    await row.getByText("1 repair", { exact: true }).waitFor();
+    await member!.stop();
+    rmSync(join(member!.place.dataDir, "member/repair.json"));
+    await lab.restart(member!);
+    await statusIs(page, "Healthy");
   });
 
   it("follows a killed leader, on its own page and on another, and shows its name as text", async (t) => {

@@ -73,7 +73,8 @@ type RowProps = { readonly member: ReportedMember; readonly cluster: ClusterRepo
 function LogRow({ member, cluster, axis }: RowProps) {
   const raft = member.report?.raft;
   const isLearner = member.isLearner && raft !== undefined;
-  const [label, tone] = raft === undefined ? CONTACTS[member.contact] : (ROLES[raft.role] ?? ROLES[RaftRole.FOLLOWER]);
+  const absent = member.isRepairing ? (["Repairing", "warn"] as const) : CONTACTS[member.contact];
+  const [label, tone] = raft === undefined ? absent : (ROLES[raft.role] ?? ROLES[RaftRole.FOLLOWER]);
   return (
     <li class="raft-log">
       <div class="raft-member">

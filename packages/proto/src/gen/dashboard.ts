@@ -394,6 +394,8 @@ export type ReportedMember = {
   version: string;
   /** Only if it is REPORTING. */
   report: MemberReport | undefined;
+  /** It is UNREACHABLE because it has stopped to repair its backend. */
+  isRepairing: boolean;
 };
 
 /** A ReportedMember with defaults for what `init` leaves out. */
@@ -408,6 +410,7 @@ export function newReportedMember(init: Partial<ReportedMember> = {}): ReportedM
     error: init.error ?? "",
     version: init.version ?? "",
     report: init.report,
+    isRepairing: init.isRepairing ?? false,
   };
 }
 
@@ -426,6 +429,7 @@ export function sizeReportedMember(x: ReportedMember): number {
     const length = sizeMemberReport(x.report);
     size += 1 + sizeNumber(length) + length;
   }
+  if (x.isRepairing) size += 2;
   return size;
 }
 
@@ -468,6 +472,10 @@ export function writeReportedMember(w: Writer, x: ReportedMember): void {
     w.number(sizeMemberReport(x.report));
     writeMemberReport(w, x.report);
   }
+  if (x.isRepairing) {
+    w.number(80);
+    w.bool(x.isRepairing);
+  }
 }
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
@@ -481,6 +489,7 @@ export function readReportedMember(r: Reader): ReportedMember {
   let error = "";
   let version = "";
   let report: MemberReport | undefined;
+  let isRepairing = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -513,8 +522,11 @@ export function readReportedMember(r: Reader): ReportedMember {
         r.leave(outer);
         break;
       }
+      case 80:
+        isRepairing = r.bool();
+        break;
       default:
-        r.skip(tag, 9);
+        r.skip(tag, 10);
     }
   }
   return {
@@ -527,6 +539,7 @@ export function readReportedMember(r: Reader): ReportedMember {
     error,
     version,
     report,
+    isRepairing,
   };
 }
 

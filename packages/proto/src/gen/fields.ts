@@ -116,7 +116,7 @@ export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
   PassedOnResponse: "",
   DefragmentMemberRequest: "1 uint64 memberID",
   ClusterReport: "1 ResponseHeader header, 2 ReportedMember* members, 3 AlarmMember* alarms, 4 string cluster_version, 5 int64 now_ms",
-  ReportedMember: "1 uint64 ID, 2 string name, 3 string* peerURLs, 4 string* clientURLs, 5 bool isLearner, 6 Contact contact, 7 string error, 8 string version, 9 MemberReport report",
+  ReportedMember: "1 uint64 ID, 2 string name, 3 string* peerURLs, 4 string* clientURLs, 5 bool isLearner, 6 Contact contact, 7 string error, 8 string version, 9 MemberReport report, 10 bool isRepairing",
   MemberReport: "1 string version, 2 int64 uptime_ms, 3 RaftReport raft, 4 StoreReport store, 5 LoadReport load, 6 CertificateReport* certificates, 7 RepairReport repair",
   RepairReport: "1 bool is_in_progress, 2 int64 recent, 3 int64 total, 4 int64 last_ended_ms",
   RaftReport: "1 RaftRole role, 2 uint64 term, 3 uint64 leader, 4 uint64 vote, 5 uint64 first_index, 6 uint64 stored_index, 7 uint64 commit_index, 8 uint64 applied_index, 9 EntrySummary* entries, 10 ProgressReport* progress, 11 RoleChange* changes",

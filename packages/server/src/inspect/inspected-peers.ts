@@ -1,6 +1,6 @@
 /** Sends the requests of peer-endpoints.ts, and says why one has failed. */
 import { idToHex, latin1FromBytes, messageOf } from "@quorate/base";
-import { PROGRESS_REPORT_PATH } from "@quorate/control";
+import { PROGRESS_REPORT_PATH, requestRepairState } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 import { Contact } from "@quorate/proto";
 import type { MemberServer } from "../member/node-member-server.ts";
@@ -29,6 +29,8 @@ export class InspectedPeers {
   readonly #deps: PeersDeps;
   /** Peers without the endpoints. They are asked once for each connection: an upgraded one has to reconnect. */
   readonly #unsupported = new Map<bigint, { readonly activeSince: number; readonly result: NoResult }>();
+  /** Of unreachable peers. */
+  readonly #repairs = new Map<bigint, { isRepairing: boolean; isAsking: boolean }>();
 
   constructor(server: MemberServer, deps: PeersDeps) {
     this.#server = server;
@@ -59,6 +61,23 @@ export class InspectedPeers {
     } catch (error) {
       return unreachable(`its response is invalid: ${messageOf(error)}`);
     }
+  }
+
+  /** Returns the answer to the last call and asks again, so that a peer that is down delays nothing. */
+  isRepairing({ id, peerUrls }: ClusterMember, contact: Contact): boolean {
+    if (contact !== Contact.UNREACHABLE) {
+      this.#repairs.delete(id);
+      return false;
+    }
+    const known = this.#repairs.get(id) ?? { isRepairing: false, isAsking: false };
+    this.#repairs.set(id, known);
+    if (known.isAsking) return known.isRepairing;
+    known.isAsking = true;
+    requestRepairState({ get: this.#deps.peerClient.get, clusterId: this.#server.clusterId }, peerUrls, (reply) => {
+      known.isAsking = false;
+      known.isRepairing = typeof reply === "object" && reply.health === "repairing";
+    });
+    return known.isRepairing;
   }
 
   async #identify(peer: ClusterMember, activeSince: number, waitMs: number): Promise<NoResult> {

@@ -113,7 +113,8 @@ export class MemberInspector implements Inspector {
     };
   }
 
-  async #reportOf({ id, name, peerUrls, clientUrls, isLearner }: ClusterMember): Promise<ReportedMember> {
+  async #reportOf(member: ClusterMember): Promise<ReportedMember> {
+    const { id, name, peerUrls, clientUrls, isLearner } = member;
     const listed = { ID: id, name, peerURLs: [...peerUrls], clientURLs: [...clientUrls], isLearner };
     const result =
       id === this.#server.memberId
@@ -123,8 +124,11 @@ export class MemberInspector implements Inspector {
             timeoutMs: REPORT_TIMEOUT_MS,
             decode: ({ body }) => decodeMemberReport(body),
           });
-    if ("error" in result) return { ...listed, ...result, report: undefined };
-    return { ...listed, contact: Contact.REPORTING, error: "", version: result.value.version, report: result.value };
+    const reported =
+      "error" in result
+        ? { ...result, report: undefined }
+        : { contact: Contact.REPORTING, error: "", version: result.value.version, report: result.value };
+    return { ...listed, ...reported, isRepairing: this.#peers.isRepairing(member, reported.contact) };
   }
 }
 
