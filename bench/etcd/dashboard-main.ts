@@ -70,8 +70,8 @@ async function pageInBrowser(url: string, view: string): Promise<Dashboard> {
 }
 
 /** Adds one window for each arm to `windows`, as often as there is time. */
-async function alternate(cluster: Cluster, { arms, windowMs }: Dashboard, windows: Map<string, Window[]>) {
-  const client = new LabClient(cluster.leaderPort);
+async function alternate(cluster: Cluster, client: LabClient, dashboard: Dashboard, windows: Map<string, Window[]>) {
+  const { arms, windowMs } = dashboard;
   const sample = async (): Promise<Window> => {
     const puts = (await statusOf(client)).header?.revision ?? 0;
     return { puts, seconds: performance.now() / 1_000, cpuSeconds: cluster.cpuSeconds() };
@@ -104,10 +104,13 @@ async function measureCluster(windows: Map<string, Window[]>): Promise<void> {
     dashboard = await (values.view === undefined
       ? simulatedPages(urlOf(port))
       : pageInBrowser(urlOf(port), values.view));
+    // Connected now, because it would wait behind the load's connections.
+    const client = new LabClient(port);
+    await statusOf(client);
     const shape = { path: PUT_PATH, request: singlePut(), connections: CONNECTIONS, streams: STREAMS };
     const load = h2loadThroughput({ h2load, folder, port, ...shape, warmUpSeconds, seconds: seconds + 2 });
     const warmedUp = dashboard.arms[1]!.during(1_000).then(() => delay(Math.max(0, warmUpSeconds - 1) * 1_000));
-    await Promise.all([load, warmedUp.then(() => alternate(cluster, dashboard!, windows))]);
+    await Promise.all([load, warmedUp.then(() => alternate(cluster, client, dashboard!, windows))]);
     if (!(await cluster.isLeaderTheSame())) process.stderr.write("note: the leader changed; run this again\n");
   } finally {
     await dashboard?.close();
