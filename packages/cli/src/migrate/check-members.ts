@@ -1,9 +1,10 @@
 /** Checks whether the members of a cluster can be restarted one at a time. Does no I/O. */
 import { idToHex } from "@quorate/base";
 import { compareMinor, parseVersion, type Version } from "@quorate/machine";
+import { counted } from "../ctl/text.ts";
 import { type ClusterView, leaderOf, type ReachableMember, reachableIn } from "./cluster-view.ts";
 import { bytesInUse, secondsFor } from "./costs.ts";
-import { about, counted, type Finding, listed, nameOf, sanitize } from "./finding.ts";
+import { about, type Finding, listed, nameOf, sanitize } from "./finding.ts";
 
 const OLDEST: Version = { major: 3, minor: 5, patch: 0 };
 const NEWEST: Version = { major: 3, minor: 7, patch: 0 };

@@ -35,8 +35,3 @@ export function nameOf({ name, ID }: Pick<Member, "name" | "ID">): string {
 export function listed(texts: readonly string[]): string {
   return texts.length < 2 ? texts.join("") : `${texts.slice(0, -1).join(", ")} and ${texts.at(-1)}`;
 }
-
-/** "1 member", "3 members" */
-export function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? "" : "s"}`;
-}

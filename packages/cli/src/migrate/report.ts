@@ -1,12 +1,13 @@
 /** Runs the checks, and formats the report as text or JSON. */
 
+import { counted } from "../ctl/text.ts";
 import { checkData, checkDisk } from "./check-data.ts";
 import { checkFlags } from "./check-flags.ts";
 import { checkMembers } from "./check-members.ts";
 import type { ClusterView, MemberState } from "./cluster-view.ts";
 import type { CheckRequest } from "./command.ts";
 import { bytesInUse, MAX_COPIED_BYTES } from "./costs.ts";
-import { counted, type Finding, listed, type Mark, nameOf, sanitize } from "./finding.ts";
+import { type Finding, listed, type Mark, nameOf, sanitize } from "./finding.ts";
 import { type Direction, directionOf, type Step, stepsFor } from "./steps.ts";
 
 export type Report = {
