@@ -60,8 +60,11 @@ export class LeaseKeeper {
     if (!renewal.clearsCheckpoint) return done(renewed);
     // Otherwise the next leader would give it no more than the checkpoint left.
     const value = newLeaseCheckpointRequest({ checkpoints: [{ ID: id, remainingTTL: 0 }] });
+    const { term } = this.#server.raft;
     this.#server.propose(auth.ofMembers, { kind: "leaseCheckpoint", value }, (settled) => {
-      done(settled.kind === "failed" ? settled : renewed);
+      if (settled.kind === "failed") return done(settled);
+      // If the proposal went to a successor, that had already started the lease from the checkpoint.
+      done(this.#server.raft.term === term ? renewed : failed("NotPrimary"));
     });
   }
 

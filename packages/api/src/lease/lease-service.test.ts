@@ -249,6 +249,20 @@ describe("api/lease-service", () => {
     lab.lab.close();
   });
 
+  it("does not confirm a renewal whose checkpoint was reset by a successor", async () => {
+    const { lab, server, keeper } = await start();
+    await lab.ok(Methods.leaseGrant, { ID: 5n, TTL: 600 });
+    server.machine.parts.lessor.checkpoint({ ID: 5n, remainingTTL: 100 }, false);
+    const propose = server.propose.bind(server);
+    server.propose = (...args) => {
+      server.raft.term++;
+      server.follow(OTHER);
+      propose(...args);
+    };
+    assert.deepEqual(await new Promise((done) => keeper.renew(5n, done, 0)), { kind: "failed", code: "NotPrimary" });
+    lab.close();
+  });
+
   it("returns errors to requests that other members forward", async () => {
     const { lab, server, keeper } = await start();
     // All share the first confirmation of leadership.
