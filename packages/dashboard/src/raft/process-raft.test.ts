@@ -117,6 +117,9 @@ describeInBrowser("dashboard/raft", { flags: ["--election-timeout=3000"] }, (lab
     await readOnly.goto(`${readOnly.url()}/trace`);
     await readOnly.getByText("This dashboard is read-only.").waitFor();
     await lab.check(readOnly, "raft-read-only");
+    // The next test may open its page on this member.
+    await readOnly.close();
+    await lab.restart(killed);
   });
 
   it("needs root, and keeps working for root without a quorum", async (t) => {
