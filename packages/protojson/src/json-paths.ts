@@ -2,7 +2,6 @@
 import {
   AuthService,
   ClusterService,
-  DashboardService,
   ElectionService,
   KVService,
   LeaseService,
@@ -67,9 +66,14 @@ export const JSON_PATHS: ReadonlyMap<string, JsonMethod> = new Map<string, JsonM
   ["/v3/election/observe", ElectionService.observe],
   ["/v3/election/resign", ElectionService.resign],
   // Only Quorate has these.
-  ["/v3/dashboard/report", DashboardService.report],
-  ["/v3/dashboard/report-by-password", DashboardService.reportByPassword],
-  ["/v3/dashboard/trace-write", DashboardService.traceWrite],
-  ["/v3/dashboard/move-leader", DashboardService.moveLeader],
-  ["/v3/dashboard/defragment", DashboardService.defragment],
+  ["/v3/dashboard/report", dashboard("Report")],
+  ["/v3/dashboard/report-by-password", dashboard("ReportByPassword")],
+  ["/v3/dashboard/trace-write", dashboard("TraceWrite")],
+  ["/v3/dashboard/move-leader", dashboard("MoveLeader")],
+  ["/v3/dashboard/defragment", dashboard("Defragment")],
 ]);
+
+/** By name, so that a bundle of the client does not get the codecs of the dashboard's messages. */
+function dashboard(name: string): JsonMethod {
+  return { path: `/quoratepb.Dashboard/${name}`, isClientStreaming: false, isServerStreaming: false };
+}
