@@ -51,6 +51,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "telemetry",
     "http",
   ],
+  inspect: ["base", "proto", "machine", "member", "host", "api", "control", "tls", "telemetry", "http", "fronts"],
   testkit: ["base", "proto", "raft", "tls", "rafthttp"],
   server: [
     "base",
@@ -71,6 +72,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "http",
     "client",
     "fronts",
+    "inspect",
   ],
   proxy: ["base", "proto", "client", "tls", "grpc", "flags", "telemetry", "http", "fronts"],
   dashboard: ["base", "proto", "protojson", "raft", "flags", "client"],

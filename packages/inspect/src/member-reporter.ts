@@ -10,8 +10,8 @@ import type {
   StoreReport,
 } from "@quorate/proto";
 import { type Histogram, type Metrics, Operation } from "@quorate/telemetry";
-import type { MemberServer } from "../member/node-member-server.ts";
 import { summarize } from "./entry-summary.ts";
+import type { InspectedMember } from "./ports.ts";
 
 const MAX_ENTRIES = 24;
 const MAX_CHANGES = 24;
@@ -25,12 +25,12 @@ export type ReporterDeps = {
 };
 
 export class MemberReporter {
-  readonly #server: MemberServer;
+  readonly #server: InspectedMember;
   readonly #deps: ReporterDeps;
   readonly #startedMs: number;
   readonly #changes: (Omit<RoleChange, "ageMs"> & { readonly atMs: number })[] = [];
 
-  constructor(server: MemberServer, deps: ReporterDeps) {
+  constructor(server: InspectedMember, deps: ReporterDeps) {
     this.#server = server;
     this.#deps = deps;
     this.#startedMs = server.now();
@@ -80,7 +80,7 @@ export class MemberReporter {
   }
 }
 
-function storeOf({ machine, watchable, backendSize, limits, controller }: MemberServer): StoreReport {
+function storeOf({ machine, watchable, backendSize, limits, controller }: InspectedMember): StoreReport {
   const { store } = machine.parts;
   return {
     revision: store.currentRev,

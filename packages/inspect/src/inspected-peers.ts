@@ -3,8 +3,7 @@ import { idToHex, latin1FromBytes, messageOf } from "@quorate/base";
 import { PROGRESS_REPORT_PATH, requestRepairState } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 import { Contact } from "@quorate/proto";
-import type { MemberServer } from "../member/node-member-server.ts";
-import type { PeerClient, PeerReply, PeerRequest } from "../peers/node-peer-client.ts";
+import type { InspectedMember, PeerReply, PeerRequest, PeerRequests } from "./ports.ts";
 
 /** So that a member's other peer URLs get their turn. */
 const CONNECT_MS = 1_000;
@@ -20,19 +19,19 @@ export type Inquiry<T> = Pick<PeerRequest, "path" | "headers" | "body" | "timeou
 };
 
 export type PeersDeps = {
-  readonly peerClient: PeerClient;
+  readonly peerClient: PeerRequests;
   readonly askVersion: (urls: readonly string[], timeoutMs: number) => Promise<{ readonly server: string } | undefined>;
 };
 
 export class InspectedPeers {
-  readonly #server: MemberServer;
+  readonly #server: InspectedMember;
   readonly #deps: PeersDeps;
   /** Peers without the endpoints. They are asked once for each connection: an upgraded one has to reconnect. */
   readonly #unsupported = new Map<bigint, { readonly activeSince: number; readonly result: NoResult }>();
   /** Of unreachable peers. */
   readonly #repairs = new Map<bigint, { isRepairing: boolean; isAsking: boolean }>();
 
-  constructor(server: MemberServer, deps: PeersDeps) {
+  constructor(server: InspectedMember, deps: PeersDeps) {
     this.#server = server;
     this.#deps = deps;
   }
@@ -98,7 +97,10 @@ export class InspectedPeers {
     return result;
   }
 
-  async #send({ peerUrls }: ClusterMember, request: Omit<PeerRequest, "url">): Promise<PeerReply | undefined> {
+  async #send(
+    { peerUrls }: ClusterMember,
+    request: Omit<PeerRequest, "url" | "connectMs">,
+  ): Promise<PeerReply | undefined> {
     for (const url of peerUrls) {
       const reply = await this.#deps.peerClient.ask({ ...request, url, connectMs: CONNECT_MS });
       if (reply !== undefined) return reply;

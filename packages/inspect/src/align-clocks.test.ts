@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { withSeed } from "@quorate/testkit";
 import { alignClocks, type TimedMessage } from "./align-clocks.ts";
 
-describe("server/inspect/align-clocks", () => {
+describe("inspect/align-clocks", () => {
   it("takes the middle of the fastest messages in each direction", () => {
     // The clock of member 2 is 5,000 ahead. The transits take 900, 100 and 300.
     const messages = [

@@ -1,13 +1,14 @@
 /** Connects a member's inspector to its configuration and its certificates. */
+import { certificateReporter, type InspectorDeps, MemberInspector } from "@quorate/inspect";
 import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import type { CredentialSource } from "@quorate/tls";
 import { askVersion } from "../bootstrap/node-join.ts";
 import type { Config } from "../config/config.ts";
-import type { MemberServer } from "../member/node-member-server.ts";
-import { type InspectorDeps, MemberInspector } from "./member-inspector.ts";
-import { certificateReporter } from "./node-certificates.ts";
+import type { PeerClient } from "../peers/node-peer-client.ts";
+import type { MemberServer } from "./node-member-server.ts";
 
-export type OpenInspectorDeps = Pick<InspectorDeps, "metrics" | "peerClient" | "find"> & {
+export type OpenInspectorDeps = Pick<InspectorDeps, "metrics" | "find"> & {
+  readonly peerClient: PeerClient;
   readonly peerTls: PeerTls | undefined;
   readonly clientCredentials: CredentialSource | undefined;
 };

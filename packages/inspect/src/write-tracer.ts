@@ -15,10 +15,10 @@ import {
   TracePoint,
   type WriteTrace,
 } from "@quorate/proto";
-import type { MemberServer } from "../member/node-member-server.ts";
 import { type Alignment, alignClocks, type TimedMessage } from "./align-clocks.ts";
 import type { InspectedPeers } from "./inspected-peers.ts";
 import { BEGIN_TRACE_PATH, END_TRACE_PATH, TRACE_KEY_PREFIX } from "./peer-endpoints.ts";
+import type { InspectedMember } from "./ports.ts";
 import { COMPLETION_MS, RECEIVED, type Recording, SENT, type TraceRecorder } from "./trace-recorder.ts";
 
 const VALUE = bytesFromLatin1("Trace a write");
@@ -28,7 +28,7 @@ const POSITIVE_ID = (1n << 63n) - 1n;
 const PEER_TIMEOUT_MS = 5_000;
 
 export type TracerDeps = {
-  readonly server: MemberServer;
+  readonly server: InspectedMember;
   readonly peers: InspectedPeers;
   readonly recorder: TraceRecorder;
   readonly nowUs: () => number;
@@ -63,7 +63,7 @@ export async function traceWrite(deps: TracerDeps, caller: Caller): Promise<Outc
   }
 }
 
-function propose(server: MemberServer, caller: Caller, body: InternalRaftRequestBody): Promise<Settled> {
+function propose(server: InspectedMember, caller: Caller, body: InternalRaftRequestBody): Promise<Settled> {
   return new Promise((settle) => server.propose(caller, body, settle));
 }
 

@@ -13,11 +13,10 @@ import {
   type ReportedMember,
   type WriteTrace,
 } from "@quorate/proto";
-import type { MemberServer } from "../member/node-member-server.ts";
-import type { PeerReply } from "../peers/node-peer-client.ts";
 import { InspectedPeers, type PeersDeps } from "./inspected-peers.ts";
 import { MemberReporter, type ReporterDeps } from "./member-reporter.ts";
 import { callLocally, type FindMethod, peerEndpoints, REPORT_PATH, STATUS_HEADER } from "./peer-endpoints.ts";
+import type { InspectedMember, PeerReply } from "./ports.ts";
 import { TraceRecorder } from "./trace-recorder.ts";
 import { traceWrite } from "./write-tracer.ts";
 
@@ -38,14 +37,14 @@ export class MemberInspector implements Inspector {
   readonly reporter: MemberReporter;
   readonly recorder: TraceRecorder;
   readonly peerHandler: Handler;
-  readonly #server: MemberServer;
+  readonly #server: InspectedMember;
   readonly #deps: InspectorDeps;
   readonly #peers: InspectedPeers;
   readonly #nowUs = (): number => Math.round(this.#server.now() * MICROS_PER_MS);
   /** Calls share the report that is being gathered, so each peer has one request at a time however many pages ask. */
   #gathering: Promise<Outcome<ClusterReport>> | undefined;
 
-  constructor(server: MemberServer, deps: InspectorDeps) {
+  constructor(server: InspectedMember, deps: InspectorDeps) {
     const nowUs = this.#nowUs;
     const connectedPeers = (): bigint[] =>
       [...server.machine.parts.cluster.members.keys()].filter(

@@ -1,0 +1,20 @@
+/** What an inspector needs of its member, and of the connections to the other members. */
+import type { EtcdServer, PeerResponse } from "@quorate/api";
+import type { Controller, PeerGet, RepairStatus } from "@quorate/control";
+import type { Waiter } from "@quorate/host";
+import type { Member } from "@quorate/member";
+
+export type InspectedMember = EtcdServer & {
+  readonly raft: Member<Waiter>;
+  readonly controller: Pick<Controller, "status">;
+  readonly repairs: RepairStatus;
+};
+
+export type PeerRequest = Omit<Parameters<PeerGet>[0], "method"> & { readonly method: "GET" | "POST" };
+export type PeerReply = PeerResponse & { readonly headers: Readonly<Record<string, unknown>> };
+
+export type PeerRequests = {
+  /** Resolves to undefined if the request fails or times out. */
+  ask(request: PeerRequest): Promise<PeerReply | undefined>;
+  readonly get: PeerGet;
+};
