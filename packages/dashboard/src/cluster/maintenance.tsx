@@ -12,7 +12,7 @@ import { Name } from "../ui/text.tsx";
 import { toast } from "../ui/toast.tsx";
 import { labelOf } from "./member-label.ts";
 import { leaderOf, newestStoreOf, ownMemberOf } from "./report-facts.ts";
-import { saveFile } from "./save-file.ts";
+import { saveFile } from "../ui/save-file.ts";
 
 export type Task =
   | { readonly kind: "moveLeader" | "defragment"; readonly member: ReportedMember }

@@ -1,9 +1,12 @@
 /** A value as text, JSON or hex. A long one is shown in parts, and no character in it is invisible. */
+import { messageOf } from "@quorate/base";
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { CopyButton, IconButton } from "../ui/button.tsx";
 import { ESCAPE, escapeBytes, escapeText } from "../ui/bytes.ts";
 import { Segmented } from "../ui/layout.tsx";
+import { saveFile } from "../ui/save-file.ts";
+import { toast } from "../ui/toast.tsx";
 import type { Key } from "./intervals.ts";
 import { Pager } from "./pager.tsx";
 import { type Format, formatOf, HEX_COLUMNS, hexLines, indentJson, stringEnd, utf8Of } from "./value-text.ts";
@@ -113,10 +116,6 @@ function hexDump(bytes: Uint8Array, offset: number): string {
 }
 
 function download(value: Uint8Array, key: Key): void {
-  const link = document.createElement("a");
-  // Of this type a browser never shows a blob as a page.
-  link.href = URL.createObjectURL(new Blob([value.slice()], { type: "application/octet-stream" }));
-  link.download = /[\w.-]{1,100}$/.exec(key.slice(-100))?.[0] ?? "value";
-  link.click();
-  URL.revokeObjectURL(link.href);
+  const name = /[\w.-]{1,100}$/.exec(key.slice(-100))?.[0] ?? "value";
+  saveFile(name, [value]).catch((error) => toast(`The download failed: ${messageOf(error)}`, "danger"));
 }

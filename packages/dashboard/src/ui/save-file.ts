@@ -6,7 +6,7 @@ const PART_BYTES = 16 * 1024 * 1024;
 const KEEP_MS = 60_000;
 
 /** Resolves to the file's size. */
-export async function saveFile(name: string, chunks: AsyncIterable<Uint8Array>): Promise<number> {
+export async function saveFile(name: string, chunks: AsyncIterable<Uint8Array> | Uint8Array[]): Promise<number> {
   const parts: Blob[] = [];
   let pending: BlobPart[] = [];
   let pendingBytes = 0;
@@ -18,6 +18,7 @@ export async function saveFile(name: string, chunks: AsyncIterable<Uint8Array>):
     pending = [];
     pendingBytes = 0;
   }
+  // A browser never shows a blob of this type as a page.
   const file = new Blob([...parts, ...pending], { type: "application/octet-stream" });
   // A browser that has run out of space for blobs reports that only when one is read.
   await file.slice(-1).arrayBuffer();
