@@ -5,6 +5,7 @@ export * from "./bytes.ts";
 export { accelerateCrc32c, type Crc32c, crc32c, crc32cOfView } from "./crc32c.ts";
 export { readDirectly } from "./direct-read.ts";
 export { CodedError, hasCode, messageOf } from "./errors.ts";
+export { formatBytes } from "./format-bytes.ts";
 export { bytesFromLatin1, flatLatin1, latin1FromBytes, writeLatin1 } from "./latin1.ts";
 export { isIpv4, isIpv6, type MemberUrl, parseMemberUrl } from "./member-url.ts";
 export { BackendGoneError, MemoryBackend } from "./memory-backend.ts";

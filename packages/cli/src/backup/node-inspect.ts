@@ -1,10 +1,11 @@
 /** `backup list` and `backup verify`. They only read, and may run beside `backup run`. */
+
 import { type Catalog, formatTime, readCatalog, type Span, unobservedPeriods, verifyBackup } from "@quorate/backup";
+import { formatBytes } from "@quorate/base";
 import { type Command, command } from "../ctl/command.ts";
 import { EXIT } from "../ctl/failure.ts";
 import type { Cell, Output } from "../ctl/output.ts";
 import { counted } from "../ctl/text.ts";
-import { formatBytes } from "../format-bytes.ts";
 
 export const list: Command = command({
   name: "list",

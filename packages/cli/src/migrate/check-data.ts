@@ -1,7 +1,7 @@
 /** Checks whether a cluster's data can be migrated as it is, and what that requires. Does no I/O. */
+import { formatBytes } from "@quorate/base";
 import { NEARLY_FULL } from "@quorate/client";
 import { AlarmType, alarmTypeName } from "@quorate/proto";
-import { formatBytes } from "../format-bytes.ts";
 import { type AuthState, type ClusterView, reachableIn } from "./cluster-view.ts";
 import { bytesInUse, spaceNeeded } from "./costs.ts";
 import { about, type Finding, listed, nameOf, sanitize } from "./finding.ts";

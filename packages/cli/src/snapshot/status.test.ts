@@ -5,7 +5,6 @@ import { encodeRevision } from "@quorate/mvcc";
 import { encodeKeyValue, encodeUtf8, newKeyValue } from "@quorate/proto";
 import { BboltImage, bytesSource, encodeImage, type Pair, planImage } from "@quorate/storage";
 import { readFixture, skipWithoutFixtures } from "@quorate/testkit";
-import { formatBytes } from "../format-bytes.ts";
 import { formatStatus, type SnapshotStatus, statusOf } from "./status.ts";
 
 function imageOf(buckets: Readonly<Record<string, readonly Pair[]>>): BboltImage {
@@ -47,10 +46,5 @@ describe("cli/snapshot/status", () => {
     assert.match(lines[1] ?? "", /^. HASH . REVISION . TOTAL KEYS . TOTAL SIZE .$/);
     assert.match(lines[3] ?? "", /^. {3}ab . {8}7 . {10}1 . {6}20 kB .$/);
     assert.equal(formatStatus({ ...status, version: "3.6.0" }, "simple"), "ab, 7, 1, 20 kB, 3.6.0\n");
-  });
-
-  it("writes sizes as Go's humanize does", () => {
-    const texts = [0, 9, 10, 999, 1_000, 1_550, 24_576, 999_999, 16_801_792, 1_307_717_632].map(formatBytes);
-    assert.deepEqual(texts, ["0 B", "9 B", "10 B", "999 B", "1.0 kB", "1.6 kB", "25 kB", "1000 kB", "17 MB", "1.3 GB"]);
   });
 });

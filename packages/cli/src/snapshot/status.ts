@@ -2,12 +2,11 @@
  * Computes what `snapshot status` reports, as the `etcdutl` of the file's version would, and prints it in etcdutl's
  * formats. It reads all rows, so it also finds damaged pages.
  */
-import { bytesFromLatin1, crc32c, latin1FromBytes, unreachable } from "@quorate/base";
+import { bytesFromLatin1, crc32c, formatBytes, latin1FromBytes, unreachable } from "@quorate/base";
 import { printable } from "@quorate/flags";
 import { decodeRevision, isTombstone } from "@quorate/mvcc";
 import { decodeKeyValue } from "@quorate/proto";
 import type { BboltImage } from "@quorate/storage";
-import { formatBytes } from "../format-bytes.ts";
 
 export type SnapshotStatus = {
   /** CRC-32C over the names, keys and values of all buckets. */

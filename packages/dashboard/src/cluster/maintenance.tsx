@@ -1,18 +1,18 @@
 /** The dialogs of the maintenance tasks. Each says what it will affect, and does nothing before it is confirmed. */
-import { idToHex } from "@quorate/base";
+import { formatBytes, idToHex } from "@quorate/base";
 import { observationsOf } from "@quorate/client";
 import { type ClusterReport, DashboardService, type ReportedMember } from "@quorate/proto";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { useSession } from "../frame/session.ts";
 import { Confirm } from "../ui/dialog.tsx";
-import { formatBytes, formatCount, plural } from "../ui/format.ts";
+import { formatCount, plural } from "../ui/format.ts";
 import { Facts, Field, Meter } from "../ui/layout.tsx";
+import { saveFile } from "../ui/save-file.ts";
 import { Notice } from "../ui/states.tsx";
 import { Name } from "../ui/text.tsx";
 import { toast } from "../ui/toast.tsx";
 import { labelOf } from "./member-label.ts";
 import { leaderOf, newestStoreOf, ownMemberOf } from "./report-facts.ts";
-import { saveFile } from "../ui/save-file.ts";
 
 export type Task =
   | { readonly kind: "moveLeader" | "defragment"; readonly member: ReportedMember }

@@ -1,10 +1,10 @@
 /** The table of the members. */
-import { idToHex } from "@quorate/base";
+import { formatBytes, idToHex } from "@quorate/base";
 import { lagOf, NEARLY_FULL, type Observations } from "@quorate/client";
 import { type ClusterReport, Contact, RaftRole, type ReportedMember, type StoreReport } from "@quorate/proto";
 import type { ComponentChildren } from "preact";
 import { escapeText } from "../ui/bytes.ts";
-import { formatBytes, formatCount, formatSeconds, plural } from "../ui/format.ts";
+import { formatCount, formatSeconds, plural } from "../ui/format.ts";
 import { Icon } from "../ui/icon.tsx";
 import { Badge, Card, Meter } from "../ui/layout.tsx";
 import { type Column, Table } from "../ui/table.tsx";

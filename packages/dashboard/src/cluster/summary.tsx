@@ -1,7 +1,8 @@
 /** The cluster in five figures. */
+import { formatBytes } from "@quorate/base";
 import type { Problem } from "@quorate/client";
 import { type ClusterReport, Contact } from "@quorate/proto";
-import { formatBytes, formatCount, plural } from "../ui/format.ts";
+import { formatCount, plural } from "../ui/format.ts";
 import { Stat } from "../ui/layout.tsx";
 import { Name } from "../ui/text.tsx";
 import { labelOf } from "./member-label.ts";

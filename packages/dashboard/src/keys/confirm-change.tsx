@@ -1,9 +1,8 @@
 /** Asks before a key is deleted or its value replaced, and changes only the version that it has shown. */
-import { EMPTY_BYTES } from "@quorate/base";
+import { EMPTY_BYTES, formatBytes } from "@quorate/base";
 import { useState } from "preact/hooks";
 import { useSession } from "../frame/session.ts";
 import { Confirm } from "../ui/dialog.tsx";
-import { formatBytes } from "../ui/format.ts";
 import { toast } from "../ui/toast.tsx";
 import { deleteKey, type KeyState, saveKey } from "./changes.ts";
 import { DiffView } from "./diff-view.tsx";

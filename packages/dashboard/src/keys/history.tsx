@@ -1,11 +1,10 @@
 /** A key's versions back to the last compaction, what each has changed, and their restoration. */
-import { EMPTY_BYTES, equalBytes } from "@quorate/base";
+import { EMPTY_BYTES, equalBytes, formatBytes } from "@quorate/base";
 import type { Keyspace } from "@quorate/client";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { useLoad } from "../frame/hooks.ts";
 import { useSession } from "../frame/session.ts";
 import { Button } from "../ui/button.tsx";
-import { formatBytes } from "../ui/format.ts";
 import { Badge, Segmented } from "../ui/layout.tsx";
 import { Empty, explain, Failure, Loading, Notice } from "../ui/states.tsx";
 import type { KeyState } from "./changes.ts";

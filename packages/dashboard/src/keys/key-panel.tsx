@@ -1,9 +1,10 @@
 /** One key, kept up to date: its facts, and its value, its editor or its history. */
+import { formatBytes } from "@quorate/base";
 import type { Entry } from "@quorate/client";
 import { useRef, useState } from "preact/hooks";
 import { route } from "../frame/router.ts";
 import { Button, CopyButton } from "../ui/button.tsx";
-import { formatBytes, formatCount } from "../ui/format.ts";
+import { formatCount } from "../ui/format.ts";
 import { Card, Facts, Tabs } from "../ui/layout.tsx";
 import { Await, Empty } from "../ui/states.tsx";
 import type { KeyState } from "./changes.ts";

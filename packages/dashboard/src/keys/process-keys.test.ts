@@ -241,7 +241,7 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
     await lab.cluster.settled();
     const page = await lab.open(t, "#/keys/space");
     await button(page, "Read more").waitFor();
-    await shows(page.getByRole("row").nth(1), /blobs\/.*about 20 MiB/);
+    await shows(page.getByRole("row").nth(1), /blobs\/.*about 21 MB/);
     await lab.check(page, "keys-space");
     await button(page, "Read more").click();
     await page.getByText("Every key was read").waitFor();

@@ -1,8 +1,9 @@
 /** Which prefixes take the space. It reads values, so it measures once, within a budget, and can be stopped. */
+import { formatBytes } from "@quorate/base";
 import { useMemo, useState } from "preact/hooks";
 import { useLoad } from "../frame/hooks.ts";
 import { Button } from "../ui/button.tsx";
-import { formatBytes, formatCount, plural } from "../ui/format.ts";
+import { formatCount, plural } from "../ui/format.ts";
 import { Icon } from "../ui/icon.tsx";
 import { Card, Meter, Stat } from "../ui/layout.tsx";
 import { Await, Empty } from "../ui/states.tsx";

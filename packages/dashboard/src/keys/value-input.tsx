@@ -1,7 +1,7 @@
 /** The field in which a value is typed, as text or as hex. */
+import { formatBytes } from "@quorate/base";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { Button } from "../ui/button.tsx";
-import { formatBytes } from "../ui/format.ts";
 import { Field, Segmented } from "../ui/layout.tsx";
 import { toast } from "../ui/toast.tsx";
 import { type Draft, draftBytes, typed } from "./drafts.ts";

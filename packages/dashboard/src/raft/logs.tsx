@@ -1,4 +1,5 @@
 /** The end of each member's log, with the marks up to which it is stored, committed and applied. */
+import { formatBytes } from "@quorate/base";
 import {
   type ClusterReport,
   Contact,
@@ -8,7 +9,7 @@ import {
   type ReportedMember,
 } from "@quorate/proto";
 import { escapeText } from "../ui/bytes.ts";
-import { formatBytes, formatCount } from "../ui/format.ts";
+import { formatCount } from "../ui/format.ts";
 import { Icon } from "../ui/icon.tsx";
 import { Badge, Card, type Tone } from "../ui/layout.tsx";
 import { Table } from "../ui/table.tsx";

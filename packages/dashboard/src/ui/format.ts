@@ -1,6 +1,5 @@
 /** Numbers as people read them. */
 
-const BYTE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
 const TIME_UNITS = [
   ["d", 86_400],
   ["h", 3_600],
@@ -16,11 +15,6 @@ export function formatCount(count: number): string {
 /** Three digits at most, except in a large whole number: 0.42, 3.1, 250, 12,000. */
 export function formatNumber(value: number): string {
   return formatCount(Math.abs(value) >= 100 ? Math.round(value) : Number(value.toPrecision(value < 1 ? 2 : 3)));
-}
-
-export function formatBytes(bytes: number): string {
-  const power = Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return `${formatNumber(bytes / 1024 ** power)} ${BYTE_UNITS[power]}`;
 }
 
 export function formatMs(ms: number): string {

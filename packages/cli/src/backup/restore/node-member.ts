@@ -3,12 +3,11 @@
  * the old cluster had them. No index of keys is built, so the memory does not depend on the size of the data.
  */
 import { type ChangeEvent, formatTime } from "@quorate/backup";
-import type { Backend } from "@quorate/base";
+import { type Backend, formatBytes } from "@quorate/base";
 import { leaseKey } from "@quorate/machine";
 import { encodeRevision, type Revision } from "@quorate/mvcc";
 import { decodeLease, encodeKeyValue, encodeLease, newKeyValue } from "@quorate/proto";
 import type { Output } from "../../ctl/output.ts";
-import { formatBytes } from "../../format-bytes.ts";
 import type { RestoreRequest } from "../../snapshot/command.ts";
 import { checkDirs, describeMember, type Replay, restoreSnapshot } from "../../snapshot/node-restore.ts";
 import { type Source, UNKNOWN_TTL_SECONDS } from "./node-source.ts";

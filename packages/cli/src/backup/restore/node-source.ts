@@ -1,4 +1,5 @@
 /** Chooses the revision to restore, and reads the files that lead to it with progress. */
+
 import { join } from "node:path";
 import {
   BackupError,
@@ -13,9 +14,9 @@ import {
   revisionAt,
   withoutFiles,
 } from "@quorate/backup";
+import { formatBytes } from "@quorate/base";
 import { Failure, usageError } from "../../ctl/failure.ts";
 import type { Output } from "../../ctl/output.ts";
-import { formatBytes } from "../../format-bytes.ts";
 import type { Moment } from "./time.ts";
 
 /** For a lease that had ended before the backup could ask for its TTL. */

@@ -1,7 +1,6 @@
 /** `alarm`, `compact` and `defrag`. */
-import { idToHex } from "@quorate/base";
+import { formatBytes, idToHex } from "@quorate/base";
 import type { Alarm, Client } from "@quorate/client";
-import { formatBytes } from "../../format-bytes.ts";
 import { type Command, type Context, command } from "../command.ts";
 import { Failure, failureOf, hasCode } from "../failure.ts";
 import type { Output } from "../output.ts";

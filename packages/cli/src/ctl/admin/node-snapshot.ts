@@ -1,6 +1,6 @@
 /** `snapshot save`. The other snapshot commands work on files, and are a separate program. */
+import { formatBytes } from "@quorate/base";
 import { saveSnapshot } from "@quorate/client";
-import { formatBytes } from "../../format-bytes.ts";
 import { type Command, command } from "../command.ts";
 import { usageError } from "../failure.ts";
 import { healthyEndpoint, via } from "./members.ts";

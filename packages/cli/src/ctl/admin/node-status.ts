@@ -1,8 +1,7 @@
 /** `status`: prints the members and the problems of a cluster, with advice. The client package judges. */
-import { idToHex } from "@quorate/base";
+import { formatBytes, idToHex } from "@quorate/base";
 import { diagnose, lagOf, type Observations, type ObservedMember, type Problem } from "@quorate/client";
 import { printable, shellWord } from "@quorate/flags";
-import { formatBytes } from "../../format-bytes.ts";
 import { type Command, command, flagName } from "../command.ts";
 import { EXIT } from "../failure.ts";
 import type { Globals } from "../global-flags.ts";
