@@ -28,9 +28,10 @@ export async function bundleDashboard(): Promise<Map<string, string>> {
     splitting: true,
   });
   const files = new Map(outputFiles.map(({ path, text }) => [basename(path), text]));
-  const hashed = (start: string): string => `"${[...files.keys()].find((name) => name.startsWith(start))}"`;
+  const hashed = (_: string, stem: string): string =>
+    `"${[...files.keys()].find((name) => name.startsWith(`${stem}-`))}"`;
   const page = readFileSync(join(SOURCES, "index.html"), "utf8");
-  files.set("index.html", page.replace('"main.js"', hashed("main-")).replace('"app.css"', hashed("app-")));
+  files.set("index.html", page.replaceAll(/"(\w+)\.(?:js|css)"/g, hashed));
   files.set("icon.svg", readFileSync(join(SOURCES, "icon.svg"), "utf8"));
   files.set("licenses.txt", licensesOf(Object.keys(metafile.inputs)));
   return files;

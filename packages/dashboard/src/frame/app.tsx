@@ -11,7 +11,6 @@ import { Shell } from "./shell.tsx";
 import { VIEWS, type View } from "./views.ts";
 
 export function App() {
-  useEffect(() => void resume(), []);
   const current = access.value;
   const session = current.kind === "open" ? current.session : undefined;
   // Most of the cluster view needs root.

@@ -49,7 +49,7 @@ describe("dashboard/frame/process-serving", () => {
   it("loads at most 150 kB before the playground, compressed and cacheable", async (t) => {
     const page = await (await fetch(`${on}/ui/`)).text();
     const names = new Set(Array.from(page.matchAll(/"([\w-]+\.(?:js|css))"/g), ([, name]) => name));
-    assert.equal(names.size, 2);
+    assert.equal(names.size, 3);
     let size = page.length;
     for (const name of names) {
       const response = await fetch(`${on}/ui/${name}`);

@@ -1,5 +1,5 @@
 /** The tree beside what is selected in it. On a phone, a key or a form takes the tree's place. */
-import { useEffect, useMemo, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { navigate } from "../frame/router.ts";
 import { Icon } from "../ui/icon.tsx";
 import { Card } from "../ui/layout.tsx";
@@ -49,7 +49,8 @@ export function Browse() {
 function TreeCard({ prefix, selected }: { readonly prefix: Key; readonly selected: Node | undefined }) {
   const tree = useMemo(() => new Tree(prefix), [prefix]);
   const live = useLive((reader) => tree.load(reader, true), [tree], { before: (reader) => tree.load(reader, false) });
-  useEffect(() => {
+  // It runs before the first load, which then includes the way to the selected node.
+  useLayoutEffect(() => {
     if (selected !== undefined && tree.reveal(selected)) live.reload();
   }, [tree, selected?.kind, selected?.path]);
   const onSelect = ({ kind, path }: Node): void => navigate("keys", browseParams(kind, path));

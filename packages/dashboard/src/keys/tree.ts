@@ -17,10 +17,13 @@ type Folder = {
   /** Shown until the next one arrives. */
   readonly listing: Listing | undefined;
   readonly isLoaded: boolean;
+  /** The path of a child that the next read must bring onto the page. */
+  readonly sought?: Key | undefined;
 };
 
 export const PAGE_SIZE = 100;
 const MAX_OPEN = 16;
+const MAX_REVEALED_LEVELS = 32;
 const UNREAD: Folder = { starts: [""], listing: undefined, isLoaded: false };
 
 export function idOf({ kind, path }: Node): string {
@@ -32,8 +35,6 @@ export class Tree {
   readonly root: Key;
   /** In the order of opening. */
   readonly #folders = signal<ReadonlyMap<Key, Folder>>(new Map());
-  /** The node that is being revealed, and the folder that has been reached on the way. */
-  #target: { readonly node: Node; readonly at: Key } | undefined;
 
   constructor(root: Key) {
     this.root = root;
@@ -51,11 +52,11 @@ export class Tree {
   }
 
   /** Closes the folder that was opened first, if too many are open. */
-  open(prefix: Key): void {
+  open(prefix: Key, sought?: Key): void {
     const open = [...this.#folders.value.keys()];
     const oldest = open.find((other) => !prefix.startsWith(other));
     if (!open.includes(prefix) && open.length >= MAX_OPEN && oldest !== undefined) this.close(oldest);
-    this.#set(prefix, { ...(this.#folders.value.get(prefix) ?? UNREAD), isLoaded: false });
+    this.#set(prefix, { ...(this.#folders.value.get(prefix) ?? UNREAD), isLoaded: false, sought });
   }
 
   close(prefix: Key): void {
@@ -72,12 +73,18 @@ export class Tree {
     else if (to === "earlier" && starts.length > 1) this.#turnTo(prefix, starts.slice(0, -1));
   }
 
-  /** Opens the folders and pages that lead to a node. Returns whether there is something to load. */
+  /** Opens the folders that lead to a node, all at once so that they load together. Returns whether any must load. */
   reveal(node: Node): boolean {
     const id = idOf(node);
     if (!node.path.startsWith(this.root) || this.rows.some((row) => row.id === id)) return false;
-    this.#target = { node, at: this.root };
-    this.open(this.root);
+    let prefix = this.root;
+    for (let level = 0; level < MAX_REVEALED_LEVELS; level++) {
+      const next = childTowards(node.path, prefix);
+      const isReached = node.kind === "folder" && prefix === node.path;
+      this.open(prefix, isReached ? undefined : next.path);
+      if (next.kind === "key") break;
+      prefix = next.path;
+    }
     return true;
   }
 
@@ -95,12 +102,12 @@ export class Tree {
     const listing = await list(reader, { prefix, start: folder.starts.at(-1)!, size: PAGE_SIZE, known });
     // It was closed or turned meanwhile.
     if (this.#folders.value.get(prefix) !== folder) return;
-    this.#set(prefix, { ...folder, listing, isLoaded: true });
+    this.#set(prefix, { starts: folder.starts, listing, isLoaded: true });
     const paths = new Set(listing.children.map(({ path }) => path));
     for (const { kind, path } of known?.children ?? [])
       if (kind === "folder" && !paths.has(path) && this.#folders.value.has(path)) this.close(path);
     const [first, second] = listing.children;
-    if (this.#target?.at === prefix) this.#approach(this.#target.node, prefix, folder.starts, listing);
+    if (folder.sought !== undefined) this.#seek(prefix, folder.sought, folder.starts.at(-1)!, listing);
     else if (known === undefined && first?.kind === "folder" && second === undefined) this.#openOnlyChild(first.path);
   }
 
@@ -108,15 +115,9 @@ export class Tree {
     if (this.#folders.value.size < MAX_OPEN) this.open(prefix);
   }
 
-  #approach(node: Node, prefix: Key, starts: readonly Key[], { children, before, after }: Listing): void {
-    const next = childTowards(node.path, prefix);
-    const start = starts.at(-1)!;
-    const isOffPage = next.path < start ? before > 0 : after > 0 && next.path > children.at(-1)!.path;
-    if (isOffPage) return this.#turnTo(prefix, ["", next.path]);
-    const isFolder = next.kind === "folder" && children.some((child) => idOf(child) === idOf(next));
-    const goesOn = isFolder && idOf(next) !== idOf(node) && next.path.split("/").length <= 2 * MAX_OPEN;
-    this.#target = goesOn ? { node, at: next.path } : undefined;
-    if (goesOn || (isFolder && idOf(next) === idOf(node))) this.open(next.path);
+  #seek(prefix: Key, path: Key, start: Key, { children, before, after }: Listing): void {
+    const isOffPage = path < start ? before > 0 : after > 0 && path > children.at(-1)!.path;
+    if (isOffPage) this.#turnTo(prefix, ["", path]);
   }
 
   #turnTo(prefix: Key, starts: readonly Key[]): void {
