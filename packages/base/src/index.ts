@@ -22,6 +22,7 @@ export {
   type Disk,
   type DiskFile,
   type HostBackend,
+  isDataBucket,
   type Logger,
   type OpenMode,
   type Random,

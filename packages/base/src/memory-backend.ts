@@ -8,7 +8,14 @@
 import { CodedError } from "./errors.ts";
 import { latin1FromBytes } from "./latin1.ts";
 import { OrderedMap } from "./ordered-map.ts";
-import { type AppliedPosition, type BackendSnapshot, BUCKETS, type BucketName, type HostBackend } from "./ports.ts";
+import {
+  type AppliedPosition,
+  type BackendSnapshot,
+  BUCKETS,
+  type BucketName,
+  type HostBackend,
+  isDataBucket,
+} from "./ports.ts";
 import { Slab } from "./slab.ts";
 
 type Row = { readonly key: Uint8Array; readonly value: Uint8Array };
@@ -38,6 +45,7 @@ export class MemoryBackend implements HostBackend {
   #buffered: Change[] = [];
   #sealed: Sealed | undefined;
   #commits = 0;
+  #isCommitRequested = false;
   #committed: AppliedPosition;
   #gone: string | undefined;
 
@@ -48,6 +56,14 @@ export class MemoryBackend implements HostBackend {
 
   get bufferedChanges(): number {
     return this.#buffered.length;
+  }
+
+  get isCommitRequested(): boolean {
+    return this.#isCommitRequested;
+  }
+
+  requestCommit(): void {
+    this.#isCommitRequested = true;
   }
 
   get committed(): AppliedPosition {
@@ -74,6 +90,7 @@ export class MemoryBackend implements HostBackend {
     const rows = this.#tables[bucket];
     const name = latin1FromBytes(key);
     const slab = this.#slab;
+    this.#isCommitRequested ||= !isDataBucket(bucket);
     this.#buffered.push({ rows, key: name, before: rows.set(name, { key: slab.copy(key), value: slab.copy(value) }) });
   }
 
@@ -82,6 +99,7 @@ export class MemoryBackend implements HostBackend {
     const rows = this.#tables[bucket];
     const name = latin1FromBytes(key);
     const before = rows.delete(name);
+    this.#isCommitRequested ||= !isDataBucket(bucket);
     if (before !== undefined) this.#buffered.push({ rows, key: name, before });
   }
 
@@ -93,6 +111,7 @@ export class MemoryBackend implements HostBackend {
     this.#sealed = { changes: this.#buffered, applied };
     this.#buffered = [];
     this.#commits++;
+    this.#isCommitRequested = false;
     return true;
   }
 

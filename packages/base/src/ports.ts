@@ -123,6 +123,11 @@ export const BUCKETS = [
 
 export type BucketName = (typeof BUCKETS)[number];
 
+/** Ordinary traffic changes only these buckets. The others change rarely, and snapshots and tools depend on them. */
+export function isDataBucket(bucket: BucketName): boolean {
+  return bucket === "key" || bucket === "lease";
+}
+
 /** A position in raft's log up to which everything is applied. */
 export type AppliedPosition = { readonly index: number; readonly term: number };
 
@@ -169,6 +174,10 @@ export interface HostBackend extends Backend {
   readonly bufferedChanges: number;
   /** The size of those changes, if the backend tracks it. */
   readonly bufferedBytes?: number;
+  /** Whether the next commit must not be deferred: it was requested, or changes a bucket that is not for data. */
+  readonly isCommitRequested: boolean;
+  /** Asks the host for a commit within its batch interval, if anything is uncommitted. */
+  requestCommit(): void;
   /** The applied position of the last finished commit. */
   readonly committed: AppliedPosition;
   /**

@@ -1,30 +1,49 @@
-/** When the backend commits: the log is durable at once, the backend follows a little later, in large transactions. */
+/**
+ * When the backend commits. The log is durable at once; the backend follows in large transactions. A commit costs two
+ * syncs and several pages however little it holds, so a small one that nobody waits for is deferred.
+ */
 import type { AppliedPosition, HostBackend } from "@quorate/base";
 
 /** A write buffer of this size is committed without waiting for the interval. */
 const COMMIT_BYTES = 8 * 1024 * 1024;
+/** A larger buffer is not deferred: writing it would delay the log's syncs on the same disk. */
+const MAX_DEFERRED_BYTES = 256 * 1024;
+/** The quota counts committed pages, so nothing is deferred this close to it. */
+const QUOTA_MARGIN_BYTES = 4 * MAX_DEFERRED_BYTES;
 
 export type BackendCommitOptions = {
   /** The batch interval and the batch limit. */
   readonly backendBatchMs: number;
   readonly backendBatchLimit: number;
+  /** Replaces the batch interval for a small commit that nobody has requested. Undefined: none is deferred. */
+  readonly backendDeferMs?: number | undefined;
+  /** Infinity for none. */
+  readonly quotaBytes: number;
 };
 
 export class BackendCommits {
   readonly #options: BackendCommitOptions;
+  readonly #backendBytes: () => number;
   #startedMs = 0;
 
-  constructor(options: BackendCommitOptions) {
+  /** @param backendBytes as they count against the quota. */
+  constructor(options: BackendCommitOptions, backendBytes: () => number) {
     this.#options = options;
+    this.#backendBytes = backendBytes;
   }
 
   /** Starts a commit of everything up to `applied`, if one is due and none is in progress. */
   step(backend: HostBackend, applied: AppliedPosition, nowMs: number): void {
     // A compaction removes rows long after its entry: the buffer counts, not only the index.
     if (applied.index <= backend.committed.index && backend.bufferedChanges === 0) return;
-    const { backendBatchLimit, backendBatchMs } = this.#options;
-    const isLarge = backend.bufferedChanges >= backendBatchLimit || (backend.bufferedBytes ?? 0) >= COMMIT_BYTES;
-    if (!isLarge && nowMs - this.#startedMs < backendBatchMs) return;
-    if (backend.startCommit(applied)) this.#startedMs = nowMs;
+    if (this.#isDue(backend, nowMs - this.#startedMs) && backend.startCommit(applied)) this.#startedMs = nowMs;
+  }
+
+  #isDue({ bufferedChanges, bufferedBytes = 0, isCommitRequested }: HostBackend, elapsedMs: number): boolean {
+    const { backendBatchLimit, backendBatchMs, backendDeferMs = 0, quotaBytes } = this.#options;
+    if (bufferedChanges >= backendBatchLimit || bufferedBytes >= COMMIT_BYTES) return true;
+    if (elapsedMs < backendBatchMs) return false;
+    if (elapsedMs >= backendDeferMs || isCommitRequested || bufferedBytes >= MAX_DEFERRED_BYTES) return true;
+    return this.#backendBytes() + QUOTA_MARGIN_BYTES > quotaBytes;
   }
 }

@@ -16,9 +16,9 @@ export class Maintenance {
   readonly #raft: RaftDriver;
 
   /** @param snapshotIndex of the newest snapshot on disk, 0 for none. */
-  constructor(options: MemberOptions, snapshotIndex: number, raft: RaftDriver) {
+  constructor(options: MemberOptions, snapshotIndex: number, raft: RaftDriver, backendBytes: () => number) {
     this.#raft = raft;
-    this.#commits = new BackendCommits(options);
+    this.#commits = new BackendCommits(options, backendBytes);
     this.#compaction = new CompactionSchedule(options);
     this.#snapshots = new SnapshotPolicy(logLimits(options), snapshotIndex);
   }
@@ -33,7 +33,10 @@ export class Maintenance {
     const { store, cluster } = machine.parts;
     // A snapshot of term 1 marks a restored member, and would make peers refuse a founder that starts late.
     const isDue = term > 1 && this.#snapshots.isDue(index, this.#raft.bytesSinceSnapshot);
-    if (isDue) this.#snapshots.capture({ index, term }, confState, v2Document(cluster));
+    if (isDue) {
+      this.#snapshots.capture({ index, term }, confState, v2Document(cluster));
+      backend.requestCommit();
+    }
     effects.saveSnapshot = this.#snapshots.takeSavable(backend.committed);
     const commit = (): boolean => backend.bufferedChanges === 0 || backend.startCommit({ index, term });
     return this.#compaction.step(store, nowMs, effects, commit);

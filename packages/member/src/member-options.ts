@@ -40,6 +40,8 @@ export type MemberOptions = {
   /** The backend's batch interval and batch limit. */
   readonly backendBatchMs: number;
   readonly backendBatchLimit: number;
+  /** Replaces the batch interval for a small commit that nobody has requested. Undefined: none is deferred. */
+  readonly backendDeferMs?: number | undefined;
   readonly autoCompaction: AutoCompactionOptions;
   /** Overrides the apply budget of one step, in mvcc's units. */
   readonly applyBudget?: number;

@@ -65,6 +65,7 @@ export function memberOptions(options: Config, id: bigint, logger: StructuredLog
     maxRequestBytes: options.maxRequestBytes,
     quotaBytes: options.quotaBackendBytes,
     backendBatchMs: options.backendBatchIntervalMs,
+    backendDeferMs: options.backendDeferMs,
     backendBatchLimit: options.backendBatchLimit,
     autoCompaction: autoCompactionOf(options),
     compactionBatchRows: options.compactionBatchLimit,

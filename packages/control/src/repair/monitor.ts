@@ -3,7 +3,7 @@
  * those of the others. The repair itself is in procedure.ts.
  */
 import { type EtcdServer, hashKv } from "@quorate/api";
-import { type Cancel, idFromHex, idToHex, messageOf } from "@quorate/base";
+import { type Cancel, type HostBackend, idFromHex, idToHex, messageOf } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
 import { AlarmType, decodeUtf8, type Message } from "@quorate/proto";
 import { type CheckerDeps, compareHashes, describeMismatch } from "../corruption/comparison.ts";
@@ -28,7 +28,7 @@ const MAX_CHECKS = 5;
 const ACCEPTED: RepairHttpResponse = { status: 202, body: "{}" };
 
 export type RepairMonitorDeps = CheckerDeps & {
-  readonly server: EtcdServer & { readonly backend: { readonly committed: { readonly index: number } } };
+  readonly server: EtcdServer & { readonly backend: Pick<HostBackend, "committed" | "requestCommit"> };
   /** Sends this message with an image of the backend, as for raft. */
   readonly sendSnapshot: (message: Message) => void;
   /** The member must transfer its leadership, stop, and be repaired. Called once at most. */
@@ -118,7 +118,11 @@ export class RepairMonitor {
   serve({ method, path, body }: RepairHttpRequest): RepairHttpResponse {
     if (![REPAIR_PATH, CHECK_PATH, SNAPSHOT_REQUEST_PATH].includes(path)) return refusal(404, "unknown path");
     if (method !== (path === REPAIR_PATH ? "GET" : "POST")) return refusal(405, "method not allowed");
-    if (path === REPAIR_PATH) return stateResponse(this.#state);
+    if (path === REPAIR_PATH) {
+      // A source must have committed as far as the damaged member's log begins.
+      this.#deps.server.backend.requestCommit();
+      return stateResponse(this.#state);
+    }
     const { clusterId, revision, to } = fieldsOf(decodeUtf8(body));
     if (clusterId !== idToHex(this.#deps.server.clusterId)) return refusal(412, "cluster ID mismatch");
     if (path === SNAPSHOT_REQUEST_PATH) return this.#sendSnapshot(idFromHex(String(to)));

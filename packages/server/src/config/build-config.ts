@@ -106,6 +106,7 @@ function clocks(values: FlagValues) {
     heartbeatIntervalMs: values.number("heartbeat-interval"),
     electionTimeoutMs: values.number("election-timeout"),
     backendBatchIntervalMs: values.number("backend-batch-interval") || 100,
+    backendDeferMs: values.number("backend-batch-interval") === 0 ? 5_000 : undefined,
     grpcKeepaliveMinTimeMs: values.number("grpc-keepalive-min-time"),
     grpcKeepaliveIntervalMs: values.number("grpc-keepalive-interval"),
     grpcKeepaliveTimeoutMs: values.number("grpc-keepalive-timeout"),

@@ -53,6 +53,8 @@ export type Config = {
   readonly maxWals: number;
   readonly quotaBackendBytes: number;
   readonly backendBatchIntervalMs: number;
+  /** How long a small commit may wait instead. Undefined if the operator has set the interval. */
+  readonly backendDeferMs: number | undefined;
   readonly backendBatchLimit: number;
   readonly maxTxnOps: number;
   readonly maxRequestBytes: number;

@@ -28,7 +28,12 @@ const MEMBER: readonly FlagRow[] = [
   ["memory-mlock", "bool", "false", "Lock pages in memory.", { experimental: true, noEffect: NO_MLOCK }],
   ["quota-backend-bytes", "int", "0", "Maximum database size in bytes: 0 is 2 GiB, negative is unlimited."],
   ["backend-bbolt-freelist-type", "word", "map", "Free list type: map or array.", { noEffect: NO_FREE_LIST }],
-  ["backend-batch-interval", "duration", "0s", "Maximum time before the backend commits; 0 is 100ms."],
+  [
+    "backend-batch-interval",
+    "duration",
+    "0s",
+    "Maximum time before the backend commits; 0 is 100ms, or 5s for few changes.",
+  ],
   ["backend-batch-limit", "int", "0", "Maximum changes before the backend commits; 0 is 10000."],
   ["max-txn-ops", "uint", "128", "Maximum number of operations in a transaction."],
   ["max-request-bytes", "uint", "1572864", "Maximum client request size in bytes."],

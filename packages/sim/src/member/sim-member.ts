@@ -233,6 +233,7 @@ export class SimMember {
       quotaBytes: settings.quotaBytes ?? Number.POSITIVE_INFINITY,
       backendBatchMs: settings.backendBatchMs,
       backendBatchLimit: settings.backendBatchLimit,
+      backendDeferMs: settings.backendDeferMs,
       compactionBatchRows: settings.compactionBatchRows,
       compactionPauseMs: 10,
       ...(settings.sliceUnits === undefined ? {} : { applyBudget: settings.sliceUnits }),

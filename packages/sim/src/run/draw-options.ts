@@ -103,6 +103,7 @@ function drawMember(prng: Prng, mix: Mix): MemberSettings {
     catchUpEntries,
     backendBatchMs: backend.pick([5, 20, 100, 100, 1000]),
     backendBatchLimit: backend.pick([1, 10, 100, 1000]),
+    backendDeferMs: prng.fork("deferredCommits").pick([undefined, undefined, 5_000]),
     compactionBatchRows: backend.pick([1, 10, 100, 1000]),
     sliceUnits: prng.fork("slices").pick([undefined, undefined, undefined, 1, 100, 1000]),
     checkpointIntervalMs: rare.chance(0.25) ? between(rare, 1, 5) * 1000 : undefined,

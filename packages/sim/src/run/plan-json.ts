@@ -44,6 +44,7 @@ const MEMBER = {
   catchUpEntries: whole,
   backendBatchMs: whole,
   backendBatchLimit: whole,
+  backendDeferMs: optional(whole),
   compactionBatchRows: whole,
   sliceUnits: optional(whole),
   checkpointIntervalMs: optional(whole),

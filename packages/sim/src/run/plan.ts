@@ -115,6 +115,7 @@ export type MemberSettings = {
   readonly catchUpEntries: number;
   readonly backendBatchMs: number;
   readonly backendBatchLimit: number;
+  readonly backendDeferMs?: number | undefined;
   readonly compactionBatchRows: number;
   /** How much is applied in a step, and read in a slice, in units of mvcc's budgets; undefined: as in a server, which is more than most requests need. */
   readonly sliceUnits: number | undefined;

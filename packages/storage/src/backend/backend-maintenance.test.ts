@@ -10,6 +10,7 @@ describe("storage/backend/backend-maintenance", () => {
     const maintenance = new BackendMaintenance<MaintainedBackend>(old);
     const image = maintenance.exportImage(8);
     const hash = maintenance.hash(9);
+    assert.equal(old.requests, 2, "a commit that somebody waits for is not deferred");
     maintenance.replace(next);
     assert.equal((await image).byteLength, 100);
     assert.equal((await hash).hash, 100);
@@ -74,6 +75,7 @@ describe("storage/backend/backend-maintenance", () => {
 /** A backend whose image is as long as its last commit, and which never flushes by itself. */
 class Bench implements MaintainedBackend {
   readonly done: string[] = [];
+  requests = 0;
   readonly #name: string;
   #index: number;
   #readers: Promise<void> = Promise.resolve();
@@ -82,6 +84,10 @@ class Bench implements MaintainedBackend {
   constructor(name: string, index: number) {
     this.#name = name;
     this.#index = index;
+  }
+
+  requestCommit() {
+    this.requests++;
   }
 
   get committed() {

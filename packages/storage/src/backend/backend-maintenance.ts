@@ -10,7 +10,7 @@ import type { LmdbBackend } from "./node-lmdb-backend.ts";
 /** The part of a backend that maintenance uses. */
 export type MaintainedBackend = Pick<
   LmdbBackend,
-  "committed" | "flushed" | "defragment" | "exportImage" | "hash" | "whenRead" | "close"
+  "committed" | "requestCommit" | "flushed" | "defragment" | "exportImage" | "hash" | "whenRead" | "close"
 >;
 
 /** The member stopped before the work was done. */
@@ -115,9 +115,9 @@ export class BackendMaintenance<B extends MaintainedBackend> {
     }
   }
 
-  /** A change is committed within 100 ms. */
   #whenCommitted(index: number): Promise<void> {
     if (this.#isClosed || this.#backend.committed.index >= index) return Promise.resolve();
+    this.#backend.requestCommit();
     return new Promise((settle) => this.#waits.push({ index, settle }));
   }
 }

@@ -16,6 +16,7 @@ import {
   type BucketName,
   compareBytes,
   type HostBackend,
+  isDataBucket,
 } from "@quorate/base";
 import { LOCK_NAME } from "../data-dir.ts";
 import { StorageError } from "../errors.ts";
@@ -100,6 +101,7 @@ class LmdbBackend implements HostBackend {
   #retired: Promise<void> = Promise.resolve();
   #stats: BackendStats = { sizeBytes: 0, sizeInUseBytes: 0, mapSizeBytes: 0 };
   #bufferedChanges = 0;
+  #isCommitRequested = false;
   #committed: AppliedPosition = { index: 0, term: 0 };
   #underWay: AppliedPosition | undefined;
   /** The number of callers that are holding commits back. */
@@ -163,6 +165,14 @@ class LmdbBackend implements HostBackend {
     return this.#log.sizeBytes;
   }
 
+  get isCommitRequested(): boolean {
+    return this.#isCommitRequested;
+  }
+
+  requestCommit(): void {
+    this.#isCommitRequested = true;
+  }
+
   get committed(): AppliedPosition {
     return this.#committed;
   }
@@ -205,6 +215,7 @@ class LmdbBackend implements HostBackend {
     this.#overlay.set(bucket, key, value);
     this.#log.put(BUCKET_NUMBER[bucket], key, value);
     this.#bufferedChanges++;
+    this.#isCommitRequested ||= !isDataBucket(bucket);
   }
 
   delete(bucket: BucketName, key: Uint8Array): void {
@@ -213,6 +224,7 @@ class LmdbBackend implements HostBackend {
     this.#overlay.set(bucket, key, undefined);
     this.#log.remove(BUCKET_NUMBER[bucket], key);
     this.#bufferedChanges++;
+    this.#isCommitRequested ||= !isDataBucket(bucket);
   }
 
   startCommit(applied: AppliedPosition): boolean {
@@ -224,6 +236,7 @@ class LmdbBackend implements HostBackend {
     const chunks = this.#log.take();
     this.#overlay.seal();
     this.#bufferedChanges = 0;
+    this.#isCommitRequested = false;
     this.#underWay = applied;
     this.#commits++;
     if (this.#holds > 0) this.#heldBack = chunks;
@@ -234,6 +247,7 @@ class LmdbBackend implements HostBackend {
   /** Resolves once the host's commits include every current change. @throws StorageError if the backend is gone */
   async flushed(): Promise<void> {
     this.#check();
+    if (this.#bufferedChanges > 0) this.requestCommit();
     await this.commitsFinished(this.#commits + (this.#bufferedChanges > 0 ? 1 : 0));
     if (this.#failure !== undefined) throw this.#failure;
   }
