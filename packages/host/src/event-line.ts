@@ -40,6 +40,13 @@ export class EventLine {
     return true;
   }
 
+  /** Queues the reply to an effect even if the queue is full. The member has one such effect in progress at a time. */
+  pushReply(event: MemberEvent<Waiter>): void {
+    if (this.#isClosed) return;
+    this.#events.push(event);
+    this.wake();
+  }
+
   /** Asks for a step in the next turn, with no events if there are none. */
   wake(): void {
     if (this.#isScheduled) return;

@@ -8,6 +8,7 @@ import type { Machine } from "@quorate/machine";
 import {
   type Effects,
   isDamage,
+  type LogRange,
   Member,
   type MemberEvent,
   type MemberOptions,
@@ -185,6 +186,7 @@ export class MemberHost<B extends HostBackend, I> {
     this.#answer(effects);
     if (effects.leadChanged) around.leadChanged();
     if (effects.saveSnapshot !== undefined) this.#saveSnapshot(effects.saveSnapshot);
+    if (effects.readLog !== undefined) this.#readLog(effects.readLog);
     if (effects.install !== undefined) this.#install(effects.install);
     if (effects.askVersions) around.askVersions();
     if (effects.removed) around.removed();
@@ -201,6 +203,10 @@ export class MemberHost<B extends HostBackend, I> {
     if (change === "add") peers.addPeer(id, peerUrls);
     else if (change === "update") peers.updatePeer(id, peerUrls);
     else if (change === "remove") peers.removePeer(id);
+  }
+
+  #readLog({ lo, hi }: LogRange): void {
+    this.#ports.log.read(lo, hi, (batch) => this.#events.pushReply({ kind: "logRead", lo, batch }));
   }
 
   /** Saves a local snapshot after the appends that it covers. Then the log may release what precedes it. */

@@ -5,7 +5,7 @@
 import type { BackendReader, HostBackend, Logger, Timers } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
 import type { Effects, MemberEvent, MemberFigures, Settled } from "@quorate/member";
-import type { Message, SnapshotMetadata } from "@quorate/proto";
+import type { EntryBatch, Message, SnapshotMetadata } from "@quorate/proto";
 import type { Append, DurableLog } from "@quorate/raft";
 
 /** A caller that waits for a response. */
@@ -13,6 +13,8 @@ export type Waiter = (settled: Settled) => void;
 
 /** The log on disk. A failed call never completes: the log's owner reports it with `MemberHost.fail`. */
 export type HostLog = DurableLog & {
+  /** Reads some durable entries of [lo, hi), from `lo` on; undefined if they cannot be read. */
+  readonly read: (lo: number, hi: number, use: (batch: EntryBatch | undefined) => void) => void;
   /** A durable snapshot covers everything up to `index`: older segments and snapshots may be removed. */
   readonly release: (index: number) => void;
 };

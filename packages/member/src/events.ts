@@ -4,7 +4,7 @@
  */
 import type { HostBackend } from "@quorate/base";
 import type { ClusterMember, Machine, Outcome } from "@quorate/machine";
-import type { ConfChange, Message, Snapshot, SnapshotMetadata } from "@quorate/proto";
+import type { ConfChange, EntryBatch, Message, Snapshot, SnapshotMetadata } from "@quorate/proto";
 import type { Append } from "@quorate/raft";
 import type { FailureCode } from "./errors.ts";
 
@@ -40,6 +40,8 @@ export type MemberEvent<W> =
   | { readonly kind: "receive"; readonly message: Message }
   /** An append is durable. They come back in the order in which they were handed out. */
   | { readonly kind: "appended"; readonly append: Append }
+  /** The result of `readLog`: some entries from `lo` on, or undefined if they cannot be read. */
+  | { readonly kind: "logRead"; readonly lo: number; readonly batch: EntryBatch | undefined }
   /** The snapshot file of `saveSnapshot` is durable. */
   | { readonly kind: "snapshotSaved"; readonly metadata: SnapshotMetadata }
   /** The received snapshot is in the backend, and a machine was opened over it. */
@@ -75,6 +77,9 @@ export type MembershipChange = {
   readonly member: ClusterMember;
 };
 
+/** The entries from `lo` on and before `hi`. */
+export type LogRange = { readonly lo: number; readonly hi: number };
+
 /** What the host has to do after a step, in any order unless a comment says otherwise. */
 export type Effects<W> = {
   /** Send these now. */
@@ -89,6 +94,8 @@ export type Effects<W> = {
   readonly membership: MembershipChange[];
   /** After the appends: save this snapshot file, then report `snapshotSaved`; the log before it may be released. */
   saveSnapshot: Snapshot | undefined;
+  /** Read some of these entries from disk for a follower, then report `logRead`. */
+  readLog: LogRange | undefined;
   /** Replace the backend with the one received for this snapshot, then report `installed`. */
   install: SnapshotMetadata | undefined;
   /** Ask all members for their versions, then report `versions`. */
@@ -114,6 +121,7 @@ export function newEffects<W>(): Effects<W> {
     settled: [],
     membership: [],
     saveSnapshot: undefined,
+    readLog: undefined,
     install: undefined,
     askVersions: false,
     leadChanged: false,

@@ -9,7 +9,8 @@ type Block = {
   readonly firstIndex: number;
   /** Bytes of all earlier blocks, including those that were dropped. */
   readonly position: number;
-  readonly pieces: readonly Uint8Array[];
+  /** Empty once the block is unloaded. */
+  pieces: readonly Uint8Array[];
   readonly capacity: number;
   byteLength: number;
   count: number;
@@ -53,6 +54,12 @@ export class LogBlocks {
   /** Drops the blocks that have no entry after `index`. */
   compact(index: number): void {
     this.#blocks.splice(0, this.#search(index + 1));
+  }
+
+  /** Frees the bytes of the blocks that have no entry after `index`, and keeps their sizes. */
+  unload(index: number): void {
+    const blocks = this.#blocks;
+    for (let at = this.#search(index + 1) - 1; at >= 0 && blocks[at]!.pieces.length > 0; at--) blocks[at]!.pieces = [];
   }
 
   /** The size of the entries after `index`. Entries within one block count as equally large. */

@@ -1,7 +1,7 @@
 /**
- * Decides how much of the in-memory raft log is kept before the newest snapshot. Every member keeps a short tail,
- * limited in entries and in bytes. A leader keeps more for a follower that is making progress, because the alternative
- * is to send it the whole backend.
+ * Decides how much of the raft log is kept before the newest snapshot, and how much of it in memory. Every member keeps
+ * a short tail, limited in entries and in bytes. A leader keeps more for a follower that is making progress, because
+ * the alternative is to send it the whole backend.
  */
 import type { PackedLog } from "./packed-log.ts";
 
@@ -51,7 +51,20 @@ export class LogRetention {
     this.#updateRecoveries(followers, nowMs);
     const byCount = this.#snapshotIndex - this.#options.catchUpEntries;
     const index = Math.min(Math.max(byCount, this.#indexByBytes(followers)), this.#recoveryIndex(followers));
-    if (index >= log.firstIndex()) log.compact(index);
+    const { unreadableIndex } = log.reads;
+    const cut = unreadableIndex <= this.#snapshotIndex ? Math.max(index, unreadableIndex) : index;
+    if (cut >= log.firstIndex()) log.compact(cut);
+  }
+
+  /** Drops applied entries from memory, except for a tail of `residentBytes` and what an active follower needs next. */
+  unload(followers: readonly FollowerProgress[], applied: number, residentBytes: number): void {
+    const log = this.#log;
+    // The last entry stays, whatever its size.
+    let index = Math.min(applied, log.indexWithin(residentBytes), log.lastIndex() - 1);
+    for (const { match, isActive } of followers) {
+      if (isActive && match + 1 >= log.firstResidentIndex) index = Math.min(index, match);
+    }
+    log.unload(index);
   }
 
   get #snapshotIndex(): number {

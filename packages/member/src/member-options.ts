@@ -34,6 +34,8 @@ export type MemberOptions = {
   readonly snapshotBytes?: number;
   /** The most memory that the log may take for the sake of a follower; 1 GiB by default. */
   readonly maxLogBytes?: number;
+  /** Applied entries before a tail of this size leave memory, and are read from disk. Undefined: all stay. */
+  readonly residentLogBytes?: number | undefined;
   readonly maxRequestBytes: number;
   /** Infinity for none. */
   readonly quotaBytes: number;

@@ -105,12 +105,12 @@ export class Member<W> {
     return this.#parts.ids.next();
   }
 
-  /** Entries in memory, for metrics: first and last index. */
+  /** The entries that a follower can get, for metrics: first and last index. */
   get logBounds(): { readonly first: number; readonly last: number } {
     return this.#parts.raft.logBounds;
   }
 
-  /** Up to `count` entries from the end of the stored log. */
+  /** Up to `count` entries from the end of the stored log, as far as they are in memory. */
   lastStoredEntries(count: number): Entry[] {
     return this.#parts.raft.lastStoredEntries(count);
   }
@@ -145,6 +145,7 @@ export class Member<W> {
     }
     if (isBackendBehind) effects.stepAgainMs = BACKEND_POLL_MS;
     raft.releaseMessages(nowMs, effects);
+    effects.readLog = raft.takeLogRead();
     return effects;
   }
 
@@ -185,6 +186,8 @@ export class Member<W> {
         return raft.receive(event.message);
       case "appended":
         return this.#appended(event.append, effects);
+      case "logRead":
+        return raft.logRead(event.lo, event.batch);
       case "tick":
         return this.#tick(nowMs);
       case "moveLeader":

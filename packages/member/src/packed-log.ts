@@ -1,21 +1,26 @@
 /**
- * A member's in-memory raft log: a `MemoryStorage` that stores its entries as bytes. Only entries that are waiting to
- * be applied also exist as objects; older ones are decoded when a lagging follower needs them.
+ * A member's raft log: a `MemoryStorage` that stores its entries as bytes. Only entries that are waiting to be applied
+ * also exist as objects; older ones are decoded when a lagging follower needs them, and the oldest are read from disk.
+ *
+ *     compacted | unloaded: terms and sizes only | resident: bytes | bytes and objects
  */
 import { assert } from "@quorate/base";
 import type { Entry, Snapshot } from "@quorate/proto";
 import { type EntryId, entriesSize, limitSize, MemoryStorage, RaftError } from "@quorate/raft";
 import { LogBlocks } from "./log-blocks.ts";
+import { LogReads } from "./log-reads.ts";
 
 const BLOCK_BYTES = 64 * 1024;
 /** If more entries are waiting to be applied, they are decoded again then. */
 const MAX_CACHED_ENTRIES = 8_192;
 
 export class PackedLog extends MemoryStorage {
+  readonly reads: LogReads = new LogReads();
   readonly #blocks: LogBlocks;
   /** The first entry of each term. Never empty: [0] is the last compacted entry. */
   #terms: EntryId[] = [{ index: 0, term: 0 }];
   #lastIndex = 0;
+  #unloadedIndex = 0;
   /** A suffix of the log. */
   #cached: Entry[] = [];
 
@@ -38,6 +43,10 @@ export class PackedLog extends MemoryStorage {
     return this.#terms[0]!.index + 1;
   }
 
+  get firstResidentIndex(): number {
+    return Math.max(this.firstIndex(), this.#unloadedIndex + 1);
+  }
+
   override lastIndex(): number {
     return this.#lastIndex;
   }
@@ -51,6 +60,7 @@ export class PackedLog extends MemoryStorage {
 
   override entries(lo: number, hi: number, maxSize: number): Entry[] {
     this.#checkRange(lo, hi - 1);
+    if (lo <= this.#unloadedIndex) return limitSize(this.reads.get(lo, Math.min(hi, this.#unloadedIndex + 1)), maxSize);
     const firstCached = this.#lastIndex + 1 - this.#cached.length;
     if (lo >= firstCached) return limitSize(this.#cached.slice(lo - firstCached, hi - firstCached), maxSize);
     const entries: Entry[] = [];
@@ -86,12 +96,22 @@ export class PackedLog extends MemoryStorage {
     this.#terms = [{ index, term }];
     this.#lastIndex = index;
     this.#cached = [];
+    this.reads.compacted(index);
   }
 
   override compact(index: number): void {
     this.#checkRange(index, index);
     this.#terms = [{ index, term: this.term(index) }, ...this.#terms.filter((first) => first.index > index)];
     this.#blocks.compact(index);
+    this.evict(index);
+    this.reads.compacted(index);
+  }
+
+  /** Drops the entries up to `index` from memory. They must be applied, so that they are never replaced. */
+  unload(index: number): void {
+    if (index < this.firstResidentIndex) return;
+    this.#unloadedIndex = index;
+    this.#blocks.unload(index);
     this.evict(index);
   }
 

@@ -7,6 +7,7 @@ import {
   type ConfChangeV2,
   type ConfState,
   type Entry,
+  type EntryBatch,
   type Message,
   MessageType,
   newMessage,
@@ -29,7 +30,7 @@ import {
 import { AppendPacer, PACE_MS } from "./append-pacer.ts";
 import type { CommittedBatch } from "./applier.ts";
 import { DeferredCommits } from "./deferred-commits.ts";
-import type { Append, DiskSpace, Effects } from "./events.ts";
+import type { Append, DiskSpace, Effects, LogRange } from "./events.ts";
 import { HeldProposals } from "./held-proposals.ts";
 import { type FollowerProgress, LogRetention } from "./log-retention.ts";
 import { logLimits, type MemberOptions, type MemberStart, raftConfig } from "./member-options.ts";
@@ -66,6 +67,7 @@ export class RaftDriver {
   readonly #log: PackedLog;
   readonly #retention: LogRetention;
   readonly #maxLagBytes: number;
+  readonly #residentBytes: number | undefined;
   /** The last entry that raft has handed out to be applied. */
   #applyingIndex: number;
   readonly #node: RawNode;
@@ -86,6 +88,7 @@ export class RaftDriver {
     this.#log = PackedLog.from(start.log);
     this.#retention = new LogRetention({ ...limits, backendBytes }, this.#log);
     this.#maxLagBytes = limits.maxLagBytes;
+    this.#residentBytes = options.residentLogBytes;
     this.#maxSilentTicks = 2 * options.electionTicks;
     this.#applyingIndex = start.machine.appliedIndex;
     this.#held = new HeldProposals(MAX_HELD_ELECTIONS * options.electionTicks);
@@ -105,23 +108,27 @@ export class RaftDriver {
     return this.#commitIndex;
   }
 
-  /** Entries in memory: first and last index. */
   get logBounds(): { readonly first: number; readonly last: number } {
     return { first: this.#log.firstIndex(), last: this.#log.lastIndex() };
   }
 
   lastStoredEntries(count: number): Entry[] {
-    const { first, last } = this.logBounds;
+    const [first, last] = [this.#log.firstResidentIndex, this.#log.lastIndex()];
     return last < first ? [] : this.#log.entries(Math.max(first, last + 1 - count), last + 1, Number.POSITIVE_INFINITY);
   }
 
   get logBytes(): number {
-    return this.#log.bytesAfter(0);
+    return this.#log.bytesAfter(this.#log.firstResidentIndex - 1);
   }
 
-  /** The size of the entries after the newest snapshot that are applied or being applied. */
+  /**
+   * The size of the entries after the newest snapshot that are applied or being applied. Infinite if one of them cannot
+   * be read, so that a snapshot replaces it at once.
+   */
   get bytesSinceSnapshot(): number {
-    return this.#bytesBetween(this.#log.snapshot().metadata.index, this.#applyingIndex);
+    const { index } = this.#log.snapshot().metadata;
+    if (this.#log.reads.unreadableIndex > index) return Number.POSITIVE_INFINITY;
+    return this.#bytesBetween(index, this.#applyingIndex);
   }
 
   status(): Status {
@@ -139,6 +146,7 @@ export class RaftDriver {
 
   tick(): void {
     this.#held.tick();
+    this.#log.reads.tick();
     this.#backlog.tick();
     if (this.disk === "away") return;
     // Low on space it would be a poor leader, so others campaign first.
@@ -285,6 +293,16 @@ export class RaftDriver {
     this.#pacer.pace(nowMs, effects);
   }
 
+  /** The entries that a follower needs from disk, unless a read is in progress. */
+  takeLogRead(): LogRange | undefined {
+    return this.#log.reads.start();
+  }
+
+  logRead(lo: number, batch: EntryBatch | undefined): void {
+    this.#log.reads.finish(lo, batch);
+    this.#node.entriesAvailable();
+  }
+
   /** A snapshot file is durable. */
   snapshotSaved({ index, confState }: SnapshotMetadata, nowMs: number): void {
     if (index > this.#log.snapshot().metadata.index) this.#log.createSnapshot(index, confState, EMPTY_BYTES);
@@ -301,6 +319,8 @@ export class RaftDriver {
       });
     }
     this.#retention.compact(followers, nowMs);
+    if (this.#residentBytes !== undefined)
+      this.#retention.unload(followers, this.#node.basicStatus().applied, this.#residentBytes);
   }
 
   #take(ready: Ready, effects: RaftEffects): RaftUpdate {

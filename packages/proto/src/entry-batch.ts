@@ -82,6 +82,18 @@ export function readEntryPrefix(bytes: Uint8Array, at: number): number {
   return ((bytes[at + 4]! << 24) | (bytes[at + 5]! << 16) | (bytes[at + 6]! << 8) | bytes[at + 7]!) >>> 0;
 }
 
+/** A batch in one buffer of its own, of entries that are already encoded. */
+export function joinEncodedEntries(encoded: readonly Uint8Array[]): EntryBatch {
+  const bytes = new Uint8Array(encoded.reduce((sum, { length }) => sum + ENTRY_PREFIX_BYTES + length, 0));
+  let at = 0;
+  for (const entry of encoded) {
+    writeEntryPrefix(bytes, at, entry.length);
+    bytes.set(entry, at + ENTRY_PREFIX_BYTES);
+    at += ENTRY_PREFIX_BYTES + entry.length;
+  }
+  return { pieces: [bytes], byteLength: bytes.length, count: encoded.length };
+}
+
 /** Writes a prefix over zero bytes. */
 function writeEntryPrefix(bytes: Uint8Array, at: number, length: number): void {
   bytes[at + 4] = length >>> 24;

@@ -13,6 +13,7 @@ export type RaftErrorCode =
   | "Unavailable"
   | "SnapOutOfDate"
   | "SnapshotTemporarilyUnavailable"
+  | "LogTemporarilyUnavailable"
   | "InvalidConfig"
   | "InvalidConfChange"
   | "InvalidMessage"

@@ -27,8 +27,9 @@ import { invalidMessage, RaftError } from "./errors.ts";
 import { applyConfChange } from "./membership.ts";
 import { checkMessage, isLocalMessage, isLocalMessageTarget, isResponseMessage } from "./message-type.ts";
 import { newRaft } from "./new-raft.ts";
-import { hardState, type Raft, softState } from "./raft.ts";
+import { hardState, isLeader, type Raft, softState } from "./raft.ts";
 import { buildReady, hasReady, type Ready, storageAppendResponse, storageApplyResponse, type Told } from "./ready.ts";
+import { bcastMissingEntries } from "./replication.ts";
 import { becomeFollower } from "./roles.ts";
 import { traceState } from "./state-trace.ts";
 import { type BasicStatus, basicStatus, type Inspection, inspect, type Status, status } from "./status.ts";
@@ -180,6 +181,11 @@ export class RawNode {
   reportUnreachable(id: NodeId): void {
     checkId("id", id);
     step(this.#raft, newMessage({ type: MessageType.MsgUnreachable, from: id }));
+  }
+
+  /** The storage has read entries for which it threw `LogTemporarilyUnavailable`. A leader sends them now. */
+  entriesAvailable(): void {
+    if (isLeader(this.#raft)) bcastMissingEntries(this.#raft);
   }
 
   /** What became of a snapshot sent to `id`: until told, the leader waits and sends it nothing. */

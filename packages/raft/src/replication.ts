@@ -57,6 +57,11 @@ export function bcastAppend(r: Raft): void {
   for (const peer of r.tracker.peers) if (peer.id !== r.id) maybeSendAppend(r, peer, true);
 }
 
+/** Sends every peer as many of the entries that it lacks as its window allows. */
+export function bcastMissingEntries(r: Raft): void {
+  for (const peer of r.tracker.peers) if (peer.id !== r.id) while (maybeSendAppend(r, peer, false));
+}
+
 /** Sends one append to `peer`, empty if need be. */
 export function sendAppend(r: Raft, peer: Progress): void {
   maybeSendAppend(r, peer, true);
@@ -72,7 +77,8 @@ export function maybeSendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean): 
   const prevTerm = r.log.termOrUndefined(prevIndex);
   if (prevTerm === undefined) return maybeSendSnapshot(r, peer);
   const entries = entriesFor(r, peer);
-  if (entries === undefined) return maybeSendSnapshot(r, peer);
+  if (entries === "Compacted") return maybeSendSnapshot(r, peer);
+  if (entries === "LogTemporarilyUnavailable") return false;
   if (entries.length === 0 && !sendIfEmpty) return false;
   const { committed } = r.log;
   const { trace } = r.config;
@@ -95,13 +101,14 @@ export function maybeSendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean): 
   return true;
 }
 
-/** What to append next: nothing while the window is full (an empty append still probes); undefined once compacted. */
-function entriesFor(r: Raft, peer: Progress): Entry[] | undefined {
+/** What to append next: nothing while the window is full (an empty append still probes); or why the log has nothing. */
+function entriesFor(r: Raft, peer: Progress): Entry[] | "Compacted" | "LogTemporarilyUnavailable" {
   if (peer.state === ProgressState.Replicate && peer.inflights.full()) return [];
   try {
     return r.log.entries(peer.next, r.config.maxSizePerMsg);
   } catch (error) {
-    if (hasCode(error, "Compacted")) return undefined;
+    if (hasCode(error, "Compacted")) return "Compacted";
+    if (hasCode(error, "LogTemporarilyUnavailable")) return "LogTemporarilyUnavailable";
     throw error;
   }
 }

@@ -13,6 +13,8 @@ export interface Storage {
   /**
    * Entries in [lo, hi), cut to a prefix of at most `maxSize` encoded bytes but holding at least one entry.
    * @throws RaftError `Compacted` if lo is compacted away, `Unavailable` if hi - 1 is past the end.
+   * @throws RaftError `LogTemporarilyUnavailable` while applied entries are read from disk. Only a leader asks for those,
+   * to send them; it asks again after the follower's next heartbeat, or `RawNode.entriesAvailable`.
    */
   entries(lo: Index, hi: Index, maxSize: number): Entry[];
 

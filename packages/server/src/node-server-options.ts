@@ -13,6 +13,8 @@ import { processLimitBytes } from "./member/node-memory.ts";
 const SEED_BYTES = 16;
 /** The largest share of its memory that a leader spends on entries for a lagging follower. */
 const LOG_MEMORY_SHARE = 0.25;
+/** Enough for a follower that reconnects at once, and for the entries that the dashboard shows. */
+const RESIDENT_LOG_BYTES = 256 * 1024;
 
 function autoCompactionOf({ autoCompaction }: Config): MemberOptions["autoCompaction"] {
   if (autoCompaction.mode !== "revision") return autoCompaction;
@@ -62,6 +64,7 @@ export function memberOptions(options: Config, id: bigint, logger: StructuredLog
     snapshotCount: options.snapshotCount,
     snapshotCatchUpEntries: options.snapshotCatchupEntries,
     maxLogBytes: Math.floor(LOG_MEMORY_SHARE * processLimitBytes(options.memoryLimitBytes)),
+    residentLogBytes: RESIDENT_LOG_BYTES,
     maxRequestBytes: options.maxRequestBytes,
     quotaBytes: options.quotaBackendBytes,
     backendBatchMs: options.backendBatchIntervalMs,

@@ -2,7 +2,7 @@
  * A member's storage as its event loop sees it: calls run in order, and each promise resolves when its work is durable.
  * It runs on the caller's thread (here) or on its own (node-storage-thread.ts).
  */
-import type { Entry, HardState, Snapshot } from "@quorate/proto";
+import type { Entry, EntryBatch, HardState, Snapshot } from "@quorate/proto";
 import type { MemberStorage, Restored } from "./member-storage.ts";
 import { encodeBatch } from "./wal/batch.ts";
 import type { WalStats } from "./wal/wal.ts";
@@ -20,6 +20,8 @@ export type DurableStorage = {
    * afterwards.
    */
   readonly saveSnapshot: (snapshot: Snapshot) => Promise<void>;
+  /** Reads some entries of [lo, hi), from `lo` on; undefined if they cannot be read. */
+  readonly read: (lo: number, hi: number) => Promise<EntryBatch | undefined>;
   readonly release: (index: number) => Promise<void>;
   /** Makes writes that wait on a full disk fail, so that a member can stop. None of them was acknowledged. */
   readonly endWaits?: () => void;
@@ -42,6 +44,7 @@ export function directStorage(storage: MemberStorage): DurableStorage {
     restored: storage.restored,
     save: (hardState, entries, mustSync) => settled(() => storage.append(encodeBatch(hardState, entries, mustSync))),
     saveSnapshot: (snapshot) => settled(() => storage.saveSnapshot(snapshot)),
+    read: (lo, hi) => Promise.resolve(storage.read(lo, hi)),
     release: (index) => settled(() => storage.release(index)),
     stats: () => storage.stats,
     close: () => settled(() => storage.close()),

@@ -3,7 +3,7 @@
  * lone commit index waits for the next write. The host decides how a request reaches the thread.
  */
 import { type Cancel, RingQueue, type Timers } from "@quorate/base";
-import { type Entry, encodeSnapshot, type HardState, type Snapshot } from "@quorate/proto";
+import { type Entry, type EntryBatch, encodeSnapshot, type HardState, type Snapshot } from "@quorate/proto";
 import type { LogWorkReply } from "./log-work.ts";
 import type { StorageRequest } from "./storage-protocol.ts";
 import { encodeBatch } from "./wal/batch.ts";
@@ -33,6 +33,8 @@ export class LogRequests {
   readonly #pending = new RingQueue<Pending>(MAX_PENDING_REQUESTS);
   /** Snapshots in progress. Later requests may complete before them. */
   readonly #snapshots = new Map<number, Pending>();
+  /** The results of reads that are not reported as done yet. */
+  readonly #reads = new Map<number, EntryBatch | undefined>();
   #lastId = 0;
   /** A HardState that nobody waits for, kept until something else wakes the thread. */
   #deferredState: HardState | undefined;
@@ -73,6 +75,17 @@ export class LogRequests {
     this.#request({ kind: "saveSnapshot", snapshot: head, data: snapshot.data }, { done, failed });
   }
 
+  /** Reads some entries of [lo, hi), from `lo` on; undefined if they cannot be read. */
+  read(lo: number, hi: number, use: (batch: EntryBatch | undefined) => void, failed: Failed = ignore): void {
+    const id = this.#lastId + 1;
+    const done = (): void => {
+      const batch = this.#reads.get(id);
+      this.#reads.delete(id);
+      use(batch);
+    };
+    this.#request({ kind: "read", lo, hi }, { done, failed });
+  }
+
   release(index: number, done: Done = ignore, failed: Failed = ignore): void {
     this.#request({ kind: "release", index }, { done, failed });
   }
@@ -84,8 +97,10 @@ export class LogRequests {
   }
 
   /** Handles a reply of the thread. */
-  take({ kind, id }: LogWorkReply): void {
-    if (kind === "done") {
+  take(reply: LogWorkReply): void {
+    const { id } = reply;
+    if (reply.kind === "read") return void this.#reads.set(id, reply.batch);
+    if (reply.kind === "done") {
       while ((this.#pending.peek()?.id ?? Number.POSITIVE_INFINITY) <= id) this.#pending.shift()?.done();
       return;
     }

@@ -6,7 +6,7 @@
 import { freeBytes } from "@quorate/base";
 import { decodeSnapshot } from "@quorate/proto";
 import type { MemberStorage } from "./member-storage.ts";
-import type { StorageRequest } from "./storage-protocol.ts";
+import type { ReadReply, StorageRequest } from "./storage-protocol.ts";
 import type { WalBatch } from "./wal/batch.ts";
 
 /** One disk operation: `write`, then `sync`, then `done` to report it. */
@@ -18,6 +18,7 @@ export type DiskStep = {
 };
 
 export type LogWorkReply =
+  | ReadReply
   /** Every request up to `id` is done, except snapshots that are still being written. */
   | { readonly kind: "done"; readonly id: number }
   | { readonly kind: "snapshotSaved"; readonly id: number; readonly seconds: number };
@@ -109,6 +110,10 @@ export class LogWork {
     switch (request.kind) {
       case "saveSnapshot":
         return { ...step, sync: undefined, write: () => this.#beginSnapshot(request) };
+      case "read": {
+        const { id, lo, hi } = request;
+        return { ...step, sync: () => this.#reply({ kind: "read", id, batch: this.#storage.read(lo, hi) }) };
+      }
       case "release":
         return { ...step, sync: () => this.#storage.release(request.index) };
       case "close":

@@ -2,8 +2,8 @@
  * A member's log and snapshots, opened together and kept consistent. Synchronous over the Disk port: servers run it on
  * its own thread (node-storage-thread.ts), tests and simulators directly.
  */
-import { type Disk, freeBytes, hasCode, type Logger } from "@quorate/base";
-import type { Entry, HardState, Snapshot, WalSnapshot } from "@quorate/proto";
+import { type Disk, freeBytes, hasCode, type Logger, messageOf } from "@quorate/base";
+import type { Entry, EntryBatch, HardState, Snapshot, WalSnapshot } from "@quorate/proto";
 import { type DataDir, hasWal, prepareDataDir } from "./data-dir.ts";
 import { noSnapshot } from "./errors.ts";
 import { parseSnapFileName } from "./snap/snap-file.ts";
@@ -37,11 +37,13 @@ export class MemberStorage {
   readonly #wal: Wal;
   readonly #snapshotter: Snapshotter;
   readonly #keepSnapshots: number | undefined;
+  readonly #logger: Logger;
 
   /** Opens or starts the storage in a directory. @throws StorageError. */
   constructor(disk: Disk, options: MemberStorageOptions) {
     const { dir, metadata, logger } = options;
     this.#keepSnapshots = options.keepSnapshots;
+    this.#logger = logger;
     prepareDataDir(disk, dir);
     this.#snapshotter = new Snapshotter(disk, dir.snap, logger);
     this.#snapshotter.cleanTemporary();
@@ -70,6 +72,16 @@ export class MemberStorage {
 
   sync(): void {
     this.#wal.sync();
+  }
+
+  /** Reads some entries of [lo, hi), from `lo` on. Undefined if they cannot be read: a snapshot can replace them. */
+  read(lo: number, hi: number): EntryBatch | undefined {
+    try {
+      return this.#wal.read(lo, hi);
+    } catch (error) {
+      this.#logger.warn(`cannot read entry ${lo} for a follower, which will get a snapshot: ${messageOf(error)}`);
+      return undefined;
+    }
   }
 
   /** The file first, then the record that refers to it: a record without its file would make the log unusable. */

@@ -100,6 +100,7 @@ class StorageThread {
       save: (hardState, entries, mustSync) =>
         new Promise((resolve, reject) => requests.save(hardState, entries, mustSync, resolve, reject)),
       saveSnapshot: (snapshot) => new Promise((resolve, reject) => requests.saveSnapshot(snapshot, resolve, reject)),
+      read: (lo, hi) => new Promise((resolve, reject) => requests.read(lo, hi, resolve, reject)),
       release: (index) => new Promise((resolve, reject) => requests.release(index, resolve, reject)),
       endWaits: () => {
         Atomics.store(this.#signal, 1, 1);
@@ -133,6 +134,9 @@ class StorageThread {
     switch (reply.kind) {
       case "opened":
         this.#settleOpened?.resolve(reply.restored);
+        return;
+      case "read":
+        this.#requests.take(reply);
         return;
       case "snapshotSaved":
         this.#stats = reply.stats;

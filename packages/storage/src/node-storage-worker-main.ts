@@ -50,8 +50,12 @@ function main(port: MessagePort, init: StorageThreadInit): void {
 /** The memory of the entries, which is transferred because this thread does not need it. */
 function buffersOf({ entries }: Restored): ArrayBuffer[] {
   const buffers = new Set<ArrayBuffer>();
-  for (const { data } of entries) if (data !== undefined && data.length > 0) buffers.add(data.buffer as ArrayBuffer);
+  for (const { data } of entries) if (data !== undefined && data.length > 0) buffers.add(bufferOf(data));
   return [...buffers];
+}
+
+function bufferOf(bytes: Uint8Array): ArrayBuffer {
+  return bytes.buffer as ArrayBuffer;
 }
 
 function serve(
@@ -66,6 +70,7 @@ function serve(
     () => performance.now(),
     (done) => {
       const { stats } = storage;
+      if (done.kind === "read") return port.postMessage(done, done.batch?.pieces.map(bufferOf));
       if (done.kind === "snapshotSaved") return reply({ ...done, stats });
       const { write, sync } = times.take();
       reply([done.id, write, sync, stats.fsyncs, stats.bytes, stats.entries, stats.saves]);

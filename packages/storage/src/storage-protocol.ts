@@ -1,4 +1,5 @@
 /** The messages between the storage thread and its owner. Plain data, cloned or transferred. */
+import type { EntryBatch } from "@quorate/proto";
 import type { DataDir } from "./data-dir.ts";
 import type { StorageErrorCode } from "./errors.ts";
 import type { Restored } from "./member-storage.ts";
@@ -28,6 +29,7 @@ export type StorageRequest =
       readonly snapshot: Uint8Array;
       readonly data: Uint8Array | undefined;
     }
+  | { readonly id: number; readonly kind: "read"; readonly lo: number; readonly hi: number }
   | { readonly id: number; readonly kind: "release"; readonly index: number }
   | { readonly id: number; readonly kind: "close" };
 
@@ -45,7 +47,11 @@ export type DoneReply = [
   saves: number,
 ];
 
+/** The result of a read. It comes before the reply that counts the request as done. */
+export type ReadReply = { readonly kind: "read"; readonly id: number; readonly batch: EntryBatch | undefined };
+
 export type StorageReply =
+  | ReadReply
   | { readonly kind: "opened"; readonly restored: Restored }
   | DoneReply
   /** The snapshot of this request is durable. */

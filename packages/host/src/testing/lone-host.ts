@@ -49,6 +49,7 @@ export class LoneHost {
         save: (_state, entries, mustSync, done) =>
           this.#write(`save ${entries.length}${mustSync ? " synced" : ""}`, done),
         saveSnapshot: ({ metadata }, done) => this.#write(`save snapshot ${metadata.index}`, done),
+        read: (_lo, _hi, use) => use(undefined),
         release: (index) => void this.noted.push(`release ${index}`),
       },
       peers: {

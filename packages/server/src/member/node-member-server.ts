@@ -417,7 +417,7 @@ function partsOf(options: MemberServerOptions, opened: OpenedMember, deps: Membe
     options.member,
     { ...start, backend: state.backend },
     {
-      log: withCallbacks(storage, fail),
+      log: { ...withCallbacks(storage, fail), read: (lo, hi, use) => void storage.read(lo, hi).then(use).catch(fail) },
       peers: links,
       backends,
       now: () => performance.now(),

@@ -229,6 +229,7 @@ export class SimMember {
       preVote: settings.preVote,
       snapshotCount: settings.snapshotCount,
       snapshotCatchUpEntries: settings.catchUpEntries,
+      residentLogBytes: settings.residentLogBytes,
       maxRequestBytes: 1_572_864,
       quotaBytes: settings.quotaBytes ?? Number.POSITIVE_INFINITY,
       backendBatchMs: settings.backendBatchMs,

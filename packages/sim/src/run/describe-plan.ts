@@ -44,6 +44,7 @@ function describeMember({ member }: SimOptions): string[] {
     member.autoCompactionMs === undefined ? "" : `compaction every ${member.autoCompactionMs} ms`,
     member.memoryBytes === undefined ? "" : `memory ${kib(member.memoryBytes)}, automatic defragmentation`,
     member.snapshotBytes === undefined ? "" : `a snapshot after ${counted(member.snapshotBytes, "byte")}`,
+    member.residentLogBytes === undefined ? "" : `${counted(member.residentLogBytes, "byte")} of the log in memory`,
     member.backendDeferMs === undefined ? "" : `small commits wait ${member.backendDeferMs} ms`,
     member.corruptCheckMs === undefined ? "" : `corruption checks every ${member.corruptCheckMs} ms`,
     member.autoRepair === true ? "automatic repair" : "",

@@ -111,6 +111,7 @@ function drawMember(prng: Prng, mix: Mix): MemberSettings {
     quotaBytes: rare.chance(0.04) ? rare.pick([128, 256, 512]) * KIB : undefined,
     memoryBytes: rare.chance(0.3) ? rare.pick([16, 64, 16_384, 16_384]) * KIB : undefined,
     snapshotBytes: prng.fork("snapshotBytes").pick([undefined, undefined, 500, 4_000, 30_000]),
+    residentLogBytes: prng.fork("residentLog").pick([undefined, 0, 0, 2_000]),
     tokens: prng.fork("tokens").pick(TOKEN_KINDS),
     protectsLostDisks: prng.fork("lostDisks").chance(0.8),
     corruptCheckMs: drawCorruptCheck(prng.fork("corruptCheck"), mix),

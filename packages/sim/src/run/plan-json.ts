@@ -51,6 +51,7 @@ const MEMBER = {
   autoCompactionMs: optional(whole),
   quotaBytes: optional(whole),
   snapshotBytes: optional(whole),
+  residentLogBytes: optional(whole),
   memoryBytes: optional(whole),
   tokens: optional(oneOf(TOKEN_KINDS)),
   protectsLostDisks: optional(flag),

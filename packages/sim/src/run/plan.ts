@@ -121,6 +121,8 @@ export type MemberSettings = {
   readonly sliceUnits: number | undefined;
   /** The byte bounds of the in-memory raft log derive from it; undefined for the default. */
   readonly snapshotBytes?: number | undefined;
+  /** The tail of the raft log that stays in memory; undefined for all of it. */
+  readonly residentLogBytes?: number | undefined;
   readonly checkpointIntervalMs: number | undefined;
   readonly autoCompactionMs: number | undefined;
   readonly quotaBytes: number | undefined;

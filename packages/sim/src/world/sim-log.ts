@@ -4,6 +4,7 @@
  * finds any of these. Everything happens in events of the timeline, never within a call from outside.
  */
 import { type Logger, type Prng, silentLogger } from "@quorate/base";
+import type { EntryBatch } from "@quorate/proto";
 import type { DurableLog } from "@quorate/raft";
 import {
   type DiskStep,
@@ -82,6 +83,10 @@ export class SimLog implements DurableLog {
   /** What was asked for and is not done. */
   get pending(): number {
     return this.#requests.pending;
+  }
+
+  read(lo: number, hi: number, use: (batch: EntryBatch | undefined) => void): void {
+    this.#requests.read(lo, hi, use);
   }
 
   /** A durable snapshot covers everything up to `index`: lets go of older segments and snapshots. */

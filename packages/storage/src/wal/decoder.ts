@@ -25,7 +25,7 @@ export type DecodeOptions = {
   /** Only the last segment may end torn. */
   readonly isLast: boolean;
   /** Takes each record in order. `data` is a view of `bytes`. May throw to refuse it. */
-  readonly visit: (record: Record, offset: number) => void;
+  readonly visit: (record: Record, offset: number, end: number) => void;
 };
 
 /** Where the valid data of a segment ends. */
@@ -41,7 +41,7 @@ export function decodeSegment(options: DecodeOptions): Decoded {
       frame.kind === "record" ? chainProblem(frame.record, crc) : frame.kind === "bad" ? frame.problem : undefined;
     if (frame.kind === "record" && problem === undefined) {
       crc = frame.record.crc;
-      visit(frame.record, at);
+      visit(frame.record, at, frame.end);
       at = frame.end;
       continue;
     }

@@ -17,6 +17,7 @@ import {
 } from "@quorate/proto";
 import { corrupt, StorageError } from "../errors.ts";
 import { committedAfter, decodeSegment, isZero } from "./decoder.ts";
+import { Extents } from "./extents.ts";
 import { RecordType } from "./record.ts";
 import { isGapless, listSegments, type SegmentName, searchIndex } from "./segment.ts";
 
@@ -42,6 +43,7 @@ export type WalRead = WalContent & {
   readonly torn: boolean;
   /** Snapshots that were recorded and that the log can be opened at, in order. */
   readonly snapshots: readonly WalSnapshot[];
+  readonly extents: Extents;
 };
 
 /**
@@ -60,15 +62,20 @@ export function readWal(disk: Disk, dir: string, start: WalSnapshot | undefined)
   let torn = false;
   let lastBytes: Uint8Array = new Uint8Array(0);
   const snapshots: WalSnapshot[] = [];
+  const extents = new Extents();
   needed.forEach(({ name, sequence }, i) => {
     const known = state.snapshots.length;
     const path = `${dir}/${name}`;
     const { bytes, zerosFrom } = readWhole(disk, path);
     const isLast = i === needed.length - 1;
     let hasHead = false;
-    const visit = (record: Record, offset: number): void => {
+    let crcBefore = 0;
+    const visit = (record: Record, offset: number, end: number): void => {
       hasHead ||= record.type === RecordType.Metadata;
-      state.take(record, path, offset);
+      const index = state.take(record, path, offset);
+      if (index !== undefined)
+        extents.add({ segment: name, start: offset, end, crc: crcBefore, firstIndex: index, lastIndex: index });
+      crcBefore = record.crc;
     };
     const decoded = decodeSegment({ path, bytes, zerosFrom, previousCrc: crc, isLast, visit });
     // A segment gets its name once its head is durable: no crash tears that.
@@ -82,7 +89,7 @@ export function readWal(disk: Disk, dir: string, start: WalSnapshot | undefined)
     const isFound = ({ index }: WalSnapshot): boolean => (all[searchIndex(all, index)]?.sequence ?? 0) <= sequence;
     snapshots.push(...state.snapshots.slice(known).filter(isFound));
   });
-  return { ...state.finish(dir), segments: all, lastBytes, crc: crc ?? 0, torn, snapshots };
+  return { ...state.finish(dir), segments: all, lastBytes, crc: crc ?? 0, torn, snapshots, extents };
 }
 
 /** Collects the records of a log in order. */
@@ -102,9 +109,17 @@ class ReadState {
     this.#start = start;
   }
 
-  take(record: Record, path: string, offset: number): void {
+  /** Returns the index of a record that is an entry. */
+  take(record: Record, path: string, offset: number): number | undefined {
     try {
-      this.#take(record, path, offset);
+      const data = record.data ?? new Uint8Array(0);
+      if (record.type === RecordType.Entry) {
+        const entry = decodeEntry(data);
+        this.#takeEntry(entry, path, offset);
+        return entry.index;
+      }
+      this.#takeOther(record.type, data, path, offset);
+      return undefined;
     } catch (error) {
       if (error instanceof ProtoError) throw corrupt(path, offset, error.message);
       throw error;
@@ -128,12 +143,8 @@ class ReadState {
     return { metadata: this.#metadata, hardState: this.#hardState, entries: this.#entries };
   }
 
-  #take(record: Record, path: string, offset: number): void {
-    const data = record.data ?? new Uint8Array(0);
-    switch (record.type) {
-      case RecordType.Entry:
-        this.#takeEntry(decodeEntry(data), path, offset);
-        return;
+  #takeOther(type: number, data: Uint8Array, path: string, offset: number): void {
+    switch (type) {
       case RecordType.State:
         this.#takeState(decodeHardState(data), path, offset);
         return;

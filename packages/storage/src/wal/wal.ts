@@ -10,6 +10,7 @@ import { assert, type Disk, type DiskFile, messageOf } from "@quorate/base";
 import {
   decodeHardState,
   type Entry,
+  type EntryBatch,
   encodeHardState,
   encodeWalSnapshot,
   type HardState,
@@ -20,6 +21,7 @@ import { parentOf } from "../data-dir.ts";
 import { StorageError } from "../errors.ts";
 import { encodeBatch, type WalBatch } from "./batch.ts";
 import { WalEncoder } from "./encoder.ts";
+import { Extents, readExtent } from "./extents.ts";
 import { readWal, type WalContent, type WalRead } from "./reader.ts";
 import { RecordType } from "./record.ts";
 import { SEGMENT_SIZE_BYTES, type SegmentName, segmentName } from "./segment.ts";
@@ -51,6 +53,7 @@ export class Wal {
   readonly #encoder: WalEncoder;
   readonly #spare: SpareSegment;
   readonly #zeros: ZeroWriter;
+  readonly #extents: Extents;
   #segments: SegmentName[];
   #file: DiskFile;
   /** Where the next frame goes; a multiple of 8. */
@@ -78,6 +81,7 @@ export class Wal {
     metadata: Uint8Array;
     crc: number;
     segments: SegmentName[];
+    extents: Extents;
     file: DiskFile;
     offset: number;
     preparedTo: number;
@@ -91,6 +95,7 @@ export class Wal {
     this.#metadata = init.metadata;
     this.#encoder = new WalEncoder(init.crc);
     this.#segments = init.segments;
+    this.#extents = init.extents;
     this.#file = init.file;
     this.#offset = init.offset;
     this.#preparedTo = init.preparedTo;
@@ -128,6 +133,7 @@ export class Wal {
       metadata,
       crc: encoder.crc,
       segments: [first],
+      extents: new Extents(),
       file,
       offset: head.length,
       preparedTo,
@@ -164,6 +170,7 @@ export class Wal {
       metadata: read.metadata,
       crc: read.crc,
       segments: [...read.segments],
+      extents: read.extents,
       file,
       offset: read.lastBytes.length,
       preparedTo: read.lastBytes.length,
@@ -183,19 +190,41 @@ export class Wal {
   /** Appends a batch in one write, and syncs if it must. Cuts the segment afterwards if it is full. */
   append(batch: WalBatch): void {
     this.#guard(() => {
+      const { firstIndex, lastIndex } = batch;
+      const start = this.#offset;
+      const { crc } = this.#encoder;
       // Entries that are replaced are no longer on disk for sure.
-      if (batch.firstIndex !== undefined) this.#durableIndex = Math.min(this.#durableIndex, batch.firstIndex - 1);
+      if (firstIndex !== undefined) this.#durableIndex = Math.min(this.#durableIndex, firstIndex - 1);
       this.#encoder.addEntries(batch.bytes.subarray(0, batch.bytes.length - (batch.state?.length ?? 0)));
       if (batch.state !== undefined) this.#encoder.add(RecordType.State, this.#holdBackCommit(batch.state));
-      this.#lastIndex = batch.lastIndex ?? this.#lastIndex;
+      this.#lastIndex = lastIndex ?? this.#lastIndex;
       this.#state = batch.state ?? this.#state;
       if (batch.entryCount > 0) this.#wasLastWriteLong = batch.bytes.length >= LONG_WRITE_BYTES;
       this.stats.saves++;
       this.stats.entries += batch.entryCount;
       this.#writeOut();
+      if (firstIndex !== undefined && lastIndex !== undefined)
+        this.#extents.add({ segment: this.#current.name, start, end: this.#offset, crc, firstIndex, lastIndex });
       if (this.#offset >= this.#segmentSize) this.#cut();
       else if (batch.mustSync) this.#datasync();
     });
+  }
+
+  /**
+   * Reads entries again, from `lo` on and before `hi`: about half a megabyte, and at least one. Undefined if their
+   * segment was released. A failure does not poison the log. @throws StorageError `Corrupt`, `IoFailed`; ProtoError.
+   */
+  read(lo: number, hi: number): EntryBatch | undefined {
+    const extent = this.#extents.find(lo);
+    if (extent === undefined) return undefined;
+    // Its lock may keep other handles from reading it.
+    if (extent.segment === this.#current.name) return readExtent(this.#file, extent, lo, hi);
+    const file = this.#disk.open(`${this.#dir}/${extent.segment}`, "read");
+    try {
+      return readExtent(file, extent, lo, hi);
+    } finally {
+      file.close();
+    }
   }
 
   /** Records that a snapshot is on disk. Always synced: the log before it may be deleted from here on. */
@@ -223,6 +252,7 @@ export class Wal {
       for (let i = 0; i < count; i++) {
         const oldest = this.#segments.shift();
         assert(oldest !== undefined, "segments that are needed stay");
+        this.#extents.remove(oldest.name);
         this.#disk.remove(`${this.#dir}/${oldest.name}`);
         // One by one: a later removal that survives a crash without an earlier one would leave a gap.
         this.#disk.syncDir(this.#dir);
@@ -264,6 +294,12 @@ export class Wal {
     this.#file.close();
   }
 
+  get #current(): SegmentName {
+    const last = this.#segments[this.#segments.length - 1];
+    assert(last !== undefined, "there is always a segment");
+    return last;
+  }
+
   #writeOut(): void {
     const frames = this.#encoder.take();
     this.#file.write(frames, this.#offset);
@@ -300,9 +336,7 @@ export class Wal {
     this.stats.fsyncs++;
     this.#durableIndex = this.#lastIndex;
     this.#isCommitHeldBack = false;
-    const last = this.#segments[this.#segments.length - 1];
-    assert(last !== undefined, "there is always a segment");
-    const next = segmentName(last.sequence + 1, this.#lastIndex + 1);
+    const next = segmentName(this.#current.sequence + 1, this.#lastIndex + 1);
     this.#encoder.add(RecordType.Crc, undefined);
     this.#encoder.add(RecordType.Metadata, this.#metadata);
     if (this.#state !== undefined) this.#encoder.add(RecordType.State, this.#state);

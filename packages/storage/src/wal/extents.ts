@@ -1,0 +1,75 @@
+/**
+ * Where the log's entries are in its segments, so that they can be read again while it is open. An extent is a range of
+ * one segment with consecutive entries. Other records lie between them, and so may entries that were replaced.
+ */
+import { crc32c, type DiskFile } from "@quorate/base";
+import { decodeEntry, type EntryBatch, joinEncodedEntries } from "@quorate/proto";
+import { corrupt } from "../errors.ts";
+import { RecordType, readFrame } from "./record.ts";
+
+/** An extent is read at once, between two appends. Only a single larger append makes a larger one. */
+const EXTENT_BYTES = 512 * 1024;
+
+export type Extent = {
+  readonly segment: string;
+  readonly start: number;
+  end: number;
+  /** The CRC chain before `start`. */
+  readonly crc: number;
+  readonly firstIndex: number;
+  lastIndex: number;
+};
+
+export class Extents {
+  /** By ascending index, without overlaps. */
+  #extents: Extent[] = [];
+
+  /** Takes over the extent of newly written entries. They replace all entries from their first index on. */
+  add(added: Extent): void {
+    const extents = this.#extents;
+    while ((extents.at(-1)?.firstIndex ?? 0) >= added.firstIndex && extents.length > 0) extents.pop();
+    const last = extents.at(-1);
+    if (last !== undefined) last.lastIndex = Math.min(last.lastIndex, added.firstIndex - 1);
+    const isNext = last?.segment === added.segment && last.lastIndex + 1 === added.firstIndex;
+    if (isNext && added.end - last.start <= EXTENT_BYTES) {
+      last.end = added.end;
+      last.lastIndex = added.lastIndex;
+    } else extents.push(added);
+  }
+
+  find(index: number): Extent | undefined {
+    return this.#extents.findLast(({ firstIndex, lastIndex }) => firstIndex <= index && index <= lastIndex);
+  }
+
+  /** Forgets the entries of a segment that was removed. */
+  remove(segment: string): void {
+    this.#extents = this.#extents.filter((extent) => extent.segment !== segment);
+  }
+}
+
+/**
+ * Reads the entries of [lo, hi) that are in the extent, which holds `lo`.
+ * @throws StorageError `Corrupt`, `IoFailed`; ProtoError.
+ */
+export function readExtent(file: DiskFile, extent: Extent, lo: number, hi: number): EntryBatch {
+  const { start, firstIndex, lastIndex } = extent;
+  const bytes = new Uint8Array(extent.end - start);
+  file.read(bytes, start);
+  const encoded: Uint8Array[] = [];
+  for (let at = 0, { crc } = extent; at < bytes.length; ) {
+    const frame = readFrame(bytes, at);
+    if (frame.kind !== "record") throw corrupt(file.path, start + at, "a record is gone");
+    const { type, data = new Uint8Array(0) } = frame.record;
+    crc = crc32c(data, crc);
+    if (crc !== frame.record.crc) throw corrupt(file.path, start + at, "the checksum does not match");
+    if (type === RecordType.Entry) {
+      const position = decodeEntry(data).index - firstIndex;
+      if (position < 0 || position > encoded.length) throw corrupt(file.path, start + at, "an entry is out of order");
+      encoded.length = position;
+      encoded.push(data);
+    }
+    at = frame.end;
+  }
+  if (firstIndex + encoded.length <= lastIndex) throw corrupt(file.path, start, `entry ${lastIndex} is gone`);
+  return joinEncodedEntries(encoded.slice(lo - firstIndex, Math.min(hi, lastIndex + 1) - firstIndex));
+}
