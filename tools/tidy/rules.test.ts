@@ -125,6 +125,12 @@ describe("tools/tidy", () => {
       body: "export const r = Math.random();\n",
       want: "Math.random: draw from a seeded Prng",
     },
+    {
+      rule: "a property without a seed",
+      path: STORAGE,
+      body: "fc.assert(fc.property(a, f), { numRuns: 9 });\nfc.assert(fc.property(a, f), { seed });\n",
+      want: "give fast-check the seed of withSeed",
+    },
     { rule: "console", path: STORAGE, body: "console.log(1);\n", want: "console.: log through the Logger port" },
     {
       rule: "process.exit",

@@ -1,6 +1,6 @@
 /**
- * The rules that no general linter knows: layers, the `node-` prefix, file and comment length, banned words, file
- * headers, dead files. Each rule takes files and returns findings; nothing here reads the disk.
+ * The rules that no general linter knows: layers, the `node-` prefix, file and comment length, banned words, seeds,
+ * file headers, dead files. Each rule takes files and returns findings; nothing here reads the disk.
  */
 import { MAY_IMPORT, PURE_FOLDER, PURE_PACKAGES, TESTS_MAY_IMPORT } from "./layers.ts";
 import { importsOf, lineAt, type SourceFile } from "./source-file.ts";
@@ -22,6 +22,7 @@ export function checkFiles(files: readonly SourceFile[]): Finding[] {
     ...checkHost(file),
     ...checkNodePrefix(file),
     ...checkBanned(file),
+    ...checkSeeds(file),
     ...checkShape(file),
     ...checkCommentWidth(file),
   ]);
@@ -120,6 +121,23 @@ function checkBanned(file: SourceFile): Finding[] {
       message: `${match[0]}: ${message}`,
     })),
   );
+}
+
+/** Without a seed fast-check draws its own, which SEED does not fix. */
+function checkSeeds({ path, code }: SourceFile): Finding[] {
+  return [...code.matchAll(/\bfc\.(?:assert|check|sample)\(/g)]
+    .filter((match) => !/\bseed\b/.test(argumentsAt(code, match.index + match[0].length)))
+    .map((match) => ({ path, line: lineAt(code, match.index), message: "give fast-check the seed of withSeed" }));
+}
+
+/** The code from `start`, which follows an opening parenthesis, to the one that closes it. */
+function argumentsAt(code: string, start: number): string {
+  let end = start;
+  for (let depth = 1; depth > 0 && end < code.length; end++) {
+    if (code[end] === "(") depth++;
+    if (code[end] === ")") depth--;
+  }
+  return code.slice(start, end);
 }
 
 /** Length, header comment, ASCII, dated to-dos. */

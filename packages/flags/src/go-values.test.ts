@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { withSeed } from "@quorate/testkit";
 import fc from "fast-check";
 import { bareText, formatGoDuration, parseGoBool, parseGoDuration, parseGoInt } from "./go-values.ts";
 
@@ -80,7 +81,12 @@ describe("flags/go-values", () => {
   });
 
   it("reads back every whole number that it is given", () => {
-    fc.assert(fc.property(fc.maxSafeInteger(), (n) => assert.deepEqual(parseGoInt(`${n}`, anySign), { value: n })));
+    withSeed("go-values", ({ seed }) => {
+      fc.assert(
+        fc.property(fc.maxSafeInteger(), (n) => assert.deepEqual(parseGoInt(`${n}`, anySign), { value: n })),
+        { seed },
+      );
+    });
   });
 
   for (const [text, ms] of [
@@ -128,12 +134,15 @@ describe("flags/go-values", () => {
   }
 
   it("reads back the durations that it prints", () => {
-    fc.assert(
-      fc.property(fc.integer({ min: 0, max: 1e9 }), (ms) => {
-        const read = parseGoDuration(formatGoDuration(ms));
-        assert.ok("value" in read);
-        assert.ok(Math.abs(read.value - ms) < 1e-3, `${ms} became ${read.value}`);
-      }),
-    );
+    withSeed("go-values", ({ seed }) => {
+      fc.assert(
+        fc.property(fc.integer({ min: 0, max: 1e9 }), (ms) => {
+          const read = parseGoDuration(formatGoDuration(ms));
+          assert.ok("value" in read);
+          assert.ok(Math.abs(read.value - ms) < 1e-3, `${ms} became ${read.value}`);
+        }),
+        { seed },
+      );
+    });
   });
 });

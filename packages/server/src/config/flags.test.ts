@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { environmentName } from "@quorate/flags";
+import { withSeed } from "@quorate/testkit";
 import fc from "fast-check";
 import { parseYaml } from "./file/node-yaml.ts";
 import type { FlagSpec } from "./flag-spec.ts";
@@ -80,20 +81,22 @@ describe("server/config/flags", () => {
       fc.constantFrom(...flagSpellings().map((name) => environmentName("ETCD", name))),
       fc.string(),
     );
-    fc.assert(
-      fc.property(
-        fc.array(word, { maxLength: 6 }),
-        fc.array(variable, { maxLength: 2 }),
-        fc.json(),
-        (argv, env, text) => {
-          const reading = readConfig(argv, Object.fromEntries(env), hostWith(text));
-          if (reading.kind === "refuse") {
-            assert.ok(reading.message.length > 0);
-            assert.ok(reading.exitCode === 1 || reading.exitCode === 2);
-          }
-        },
-      ),
-      { numRuns: 300 },
-    );
+    withSeed("config/flags.test", ({ seed }) => {
+      fc.assert(
+        fc.property(
+          fc.array(word, { maxLength: 6 }),
+          fc.array(variable, { maxLength: 2 }),
+          fc.json(),
+          (argv, env, text) => {
+            const reading = readConfig(argv, Object.fromEntries(env), hostWith(text));
+            if (reading.kind === "refuse") {
+              assert.ok(reading.message.length > 0);
+              assert.ok(reading.exitCode === 1 || reading.exitCode === 2);
+            }
+          },
+        ),
+        { seed, numRuns: 300 },
+      );
+    });
   });
 });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { withSeed } from "@quorate/testkit";
 import fc from "fast-check";
 import { formatNumber } from "./exposition.ts";
 import { exponentialBounds, Histogram } from "./histogram.ts";
@@ -7,23 +8,26 @@ import { exponentialBounds, Histogram } from "./histogram.ts";
 describe("telemetry/histogram", () => {
   it("counts values into the same buckets as a naive model", () => {
     const bounds = [-1, 0, 0.5, 3, 100];
-    fc.assert(
-      fc.property(
-        fc.array(fc.oneof(fc.constantFrom(...bounds), fc.double({ noNaN: true, min: -5, max: 200 }))),
-        (values) => {
-          const histogram = new Histogram(bounds);
-          for (const value of values) histogram.observe(value);
-          const edges = [Number.NEGATIVE_INFINITY, ...bounds, Number.POSITIVE_INFINITY];
-          const expected = edges.slice(1).map((edge, i) => values.filter((v) => v > edges[i]! && v <= edge).length);
-          assert.deepEqual(Array.from(histogram.counts), expected);
-          assert.equal(histogram.count, values.length);
-          assert.equal(
-            histogram.sum,
-            values.reduce((sum, value) => sum + value, 0),
-          );
-        },
-      ),
-    );
+    withSeed("metrics/histogram", ({ seed }) => {
+      fc.assert(
+        fc.property(
+          fc.array(fc.oneof(fc.constantFrom(...bounds), fc.double({ noNaN: true, min: -5, max: 200 }))),
+          (values) => {
+            const histogram = new Histogram(bounds);
+            for (const value of values) histogram.observe(value);
+            const edges = [Number.NEGATIVE_INFINITY, ...bounds, Number.POSITIVE_INFINITY];
+            const expected = edges.slice(1).map((edge, i) => values.filter((v) => v > edges[i]! && v <= edge).length);
+            assert.deepEqual(Array.from(histogram.counts), expected);
+            assert.equal(histogram.count, values.length);
+            assert.equal(
+              histogram.sum,
+              values.reduce((sum, value) => sum + value, 0),
+            );
+          },
+        ),
+        { seed },
+      );
+    });
   });
 
   it("counts values above all bounds, and NaN", () => {
