@@ -5,6 +5,7 @@
  *
  *     npm test                     all
  *     npm run test:unit            only unit tests (see `isUnitTest`); takes the same arguments
+ *     npm test -- --node-dependent only files that can depend on the version of Node (see node-version.ts)
  *     npm test -- raft wal         files whose path contains one of the words
  *     npm test -- --name=restart   tests whose name matches the pattern
  *     npm test -- --seed=7         sets SEED for every randomized test
@@ -17,11 +18,13 @@ import { join, relative, sep } from "node:path";
 import { run } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
+import { dependsOnNodeVersion } from "./node-version.ts";
 import { Patience } from "./patience.ts";
 import { toSourceLines } from "./source-lines.ts";
 import { TestReport } from "./test-report.ts";
+import { IN_PRODUCT } from "./tidy/layers.ts";
+import { ROOT, readSources } from "./tidy/repository.ts";
 
-const ROOT = join(import.meta.dirname, "../..");
 /** A test file may take this long before it counts as hung, on a machine without other work. */
 const FILE_TIMEOUT_MS = 180_000;
 /** Processes that the tests of pure code share: enough for each to finish well within that time on a slow machine. */
@@ -30,8 +33,6 @@ const SHARED_PROCESSES = 12;
 const CONCURRENCY = 3;
 /** Tests that use files, sockets or processes say so in their name, as the code does. */
 const TOUCHES_NODE = /\/(node-|process-)[^/]*$|-main\.test\.js$/;
-/** All packages except those for development, whose tests run whole simulated or real clusters. */
-const IN_PRODUCT = /^\/packages\/(?!(sim|testkit|harness)\/)/;
 /** In the code of a file that tries many random inputs, or starts a process. */
 const IS_COSTLY = /\b(withSeed|drawSeed|fuzz|startEtcd)\(|"(fast-check|node:child_process)"/;
 
@@ -43,12 +44,14 @@ const { values, positionals } = parseArgs({
     fuzz: { type: "string" },
     rewrite: { type: "boolean" },
     unit: { type: "boolean" },
+    "node-dependent": { type: "boolean" },
   },
 });
 if (values.seed !== undefined) process.env["SEED"] = values.seed;
 if (values.fuzz !== undefined) process.env["FUZZ_CASES"] = values.fuzz;
 if (values.rewrite === true) process.env["REWRITE"] = "1";
 
+const sources = values["node-dependent"] === true ? readSources() : undefined;
 const wanted = compiledTests().filter((path) => isWanted(path.slice(ROOT.length)));
 const pure = wanted.filter((path) => !TOUCHES_NODE.test(path));
 /** Below `dist`, where a .js file is a module. */
@@ -63,12 +66,14 @@ process.exitCode = report.finish() ? 0 : 1;
 
 function isWanted(path: string): boolean {
   const isNamed = positionals.length === 0 || positionals.some((word) => path.includes(word));
+  if (sources !== undefined && !dependsOnNodeVersion(sourceOf(path).slice(1), sources)) return false;
   return isNamed && (values.unit !== true || isUnitTest(path));
 }
 
 /** A file of the product that shares a process, and neither draws random inputs nor starts another process. */
 function isUnitTest(path: string): boolean {
-  return IN_PRODUCT.test(path) && !TOUCHES_NODE.test(path) && !IS_COSTLY.test(readFileSync(join(ROOT, path), "utf8"));
+  if (!IN_PRODUCT.test(path.slice(1)) || TOUCHES_NODE.test(path)) return false;
+  return !IS_COSTLY.test(readFileSync(join(ROOT, path), "utf8"));
 }
 
 async function runWaiting(): Promise<void> {

@@ -119,3 +119,6 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 export const TESTS_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   fronts: ["storage"],
 };
+
+/** Matches a path in any package except those for development, whose tests run whole simulated or real clusters. */
+export const IN_PRODUCT: RegExp = /^packages\/(?!(sim|testkit|harness)\/)/;
