@@ -6,11 +6,16 @@ import type { Part, PartResult } from "./part.ts";
 
 const RUN_TESTS = join(import.meta.dirname, "../../tools/dist/run-tests.js");
 
-export async function testClientSuite({ reference }: Part): Promise<PartResult> {
+export async function prepareClientSuite(): Promise<string | undefined> {
+  const newest = findOrBuildEtcd("3.7");
+  return newest.kind === "found" ? undefined : newest.reason;
+}
+
+export async function testClientSuite({ reference, seed }: Part): Promise<PartResult> {
   const newest = findOrBuildEtcd("3.7");
   const servers =
     newest.kind === "found" ? { CLIENT_SUITE: "3.5,3.7", QUORATE_ETCD_37: newest.binary } : { CLIENT_SUITE: "3.5" };
-  const env = { ...process.env, ...servers, QUORATE_ETCD: reference.etcd };
+  const env = { ...process.env, ...servers, QUORATE_ETCD: reference.etcd, SEED: String(seed) };
   const { status, stdout, stderr } = spawnSync(process.execPath, [RUN_TESTS, "client/dist/tests/process-"], {
     env,
     encoding: "utf8",

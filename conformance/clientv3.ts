@@ -3,10 +3,11 @@
  * conformance/clientv3; this file builds that program, starts the servers, and compares the reports.
  */
 import { execFile } from "node:child_process";
-import { tmpdir } from "node:os";
+import { devNull, tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { messageOf } from "@quorate/base";
+import { allEnded } from "./all-ended.ts";
 import { makeFolder, removeFolder } from "./children.ts";
 import { freeze } from "./clientv3-frozen.ts";
 import { type Asked, type Report, runProgram } from "./clientv3-program.ts";
@@ -14,7 +15,8 @@ import { type Difference, differenceOf, type Part, type PartResult } from "./par
 import { type Recipe, type System, startPair } from "./system.ts";
 
 const SOURCE = join(import.meta.dirname, "../clientv3");
-const BUILD_MS = 600_000;
+/** Compiling has no limit: at a low priority it may take any time. */
+const DOWNLOAD_MS = 600_000;
 /**
  * Lets requests that queue behind 200 MB finish on a slow machine too: their timeout is 5 s plus two election timeouts.
  */
@@ -48,28 +50,26 @@ export async function testClientv3(part: Part): Promise<PartResult> {
     if (missing !== undefined) return { count: 0, unit: "scenarios", failures: [], skipped: missing };
     const perform = (stage: Stage): Promise<Pair[]> => runStage(part, program, stage);
     const busy = async (): Promise<Pair[]> => [...(await perform(LOADS)), ...(await perform(CLUSTER))];
-    const ends = await Promise.allSettled([busy(), perform(QUIET)]);
-    return resultOf(ends.flatMap(unwrap));
+    return resultOf((await allEnded([busy(), perform(QUIET)])).flat());
   } finally {
     removeFolder(folder);
   }
 }
 
-function unwrap<T>(end: PromiseSettledResult<T>): T {
-  if (end.status === "rejected") throw end.reason;
-  return end.value;
+/** Fills Go's caches. */
+export function prepareClientv3(): Promise<string | undefined> {
+  return build(devNull);
 }
 
 /** @returns the reason if the program is unavailable. @throws if it does not compile. */
 async function build(program: string): Promise<string | undefined> {
-  const go = (...args: string[]): Promise<unknown> =>
-    promisify(execFile)("go", args, { cwd: SOURCE, timeout: BUILD_MS });
+  const run = promisify(execFile);
   try {
-    await go("mod", "download");
+    await run("go", ["mod", "download"], { cwd: SOURCE, timeout: DOWNLOAD_MS });
   } catch (error) {
     return `no Go here, or no modules for it (${messageOf(error).split("\n")[0]})`;
   }
-  await go("build", "-o", program, ".");
+  await run("go", ["build", "-o", program, "."], { cwd: SOURCE });
   return undefined;
 }
 
@@ -90,7 +90,7 @@ async function runStage(part: Part, program: string, { groups, members, args, is
   try {
     const first = runOn(systems[0]);
     if (isInTurns) await first;
-    const [expected, actual] = (await Promise.allSettled([first, runOn(systems[1])])).map(unwrap);
+    const [expected, actual] = await allEnded([first, runOn(systems[1])]);
     const deaths = systems.map((system) => system.deaths()).join("");
     if (deaths !== "") throw new Error(deaths);
     return expected!.map((report, i) => ({ expected: report, actual: actual![i]! }));

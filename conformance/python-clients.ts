@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { run } from "./children.ts";
 import type { Part, PartResult } from "./part.ts";
 import { type ProgramReport, reportsOf, testPrograms } from "./program-reports.ts";
-import { pythonWith } from "./python.ts";
+import { preparePythonWith, pythonWith } from "./python.ts";
 import type { System } from "./system.ts";
 
 type Client = {
@@ -36,6 +36,12 @@ const PROGRAM_MS = 600_000;
 
 /** A client with its environment. */
 type Ready = Client & { readonly name: string; readonly python: string };
+
+export async function preparePython(): Promise<string | undefined> {
+  let missing: string | undefined;
+  for (const { packages } of Object.values(CLIENTS)) missing = (await preparePythonWith(packages)) ?? missing;
+  return missing;
+}
 
 export async function testPython(part: Part): Promise<PartResult> {
   const ready: Ready[] = [];

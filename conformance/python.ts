@@ -30,6 +30,12 @@ export async function pythonWith(...packages: readonly string[]): Promise<{ read
   return { folder };
 }
 
+/** Creates the environment. Returns the reason if that fails. */
+export async function preparePythonWith(packages: readonly string[]): Promise<string | undefined> {
+  const found = await pythonWith(...packages);
+  return typeof found === "string" ? found : undefined;
+}
+
 async function fault(program: string, args: readonly string[]): Promise<string | undefined> {
   try {
     const { exitCode, stderr } = await run(program, args, { cwd: CACHE, timeoutMs: INSTALL_MS });

@@ -1,0 +1,62 @@
+/** The parts of `npm run test:clients`: what each needs beforehand, and which may run at the same time. */
+import { allEnded } from "./all-ended.ts";
+import { prepareClientSuite, testClientSuite } from "./client-suite.ts";
+import { prepareClientv3, testClientv3 } from "./clientv3.ts";
+import { testDifferential } from "./differential.ts";
+import { testEtcd3 } from "./etcd3.ts";
+import { testEtcdctl } from "./etcdctl.ts";
+import { testGrpcJs, testGrpcJsMany } from "./grpc-js.ts";
+import { testJetcd } from "./jetcd.ts";
+import { testKubernetes } from "./kubernetes.ts";
+import { testPages } from "./pages.ts";
+import type { Part, PartResult } from "./part.ts";
+import { preparePatroni, testPatroni } from "./patroni.ts";
+import { preparePython, testPython } from "./python-clients.ts";
+
+/**
+ * The lanes "computes" and "waits" run at the same time; a part of the latter spends most of its time waiting for leases
+ * to expire. A part is "alone" if it needs the whole machine, or blocks this process's event loop.
+ */
+type Lane = "computes" | "waits" | "alone";
+
+export type Entry = {
+  readonly name: string;
+  readonly lane: Lane;
+  readonly test: (part: Part) => Promise<PartResult>;
+  /** Downloads and builds into the caches what `test` would. Returns the reason if something is unavailable. */
+  readonly prepare?: () => Promise<string | undefined>;
+};
+
+const PARTS: readonly Entry[] = [
+  { name: "etcdctl", lane: "computes", test: testEtcdctl },
+  { name: "differential", lane: "computes", test: testDifferential },
+  { name: "etcd3", lane: "computes", test: testEtcd3 },
+  { name: "grpc-js", lane: "computes", test: testGrpcJs },
+  { name: "grpc-js-many", lane: "computes", test: testGrpcJsMany },
+  { name: "clientv3", lane: "alone", test: testClientv3, prepare: prepareClientv3 },
+  { name: "python", lane: "waits", test: testPython, prepare: preparePython },
+  { name: "patroni", lane: "waits", test: testPatroni, prepare: preparePatroni },
+  { name: "kubernetes", lane: "alone", test: testKubernetes },
+  { name: "jetcd", lane: "alone", test: testJetcd },
+  { name: "manual", lane: "alone", test: testPages },
+  { name: "client", lane: "alone", test: testClientSuite, prepare: prepareClientSuite },
+];
+
+/** All parts for an empty list. @throws Error for an unknown name. */
+export function partsNamed(names: readonly string[]): readonly Entry[] {
+  if (names.length === 0) return PARTS;
+  return names.map((wanted) => {
+    const entry = PARTS.find(({ name }) => name === wanted);
+    if (entry === undefined) throw new Error(`the parts are ${PARTS.map(({ name }) => name).join(", ")}`);
+    return entry;
+  });
+}
+
+/** Calls `run` for each part, in order within a lane. */
+export async function runParts(entries: readonly Entry[], run: (entry: Entry) => Promise<void>): Promise<void> {
+  const runLane = async (lane: Lane): Promise<void> => {
+    for (const entry of entries) if (entry.lane === lane) await run(entry);
+  };
+  await allEnded([runLane("computes"), runLane("waits")]);
+  await runLane("alone");
+}
