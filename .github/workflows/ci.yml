@@ -6,6 +6,9 @@ on:
   pull_request:
 permissions:
   contents: read
+env:
+  # A commit gets the same random inputs in every run; nightly.yml draws new ones.
+  SEED: 1
 concurrency:
   group: ci-${{ github.ref }}
   cancel-in-progress: true

@@ -1,4 +1,4 @@
-# The suites that take too long for every push. Each prints the seed that repeats a failure.
+# The suites that take too long for every push, and `npm test` again with random seeds. Each prints the seed that repeats a failure.
 name: nightly
 on:
   schedule:
@@ -16,6 +16,7 @@ jobs:
       fail-fast: false
       matrix:
         script:
+          - test
           - test:clients -- --slow
           - test:mixed
           - test:install

@@ -1,0 +1,50 @@
+# Runs the steps of a script with `set -e`, in the foreground or the background, and prints their durations at its exit.
+# A step that fails ends the script; one in the background does so at the next `finish_started`.
+
+steps_folder=$(mktemp -d)
+started=()
+trap end_steps EXIT
+
+# step NAME COMMAND...
+step() (
+  name=$1 began=$SECONDS
+  trap 'record_step "$name" $((SECONDS - began)) $?' EXIT
+  echo "=== $name"
+  "${@:2}"
+)
+
+# start NAME COMMAND...: a step in the background, in its own process group. `finish_started` prints its output.
+start() {
+  set -m
+  step "$1 (in the background)" "${@:2}" </dev/null >"$steps_folder/${#started[@]}.log" 2>&1 &
+  started+=($!)
+  set +m
+}
+
+finish_started() {
+  local i status
+  for i in "${!started[@]}"; do
+    status=0
+    wait "${started[i]}" || status=$?
+    unset 'started[i]'
+    cat "$steps_folder/$i.log"
+    ((status == 0)) || exit "$status"
+  done
+}
+
+# record_step NAME SECONDS STATUS
+record_step() {
+  local outcome=ok
+  (($3 == 0)) || outcome=FAIL
+  printf '%-4s %3d:%02d  %s\n' "$outcome" $(($2 / 60)) $(($2 % 60)) "$1" >>"$steps_folder/durations"
+}
+
+end_steps() {
+  local status=$? pid
+  record_step "in all" "$SECONDS" "$status"
+  echo
+  cat "$steps_folder/durations"
+  for pid in ${started[@]+"${started[@]}"}; do kill -- "-$pid" 2>/dev/null || true; done
+  wait
+  rm -rf "$steps_folder"
+}
