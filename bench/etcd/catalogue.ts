@@ -1,4 +1,5 @@
 /** The scenarios: which rows each one measures, against which baseline, and how often. */
+import { everyday, everydayWithSlowSyncs } from "./everyday.ts";
 import { fresh } from "./fresh.ts";
 import { kubernetes, steady } from "./kubernetes.ts";
 import { largeStore, manyBytes, manyKeys, newMember, start } from "./large-store.ts";
@@ -22,10 +23,13 @@ export type Scenario = {
 );
 
 const EACH_ROUND = { baseline: "etcd 3.5", kind: "each round" } as const;
+const EVERYDAY = { baseline: "etcd 3.7", kind: "each round" } as const;
 const PREPARED = { baseline: "etcd 3.5", kind: "prepared" } as const;
 
 /** In the order in which they run: those that write the most come last. */
 export const SCENARIOS: readonly Scenario[] = [
+  { name: "an ordinary day", rows: rowsNamed("everyday"), ...EVERYDAY, run: everyday },
+  { name: "an ordinary day, slow syncs", rows: rowsNamed("everyday-slow"), ...EVERYDAY, run: everydayWithSlowSyncs },
   {
     name: "three members",
     rows: ["cold3", "put3", "cpu3", "get3", "sget3", "lone3", "lat3", "p99"],

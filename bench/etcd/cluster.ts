@@ -109,7 +109,15 @@ export class Cluster {
   }
 
   get followerPort(): number {
-    return (this.#members[this.leader === 0 ? 1 : 0] as LabMember).place.clientPort;
+    return this.followerPorts[0] as number;
+  }
+
+  get followerPorts(): number[] {
+    return this.#members.filter((member) => member !== this.#leader).map(({ place }) => place.clientPort);
+  }
+
+  get pids(): number[] {
+    return this.#members.map(pidOf);
   }
 
   get leaderSecurePort(): number {

@@ -3,13 +3,19 @@ import { setTimeout as delay } from "node:timers/promises";
 import { bytesMethod, GrpcClient, type MethodDescriptor, type Status, StatusCode, Turn } from "@quorate/grpc";
 import { KVService } from "@quorate/proto";
 
-export type Target = { readonly port: number; readonly connections: number };
+export type Target = {
+  readonly port: number;
+  /** More members. The connections go to `port` and to these in turn. */
+  readonly otherPorts?: readonly number[];
+  readonly connections: number;
+};
 /** A unary method whose messages stay bytes. */
 type Method = MethodDescriptor<Uint8Array, Uint8Array>;
 
 const UNARY = { isClientStreaming: false, isServerStreaming: false };
 export const PUT: Method = bytesMethod(KVService.put.path, UNARY);
 export const RANGE: Method = bytesMethod(KVService.range.path, UNARY);
+export const COMPACT: Method = bytesMethod(KVService.compact.path, UNARY);
 export const TXN: Method = bytesMethod(KVService.txn.path, UNARY);
 
 /** A load at a fixed rate queues what the server does not accept; this is 20 s of the fastest. */
@@ -23,9 +29,13 @@ export class Connections {
   refused = 0;
   readonly #clients: readonly GrpcClient[];
 
-  constructor({ port, connections }: Target) {
-    const options = { host: "127.0.0.1", port, turn: new Turn(), maxWaitingCalls: MAX_WAITING_CALLS };
-    this.#clients = Array.from({ length: connections }, () => new GrpcClient(options));
+  constructor({ port, otherPorts = [], connections }: Target) {
+    const ports = [port, ...otherPorts];
+    const options = { host: "127.0.0.1", turn: new Turn(), maxWaitingCalls: MAX_WAITING_CALLS };
+    this.#clients = Array.from(
+      { length: connections },
+      (_, i) => new GrpcClient({ ...options, port: ports[i % ports.length] as number }),
+    );
   }
 
   /** Returns the response or the error. Workers are spread evenly over the connections. */

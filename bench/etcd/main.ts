@@ -5,11 +5,12 @@ import { join } from "node:path";
 import { type Baseline, SCENARIOS } from "./catalogue.ts";
 import { chartPage } from "./chart.ts";
 import { removeFolder } from "./cluster.ts";
+import { probeDisk } from "./disk.ts";
 import { Figures } from "./figures.ts";
 import { parseOptions } from "./options.ts";
 import { currentCommit, describeMachine, machineText, textTable, writePage } from "./report.ts";
 import { type Bench, runRounds } from "./rounds.ts";
-import { ROWS, type RowName, rowsNamed, withSize } from "./rows.ts";
+import { listRows, ROWS, type RowName, rowsNamed, withSize } from "./rows.ts";
 import type { Scale } from "./scale.ts";
 import { findEtcd, findEtcd37, findH2load, findSubject, PlainError, type System } from "./systems.ts";
 
@@ -44,13 +45,16 @@ function fitToDisk(scale: Scale, folder: string): Scale {
 
 async function main(args: string[]): Promise<void> {
   const options = parseOptions(args);
-  const wants = (...anyOf: RowName[]): boolean => anyOf.some((row) => options.rows.has(row));
+  if (options.list) return log(listRows(options.scale));
+  const folder = mkdtempSync(join(tmpdir(), "quorate-bench-"));
+  process.on("exit", () => removeFolder(folder));
+  const { disk, omissions } = probeDisk(folder, options.rows);
+  const leftOut = new Set(omissions.flatMap(({ rows }) => rows));
+  const wants = (...anyOf: RowName[]): boolean => anyOf.some((row) => options.rows.has(row) && !leftOut.has(row));
   const ours = findSubject();
   const scenarios = SCENARIOS.filter(({ rows }) => wants(...rows));
   const kinds = new Set(scenarios.map(({ baseline }) => baseline));
   const baselines = new Map([...kinds].map((kind) => [kind, findBaseline(kind, ours)]));
-  const folder = mkdtempSync(join(tmpdir(), "quorate-bench-"));
-  process.on("exit", () => removeFolder(folder));
   const scale = wants(...rowsNamed("big")) ? fitToDisk(options.scale, folder) : options.scale;
   const rows = ROWS.filter(({ name }) => wants(name)).map((row) => {
     const kind = scenarios.find((scenario) => scenario.rows.includes(row.name))?.baseline ?? "none";
@@ -65,10 +69,11 @@ async function main(args: string[]): Promise<void> {
     if (commit !== undefined) writePage(run, commit);
     if (options.html !== undefined) writeFileSync(options.html, chartPage(run));
   };
-  const bench: Bench = { scale, figures, wants, h2load: findH2load(), folder, log, failures: [], afterRound };
-  log(machineText(machine));
+  const bench: Bench = { scale, figures, wants, h2load: findH2load(), disk, folder, log, failures: [], afterRound };
+  const skips = omissions.map(({ rows, reason }) => `SKIPPED ${rows.join(", ")}: ${reason}`);
+  log([machineText(machine), ...skips].join("\n"));
   for (const scenario of scenarios) await runRounds(bench, scenario, baselines.get(scenario.baseline), ours);
-  log(`\n${machineText(machine)}\n\n${textTable(run)}`);
+  log([`\n${machineText(machine)}\n`, textTable(run), ...skips].join("\n"));
   if (options.write) log("\nwritten to docs/benchmarks.md");
   if (options.html !== undefined) log(`\ndrawn in ${options.html}`);
   if (bench.failures.length > 0) throw new PlainError(`not everything was measured:\n${bench.failures.join("\n")}`);

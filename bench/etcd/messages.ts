@@ -1,4 +1,5 @@
 /** The messages of the loads, as bytes. Frequent requests are encoded once and then patched; frequent responses are read only in part. */
+import type { Prng } from "@quorate/base";
 import {
   CompareTarget,
   encodePutRequest,
@@ -24,6 +25,7 @@ const SINGLE_KEY = new TextEncoder().encode("key00000000");
 const PLACEHOLDER = keyOf(0);
 /** "x". */
 const FILLER = 120;
+const HEX_DIGITS = [...new TextEncoder().encode("0123456789abcdef")];
 const TXN_HEADER_FIELD = 1;
 const TXN_SUCCEEDED_FIELD = 2;
 const HEADER_REVISION_FIELD = 3;
@@ -57,12 +59,13 @@ function templateOf(bytes: Uint8Array): Template {
   return { bytes, keyOffsets };
 }
 
-function putRequest(key: Uint8Array, valueBytes: number): PutRequest {
-  return newPutRequest({ key, value: new Uint8Array(valueBytes).fill(FILLER) });
+function putRequest(key: Uint8Array, valueBytes: number, random?: Prng): PutRequest {
+  const value = new Uint8Array(valueBytes).fill(FILLER);
+  return newPutRequest({ key, value: random === undefined ? value : value.map(() => random.pick(HEX_DIGITS)) });
 }
 
-function putOp(valueBytes: number): RequestOp {
-  return { request: { kind: "requestPut", value: putRequest(PLACEHOLDER, valueBytes) } };
+function putOp(valueBytes: number, random?: Prng): RequestOp {
+  return { request: { kind: "requestPut", value: putRequest(PLACEHOLDER, valueBytes, random) } };
 }
 
 /** Puts. Each request overwrites the previous one. */
@@ -100,8 +103,9 @@ export class GuardedPuts {
   /** Indexed by the encoded length of the revision. */
   readonly #templates: Template[] = [];
 
-  constructor(valueBytes: number) {
-    this.#put = putOp(valueBytes);
+  /** With `random`, the value is random hexadecimal digits instead of one repeated byte. */
+  constructor(valueBytes: number, random?: Prng) {
+    this.#put = putOp(valueBytes, random);
   }
 
   request(key: number, modRevision: number): Uint8Array {

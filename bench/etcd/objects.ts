@@ -17,6 +17,8 @@ export type ObjectsOptions = Target & {
   readonly objects: number;
   /** Sizes are spread evenly between these two. */
   readonly valueBytes: readonly [least: number, most: number];
+  /** Values compress to about half, instead of to almost nothing. */
+  readonly hasRandomValues?: boolean;
   /** Each watches all objects with prev_kv. */
   readonly watchers: number;
 };
@@ -33,15 +35,19 @@ export class Objects {
   readonly #random = new Prng(1);
   /** The revision of the last creation. */
   #createdAt = 0;
+  /** The latest call of `updateNext` for each worker. */
+  readonly #latest: Promise<void>[] = [];
+  #nextWorker = 0;
 
   private constructor(options: ObjectsOptions) {
     const [least, most] = options.valueBytes;
     const length = Math.min(WORKERS, options.objects);
     this.connections = new Connections(options);
     this.#modRevisions = new Float64Array(options.objects);
+    const random = options.hasRandomValues ? this.#random : undefined;
     this.#requests = Array.from(
       { length },
-      (_, i) => new GuardedPuts(least + Math.round(((most - least) * i) / length)),
+      (_, i) => new GuardedPuts(least + Math.round(((most - least) * i) / length), random),
     );
   }
 
@@ -73,8 +79,21 @@ export class Objects {
     await runWorkers(this.#requests.length, async (worker) => {
       while (secondsSince(startedAt) < seconds) await this.#update(worker);
     });
-    for (const stream of this.#watchers) await stream.until("events", this.updates);
+    await this.allWatched();
     return (this.updates - before) / secondsSince(startedAt);
+  }
+
+  /** Waits until the watchers have received every acknowledged update. */
+  async allWatched(): Promise<void> {
+    for (const stream of this.#watchers) await stream.until("events", this.updates);
+  }
+
+  /** One update, by the workers in turn. It waits only if that worker's previous one has not returned. */
+  updateNext(): Promise<void> {
+    const worker = this.#nextWorker++ % this.#requests.length;
+    const update = Promise.resolve(this.#latest[worker]).then(() => this.#update(worker));
+    this.#latest[worker] = update;
+    return update;
   }
 
   /** Returns the latency of each update in milliseconds, counted from the time it was due. */

@@ -10,9 +10,18 @@ test("--rows takes rows and groups, and the scale runs are not in the default", 
   for (const { name } of ROWS) assert.equal(parseOptions([]).rows.has(name), !/^(big|many)-/.test(name), name);
 });
 
+test("the everyday rows on this disk and with slow syncs are selected apart", () => {
+  const rows = ["load-cpu", "load-disk", "load-anon", "load-p99", "quiet-cpu", "quiet-disk"];
+  assert.deepEqual([...parseOptions(["--rows=everyday"]).rows], rows);
+  assert.deepEqual(
+    [...parseOptions(["--rows=everyday-slow"]).rows],
+    rows.map((row) => `slow-${row}`),
+  );
+});
+
 test("unknown rows and bad numbers are refused", () => {
   assert.throws(() => parseOptions(["--rows", "put3,nope"]), /no row nope/);
-  for (const flag of ["--rounds=0", "--keys=1.5", "--gb=much", "--warm-up=-1"])
+  for (const flag of ["--rounds=0", "--keys=1.5", "--gb=much", "--warm-up=-1", "--load-seconds=0", "--quiet-seconds=0"])
     assert.throws(() => parseOptions([flag]), /takes a/, flag);
 });
 

@@ -8,16 +8,27 @@ export type Options = {
   readonly rows: ReadonlySet<RowName>;
   readonly scale: Scale;
   readonly write: boolean;
+  readonly list: boolean;
   readonly html: string | undefined;
 };
 
 const TEXT = { type: "string" } as const;
 const SWITCH = { type: "boolean", default: false } as const;
-const NUMBERS = { rounds: TEXT, "warm-up": TEXT, seconds: TEXT, keys: TEXT, objects: TEXT, gb: TEXT };
+const NUMBERS = {
+  rounds: TEXT,
+  "warm-up": TEXT,
+  seconds: TEXT,
+  "load-seconds": TEXT,
+  "quiet-seconds": TEXT,
+  keys: TEXT,
+  objects: TEXT,
+  gb: TEXT,
+};
+const OTHERS = { rows: TEXT, html: TEXT, quick: SWITCH, write: SWITCH, list: SWITCH };
 
 /** @throws PlainError */
 export function parseOptions(args: string[]): Options {
-  const { values } = parseArgs({ args, options: { ...NUMBERS, rows: TEXT, html: TEXT, quick: SWITCH, write: SWITCH } });
+  const { values } = parseArgs({ args, options: { ...NUMBERS, ...OTHERS } });
   const number = (flag: keyof typeof NUMBERS, least: number, kind = "number"): number | undefined => {
     if (values[flag] === undefined) return undefined;
     const value = Number(values[flag]);
@@ -33,10 +44,13 @@ export function parseOptions(args: string[]): Options {
     rounds: number("rounds", 1, "whole number") ?? defaults.rounds,
     warmUpSeconds: number("warm-up", 0) ?? defaults.warmUpSeconds,
     seconds: number("seconds", 0.1) ?? defaults.seconds,
+    everydayWarmUpSeconds: number("warm-up", 0) ?? defaults.everydayWarmUpSeconds,
+    loadSeconds: number("load-seconds", 1) ?? defaults.loadSeconds,
+    quietSeconds: number("quiet-seconds", 1) ?? defaults.quietSeconds,
     steadyObjects: number("objects", 1, "whole number") ?? defaults.steadyObjects,
     scaleGb: number("gb", 0.001) ?? defaults.scaleGb,
   };
-  return { rows: parseRows(values.rows), scale, write: values.write, html: values.html };
+  return { rows: parseRows(values.rows), scale, write: values.write, list: values.list, html: values.html };
 }
 
 function parseRows(list: string | undefined): Set<RowName> {

@@ -27,7 +27,7 @@ class Contender {
     const record: Turn["record"] = (row, value) => {
       figures.add(side, row, this.#round, value);
       const ratio = figures.ratioIn(row, this.#round);
-      log(`  ${row.padEnd(14)}${value.toFixed(2).padStart(12)}${ratio === undefined ? "" : `  ${ratio.toFixed(2)}x`}`);
+      log(`  ${row.padEnd(16)}${value.toFixed(2).padStart(12)}${ratio === undefined ? "" : `  ${ratio.toFixed(2)}x`}`);
     };
     this.#bench = bench;
     this.#scenario = scenario;

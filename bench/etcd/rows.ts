@@ -2,8 +2,12 @@
 import type { Scale } from "./scale.ts";
 
 type ScaleRowName = `${"many" | "big"}-${"fill" | "anon" | "restart" | "loop"}`;
+/** "slow-" marks the rows with slow syncs. */
+export type EverydayPrefix = "" | "slow-";
+type EverydayRowName = `${EverydayPrefix}${`load-${"cpu" | "disk" | "anon" | "p99"}` | `quiet-${"cpu" | "disk"}`}`;
 
 export type RowName =
+  | EverydayRowName
   | "fill"
   | "anon"
   | "restart"
@@ -72,6 +76,32 @@ const SECONDS = { unit: "s", isMoreBetter: false };
 const BYTES = { unit: "B", isMoreBetter: false };
 const MEMORY = { unit: "MiB", isMoreBetter: false };
 
+function everydayRows(prefix: EverydayPrefix, remark: string): Row[] {
+  const rows: Row[] = [
+    {
+      name: `${prefix}load-cpu`,
+      work: "CPU in # s at 150 writes/s",
+      size: "loadSeconds",
+      ...SECONDS,
+      must: 1,
+      aim: 0.6,
+    },
+    { name: `${prefix}load-disk`, work: "written to the device under that load", ...MEMORY, must: 1, aim: 0.5 },
+    { name: `${prefix}load-anon`, work: "anonymous memory under that load", ...MEMORY, must: 1.5, aim: 0.9 },
+    { name: `${prefix}load-p99`, work: "p99 of a write under that load", ...MILLIS, must: 1.2, aim: 0.7 },
+    {
+      name: `${prefix}quiet-cpu`,
+      work: "CPU in # quiet seconds",
+      size: "quietSeconds",
+      ...SECONDS,
+      must: 1.5,
+      aim: 0.8,
+    },
+    { name: `${prefix}quiet-disk`, work: "written to the device in those seconds", ...MEMORY, must: 2, aim: 1 },
+  ];
+  return rows.map((row) => ({ ...row, work: row.work + remark }));
+}
+
 const STORE: readonly Row[] = [
   { name: "fill", work: "write # keys twice", size: "largeKeys", ...SECONDS, must: 0.5, aim: 0.3 },
   { name: "anon", work: "anonymous memory with # keys", size: "largeKeys", ...MEMORY, must: 0.35, aim: 0.2 },
@@ -89,7 +119,7 @@ const CLUSTER: readonly Row[] = [
   { name: "put10k", work: "put of 10 KB, 100 at a time", ...RATE, must: 1.5, aim: 1.8 },
   { name: "lone3", work: "put, one at a time", ...RATE, must: 1, aim: 1.5 },
   { name: "lat3", work: "the same: p50", ...MICROS, must: 1, aim: 0.8 },
-  { name: "get3", work: "linearizable get, 100 x 10", ...RATE, must: 4, aim: 6 },
+  { name: "get3", work: "linearizable get right after the puts, 100 x 10", ...RATE, must: 4, aim: 6 },
   { name: "join", work: "a fourth member catches up with # keys", size: "startKeys", ...MILLIS, must: 1 },
 ];
 
@@ -134,7 +164,27 @@ const OTHER: readonly Row[] = [
   { name: "start", work: "restart with # keys, until the first read", size: "startKeys", ...MILLIS, must: 2, aim: 0.5 },
 ];
 
+/** More about the load, for the rows that docs/benchmarks.md does not explain. */
+const DETAILS: Partial<Record<RowName, string>> = {
+  cold3: "from their 2nd to their 5th second",
+  first: "the load of lat3",
+  idle: "VmRSS as soon as all members are healthy",
+  failover: "SIGKILL; a follower gets a put every 10 ms",
+  sget3: "the load of get3",
+  p99: "100,000 keys, 100 connections; from when a put was due; a rejected one counts as 10 s",
+  put1m: "one on each connection",
+  uput: "the load of put3, with a token",
+  loop: "the leader, sampled every 2 ms; once",
+  watch: "10 streams, 1,000 puts, 16 at a time; first put to last event, after an unmeasured pass",
+  range: "linearizable pages, on each of 10 connections",
+  rss100k: "VmRSS with mapped pages, a second later; no warm-up; once",
+  keys3: "100 x 10, after the first 100,000",
+  start: "like restart; the keys are written once for all rounds",
+};
+
 export const GROUPS: readonly Group[] = [
+  { name: "everyday", title: "Three members on an ordinary day", rows: everydayRows("", "") },
+  { name: "everyday-slow", title: "The same day with slow syncs", rows: everydayRows("slow-", ", syncs of 2 ms") },
   { name: "store", title: "One member with a large store", rows: STORE },
   { name: "cluster", title: "Three warm members", rows: CLUSTER },
   { name: "steady", title: "Steady state", rows: STEADY },
@@ -155,4 +205,15 @@ export function rowsNamed(name: string): RowName[] {
 /** The row with the size of this run in its description. */
 export function withSize(row: Row, scale: Scale): Row {
   return row.size === undefined ? row : { ...row, work: row.work.replace("#", scale[row.size].toLocaleString("en")) };
+}
+
+/** The text of `--list`: a line for each group and each row. */
+export function listRows(scale: Scale): string {
+  const lineOf = ({ name, work }: Row): string =>
+    `  ${name.padEnd(16)} ${work}${name in DETAILS ? ` (${DETAILS[name]})` : ""}`;
+  const linesOf = ({ name, title, rows }: Group): string[] => [
+    `${name}: ${title}`,
+    ...rows.map((row) => lineOf(withSize(row, scale))),
+  ];
+  return GROUPS.flatMap(linesOf).join("\n");
 }

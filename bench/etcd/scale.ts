@@ -12,6 +12,10 @@ export type Scale = {
   readonly largeKeys: number;
   readonly steadyObjects: number;
   readonly compactSeconds: number;
+  /** The three phases of the everyday load. */
+  readonly everydayWarmUpSeconds: number;
+  readonly loadSeconds: number;
+  readonly quietSeconds: number;
   readonly scaleKeys: number;
   /** Of values, in units of 10^9 bytes. */
   readonly scaleGb: number;
@@ -28,6 +32,9 @@ export const FULL: Scale = {
   largeKeys: 2_000_000,
   steadyObjects: 100_000,
   compactSeconds: 60,
+  everydayWarmUpSeconds: 30,
+  loadSeconds: 60,
+  quietSeconds: 40,
   scaleKeys: 20_000_000,
   scaleGb: 30,
 };
@@ -43,6 +50,9 @@ export const QUICK: Scale = {
   largeKeys: 200_000,
   steadyObjects: 5_000,
   compactSeconds: 5,
+  everydayWarmUpSeconds: 1,
+  loadSeconds: 4,
+  quietSeconds: 3,
   scaleKeys: 1_000_000,
   scaleGb: 1,
 };

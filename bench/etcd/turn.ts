@@ -1,6 +1,7 @@
 /** What a scenario gets for one system's turn, and the steps that all scenarios share. */
 import { setTimeout as delay } from "node:timers/promises";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
+import type { Disk } from "./disk.ts";
 import type { Figures, Side } from "./figures.ts";
 import type { RowName } from "./rows.ts";
 import type { Scale } from "./scale.ts";
@@ -18,6 +19,7 @@ export type Turn = {
   /** Stores and prints a figure of the current round. */
   readonly record: (row: RowName, value: number) => void;
   readonly h2load: string;
+  readonly disk: Disk;
   /** Empty at first, and removed afterwards. */
   readonly folder: string;
   readonly log: (line: string) => void;
