@@ -37,7 +37,12 @@ export function cleanUpAtExit(): void {
 /** The output and exit code of a finished process. */
 export type Outcome = { readonly stdout: Uint8Array; readonly stderr: string; readonly exitCode: number };
 
-export type RunOptions = { readonly cwd: string; readonly stdin?: string; readonly timeoutMs?: number };
+export type RunOptions = {
+  readonly cwd: string;
+  readonly stdin?: string;
+  readonly timeoutMs?: number;
+  readonly env?: NodeJS.ProcessEnv;
+};
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 /** The exit code of a process that had to be killed: no program uses it. */
@@ -51,8 +56,8 @@ export class Running {
   #stderr: Uint8Array[] = [];
   #watchers = new Set<() => void>();
 
-  constructor(binary: string, args: readonly string[], { cwd, stdin = "", timeoutMs }: RunOptions) {
-    this.child = start(binary, args, { cwd, stdio: ["pipe", "pipe", "pipe"] });
+  constructor(binary: string, args: readonly string[], { cwd, stdin = "", timeoutMs, env }: RunOptions) {
+    this.child = start(binary, args, { cwd, env, stdio: ["pipe", "pipe", "pipe"] });
     const { child } = this;
     child.stdin?.on("error", () => {});
     child.stdin?.end(stdin);

@@ -16,6 +16,7 @@ describe("conformance/parts", () => {
     });
     assert.equal(company.size, partsNamed([]).length);
     assert.deepEqual(company.get("python"), ["etcdctl"]);
+    assert.deepEqual(company.get("client"), ["manual"]);
     for (const { name } of partsNamed([]).filter(({ lane }) => lane === "alone")) {
       assert.deepEqual(company.get(name), [], name);
       assert.ok(![...company.values()].flat().includes(name), name);

@@ -13,11 +13,17 @@ import type { Part, PartResult } from "./part.ts";
 import { preparePatroni, testPatroni } from "./patroni.ts";
 import { preparePython, testPython } from "./python-clients.ts";
 
-/**
- * The lanes "computes" and "waits" run at the same time; a part of the latter spends most of its time waiting for leases
- * to expire. A part is "alone" if it needs the whole machine, or blocks this process's event loop.
- */
-type Lane = "computes" | "waits" | "alone";
+/** The stages run one after the other, and the lanes of a stage at the same time. */
+const STAGES = [
+  // The parts of "waits" spend most of their time waiting for leases to expire.
+  ["computes", "waits"],
+  // Both also run in `npm test`, beside other files.
+  ["pages", "suite"],
+  // These need the whole machine.
+  ["alone"],
+] as const;
+
+type Lane = (typeof STAGES)[number][number];
 
 export type Entry = {
   readonly name: string;
@@ -38,8 +44,8 @@ const PARTS: readonly Entry[] = [
   { name: "patroni", lane: "waits", test: testPatroni, prepare: preparePatroni },
   { name: "kubernetes", lane: "alone", test: testKubernetes },
   { name: "jetcd", lane: "alone", test: testJetcd },
-  { name: "manual", lane: "alone", test: testPages },
-  { name: "client", lane: "alone", test: testClientSuite, prepare: prepareClientSuite },
+  { name: "manual", lane: "pages", test: testPages },
+  { name: "client", lane: "suite", test: testClientSuite, prepare: prepareClientSuite },
 ];
 
 /** All parts for an empty list. @throws Error for an unknown name. */
@@ -57,6 +63,5 @@ export async function runParts(entries: readonly Entry[], run: (entry: Entry) =>
   const runLane = async (lane: Lane): Promise<void> => {
     for (const entry of entries) if (entry.lane === lane) await run(entry);
   };
-  await allEnded([runLane("computes"), runLane("waits")]);
-  await runLane("alone");
+  for (const lanes of STAGES) await allEnded(lanes.map(runLane));
 }
