@@ -53,7 +53,7 @@ describe("member/compaction-schedule", () => {
 
   for (const [when, writes, isHeld, pauseMs] of [
     ["skips the default pause while nothing is written", 0, false, undefined],
-    ["pauses between writes", 10, false, 10],
+    ["pauses between writes", 10, false, 1],
     ["skips the default pause if writes outrun it", 600, false, undefined],
     ["pauses while a read holds it up", 0, true, 10],
   ] as const) {
@@ -67,6 +67,16 @@ describe("member/compaction-schedule", () => {
       assert.deepEqual(wants, { more: pauseMs === undefined, stepAgainMs: pauseMs });
     });
   }
+
+  it("runs short slices for a second after a write, at the pace of the default batches", () => {
+    const rows = new Rows(0);
+    const schedule = new CompactionSchedule({ compactionBatchRows: 1_000, compactionPauseMs: 10 });
+    rows.index.changes++;
+    schedule.step(rows, 0, newWants());
+    rows.left = 100_000;
+    for (let nowMs = 990; nowMs <= 1_000; nowMs += 0.5) schedule.step(rows, nowMs, newWants());
+    assert.deepEqual(rows.slices, [...Array.from({ length: 10 }, () => 100), 500]);
+  });
 
   it("starts no batch until the one before is being committed", () => {
     const rows = new Rows(5_000);

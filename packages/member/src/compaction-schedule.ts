@@ -1,12 +1,17 @@
 /**
  * The pace of a compaction: a batch in slices of one step each, then a pause, which leaves the event loop and the
- * backend's writer to requests. It decides when rows are removed; the store decides which.
+ * backend's writer to requests. While clients write, the batch and its pause are split into tenths, because a write takes
+ * several steps on each member and would wait for a slice in each. It decides when rows are removed, not which.
  */
 import { assert } from "@quorate/base";
 import { type Effects, stepWithin } from "./events.ts";
 
 /** Rows visited in one step. */
 const SLICE_ROWS = 500;
+/** The batch and the pause while clients write, and how long after a write that holds. */
+const GENTLE_ROWS = 100;
+const GENTLE_PAUSE_MS = 1;
+const WRITING_MS = 1_000;
 /** etcd's defaults. If an operator has chosen a slower pace, every pause is kept. */
 const DEFAULT_BATCH_ROWS = 1_000;
 const DEFAULT_PAUSE_MS = 10;
@@ -41,7 +46,7 @@ type Run = {
   readonly store: CompactingStore;
   readonly startedMs: number;
   readonly start: Mark;
-  batchStart: Mark;
+  visitsAtBatch: number;
   visitsAtCommit: number;
   rowsLeft: number;
 };
@@ -51,6 +56,8 @@ export class CompactionSchedule {
   readonly #maySkipPauses: boolean;
   #run: Run | undefined;
   #resumeMs = Number.NEGATIVE_INFINITY;
+  #changes = 0;
+  #writingUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: CompactionScheduleOptions) {
     const { compactionBatchRows, compactionPauseMs } = options;
@@ -70,6 +77,8 @@ export class CompactionSchedule {
     effects: Pick<Effects<unknown>, "more" | "stepAgainMs">,
     commit: () => boolean = () => true,
   ): number | undefined {
+    if (store.index.changes !== this.#changes) this.#writingUntilMs = nowMs + WRITING_MS;
+    this.#changes = store.index.changes;
     if (!store.compacting) {
       this.#run = undefined;
       return undefined;
@@ -79,20 +88,29 @@ export class CompactionSchedule {
     const run = this.#run;
     if (nowMs < this.#resumeMs) stepWithin(effects, this.#resumeMs - nowMs);
     else if (!this.#commitIfDue(run, commit)) stepWithin(effects, COMMIT_RETRY_MS);
-    else if (store.stepCompaction(Math.min(SLICE_ROWS, run.rowsLeft))) {
+    else if (this.#slice(run, nowMs, effects)) {
       this.#run = undefined;
       return nowMs - run.startedMs;
-    } else if (this.#pausesAfterSlice(run)) {
-      this.#resumeMs = nowMs + this.#options.compactionPauseMs;
-      stepWithin(effects, this.#options.compactionPauseMs);
-    } else effects.more = true;
+    }
     return undefined;
+  }
+
+  /** Returns true if it was the last one. */
+  #slice(run: Run, nowMs: number, effects: Pick<Effects<unknown>, "more" | "stepAgainMs">): boolean {
+    const isGentle = this.#maySkipPauses && nowMs < this.#writingUntilMs && !isBehindWrites(run);
+    if (run.store.stepCompaction(isGentle ? GENTLE_ROWS : Math.min(SLICE_ROWS, run.rowsLeft))) return true;
+    if (isGentle || this.#pausesAfterSlice(run)) {
+      const pauseMs = isGentle ? GENTLE_PAUSE_MS : this.#options.compactionPauseMs;
+      this.#resumeMs = nowMs + pauseMs;
+      stepWithin(effects, pauseMs);
+    } else effects.more = true;
+    return false;
   }
 
   #begin(store: CompactingStore, startedMs: number): Run {
     const start = markOf(store);
     const rowsLeft = this.#options.compactionBatchRows;
-    return { store, startedMs, start, batchStart: start, visitsAtCommit: start.visits, rowsLeft };
+    return { store, startedMs, start, visitsAtBatch: start.visits, visitsAtCommit: start.visits, rowsLeft };
   }
 
   /** Returns false if the compaction must wait for the backend. */
@@ -105,16 +123,14 @@ export class CompactionSchedule {
     return true;
   }
 
-  /** A pause is skipped if nothing was written during the batch, or if writes outrun the compaction. */
+  /** The default pause is skipped unless a read holds the compaction up: nobody writes, or writes outrun it. */
   #pausesAfterSlice(run: Run): boolean {
     run.rowsLeft -= SLICE_ROWS;
     if (run.rowsLeft > 0) return false;
-    const before = run.batchStart;
-    const now = markOf(run.store);
-    run.batchStart = now;
+    const isHeld = run.store.compactionVisits === run.visitsAtBatch;
+    run.visitsAtBatch = run.store.compactionVisits;
     run.rowsLeft = this.#options.compactionBatchRows;
-    if (!this.#maySkipPauses || now.visits === before.visits) return true;
-    return now.changes > before.changes && !isBehindWrites(run);
+    return !this.#maySkipPauses || isHeld;
   }
 }
 
