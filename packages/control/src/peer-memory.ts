@@ -7,6 +7,9 @@ import { type MemberStatus, type MemoryLevel, parseStatus, UNSUPPORTED } from ".
 import type { ClusterPort, Runtime } from "./ports.ts";
 
 const POLL_MS: Readonly<Record<MemoryLevel, number>> = { ok: 1_000, high: 250, exhausted: 1_000 };
+/** Fewer entries than this hardly change a peer's memory. A peer that has enough is then polled rarely. */
+const FEW_ENTRIES = 32;
+const RARE_POLL_MS = 10_000;
 const UNSUPPORTED_POLL_MS = 10_000;
 /**
  * The level of a peer that does not respond is kept long enough for a restart; then the cluster continues without it.
@@ -40,8 +43,7 @@ export class PeerMemory {
     this.#voters = new Map(voters.map(({ id }) => [id, this.#voters.get(id) ?? newPeerState()]));
     const index = this.#cluster.appliedIndex();
     for (const [id, peer] of this.#voters) {
-      const isIdle = peer.level !== "exhausted" && peer.polledIndex === index;
-      if (isIdle || this.#runtime.now() < peer.pollAtMs) continue;
+      if (!isDue(peer, index, this.#runtime.now())) continue;
       peer.polledIndex = index;
       peer.pollAtMs = Number.POSITIVE_INFINITY;
       this.#cluster.requestStatus(id, (response) => this.#record(id, peer, parseStatus(response)));
@@ -61,6 +63,13 @@ export class PeerMemory {
     if (wasExhausted) logger.info("peer no longer reports a lack of memory", fields);
     else logger.error("peer reached its memory limit; refusing requests that add data", fields);
   }
+}
+
+function isDue({ level, pollAtMs, polledIndex }: PeerState, index: number, nowMs: number): boolean {
+  if (nowMs < pollAtMs) return false;
+  if (level === "exhausted" || polledIndex < 0) return true;
+  if (index === polledIndex) return false;
+  return level === "high" || index - polledIndex >= FEW_ENTRIES || nowMs >= pollAtMs + RARE_POLL_MS;
 }
 
 function newPeerState(): PeerState {

@@ -41,7 +41,7 @@ describe("telemetry/node-process-stats", () => {
     const largest = (): number => reader.read().eventLoopDelay.quantiles.at(-1)?.seconds ?? 0;
     try {
       await until(() => reader.read().eventLoopDelay.count > 0, "a first sample");
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 80);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 170);
       await until(
         () => largest() >= 0.05,
         () => `a delay of 50 ms; it says ${largest()}`,

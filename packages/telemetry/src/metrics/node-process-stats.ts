@@ -42,7 +42,8 @@ export class ProcessReader {
   }
 }
 
-const RESOLUTION_MS = 10;
+/** Each sample wakes the process. */
+const RESOLUTION_MS = 100;
 const WINDOW_MS = 60_000;
 const QUANTILES = [0.5, 0.99, 0.999] as const;
 const NANOSECONDS = 1e9;
