@@ -1,7 +1,14 @@
 /** `quorate` without a command: reads the configuration and runs one member, or logs in one line why it cannot. */
 import { messageOf } from "@quorate/base";
 import { printableLines, redactCommandLine, redactText } from "@quorate/flags";
-import { createConfigHost, type Notice, type RunningServer, readConfig, startServer } from "@quorate/server";
+import {
+  createConfigHost,
+  type Notice,
+  type RunningServer,
+  readConfig,
+  startServer,
+  tuneMemory,
+} from "@quorate/server";
 import { type NodeLog, notifySystemd, openLog } from "@quorate/telemetry";
 import { exitOnSignals, failOnUncaught, type ProcessHost, runToEnd } from "./node-run.ts";
 import { VERSION } from "./version.ts";
@@ -46,6 +53,7 @@ async function main(): Promise<void> {
     logNotice(startLine(version));
   };
   const started = exitOnSignals(host);
+  tuneMemory();
   try {
     const starting = startServer(config, { logger: log.logger, claimed }).then((running) => {
       // The log says that the member is ready before systemd is notified.

@@ -25,6 +25,7 @@ export {
 } from "./lost-disk/peer-acks.ts";
 export { clusterPortOf } from "./member-ports.ts";
 export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from "./member-status.ts";
+export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory-tuner.ts";
 export {
   type ClusterPort,
   MEMORY_KINDS,

@@ -8,7 +8,7 @@ import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import { createNodeDisk, type DataDir, dataDir, hasWal } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { Config } from "./config/config.ts";
-import { processLimitBytes } from "./member/node-memory.ts";
+import { processLimitBytes } from "./memory/node-memory.ts";
 
 const SEED_BYTES = 16;
 /** The largest share of its memory that a leader spends on entries for a lagging follower. */

@@ -38,6 +38,7 @@ import { type DurableStorage, freeBytes, type LmdbBackend, LOW_DISK_BYTES, withC
 import type { SlowLog } from "@quorate/telemetry";
 import { askVersion } from "../bootstrap/node-join.ts";
 import { EtcdCopy } from "../etcd-backend/node-etcd-copy.ts";
+import { NodeMemory } from "../memory/node-memory.ts";
 import { memberObserver, timed, timedExport } from "../metrics/observers.ts";
 import { ServiceTimes } from "../metrics/service-times.ts";
 import { TickLog } from "../metrics/tick-log.ts";
@@ -46,7 +47,6 @@ import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } 
 import { discardDamaged } from "../repair/node-damaged-backend.ts";
 import { NodeBackends, readerOf } from "./node-backends.ts";
 import { IndexCheckpoints } from "./node-index-checkpoints.ts";
-import { NodeMemory } from "./node-memory.ts";
 import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
 
 /** A commit that finds the disk full waits until the backend is closed. */

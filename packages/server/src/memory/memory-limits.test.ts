@@ -10,7 +10,7 @@ function limitOf(groups: string | undefined, files: Readonly<Record<string, stri
   );
 }
 
-describe("server/member/memory-limits", () => {
+describe("server/memory/memory-limits", () => {
   it("takes the lowest limit of a v2 cgroup and its ancestors", () => {
     const files = { "/a/memory.max": "500\n", "/a/b/memory.max": "max\n", "/a/b/c/memory.max": "900\n" };
     assert.equal(limitOf("0::/a/b/c\n", files), 500);

@@ -101,7 +101,7 @@ function obtainGc(): () => void {
 }
 
 /** Only Linux reports it. */
-function anonymousBytes(): number | undefined {
+export function anonymousBytes(): number | undefined {
   const kib = /^RssAnon:\s*(\d+)/m.exec(readText("/proc/self/status") ?? "")?.[1];
   return kib === undefined ? undefined : Number(kib) * KIB;
 }

@@ -1,0 +1,29 @@
+/** Connects the memory tuner to this process. It affects all of the process, so embedded members do not use it. */
+import { getHeapStatistics } from "node:v8";
+import { MemoryTuner, TUNER_TICK_MS } from "@quorate/control";
+import { openAllocator } from "./node-allocator.ts";
+import { openHeap } from "./node-heap.ts";
+import { anonymousBytes } from "./node-memory.ts";
+
+/** Runs until the process exits. Call it before threads are started. */
+export function tuneMemory(): void {
+  const [heap, allocator] = [openHeap(), openAllocator()];
+  const tuner = new MemoryTuner(
+    {
+      activeMs: () => performance.eventLoopUtilization().active,
+      heapBytes() {
+        const { used_heap_size: used, external_memory: external } = getHeapStatistics();
+        return used + external;
+      },
+      residentBytes: () => anonymousBytes() ?? 0,
+      setPace(pace) {
+        heap?.setPace(pace);
+        allocator?.setPace(pace);
+      },
+      shrinkHeap: () => heap?.shrink(),
+      releaseFreePages: () => allocator?.releaseFreePages(),
+    },
+    performance.now(),
+  );
+  setInterval(() => tuner.tick(performance.now()), TUNER_TICK_MS).unref();
+}
