@@ -1,6 +1,6 @@
 /**
  * Decides when a store's next checkpoint is due. Writing one costs time in proportion to the index, so one is due when
- * a start would have a fixed share of that to replay: the cost per write stays constant as the store grows.
+ * the changes since the last one are a fixed share of that: the cost per write stays constant as the store grows.
  */
 import type { Store } from "./store.ts";
 
@@ -9,11 +9,14 @@ const ROW_COST_BYTES = 1024;
 /** On an idle member, replay may cost this share of the index's size; on a busy one that many times more. */
 const IDLE_SHARE = 1 / 4;
 const BUSY_FACTOR = 16;
+/** A checkpoint this many times the size of the index is replaced: a start would load all of it. */
+const SHRUNK_FACTOR = 2;
 
 type Position = {
   readonly revision: number;
   readonly finishedCompactRev: number;
   readonly changes: number;
+  readonly indexBytes: number;
 };
 
 export class CheckpointPolicy {
@@ -27,39 +30,48 @@ export class CheckpointPolicy {
     const { revision, finishedCompactRev } = store.openedWith;
     this.#store = store;
     this.#minReplayBytes = minReplayBytes;
-    this.#saved = { revision, finishedCompactRev, changes: 0 };
+    this.#saved = { revision, finishedCompactRev, changes: 0, indexBytes: this.#indexBytes };
   }
 
   /** Polled at regular intervals. @param backendBytes in use by all rows. */
   isDue(backendBytes: number): boolean {
-    const { index, currentRev } = this.#store;
+    const { index, currentRev, compactRev } = this.#store;
     const isIdle = currentRev === this.#revisionAtLastPoll;
     this.#revisionAtLastPoll = currentRev;
-    const idleLimit = Math.max(this.#minReplayBytes, (index.allocatedBytes - index.freeBytes) * IDLE_SHARE);
-    return this.#replayBytes(backendBytes, isIdle) >= idleLimit * (isIdle ? 1 : BUSY_FACTOR);
+    const saved = this.#saved;
+    if (saved.revision >= 0 && saved.indexBytes > SHRUNK_FACTOR * this.#indexBytes) return true;
+    const idleLimit = Math.max(this.#minReplayBytes, this.#indexBytes * IDLE_SHARE);
+    const changed = this.#replayBytes(index.changes - saved.changes, backendBytes);
+    // After a compaction beyond the checkpoint a start reads every row. That alone does not pay for a new one.
+    const isUnusable = saved.revision >= 0 && compactRev > saved.revision;
+    const atStart = isUnusable ? Math.max(changed, this.#replayBytes(index.size, backendBytes)) : changed;
+    return changed >= idleLimit && (isIdle || atStart >= idleLimit * BUSY_FACTOR);
   }
 
   isDueAtShutdown(backendBytes: number): boolean {
-    return this.#replayBytes(backendBytes, true) >= this.#minReplayBytes;
+    const { index, compactRev, finishedCompactRev } = this.#store;
+    const saved = this.#saved;
+    const isOutdated = compactRev > saved.revision || finishedCompactRev > saved.finishedCompactRev;
+    if (saved.revision >= 0 && isOutdated) return true;
+    return this.#replayBytes(index.changes - saved.changes, backendBytes) >= this.#minReplayBytes;
   }
 
   /** Call when a checkpoint begins. Returns a function to call once it is published. */
   begin(): () => void {
     const { currentRev: revision, finishedCompactRev, index } = this.#store;
-    const position = { revision, finishedCompactRev, changes: index.changes };
+    const position = { revision, finishedCompactRev, changes: index.changes, indexBytes: this.#indexBytes };
     return () => {
       this.#saved = position;
     };
   }
 
-  /** Estimates the work of a start from the last checkpoint. */
-  #replayBytes(backendBytes: number, countsRepeatedCompaction: boolean): number {
-    const { index, compactRev, finishedCompactRev } = this.#store;
-    const saved = this.#saved;
-    const repeats = countsRepeatedCompaction && finishedCompactRev > saved.finishedCompactRev;
-    // An outdated checkpoint is replaced however small the store has become: a start would load all of it.
-    if (saved.revision >= 0 && (compactRev > saved.revision || repeats)) return Number.POSITIVE_INFINITY;
-    const rows = index.changes - saved.changes;
-    return rows * ROW_COST_BYTES + backendBytes * Math.min(1, rows / Math.max(1, index.size));
+  get #indexBytes(): number {
+    const { allocatedBytes, freeBytes } = this.#store.index;
+    return allocatedBytes - freeBytes;
+  }
+
+  /** Estimates the work of a start that reads this many rows. */
+  #replayBytes(rows: number, backendBytes: number): number {
+    return rows * ROW_COST_BYTES + backendBytes * Math.min(1, rows / Math.max(1, this.#store.index.size));
   }
 }

@@ -134,7 +134,7 @@ describe("mvcc/checkpoint", () => {
     assert.throws(() => check.step(2_000), /revision 1992\/0 does not match/);
   });
 
-  it("is due after enough writes and after a compaction, and not again", () => {
+  it("is due after enough writes, sooner after a compaction, and not again", () => {
     const store = filled(10);
     const policy = new CheckpointPolicy(store, 100_000);
     const poll = () => {
@@ -147,9 +147,36 @@ describe("mvcc/checkpoint", () => {
     assert.deepEqual([poll(), poll(), poll()], [false, true, false]);
     filled(2_000, undefined, store);
     assert.deepEqual([poll(), poll()], [true, false]);
-    store.compact(filled(1, undefined, store).currentRev);
+    store.compact(filled(100, undefined, store).currentRev);
     assert.deepEqual([poll(), poll()], [true, false]);
-    while (!store.stepCompaction(100));
-    assert.deepEqual([poll(), poll()], [true, false]);
+  });
+
+  /** The rounds, of some writes and a compaction each, that are followed by a checkpoint. */
+  function checkpointedRounds(store: Store, backendBytes: number, rounds: number, writes: number): number[] {
+    const policy = new CheckpointPolicy(store, 12 * 1024 * 1024);
+    policy.begin()();
+    const found: number[] = [];
+    for (let round = 1; round <= rounds; round++) {
+      store.compact(filled(writes, undefined, store).currentRev);
+      while (!store.stepCompaction(1_000));
+      if (!policy.isDue(backendBytes)) continue;
+      policy.begin()();
+      found.push(round);
+    }
+    assert.equal(policy.isDueAtShutdown(backendBytes), found.at(-1) !== rounds);
+    return found;
+  }
+
+  it("is not due after every compaction of a small store under load", () => {
+    assert.deepEqual(checkpointedRounds(filled(5_000), 20_000_000, 10, 4_500), []);
+  });
+
+  it("is due after a compaction of a large store only when enough has changed", () => {
+    assert.deepEqual(checkpointedRounds(filled(20_000), 200_000_000, 25, 100), [12, 24]);
+  });
+
+  it("is due once when a compaction has freed most of the index", () => {
+    const store = filled(50_000, () => "one key");
+    assert.deepEqual(checkpointedRounds(store, 0, 3, 1), [1]);
   });
 });
