@@ -12,6 +12,7 @@ export type { Imported, ImportOptions, ImportProgress, ImportRow } from "./backe
 export { mapSizeForQuota } from "./backend/map-size.ts";
 export { appliedOf } from "./backend/meta-rows.ts";
 export {
+  type BackendOrigin,
   discardBackend,
   findBackend,
   findNativeImage,

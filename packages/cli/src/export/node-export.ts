@@ -7,9 +7,9 @@
  *     DIR/export.tmp/member/snap/db           the backend
  *     DIR/member                              renamed when everything is on disk
  */
-import { createReadStream, existsSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { relative, sep } from "node:path";
-import { bytesFromLatin1, hasCode, latin1FromBytes, messageOf, StartError } from "@quorate/base";
+import { assert, bytesFromLatin1, hasCode, latin1FromBytes, messageOf, StartError } from "@quorate/base";
 import { quote } from "@quorate/flags";
 import type { ClusterMember } from "@quorate/machine";
 import { decodeRevision } from "@quorate/mvcc";
@@ -22,22 +22,20 @@ import {
   type DataDir,
   type DataDirLock,
   dataDir,
-  exportClosedBackend,
-  findBackend,
-  findNativeImage,
   hasWal,
-  type ImageExport,
-  imageFile,
   type LogSource,
   lockDataDir,
   openFileSource,
   openLogSource,
   type Pair,
+  readStoredLog,
 } from "@quorate/storage";
 import type { Progress } from "@quorate/telemetry";
+import { openMemberImage } from "../node-member-image.ts";
 import { createMemberDir, isUnusedDir } from "../node-staged-member.ts";
 import type { ExportRequest } from "./command.ts";
 import { historyOf } from "./history.ts";
+import { clusterAfter } from "./membership.ts";
 
 export type Exported = {
   readonly member: ClusterMember;
@@ -100,65 +98,46 @@ async function lock(dir: string): Promise<DataDirLock> {
 type Work = { readonly log: LogSource; readonly progress: Progress };
 
 async function copyBackend(source: DataDir, to: DataDir, { log, progress }: Work): Promise<void> {
-  const image = await findImage(source, log);
+  const etcd = findEtcdBackend(source);
+  const image = await openMemberImage(source, log.snapshot?.index ?? 0);
   try {
+    if (etcd !== undefined && etcd.applied.index > (image?.index ?? -1))
+      throw badData(`${source.root} was last used by etcd, which can start from it as it is`);
+    if (image === undefined)
+      throw badData(`${source.root} has a log, but no backend: start the member once, and stop it`);
+    checkReachesLog(source, image.index, log);
     checkRoomFor(image.byteLength, to.snap);
     const onWritten = (bytes: number): void => progress.report("exporting", bytes, image.byteLength);
     await writeEtcdBackend(image, to, onWritten);
   } finally {
-    await image.close();
-  }
-}
-
-type Image = Pick<ImageExport, "byteLength" | "chunks" | "close">;
-
-/** The state that the WAL continues from: the backend, or a received snapshot that is not installed yet. */
-async function findImage(source: DataDir, { snapshot, lastIndex }: LogSource): Promise<Image> {
-  const file = findBackend(source);
-  const etcd = findEtcdBackend(source);
-  const image = file === undefined ? undefined : await exportClosedBackend(file);
-  const index = image?.applied.index ?? -1;
-  try {
-    if (etcd !== undefined && etcd.applied.index > index)
-      throw badData(`${source.root} was last used by etcd, which can start from it as it is`);
-    if (index > lastIndex)
-      throw badData(`${source.root} is damaged: the backend holds entry ${index}, the log ends at ${lastIndex}`);
-    if (image !== undefined && index >= (snapshot?.index ?? 0)) return image;
-  } catch (error) {
     await image?.close();
-    throw error;
   }
-  await image?.close();
-  const native = snapshot === undefined ? undefined : findNativeImage(source, snapshot.index);
-  if (native !== undefined) return exportClosedBackend(native);
-  const received = snapshot === undefined ? "" : imageFile(source, snapshot);
-  if (existsSync(received)) return receivedImage(received);
-  throw badData(
-    image === undefined
-      ? `${source.root} has a log, but no backend: start the member once, and stop it`
-      : `${source.root} is damaged: its log starts after entry ${snapshot?.index}, the backend ends at ${index}`,
-  );
 }
 
-function receivedImage(path: string): Image {
-  const stream = createReadStream(path);
-  const source = openFileSource(path);
-  const byteLength = source.size;
-  source.close();
-  return { byteLength, chunks: stream, close: async () => void stream.destroy() };
+function checkReachesLog({ root }: DataDir, index: number, { snapshot, lastIndex }: LogSource): void {
+  if (index > lastIndex)
+    throw badData(`${root} is damaged: the backend holds entry ${index}, the log ends at ${lastIndex}`);
+  if (index < (snapshot?.index ?? 0))
+    throw badData(`${root} is damaged: its log starts after entry ${snapshot?.index}, the backend ends at ${index}`);
 }
 
 /** Reads the result back, which verifies it before it is renamed. */
 function describe(dir: DataDir, log: LogSource, progress: Progress): Exported {
   const { nodeId, clusterId } = decodeWalMetadata(log.metadata);
   const backend = readEtcdBackend(dir);
-  const member = backend?.members.find(({ id }) => id === nodeId);
-  if (backend === undefined || member === undefined) {
+  assert(backend !== undefined, "the backend was just written");
+  const { applied, path, rows } = backend;
+  const { members, version } = clusterAfter(
+    rows,
+    readStoredLog(dir).entries.filter(({ index }) => index > applied.index),
+  );
+  // A removal that only the WAL has may never be committed.
+  const member = [...members, ...backend.members].find(({ id }) => id === nodeId);
+  if (member === undefined) {
     throw badData(
       `member ${nodeId.toString(16)} is not in its cluster, or was removed from it: etcd cannot start as this member`,
     );
   }
-  const { members, version, applied, path } = backend;
   return {
     member,
     memberCount: members.length,

@@ -1,7 +1,7 @@
 /** Estimates the time and disk space to migrate a member. Measured with databases of a few hundred megabytes. */
 import { type ClusterView, reachableIn } from "./cluster-view.ts";
 
-/** Up to this size a member keeps a copy in etcd's format, from which etcd can start. */
+/** Up to this size a member that stops leaves a copy in etcd's format, from which etcd can start. */
 export const MAX_COPIED_BYTES: number = 256 * 1024 * 1024;
 /** The size of our backend relative to etcd's, for the same rows. */
 const BACKEND_FACTOR = 1.25;

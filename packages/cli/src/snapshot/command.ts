@@ -73,7 +73,7 @@ const RESTORE: Command = {
   about: [
     "Creates the data directory of a new cluster's member from a snapshot. Run it for every member with the same " +
       "file and --initial-cluster, and that member's --name; then start the members with the same flags.",
-    "If FILE is member/snap/db in a stopped member's data directory, the newer backend and WAL there are used.",
+    "If FILE is member/snap/db in a member's data directory, the backend and WAL there are used, even if FILE is missing.",
   ],
   usage: [["quorate snapshot restore FILE [flags]"]],
   sections: [["Flags", RESTORE_FLAGS]],

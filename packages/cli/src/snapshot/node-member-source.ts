@@ -1,20 +1,33 @@
 /**
- * Finds the data for a path such as `member/snap/db`. etcd's manual restores from that file, but in our data
+ * Reads the data for a path such as `member/snap/db`. etcd's manual restores from that file, but in our data
  * directories it is only a copy. It may be outdated, damaged or missing, while the backend and the WAL are complete.
  */
-import { existsSync, realpathSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { hasCode, messageOf } from "@quorate/base";
-import type { Entry } from "@quorate/proto";
+import { assert, hasCode, messageOf } from "@quorate/base";
 import { findEtcdBackend } from "@quorate/server";
-import { type DataDir, findBackend, hasDigest, lockDataDir, readStoredLog } from "@quorate/storage";
+import {
+  type DataDir,
+  findBackend,
+  hasDigest,
+  lockDataDir,
+  PinnedPages,
+  readStoredLog,
+  type StoredLog,
+} from "@quorate/storage";
+import { openMemberImage, saveImage } from "../node-member-image.ts";
+import { replayOf, type Source } from "./node-replay.ts";
+import { BadFileError, type Reporter } from "./node-saved-file.ts";
 
 /** Concurrent restores briefly see each other's probe of the lock; a running member holds it permanently. */
 const LOCK_PROBES = 10;
 const LOCK_PROBE_PAUSE_MS = 50;
+/** A running member may reuse pages while they are read, which their checksums and the digests reveal. */
+const RUNNING_ATTEMPTS = 3;
 
-export type MemberSource = { readonly dir: DataDir; readonly backend: string };
+/** `file` is the path that the user gave. */
+export type MemberSource = { readonly file: string; readonly dir: DataDir; readonly backend: string };
 
 /** Undefined if the file itself is the data: it is outside our data directory, is a snapshot, or etcd wrote it last. */
 export function findMemberSource(file: string): MemberSource | undefined {
@@ -22,13 +35,90 @@ export function findMemberSource(file: string): MemberSource | undefined {
   const snap = dirname(path);
   if (basename(path) !== "db" || basename(snap) !== "snap") return undefined;
   if (existsSync(path) && hasDigest(statSync(path).size)) return undefined;
-  const member = dirname(snap);
-  const dir = { root: dirname(member), snap, wal: join(member, "wal") };
+  const dir = { root: dirname(dirname(snap)), snap, wal: join(dirname(snap), "wal") };
   const backend = findBackend(dir);
-  return backend === undefined || findEtcdBackend(dir) !== undefined ? undefined : { dir, backend };
+  if (backend === undefined) return undefined;
+  const etcd = findEtcdBackend(dir);
+  const member = { file, dir, backend };
+  return etcd === undefined || hasMoreThan(member, etcd.applied.index) ? member : undefined;
 }
 
-export async function isRunning({ backend }: MemberSource): Promise<boolean> {
+/** An etcd that was started after a crash may have exited before it caught up with the WAL. */
+function hasMoreThan({ dir, backend }: MemberSource, etcdIndex: number): boolean {
+  const own = appliedIndexOf(backend);
+  const log = tryReadLog(dir);
+  if (typeof log === "string" || own < logStartOf(log)) return own > etcdIndex;
+  return (log.entries.at(-1)?.index ?? own) > etcdIndex;
+}
+
+/** -1 if it is damaged: etcd's file is then all there is. */
+function appliedIndexOf(backend: string): number {
+  try {
+    const pages = new PinnedPages(backend, undefined);
+    void pages.close();
+    return pages.applied.index;
+  } catch {
+    return -1;
+  }
+}
+
+/**
+ * Converts the member's backend to a bbolt file in `staging`, and reads the entries that only its WAL has. As with
+ * --force-new-cluster, uncommitted entries are included, because the commit index on disk lags behind what was
+ * acknowledged.
+ * @throws BadFileError
+ */
+export async function readMember(member: MemberSource, staging: DataDir, progress: Reporter): Promise<Source> {
+  const { file, dir } = member;
+  mkdirSync(staging.snap, { recursive: true, mode: 0o700 });
+  const running = await isRunning(member);
+  const stopIt = `the member of ${dir.root} is running: stop it, or use \`quorate snapshot save\``;
+  if (running) progress.say(`Warning: ${stopIt}, to get all of its data`);
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await readOnce(dir, staging, progress);
+    } catch (error) {
+      if (running && attempt < RUNNING_ATTEMPTS) continue;
+      const alone = existsSync(file) ? `; to restore from ${file} alone, copy it to another directory` : "";
+      const text = running ? `${member.backend} could not be read in one state, and ${stopIt}` : messageOf(error);
+      throw new BadFileError(`${text}${alone}`, { cause: error });
+    }
+  }
+}
+
+async function readOnce(dir: DataDir, staging: DataDir, progress: Reporter): Promise<Source> {
+  // First, so that the backend of a running member is not behind the start of the log.
+  const log = tryReadLog(dir);
+  const logStart = typeof log === "string" ? 0 : logStartOf(log);
+  const state = await openMemberImage(dir, logStart);
+  assert(state !== undefined, "the member has a backend");
+  const { index, byteLength } = state;
+  const onWritten = (bytes: number): void => progress.report("reading", bytes, byteLength);
+  const image = await saveImage(state, staging, onWritten);
+  if (typeof log !== "string" && logStart <= index) {
+    const entries = log.entries.filter((entry) => entry.index > index);
+    return { image, replay: entries.length > 0 ? replayOf(entries) : undefined };
+  }
+  const why =
+    typeof log === "string" ? log : `the backend ends at entry ${index}, and the WAL begins after entry ${logStart}`;
+  progress.say(`Warning: the newest writes may be missing, because the WAL cannot be used: ${why}`);
+  return { image, replay: undefined };
+}
+
+function logStartOf({ snapshot }: StoredLog): number {
+  return snapshot?.metadata.index ?? 0;
+}
+
+/** The log, or the reason why it cannot be read. */
+function tryReadLog(dir: DataDir): StoredLog | string {
+  try {
+    return readStoredLog(dir);
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+async function isRunning({ backend }: MemberSource): Promise<boolean> {
   for (let probes = 0; probes < LOCK_PROBES; probes++) {
     try {
       await (await lockDataDir(dirname(backend))).release();
@@ -40,19 +130,4 @@ export async function isRunning({ backend }: MemberSource): Promise<boolean> {
     await sleep(LOCK_PROBE_PAUSE_MS);
   }
   return true;
-}
-
-/**
- * The entries after `index`, or the reason why the WAL cannot supply them. As with --force-new-cluster, uncommitted
- * entries are included, because the commit index on disk lags behind what was acknowledged.
- */
-export function readEntriesAfter({ dir }: MemberSource, index: number): readonly Entry[] | string {
-  try {
-    const { snapshot, entries } = readStoredLog(dir);
-    const start = snapshot?.metadata.index ?? 0;
-    if (start > index) return `the backend ends at entry ${index}, and the WAL begins after entry ${start}`;
-    return entries.filter((entry) => entry.index > index);
-  } catch (error) {
-    return messageOf(error);
-  }
 }

@@ -1,6 +1,6 @@
 /**
  * Reads, imports and writes etcd's backend, the bbolt file `member/snap/db`. Both programs share the WAL as it is. A
- * start imports the file if there is no backend of ours, or if etcd has run on the copy that a member keeps there.
+ * start imports the file if there is no backend of ours, or if etcd has run on the copy that a member left there.
  */
 
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
@@ -44,6 +44,8 @@ export type EtcdBackend = {
   readonly members: readonly ClusterMember[];
   /** The cluster version. */
   readonly version: string | undefined;
+  /** The small buckets that the above come from. */
+  readonly rows: MemoryBackend;
 };
 
 /**
@@ -104,7 +106,7 @@ export function readEtcdBackend(dir: DataDir): EtcdBackend | undefined {
     const applied = appliedOf(rows);
     if (applied === undefined) throw new Error("its applied position is no number");
     const cluster = new Cluster(rows, 0);
-    return { path, txid: image.txid, applied, members: cluster.list(), version: cluster.version };
+    return { path, txid: image.txid, applied, members: cluster.list(), version: cluster.version, rows };
   });
 }
 

@@ -9,7 +9,8 @@ import { encodeRevision, type Revision } from "@quorate/mvcc";
 import { decodeLease, encodeKeyValue, encodeLease, newKeyValue } from "@quorate/proto";
 import type { Output } from "../../ctl/output.ts";
 import type { RestoreRequest } from "../../snapshot/command.ts";
-import { checkDirs, describeMember, type Replay, restoreSnapshot } from "../../snapshot/node-restore.ts";
+import type { Replay } from "../../snapshot/node-replay.ts";
+import { checkDirs, describeMember, restoreSnapshot } from "../../snapshot/node-restore.ts";
 import { type Source, UNKNOWN_TTL_SECONDS } from "./node-source.ts";
 
 const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;

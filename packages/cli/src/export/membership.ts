@@ -1,0 +1,27 @@
+/** Computes a cluster's members and version from a backend that is behind its log, as after a crash. */
+import type { MemoryBackend } from "@quorate/base";
+import { type ClusterMember, isV2Request, openMachine } from "@quorate/machine";
+import { decodeConfChange, decodeInternalRaftRequest, type Entry, EntryType } from "@quorate/proto";
+
+export type Membership = { readonly members: readonly ClusterMember[]; readonly version: string | undefined };
+
+/** @param rows the backend's buckets about the cluster, which this changes. @param entries those that it lacks. */
+export function clusterAfter(rows: MemoryBackend, entries: readonly Entry[]): Membership {
+  const machine = openMachine(rows, { maxLearners: Number.MAX_SAFE_INTEGER });
+  const options = { isWanted: () => false, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };
+  for (const { type, data } of entries) {
+    if (data === undefined || data.length === 0) continue;
+    const index = machine.appliedIndex + 1;
+    if (type === EntryType.EntryConfChange) machine.applyConfChange(index, decodeConfChange(data));
+    else if (type === EntryType.EntryNormal && isAboutCluster(data)) machine.apply({ index, data }, options);
+  }
+  const { cluster } = machine.parts;
+  return { members: cluster.list(), version: cluster.version };
+}
+
+/** etcd 3.5 publishes a member's name and the cluster version with v2 requests. */
+function isAboutCluster(data: Uint8Array): boolean {
+  if (isV2Request(data)) return true;
+  const kind = decodeInternalRaftRequest(data).body?.kind;
+  return kind === "clusterMemberAttrSet" || kind === "clusterVersionSet";
+}

@@ -1,0 +1,55 @@
+/** Reads, as a bbolt image, the state that a member's WAL continues from. It never writes to the member's directory. */
+import { createReadStream, existsSync } from "node:fs";
+import { writeEtcdBackend } from "@quorate/server";
+import {
+  type DataDir,
+  exportClosedBackend,
+  findBackend,
+  findNativeImage,
+  type ImageExport,
+  imageFile,
+  openFileSource,
+} from "@quorate/storage";
+
+type Image = Pick<ImageExport, "byteLength" | "chunks" | "close">;
+
+export type MemberImage = Image & {
+  /** The last entry that it holds. */
+  readonly index: number;
+};
+
+/**
+ * The backend, or a received snapshot that is not installed yet. Undefined if there is neither. In a damaged directory
+ * the result ends before `logStart`.
+ * @param logStart the index of the snapshot that the WAL begins with, or 0.
+ */
+export async function openMemberImage(dir: DataDir, logStart: number): Promise<MemberImage | undefined> {
+  const file = findBackend(dir);
+  const backend = file === undefined ? undefined : await imageOfBackend(file);
+  const received = imageFile(dir, { index: logStart });
+  if ((backend !== undefined && backend.index >= logStart) || !existsSync(received)) return backend;
+  await backend?.close();
+  return received === findNativeImage(dir, logStart) ? imageOfBackend(received) : imageOfBbolt(received, logStart);
+}
+
+/** Writes an image as `snap/db` of `to`, and closes it. Returns the path. */
+export async function saveImage(image: Image, to: DataDir, onWritten?: (bytes: number) => void): Promise<string> {
+  try {
+    return await writeEtcdBackend(image, to, onWritten);
+  } finally {
+    await image.close();
+  }
+}
+
+async function imageOfBackend(file: string): Promise<MemberImage> {
+  const image = await exportClosedBackend(file);
+  return { index: image.applied.index, byteLength: image.byteLength, chunks: image.chunks, close: () => image.close() };
+}
+
+function imageOfBbolt(path: string, index: number): MemberImage {
+  const stream = createReadStream(path);
+  const source = openFileSource(path);
+  const byteLength = source.size;
+  source.close();
+  return { index, byteLength, chunks: stream, close: async () => void stream.destroy() };
+}

@@ -1,0 +1,68 @@
+/** Builds a backend from a bbolt file and the changes that follow it. */
+import { statSync } from "node:fs";
+import { assert, type HostBackend } from "@quorate/base";
+import { openMachine } from "@quorate/machine";
+import { decodeRevision } from "@quorate/mvcc";
+import { type Entry, EntryType } from "@quorate/proto";
+import { type BackendOrigin, type LmdbBackend, makeBackendOf, mapBytes, openLmdbBackend } from "@quorate/storage";
+import type { Reporter } from "./node-saved-file.ts";
+
+/** Replayed changes are committed when they take this much memory. */
+const REPLAY_COMMIT_BYTES = 64 * 1024 * 1024;
+
+/** Changes that are applied on top of a snapshot. */
+export type Replay = {
+  /** About how much they add to the backend. */
+  readonly bytes: number;
+  /** Awaits `pace` after each change, which bounds the memory. Resolves to the revision after them. */
+  run(backend: HostBackend, pace: () => Promise<void> | undefined): Promise<number>;
+};
+
+/** `image` is a bbolt file. */
+export type Source = { readonly image: string; readonly replay: Replay | undefined };
+
+/** Calls `use` with the open backend and its revision. The last changes are not committed yet. */
+export async function withReplayed<T>(
+  { image, replay }: Source,
+  origin: Pick<BackendOrigin, "dir" | "position" | "without">,
+  progress: Reporter,
+  use: (backend: LmdbBackend, revision: number) => Promise<T>,
+): Promise<T> {
+  const quotaBytes = statSync(image).size + (replay?.bytes ?? 0);
+  const { file, lastKey } = await makeBackendOf(image, {
+    ...origin,
+    quotaBytes,
+    onProgress: ({ readBytes, totalBytes }) => progress.report("importing", readBytes, totalBytes),
+  });
+  const backend = await openLmdbBackend({ file, mapSizeBytes: mapBytes(quotaBytes), onFailure: () => {} });
+  try {
+    const imported = lastKey === undefined ? 0 : decodeRevision(lastKey).main;
+    const pace = () => (backend.bufferedBytes >= REPLAY_COMMIT_BYTES ? commit(backend) : undefined);
+    return await use(backend, (await replay?.run(backend, pace)) ?? imported);
+  } finally {
+    await backend.close();
+  }
+}
+
+/** Commits without changing the imported position. */
+export async function commit(backend: LmdbBackend): Promise<void> {
+  const isStarted = backend.startCommit(backend.committed);
+  assert(isStarted, "no other commit is running");
+  await backend.flushed();
+}
+
+/** Applies entries of the old cluster, except its membership changes. */
+export function replayOf(entries: readonly Entry[]): Replay {
+  return {
+    bytes: entries.reduce((sum, { data }) => sum + (data?.length ?? 0), 0),
+    async run(backend, pace) {
+      const machine = openMachine(backend);
+      const options = { isWanted: () => false, sizeBytes: 0, quotaBytes: Number.POSITIVE_INFINITY };
+      for (const { type, data } of entries) {
+        if (type === EntryType.EntryNormal) machine.apply({ index: machine.appliedIndex + 1, data }, options);
+        await pace();
+      }
+      return machine.parts.store.currentRev;
+    },
+  };
+}

@@ -1,0 +1,48 @@
+/** Finds the figures of `snapshot status`: those of the file, or of the member that the file is only a copy of. */
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { BboltImage, type DataDir, dataDir } from "@quorate/storage";
+import { saveImage } from "../node-member-image.ts";
+import { findMemberSource, type MemberSource, readMember } from "./node-member-source.ts";
+import { commit, type Source, withReplayed } from "./node-replay.ts";
+import { checkCopy, type Reporter, withFile } from "./node-saved-file.ts";
+import { type SnapshotStatus, statusOf } from "./status.ts";
+
+/** A restore gives the rows a new position anyway. */
+const NO_POSITION = { index: 0, term: 0, confState: "{}" };
+
+/** @throws BadFileError or StorageError */
+export async function readStatus(file: string, progress: Reporter): Promise<SnapshotStatus> {
+  const member = findMemberSource(file);
+  if (member !== undefined) return statusOfMember(member, progress);
+  withFile(file, (source) => checkCopy(file, source, progress));
+  return statusOfFile(file);
+}
+
+async function statusOfMember(member: MemberSource, progress: Reporter): Promise<SnapshotStatus> {
+  const { file, backend } = member;
+  const data = `the member's data is in ${backend} and its WAL, which these figures and a restore from this path use`;
+  const hasCopy = existsSync(file);
+  progress.say(hasCopy ? `Warning: ${data}` : `Warning: ${file} does not exist: ${data}`);
+  if (hasCopy) withFile(file, (source) => checkCopy(file, source, progress));
+  const staging = dataDir(mkdtempSync(join(tmpdir(), "quorate-status-")));
+  try {
+    return statusOfFile(await imageOf(await readMember(member, staging, progress), staging, progress));
+  } finally {
+    rmSync(staging.root, { recursive: true, force: true });
+  }
+}
+
+/** Returns a bbolt file that includes the replayed changes. */
+async function imageOf(source: Source, dir: DataDir, progress: Reporter): Promise<string> {
+  if (source.replay === undefined) return source.image;
+  return withReplayed(source, { dir, position: NO_POSITION }, progress, async (backend) => {
+    await commit(backend);
+    return saveImage(await backend.exportImage(), dir);
+  });
+}
+
+function statusOfFile(file: string): SnapshotStatus {
+  return withFile(file, (source) => statusOf(new BboltImage(source)));
+}
