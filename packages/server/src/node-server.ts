@@ -185,6 +185,8 @@ class QuorateServer implements RunningServer {
       const isAuthEnabled = (): boolean => this.member.machine.parts.auth.isEnabled;
       const optional = { methods, hasProfiles, traces: this.#traces, isAuthEnabled };
       await this.#ports.listen(this.#member.transport, this.#health, optional);
+      // Last, so that a failed start leaves etcd's file as it was.
+      await this.#member.etcdCopy.start();
       this.#begin(this.#member, opened, peers);
     } catch (error) {
       await this.#drain(ABRUPT);
@@ -300,6 +302,7 @@ class QuorateServer implements RunningServer {
       backend: this.#backendOptions(),
       autoDefrag: options.autoDefrag ?? true,
       autoRepair: options.autoRepair ?? "all",
+      etcdCopy: options.etcdCopy ?? "stop",
       memoryLimitBytes: options.memoryLimitBytes ?? 0,
       priorityRequests: options.featureGates.PriorityRequest,
       initialElectionTickAdvance: options.initialElectionTickAdvance,

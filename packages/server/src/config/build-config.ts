@@ -93,6 +93,7 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
       metrics: values.text("metrics").toLowerCase() === "extensive" ? "extensive" : "basic",
       enableGrpcGateway: values.isOn("enable-grpc-gateway"),
       dashboard: values.text("dashboard") as Config["dashboard"],
+      etcdCopy: values.text("etcd-copy") === "continuous" ? "continuous" : "stop",
       enablePprof: values.isOn("enable-pprof") || log.value.level === "debug",
       forceNewCluster: values.isOn("force-new-cluster"),
       hasGivenPeerUrls: values.isGiven("initial-advertise-peer-urls"),

@@ -113,6 +113,8 @@ export type Config = {
   readonly autoDefrag?: boolean;
   /** Absent: "all". */
   readonly autoRepair?: RepairMode;
+  /** When `member/snap/db` is written. Absent: "stop". */
+  readonly etcdCopy?: "stop" | "continuous";
   /** 0 or absent: the limit of the container or machine. Below 0: no memory guard. */
   readonly memoryLimitBytes?: number;
   readonly maxLearners: number;

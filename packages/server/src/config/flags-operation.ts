@@ -182,6 +182,13 @@ const QUORATE: readonly FlagRow[] = [
     { choices: ["on", "read-only", "off"] },
   ],
   [
+    "etcd-copy",
+    "choice",
+    "stop",
+    "When member/snap/db is written for etcd and its tools: at a clean stop, or continuous, which rewrites it after writes.",
+    { choices: ["stop", "continuous"] },
+  ],
+  [
     "memory-limit-bytes",
     "int",
     "0",

@@ -100,6 +100,7 @@ describe("server/config/read-config, accepted settings", () => {
         auth: { token: { kind: "simple" }, takesCommonNames: false, bcryptCost: 10, tokenTtlMs: 300_000 },
         enableGrpcGateway: true,
         dashboard: "on",
+        etcdCopy: "stop",
         enablePprof: false,
         log: { level: "info", format: "json", outputs: ["stderr"] },
         warningUnaryRequestDurationMs: 300,

@@ -1,6 +1,6 @@
 /**
- * When the copy for etcd is renewed: soon after the member becomes idle, rarely while it is busy, and with a bound on
- * the bytes written.
+ * When `--etcd-copy=continuous` renews the copy for etcd: soon after the member becomes idle, rarely while it is busy,
+ * and with a bound on the bytes written.
  */
 
 /** Up to this size a copy is cheap, and follows every commit. */

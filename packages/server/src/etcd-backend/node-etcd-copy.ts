@@ -1,7 +1,7 @@
 /**
- * Keeps etcd's backend, `member/snap/db`, close to what the member has committed, and equal to it once the member is
- * idle or has stopped. So etcd can continue in the directory, its tools can read it, and a backup of that file, as in
- * etcd's manual, has the data.
+ * Writes etcd's backend, `member/snap/db`, as a copy of ours when the member stops. So etcd can continue in the
+ * directory, and its tools can read it. While the member runs there is no such file, because it would be mistaken for
+ * the data, unless the mode is "continuous": then it is kept close to what the member has committed.
  */
 import { messageOf } from "@quorate/base";
 import { type DataDir, exportImage, type LmdbBackend } from "@quorate/storage";
@@ -11,6 +11,8 @@ import { removeEtcdBackend, writeEtcdBackend } from "./node-etcd-data.ts";
 
 /** A larger copy would occupy the disk for seconds, and double the space needed. */
 const MAX_BYTES = 256 * 1024 * 1024;
+
+export type EtcdCopyMode = "stop" | "continuous";
 
 export type EtcdCopyDeps = {
   readonly dir: DataDir;
@@ -26,16 +28,24 @@ export type EtcdCopyDeps = {
 type CopyState = number | "none";
 
 export class EtcdCopy {
+  readonly #mode: EtcdCopyMode;
   readonly #deps: EtcdCopyDeps;
   readonly #schedule = new CopySchedule(performance.now());
   #written: CopyState = 0;
   #seenIndex = 0;
   #underWay: Promise<void> | undefined;
   #hasFailed = false;
-  #isStopped = false;
+  #phase: "opening" | "running" | "stopped" = "opening";
 
-  constructor(deps: EtcdCopyDeps) {
+  constructor(mode: EtcdCopyMode, deps: EtcdCopyDeps) {
+    this.#mode = mode;
     this.#deps = deps;
+  }
+
+  /** Call it when the backend is complete and durable, and before the member takes its first step. */
+  async start(): Promise<void> {
+    if (this.#mode === "stop") await removeEtcdBackend(this.#deps.dir);
+    this.#phase = "running";
   }
 
   /**
@@ -43,7 +53,7 @@ export class EtcdCopy {
    * commit.
    */
   tick(): void {
-    if (this.#isStopped) return;
+    if (this.#mode !== "continuous" || this.#phase !== "running") return;
     const nowMs = performance.now();
     const { index } = this.#deps.backend().committed;
     if (index !== this.#seenIndex) this.#schedule.committed(nowMs);
@@ -52,15 +62,21 @@ export class EtcdCopy {
     if (nowMs >= this.#schedule.dueMs(this.#wantedBytes)) this.#underWay = this.#renew();
   }
 
-  /** Resolves when the copy has what is committed. Call it before the backend is closed. */
-  async stop(): Promise<void> {
+  /**
+   * Resolves when the copy has what is committed. Call it before the backend is closed. A member that never started
+   * leaves the file alone.
+   */
+  async stop(appliedIndex: number): Promise<void> {
+    const hasRun = this.#phase === "running";
     await this.abandon();
-    if (this.#wanted !== this.#written) await this.#renew();
+    // A member that has failed may not have committed all that it acknowledged.
+    const isOutdated = this.#mode === "stop" && this.#deps.backend().committed.index < appliedIndex;
+    if (hasRun && !isOutdated && this.#wanted !== this.#written) await this.#renew();
   }
 
   /** Finishes the copy in progress and starts no other. */
   async abandon(): Promise<void> {
-    this.#isStopped = true;
+    this.#phase = "stopped";
     await this.#underWay;
   }
 
@@ -101,7 +117,7 @@ export class EtcdCopy {
   async #write(bytes: number): Promise<void> {
     const backend = this.#deps.backend();
     // A member without writes may be busy with reads. One with writes must release the view soon, to reuse its pages.
-    const isBackground = !this.#isStopped && this.#schedule.isIdle(performance.now());
+    const isBackground = this.#phase === "running" && this.#schedule.isIdle(performance.now());
     // Starting a thread takes longer than a small copy, which the event loop makes in slices.
     const image = await (bytes > SMALL_COPY_BYTES
       ? backend.exportImage({ isBackground })

@@ -37,7 +37,7 @@ import type { Transport } from "@quorate/rafthttp";
 import { type DurableStorage, freeBytes, type LmdbBackend, LOW_DISK_BYTES, withCallbacks } from "@quorate/storage";
 import type { SlowLog } from "@quorate/telemetry";
 import { askVersion } from "../bootstrap/node-join.ts";
-import { EtcdCopy } from "../etcd-backend/node-etcd-copy.ts";
+import { EtcdCopy, type EtcdCopyMode } from "../etcd-backend/node-etcd-copy.ts";
 import { memberObserver, timed, timedExport } from "../metrics/observers.ts";
 import { ServiceTimes } from "../metrics/service-times.ts";
 import { TickLog } from "../metrics/tick-log.ts";
@@ -70,6 +70,7 @@ export type MemberServerOptions = PeerLinksOptions & {
   readonly initialElectionTickAdvance: boolean;
   readonly autoDefrag: boolean;
   readonly autoRepair: RepairMode;
+  readonly etcdCopy: EtcdCopyMode;
   /** As `--memory-limit-bytes`. */
   readonly memoryLimitBytes: number;
 };
@@ -102,12 +103,12 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   readonly memory: NodeMemory;
   readonly controller: Controller;
   readonly repairMonitor: RepairMonitor;
+  readonly etcdCopy: EtcdCopy;
   readonly #options: MemberServerOptions;
   readonly #deps: MemberServerDeps;
   readonly #links: PeerLinks;
   readonly #backends: NodeBackends;
   readonly #guard: DiskGuard;
-  readonly #etcdCopy: EtcdCopy;
   readonly #checkpoints: IndexCheckpoints;
   #ticker: NodeJS.Timeout | undefined;
   #isStopping = false;
@@ -128,7 +129,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.storage = opened.storage;
     this.observer = new ServiceTimes(deps.metrics, () => performance.now());
     this.#guard = this.#newDiskGuard();
-    this.#etcdCopy = new EtcdCopy({
+    this.etcdCopy = new EtcdCopy(options.etcdCopy, {
       dir: options.dir,
       backend: () => backends.maintenance.backend,
       hasSpace: () => this.disk.level === "enough",
@@ -231,7 +232,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       const isLate = lines.ticked({ nowMs: performance.now(), isLeader, slowReads: readFigures.slow, alarms });
       if (isLate) metrics.server.heartbeatSendFailuresTotal++;
       this.host.push({ kind: "tick" });
-      this.#etcdCopy.tick();
+      this.etcdCopy.tick();
     }, member.tickMs);
   }
 
@@ -267,7 +268,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     await (this.#killed ?? new Promise<void>((done) => this.host.stop(done)));
     this.transport.stop();
     if (!isAbrupt && this.disk.level === "enough") await this.#commitApplied();
-    await (isAbrupt ? this.#etcdCopy.abandon() : this.#etcdCopy.stop());
+    await (isAbrupt ? this.etcdCopy.abandon() : this.etcdCopy.stop(this.raft.appliedIndex));
     try {
       await Promise.all([this.#backends.maintenance.close(), abandoned]);
     } finally {

@@ -108,9 +108,9 @@ describe("server/the copy for etcd", () => {
     return place;
   }
 
-  it("is renewed when the member is idle, and restores with its age", async (t) => {
+  it("is renewed when the member is idle with --etcd-copy=continuous, and restores with its age", async (t) => {
     const place = await clone();
-    const member = await serve(t, place, { mode: "spawned" });
+    const member = await serve(t, place, { mode: "spawned", flags: ["--etcd-copy=continuous"] });
     await member.client.ok(KVService.put, put("/idle", "then idle"));
     const isCopied = () => readFileSync(copyIn(place)).includes("then idle") || undefined;
     await waitUntil("the copy has the write", BEFORE_BUSY_COPY_MS, isCopied);

@@ -24,9 +24,9 @@ describe("server, in place of etcd", () => {
     for (let i = from; i < to; i++) await client.ok(KVService.put, put(`/k/${i}`, `${i}`));
   }
 
-  it("keeps a copy in etcd's format of what it has committed", async () => {
+  it("keeps a copy in etcd's format of what it has committed, with --etcd-copy=continuous", async () => {
     const { member, flags, copy } = await lone();
-    await member.start(flags);
+    await member.start([...flags, "--etcd-copy=continuous"]);
     await member.ready();
     await write(member.client, 0, 20);
     const keysIn = () => {
@@ -54,7 +54,7 @@ describe("server, in place of etcd", () => {
 
   it("refuses a directory that a newer etcd has upgraded", async () => {
     const { member, place, flags, copy } = await lone();
-    await member.start([...flags, "--advertise-version=3.6.0"]);
+    await member.start([...flags, "--advertise-version=3.6.0", "--etcd-copy=continuous"]);
     await member.ready();
     await member.wait("there is a copy of the agreed version", () =>
       existsSync(copy) && readFileSync(copy).includes("3.6.0") ? true : undefined,
@@ -83,7 +83,7 @@ describe("server, in place of etcd", () => {
           if (turn > 0) assert.deepEqual(await stateOf(member.client), before);
           await writeSome(member.client, turn);
           before = await stateOf(member.client);
-          // The copy that a killed member leaves for etcd may be older than the log; then an export is needed.
+          // A killed member leaves no copy for etcd; then an export is needed.
           if (member === ours || turn === 0) await member.stop();
           else await member.kill();
         }

@@ -188,7 +188,7 @@ async function fill(member: LabMember, count: number): Promise<void> {
   await Promise.all(writes);
 }
 
-/** Received images only: the copy for etcd always exists. */
+/** Received images only, not the copy for etcd. */
 function hasImage({ place }: LabMember): boolean {
   const snap = join(place.dataDir, "member/snap");
   return existsSync(snap) && readdirSync(snap).some((name) => name.endsWith(".snap.lmdb"));

@@ -1,6 +1,6 @@
 /** Which format a snapshot travels in between real processes, and what a crash during its installation leaves. */
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
@@ -13,8 +13,8 @@ const FLAGS = ["--snapshot-count=50", "--experimental-snapshot-catchup-entries=5
 type Pair = { readonly cluster: LabCluster; readonly leader: LabMember; readonly learner: LabMember };
 
 /** A leader with a compacted log, and a learner that was added but not started. */
-async function startPair(t: TestContext, program?: readonly string[]): Promise<Pair> {
-  const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: FLAGS });
+async function startPair(t: TestContext, program?: readonly string[], flags: readonly string[] = []): Promise<Pair> {
+  const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: [...FLAGS, ...flags] });
   const leader = await cluster.leader();
   const learner = new LabMember((await cluster.place()).place, "spawned", program);
   cluster.members.push(learner);
@@ -56,6 +56,13 @@ function killedAtRename(moment: "before" | "after"): string[] {
   return [process.execPath, "--import", `data:text/javascript,${encodeURIComponent(hook)}`, SERVER_MAIN];
 }
 
+/** The revision that a restore from the directory has. */
+function restoredRevision(dataDir: string): number {
+  const restore = ["snapshot", "restore", join(dataDir, "member/snap/db"), "--skip-hash-check"];
+  const { stderr } = spawnSync(process.execPath, [SERVER_MAIN, ...restore, `--data-dir=${dataDir}.restored`]);
+  return Number(/: revision (\d+),/.exec(`${stderr}`)?.[1]);
+}
+
 describe("server/process-native-snapshot", () => {
   it("sends another Quorate member the native image", async (t) => {
     const pair = await startPair(t);
@@ -69,6 +76,21 @@ describe("server/process-native-snapshot", () => {
     await joinAndCompare(pair);
     assert.deepEqual(formatsSent(pair.leader), ["bbolt"]);
   });
+
+  for (const { minor, claim, program, skip } of ETCD_RELEASES) {
+    it(`leaves nothing that etcd ${minor} starts from if it is killed after an installation`, { skip }, async (t) => {
+      const pair = await startPair(t, undefined, [`--advertise-version=${claim}`]);
+      await joinAndCompare(pair);
+      await pair.learner.kill();
+      const theirs = new LabMember(pair.learner.place, "spawned", program);
+      t.after(() => theirs.dispose());
+      await theirs.start([]);
+      await theirs.wait("etcd exits or serves", async () => theirs.exitStatus ?? (await theirs.status()));
+      assert.match(theirs.process.output(), /failed to find database snapshot file/);
+      await theirs.ended();
+      await joinAndCompare(pair);
+    });
+  }
 
   for (const moment of ["before", "after"] as const) {
     it(`exports and restarts a member that was killed just ${moment} the image became its backend`, async (t) => {
@@ -85,6 +107,7 @@ describe("server/process-native-snapshot", () => {
       const to = join(cluster.root, "exported");
       execFileSync(process.execPath, [SERVER_MAIN, "export", "--data-dir", dataDir, "--to", to], { stdio: "pipe" });
       assert.ok(readFileSync(join(to, "member/snap/db")).includes("40".repeat(20 * 40)));
+      assert.equal(restoredRevision(dataDir), (await leader.status())?.header?.revision);
 
       await joinAndCompare(pair);
       assert.deepEqual(images(), []);
