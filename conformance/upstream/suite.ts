@@ -16,7 +16,7 @@ const OWN_WORLD = ["unshare", "--map-root-user", "--net", "--pid", "--fork", "--
 const OWN_NETWORK = [...OWN_WORLD, "sh", "-c", 'ip link set lo up && "$@"', "sh"];
 /** These kill a member, and then open its `member/snap/db` with bbolt. It must exist, and have the last writes. */
 const OPENS_BACKEND = /^Test(EtcdCorruptHash|PeriodicCheck|CompactHashCheck|HTTPLivezReadyz|CtlV3DefragOffline)/;
-const FRESH_COPY = { ETCD_ETCD_COPY: "continuous", ETCD_BACKEND_BATCH_INTERVAL: "100ms" };
+const FRESH_COPY = { ETCD_ETCD_COPY: "continuous" };
 
 export class Suite {
   readonly #folder: string;

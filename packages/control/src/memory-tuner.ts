@@ -8,8 +8,8 @@ export type Pace = "peak" | "ordinary";
 
 /** The runtime's side. No call may hold the event loop for long. */
 export type TunedMemory = {
-  /** The time that the event loop has spent working. */
-  readonly activeMs: () => number;
+  /** The CPU time of the process. */
+  readonly cpuMs: () => number;
   /** The JavaScript heap and its buffers, including garbage. */
   readonly heapBytes: () => number;
   /** The anonymous memory of the process. */
@@ -23,8 +23,12 @@ export type TunedMemory = {
 
 /** How often `tick` is called. */
 export const TUNER_TICK_MS = 500;
-/** An event loop that works for this share of a tick is at a peak, which lasts until it has been calm for a while. */
-const PEAK_UTILIZATION = 0.35;
+/**
+ * A peak begins when the process has used this share of a core for several ticks in a row, which is longer than a list
+ * or a small compaction takes. It ends when that has not happened for a while.
+ */
+const BUSY_SHARE = 0.3;
+const PEAK_TICKS = 4;
 const CALM_MS = 10_000;
 /** Between two looks at the memory, at the ordinary pace. A collection ends in between. */
 const CHECK_MS = 5_000;
@@ -38,7 +42,8 @@ const RELEASE_MS = 60_000;
 export class MemoryTuner {
   readonly #memory: TunedMemory;
   #pace: Pace | undefined;
-  #last: { readonly nowMs: number; readonly activeMs: number };
+  #last: { readonly nowMs: number; readonly cpuMs: number };
+  #busyTicks = 0;
   #calmAtMs = 0;
   #checkAtMs = 0;
   #releaseAtMs = 0;
@@ -48,16 +53,17 @@ export class MemoryTuner {
 
   constructor(memory: TunedMemory, nowMs: number) {
     this.#memory = memory;
-    this.#last = { nowMs, activeMs: memory.activeMs() };
+    this.#last = { nowMs, cpuMs: memory.cpuMs() };
     // A start is a peak: it builds the index and replays the log.
     this.#peak(nowMs);
   }
 
   tick(nowMs: number): void {
-    const activeMs = this.#memory.activeMs();
-    const isBusy = activeMs - this.#last.activeMs >= PEAK_UTILIZATION * (nowMs - this.#last.nowMs);
-    this.#last = { nowMs, activeMs };
-    if (isBusy) this.#peak(nowMs);
+    const cpuMs = this.#memory.cpuMs();
+    const isBusy = cpuMs - this.#last.cpuMs >= BUSY_SHARE * (nowMs - this.#last.nowMs);
+    this.#last = { nowMs, cpuMs };
+    this.#busyTicks = isBusy ? this.#busyTicks + 1 : 0;
+    if (this.#busyTicks >= PEAK_TICKS) this.#peak(nowMs);
     if (nowMs < this.#calmAtMs || nowMs < this.#checkAtMs) return;
     this.#setPace("ordinary");
     this.#checkAtMs = nowMs + CHECK_MS;

@@ -273,6 +273,8 @@ describe("member/member", () => {
       return count;
     };
     for (let i = 0; i < 600; i++) lone.ask(put(`${i}`));
+    // Shortly after a write it would pause between slices, and this member steps only at its ticks.
+    lone.nowMs += 1_000;
     const { event } = lone.request({ kind: "compaction", value: { revision: 601, physical: false } });
     lone.step(event);
     // The step that applies it also commits it, before the first row goes.

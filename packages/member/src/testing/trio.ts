@@ -1,21 +1,41 @@
 /** Three members with instant network and disks. The test controls the clock, lost messages and snapshot transfers. */
 import { assert, MemoryBackend } from "@quorate/base";
-import { type Message, newPutRequest, type SnapshotMetadata } from "@quorate/proto";
-import type { MemberEvent } from "../events.ts";
+import {
+  type Entry,
+  type EntryBatch,
+  encodeEntry,
+  joinEncodedEntries,
+  type Message,
+  newPutRequest,
+  type SnapshotMetadata,
+} from "@quorate/proto";
+import type { LogRange, MemberEvent } from "../events.ts";
 import type { MemberOptions } from "../member-options.ts";
 import { type Answers, LoneMember, stateAt, TICK_MS } from "./lone-member.ts";
 
 const IDS = [1n, 2n, 3n];
+/** Entries that one read of a disk returns. */
+const READ_ENTRIES = 4;
 
 export class Trio {
   /** Members that receive nothing. */
   readonly down: Set<bigint> = new Set();
   /** Every MsgSnap so far. None arrives before `deliverSnapshot`. */
   readonly snapshots: Message[] = [];
+  /** Every other message that was sent while `isRecording`. */
+  readonly sent: Message[] = [];
+  isRecording = false;
+  /** Every read of a disk so far. */
+  readonly reads: LogRange[] = [];
+  canRead = true;
+  /** Each member's entries on disk, by index. */
+  readonly #disks = new Map(IDS.map((id) => [id, new Map<number, Entry>()]));
+  readonly #keepsDisks: boolean;
   readonly #members: readonly LoneMember[];
 
   /** Member 1 is the leader. */
   constructor(options: Partial<MemberOptions> = {}) {
+    this.#keepsDisks = options.residentLogBytes !== undefined;
     this.#members = IDS.map((id) => new LoneMember({ ...options, id }, IDS));
     for (const id of IDS) this.run(id);
     this.run(1n, { kind: "campaign" });
@@ -63,13 +83,24 @@ export class Trio {
     for (const { id, events } of queue) {
       if (this.down.has(id)) continue;
       const lone = this.get(id);
-      const { messages, snapshots, saveSnapshot, more } = lone.step(...events);
+      const { messages, snapshots, saveSnapshot, readLog, appends, more } = lone.step(...events);
       if (lone.member.backend instanceof MemoryBackend) lone.member.backend.finishCommit();
       this.snapshots.push(...snapshots);
+      if (this.isRecording) this.sent.push(...messages);
+      if (this.#keepsDisks)
+        for (const entry of appends.flatMap(({ entries }) => entries)) this.#disks.get(id)!.set(entry.index, entry);
       const next: MemberEvent<Answers>[] = lone.pending.splice(0).map((append) => ({ kind: "appended", append }));
       if (saveSnapshot !== undefined) next.push({ kind: "snapshotSaved", metadata: saveSnapshot.metadata });
+      if (readLog !== undefined) next.push({ kind: "logRead", lo: readLog.lo, batch: this.#read(id, readLog) });
       if (more || next.length > 0) queue.push({ id, events: next });
       for (const message of messages) queue.push({ id: message.to, events: [{ kind: "receive", message }] });
     }
+  }
+
+  #read(id: bigint, { lo, hi }: LogRange): EntryBatch | undefined {
+    this.reads.push({ lo, hi });
+    const indexes = Array.from({ length: Math.min(READ_ENTRIES, hi - lo) }, (_, i) => lo + i);
+    const encoded = indexes.map((index) => encodeEntry(this.#disks.get(id)!.get(index)!));
+    return this.canRead ? joinEncodedEntries(encoded) : undefined;
   }
 }

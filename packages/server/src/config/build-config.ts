@@ -107,7 +107,7 @@ function clocks(values: FlagValues) {
     heartbeatIntervalMs: values.number("heartbeat-interval"),
     electionTimeoutMs: values.number("election-timeout"),
     backendBatchIntervalMs: values.number("backend-batch-interval") || 100,
-    backendDeferMs: values.number("backend-batch-interval") === 0 ? 5_000 : undefined,
+    backendDeferMs: backendDeferMs(values),
     grpcKeepaliveMinTimeMs: values.number("grpc-keepalive-min-time"),
     grpcKeepaliveIntervalMs: values.number("grpc-keepalive-interval"),
     grpcKeepaliveTimeoutMs: values.number("grpc-keepalive-timeout"),
@@ -123,6 +123,11 @@ function clocks(values: FlagValues) {
       MIN_PROGRESS_NOTIFY_MS,
     ),
   } satisfies Partial<Config>;
+}
+
+/** A continuous copy for etcd is made from the last commit, so then none is deferred. */
+function backendDeferMs(values: FlagValues): number | undefined {
+  return values.number("backend-batch-interval") === 0 && values.text("etcd-copy") !== "continuous" ? 5_000 : undefined;
 }
 
 function limits(values: FlagValues) {

@@ -53,7 +53,7 @@ export type Config = {
   readonly maxWals: number;
   readonly quotaBackendBytes: number;
   readonly backendBatchIntervalMs: number;
-  /** How long a small commit may wait instead. Undefined if the operator has set the interval. */
+  /** How long a small commit may wait instead. Undefined if none may. */
   readonly backendDeferMs: number | undefined;
   readonly backendBatchLimit: number;
   readonly maxTxnOps: number;

@@ -10,7 +10,10 @@ export function tuneMemory(): void {
   const [heap, allocator] = [openHeap(), openAllocator()];
   const tuner = new MemoryTuner(
     {
-      activeMs: () => performance.eventLoopUtilization().active,
+      cpuMs() {
+        const { user, system } = process.cpuUsage();
+        return (user + system) / 1000;
+      },
       heapBytes() {
         const { used_heap_size: used, external_memory: external } = getHeapStatistics();
         return used + external;

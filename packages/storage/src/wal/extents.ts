@@ -2,7 +2,7 @@
  * Where the log's entries are in its segments, so that they can be read again while it is open. An extent is a range of
  * one segment with consecutive entries. Other records lie between them, and so may entries that were replaced.
  */
-import { crc32c, type DiskFile } from "@quorate/base";
+import { crc32c } from "@quorate/base";
 import { decodeEntry, type EntryBatch, joinEncodedEntries } from "@quorate/proto";
 import { corrupt } from "../errors.ts";
 import { RecordType, readFrame } from "./record.ts";
@@ -47,29 +47,26 @@ export class Extents {
   }
 }
 
-/**
- * Reads the entries of [lo, hi) that are in the extent, which holds `lo`.
- * @throws StorageError `Corrupt`, `IoFailed`; ProtoError.
- */
-export function readExtent(file: DiskFile, extent: Extent, lo: number, hi: number): EntryBatch {
+type ReadExtent = { readonly path: string; readonly extent: Extent; readonly bytes: Uint8Array };
+
+/** The entries of [lo, hi) that are in the extent, which holds `lo`. @throws StorageError `Corrupt`; ProtoError. */
+export function decodeExtent({ path, extent, bytes }: ReadExtent, lo: number, hi: number): EntryBatch {
   const { start, firstIndex, lastIndex } = extent;
-  const bytes = new Uint8Array(extent.end - start);
-  file.read(bytes, start);
   const encoded: Uint8Array[] = [];
   for (let at = 0, { crc } = extent; at < bytes.length; ) {
     const frame = readFrame(bytes, at);
-    if (frame.kind !== "record") throw corrupt(file.path, start + at, "a record is gone");
+    if (frame.kind !== "record") throw corrupt(path, start + at, "a record is gone");
     const { type, data = new Uint8Array(0) } = frame.record;
     crc = crc32c(data, crc);
-    if (crc !== frame.record.crc) throw corrupt(file.path, start + at, "the checksum does not match");
+    if (crc !== frame.record.crc) throw corrupt(path, start + at, "the checksum does not match");
     if (type === RecordType.Entry) {
       const position = decodeEntry(data).index - firstIndex;
-      if (position < 0 || position > encoded.length) throw corrupt(file.path, start + at, "an entry is out of order");
+      if (position < 0 || position > encoded.length) throw corrupt(path, start + at, "an entry is out of order");
       encoded.length = position;
       encoded.push(data);
     }
     at = frame.end;
   }
-  if (firstIndex + encoded.length <= lastIndex) throw corrupt(file.path, start, `entry ${lastIndex} is gone`);
+  if (firstIndex + encoded.length <= lastIndex) throw corrupt(path, start, `entry ${lastIndex} is gone`);
   return joinEncodedEntries(encoded.slice(lo - firstIndex, Math.min(hi, lastIndex + 1) - firstIndex));
 }

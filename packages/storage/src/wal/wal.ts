@@ -21,7 +21,7 @@ import { parentOf } from "../data-dir.ts";
 import { StorageError } from "../errors.ts";
 import { encodeBatch, type WalBatch } from "./batch.ts";
 import { WalEncoder } from "./encoder.ts";
-import { Extents, readExtent } from "./extents.ts";
+import { decodeExtent, Extents } from "./extents.ts";
 import { readWal, type WalContent, type WalRead } from "./reader.ts";
 import { RecordType } from "./record.ts";
 import { SEGMENT_SIZE_BYTES, type SegmentName, segmentName } from "./segment.ts";
@@ -217,14 +217,16 @@ export class Wal {
   read(lo: number, hi: number): EntryBatch | undefined {
     const extent = this.#extents.find(lo);
     if (extent === undefined) return undefined;
-    // Its lock may keep other handles from reading it.
-    if (extent.segment === this.#current.name) return readExtent(this.#file, extent, lo, hi);
-    const file = this.#disk.open(`${this.#dir}/${extent.segment}`, "read");
+    const path = `${this.#dir}/${extent.segment}`;
+    // The lock on the current segment may keep other handles from reading it.
+    const file = extent.segment === this.#current.name ? this.#file : this.#disk.open(path, "read");
+    const bytes = new Uint8Array(extent.end - extent.start);
     try {
-      return readExtent(file, extent, lo, hi);
+      file.read(bytes, extent.start);
     } finally {
-      file.close();
+      if (file !== this.#file) file.close();
     }
+    return decodeExtent({ path, extent, bytes }, lo, hi);
   }
 
   /** Records that a snapshot is on disk. Always synced: the log before it may be deleted from here on. */

@@ -35,6 +35,18 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
     hint: { favour: ["crash"], member: { backendBatchMs: 1 } },
   },
   {
+    name: "reads-back-replaced-entries",
+    bug: "An entry that a later leader had replaced was read from the WAL again, and sent to a follower.",
+    expects: "R log matching; equal hashes",
+    module: "storage/dist/wal/extents.js",
+    find: "encoded.length = position;",
+    replace: "if (position < encoded.length) { at = frame.end; continue; }",
+    hint: {
+      favour: ["partition", "crash"],
+      member: { residentLogBytes: 0, snapshotCount: 1000, catchUpEntries: 1000 },
+    },
+  },
+  {
     name: "commits-while-installing",
     bug: "etcd #13933: while a snapshot was put in place, the old backend was committed at the position of the new one.",
     expects: "C6 equal hashes; C5 durability",
