@@ -19,6 +19,10 @@ class Scene {
   garbage = 0;
   pinned = 0;
   collections = 0;
+  samples = 0;
+  polls = 0;
+  entriesPerTick = 100;
+  #appliedIndex = 0;
   peerResponse: PeerResponse | undefined = responseOf({});
   isPeerLearner = false;
   hasLeader = true;
@@ -42,9 +46,12 @@ class Scene {
       logger: silentLogger,
       cluster: {
         peers: () => [{ id: 2n, isLearner: this.isPeerLearner }],
-        appliedIndex: () => this.#nowMs,
+        appliedIndex: () => Math.floor(this.#appliedIndex),
         catchUp: (done) => done(this.hasLeader),
-        requestStatus: (_id, done) => done(this.peerResponse),
+        requestStatus: (_id, done) => {
+          this.polls++;
+          done(this.peerResponse);
+        },
       },
       backend: {
         size: () => ({ sizeBytes: 2 * GIB, sizeInUseBytes: GIB }),
@@ -54,6 +61,7 @@ class Scene {
       },
       memory: {
         sample: () => {
+          this.samples++;
           const heap = { usedBytes: this.data + this.other + this.garbage, dataBytes: this.data, limitBytes: 100 };
           return { heap: { ...heap, pinnedBytes: this.pinned }, process: { ...heap, limitBytes: 1_000 } };
         },
@@ -74,6 +82,7 @@ class Scene {
     Object.assign(this, change);
     for (let i = 0; i < 10 * seconds; i++) {
       this.#nowMs += 100;
+      this.#appliedIndex += this.entriesPerTick;
       this.#tick();
     }
     return this.controller;
@@ -85,6 +94,19 @@ describe("control/controller: memory", () => {
     const scene = new Scene();
     const levels = [20, 36, 46, 42, 39, 20].map((data) => scene.after(1, { data }).status.memory);
     assert.deepEqual(levels, ["ok", "high", "exhausted", "exhausted", "high", "ok"]);
+  });
+
+  it("samples and polls in proportion to the writes", () => {
+    const workPerMinute = (entriesPerTick: number) => {
+      const scene = new Scene({ entriesPerTick, isCompacting: true });
+      scene.after(60, { samples: 0, polls: 0 });
+      return [scene.samples, scene.polls];
+    };
+    assert.deepEqual([0, 1 / 32, 15].map(workPerMinute), [
+      [60, 0],
+      [74, 5],
+      [600, 60],
+    ]);
   });
 
   it("refuses from the start if the stored data is at the limit", () => {

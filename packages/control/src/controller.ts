@@ -10,6 +10,8 @@ import { PeerMemory } from "./peer-memory.ts";
 import type { MemoryPort } from "./ports.ts";
 
 const TICK_MS = 100;
+/** While nothing is applied, memory that is not short is sampled only every so many ticks. */
+const IDLE_SAMPLE_TICKS = 10;
 
 export type ControllerOptions = {
   /** False: this member's own memory never causes a refusal. */
@@ -25,7 +27,10 @@ export class Controller {
   readonly #guard: MemoryGuard | undefined;
   readonly #peers: PeerMemory;
   readonly #timers: ControllerDeps["timers"];
+  readonly #cluster: ControllerDeps["cluster"];
   #isMemoryLow = false;
+  #sampledIndex = -1;
+  #idleTicks = 0;
   #cancel: Cancel | undefined;
 
   constructor({ guardsMemory, autoDefrag }: ControllerOptions, deps: ControllerDeps) {
@@ -33,6 +38,7 @@ export class Controller {
     this.#guard = guardsMemory ? new MemoryGuard(deps.memory, deps) : undefined;
     this.#peers = new PeerMemory(deps.cluster, deps);
     this.#timers = deps.timers;
+    this.#cluster = deps.cluster;
   }
 
   /** Whether requests that add data must be refused, for this member's sake or another voter's. */
@@ -56,8 +62,16 @@ export class Controller {
     this.defragmenter.stop();
   }
 
+  #sample(guard: MemoryGuard): void {
+    const index = this.#cluster.appliedIndex();
+    if (guard.isAtRest && index === this.#sampledIndex && ++this.#idleTicks < IDLE_SAMPLE_TICKS) return;
+    this.#sampledIndex = index;
+    this.#idleTicks = 0;
+    guard.tick();
+  }
+
   #tick(): void {
-    this.#guard?.tick();
+    if (this.#guard !== undefined) this.#sample(this.#guard);
     this.#peers.tick();
     const isExhausted = this.#guard?.level === "exhausted";
     this.#isMemoryLow = isExhausted || this.#peers.isAnyExhausted;

@@ -44,6 +44,11 @@ export class MemoryGuard {
     return rank(heap.level) > rank(process.level) ? heap.level : process.level;
   }
 
+  /** Memory is not short, and no measurement is in progress. */
+  get isAtRest(): boolean {
+    return this.level === "ok" && this.#collected === undefined;
+  }
+
   tick(): void {
     const sample = this.#memory.sample();
     for (const kind of MEMORY_KINDS) this.#update(kind, sample);

@@ -26,7 +26,7 @@ export class Turn {
     nextTurn: (turn) => void setImmediate(turn),
   });
   #dirty: Flushable[] = [];
-  #isScheduled = false;
+  #immediate: NodeJS.Immediate | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   /** Monotonic milliseconds. */
@@ -35,11 +35,9 @@ export class Turn {
   /** Flushes `link` at the end of this turn. The caller asks once until it was flushed. */
   schedule(link: Flushable): void {
     this.#dirty.push(link);
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
     // Runs after the turn's reads, so that all their output is written together.
-    setImmediate(() => {
-      this.#isScheduled = false;
+    this.#immediate ??= setImmediate(() => {
+      this.#immediate = undefined;
       this.flush();
     });
   }
@@ -47,6 +45,8 @@ export class Turn {
   /** Flushes now, so that calls completed at the end of a turn do not wait for another. */
   flush(): void {
     this.reads.endTurn();
+    if (this.#immediate !== undefined) clearImmediate(this.#immediate);
+    this.#immediate = undefined;
     const dirty = this.#dirty;
     this.#dirty = [];
     for (let i = 0; i < dirty.length; i++) dirty[i]!.flush();

@@ -37,6 +37,16 @@ describe("member/deferred-commits", () => {
     assert.deepEqual(step(commits, 101).messages, [other]);
   });
 
+  it("waits only while appends follow commits within that moment", () => {
+    const commits = new DeferredCommits();
+    const commit = commitOnly(5);
+    step(commits, 100, commit);
+    step(commits, 107, append());
+    assert.deepEqual(step(commits, 108, commit), { messages: [commit], stepAgainMs: undefined });
+    step(commits, 108.5, append());
+    assert.deepEqual(step(commits, 109, commit), { messages: [], stepAgainMs: 1 });
+  });
+
   it("sends it before any other message", () => {
     const commits = new DeferredCommits();
     const [first, beat] = [commitOnly(5), heartbeat()];

@@ -73,7 +73,7 @@ export class LogBlocks {
   /** The lowest index for which `bytesAfter` is at most `bytes`; 0 if that holds for all. */
   indexWithin(bytes: number): number {
     const cut = this.#end - bytes;
-    const block = this.#blocks.findLast(({ position }) => position < cut);
+    const block = this.#blocks[this.#partition(({ position }) => position < cut) - 1];
     if (block === undefined) return 0;
     return block.firstIndex - 1 + Math.ceil(((cut - block.position) * block.count) / block.byteLength);
   }
@@ -106,11 +106,15 @@ export class LogBlocks {
 
   /** The position in the list of the first block that has an entry at or after `index`. */
   #search(index: number): number {
+    return this.#partition(({ firstIndex, count }) => firstIndex + count <= index);
+  }
+
+  /** The number of blocks at the start of the list for which `isBefore` holds. */
+  #partition(isBefore: (block: Block) => boolean): number {
     let low = 0;
     for (let high = this.#blocks.length; low < high; ) {
       const middle = (low + high) >>> 1;
-      const { firstIndex, count } = this.#blocks[middle]!;
-      if (firstIndex + count <= index) low = middle + 1;
+      if (isBefore(this.#blocks[middle]!)) low = middle + 1;
       else high = middle;
     }
     return low;

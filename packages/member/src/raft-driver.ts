@@ -35,6 +35,7 @@ import { HeldProposals } from "./held-proposals.ts";
 import { type FollowerProgress, LogRetention } from "./log-retention.ts";
 import { logLimits, type MemberOptions, type MemberStart, raftConfig } from "./member-options.ts";
 import { PackedLog } from "./packed-log.ts";
+import { RepeatedAcks } from "./repeated-acks.ts";
 
 const REQUEST_ID_BYTES = 8;
 /** How long forwarded proposals are held, in election timeouts: enough for one split vote. */
@@ -74,6 +75,7 @@ export class RaftDriver {
   #term: number;
   #commitIndex: number;
   readonly #commits = new DeferredCommits();
+  readonly #acks = new RepeatedAcks();
   readonly #pacer = new AppendPacer();
   readonly #held: HeldProposals;
   readonly #backlog: LogBacklog;
@@ -325,6 +327,7 @@ export class RaftDriver {
 
   #take(ready: Ready, effects: RaftEffects): RaftUpdate {
     const { hardState, softState } = ready;
+    const isCommitAdvanced = hardState !== undefined && hardState.commit > this.#commitIndex;
     if (hardState !== undefined) {
       this.#term = hardState.term;
       this.#commitIndex = hardState.commit;
@@ -340,16 +343,18 @@ export class RaftDriver {
       this.#applyingIndex = apply.entries[apply.entries.length - 1]!.index;
       this.#log.evict(this.#applyingIndex);
     }
-    if (append !== undefined) {
-      this.#backlog.add(append);
-      effects.appends.push(append);
-    }
+    if (append !== undefined) this.#save(this.#acks.omit(append, isCommitAdvanced), effects);
     if (softState !== undefined) {
       this.#softState = softState;
       this.#pacer.reset();
     } else if (hardState !== undefined && this.#softState.raftState === StateType.Leader) this.#findSpareFollowers();
     const readStates = ready.readStates.length === 0 ? NO_READ_STATES : ready.readStates.flatMap(readStateOf);
     return { softState, readStates, committed: apply };
+  }
+
+  #save(append: Append, effects: RaftEffects): void {
+    this.#backlog.add(append);
+    effects.appends.push(append);
   }
 
   /** The commit index advanced. The leader applies nothing before its own sync, so it is always in the next quorum. */

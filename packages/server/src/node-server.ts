@@ -132,7 +132,7 @@ class QuorateServer implements RunningServer {
   #health: HealthDeps | undefined;
   #traces: Traces | undefined;
   #readyTimer: NodeJS.Timeout | undefined;
-  #pollTimer: NodeJS.Timeout | undefined;
+  #stopPolling: (() => void) | undefined;
   #corruptionChecker: CorruptionChecker | undefined;
   #resolveReady: () => void = () => {};
   #resolveEnded: (end: ServerEnd) => void = () => {};
@@ -355,7 +355,7 @@ class QuorateServer implements RunningServer {
     // The only voter need not wait for an election timeout.
     if (isAlone || (opened.isNew && first.length === 1)) member.host.push({ kind: "campaign" });
     const { electionTimeoutMs, logger } = { ...this.#options, ...this.#deps };
-    this.#pollTimer = setInterval(() => this.#services?.pollLeader(), electionTimeoutMs);
+    this.#stopPolling = member.timers.every(electionTimeoutMs, () => this.#services?.pollLeader());
     const { corruptCheckTimeMs, compactHashCheckTimeMs, featureGates } = this.#options;
     this.#corruptionChecker = new CorruptionChecker(
       {
@@ -439,7 +439,7 @@ class QuorateServer implements RunningServer {
       const timeout = after(this.member.limits.requestTimeoutMs, undefined, { ref: false });
       await Promise.race([this.member.handOver(), timeout]);
     }
-    clearInterval(this.#pollTimer);
+    this.#stopPolling?.();
     this.#services?.stop();
     await closed;
   }

@@ -10,7 +10,7 @@ import { encodeBatch } from "./wal/batch.ts";
 
 /** The limit of requests in flight; raft has one or two. */
 const MAX_PENDING_REQUESTS = 1_024;
-/** A commit index that nothing else carried to the log by then is written on its own. */
+/** A commit index is written on its own if no other write has come for this long, which takes at most twice as long. */
 const DEFERRED_STATE_MS = 100;
 
 type Done = () => void;
@@ -135,11 +135,17 @@ export class LogRequests {
    */
   #defer(hardState: HardState | undefined): void {
     if (hardState === undefined) return;
-    this.#cancelTimer ??= this.#deps.timers.after(DEFERRED_STATE_MS, () => {
-      this.#cancelTimer = undefined;
-      this.#flushDeferred();
-    });
     this.#deferredState = hardState;
+    if (this.#cancelTimer === undefined) this.#flushLater();
+  }
+
+  #flushLater(): void {
+    const id = this.#lastId;
+    this.#cancelTimer = this.#deps.timers.after(DEFERRED_STATE_MS, () => {
+      this.#cancelTimer = undefined;
+      if (id === this.#lastId) this.#flushDeferred();
+      else if (this.#deferredState !== undefined) this.#flushLater();
+    });
   }
 
   /** Writes a deferred state now. Nobody waits for it; a failure reaches every later call. */

@@ -13,7 +13,7 @@ import type {
   ServiceLimits,
   SignedTokens,
 } from "@quorate/api";
-import { type AppliedPosition, idToHex, messageOf, type Timers } from "@quorate/base";
+import { type AppliedPosition, idToHex, messageOf } from "@quorate/base";
 import {
   Controller,
   clusterPortOf,
@@ -48,6 +48,7 @@ import { discardDamaged } from "../repair/node-damaged-backend.ts";
 import { NodeBackends, readerOf } from "./node-backends.ts";
 import { IndexCheckpoints } from "./node-index-checkpoints.ts";
 import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
+import { TickTimers } from "./tick-timers.ts";
 
 /** A commit that finds the disk full waits until the backend is closed. */
 const MAX_COMMIT_WAIT_MS = 5_000;
@@ -98,7 +99,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   readonly limits: ServiceLimits;
   readonly signedTokens: SignedTokens | undefined;
   readonly storage: DurableStorage;
-  readonly timers: Timers = nodeTimers;
+  readonly timers: TickTimers;
   readonly observer: ServiceTimes;
   readonly memory: NodeMemory;
   readonly controller: Controller;
@@ -127,6 +128,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.limits = options.limits;
     this.signedTokens = options.signedTokens;
     this.storage = opened.storage;
+    this.timers = new TickTimers(nodeTimers, options.member.tickMs);
     this.observer = new ServiceTimes(deps.metrics, () => performance.now());
     this.#guard = this.#newDiskGuard();
     this.etcdCopy = new EtcdCopy(options.etcdCopy, {
@@ -233,6 +235,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       if (isLate) metrics.server.heartbeatSendFailuresTotal++;
       this.host.push({ kind: "tick" });
       this.etcdCopy.tick();
+      this.timers.tick();
     }, member.tickMs);
   }
 

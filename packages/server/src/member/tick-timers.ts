@@ -1,0 +1,37 @@
+/** Runs periodic work with a member's tick instead of on timers of its own, each of which would wake the process. */
+import type { Timers } from "@quorate/base";
+
+type Repeat = { readonly wake: () => void; readonly ticks: number; left: number };
+
+export class TickTimers implements Timers {
+  readonly after: Timers["after"];
+  readonly nextTurn: Timers["nextTurn"];
+  readonly #timers: Timers;
+  readonly #tickMs: number;
+  readonly #repeats = new Set<Repeat>();
+
+  /** @param timers for everything else, including periods that are no multiple of the tick. */
+  constructor(timers: Timers, tickMs: number) {
+    this.#timers = timers;
+    this.#tickMs = tickMs;
+    this.after = (ms, wake) => timers.after(ms, wake);
+    this.nextTurn = (wake) => timers.nextTurn(wake);
+  }
+
+  every(ms: number, wake: () => void): () => void {
+    const ticks = ms / this.#tickMs;
+    if (!Number.isInteger(ticks)) return this.#timers.every(ms, wake);
+    // The current tick has partly passed.
+    const repeat = { wake, ticks, left: ticks + 1 };
+    this.#repeats.add(repeat);
+    return () => void this.#repeats.delete(repeat);
+  }
+
+  tick(): void {
+    for (const repeat of this.#repeats) {
+      if (--repeat.left > 0) continue;
+      repeat.left = repeat.ticks;
+      repeat.wake();
+    }
+  }
+}
