@@ -14,10 +14,12 @@ export class Maintenance {
   readonly #compaction: CompactionSchedule;
   readonly #snapshots: SnapshotPolicy;
   readonly #raft: RaftDriver;
+  readonly #minCompactionCommit: number;
 
   /** @param snapshotIndex of the newest snapshot on disk, 0 for none. */
   constructor(options: MemberOptions, snapshotIndex: number, raft: RaftDriver, backendBytes: () => number) {
     this.#raft = raft;
+    this.#minCompactionCommit = options.compactionBatchRows / 2;
     this.#commits = new BackendCommits(options, backendBytes);
     this.#compaction = new CompactionSchedule(options);
     this.#snapshots = new SnapshotPolicy(logLimits(options), snapshotIndex);
@@ -38,7 +40,9 @@ export class Maintenance {
       backend.requestCommit();
     }
     effects.saveSnapshot = this.#snapshots.takeSavable(backend.committed);
-    const commit = (): boolean => backend.bufferedChanges === 0 || backend.startCommit({ index, term });
+    // Much of a compaction removes nothing. Commits of a few changes are left to the interval.
+    const commit = (): boolean =>
+      backend.bufferedChanges < this.#minCompactionCommit || backend.startCommit({ index, term });
     return this.#compaction.step(store, nowMs, effects, commit);
   }
 

@@ -127,7 +127,9 @@ function clocks(values: FlagValues) {
 
 /** A continuous copy for etcd is made from the last commit, so then none is deferred. */
 function backendDeferMs(values: FlagValues): number | undefined {
-  return values.number("backend-batch-interval") === 0 && values.text("etcd-copy") !== "continuous" ? 5_000 : undefined;
+  return values.number("backend-batch-interval") === 0 && values.text("etcd-copy") !== "continuous"
+    ? 10_000
+    : undefined;
 }
 
 function limits(values: FlagValues) {

@@ -32,7 +32,7 @@ const MEMBER: readonly FlagRow[] = [
     "backend-batch-interval",
     "duration",
     "0s",
-    "Maximum time before the backend commits; 0 is 100ms, or 5s for few changes.",
+    "Maximum time before the backend commits; 0 is 100ms, or 10s for few changes.",
   ],
   ["backend-batch-limit", "int", "0", "Maximum changes before the backend commits; 0 is 10000."],
   ["max-txn-ops", "uint", "128", "Maximum number of operations in a transaction."],

@@ -64,7 +64,7 @@ describe("server/config/read-config, accepted settings", () => {
         maxWals: 5,
         quotaBackendBytes: 2 * 1024 * 1024 * 1024,
         backendBatchIntervalMs: 100,
-        backendDeferMs: 5_000,
+        backendDeferMs: 10_000,
         backendBatchLimit: 10_000,
         maxTxnOps: 128,
         maxRequestBytes: 1_572_864,

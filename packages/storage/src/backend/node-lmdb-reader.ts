@@ -1,6 +1,6 @@
 /**
  * Reads committed rows on the event-loop thread, through its own handle on the writer's environment. Each read sees one
- * finished commit; only snapshots keep a transaction beyond the turn. Every row's checksum is verified.
+ * finished commit. Every row's checksum is verified.
  */
 import { type BackendReader, type BucketName, compareBytes, messageOf, Slab } from "@quorate/base";
 import { StorageError } from "../errors.ts";
@@ -25,6 +25,11 @@ export class LmdbReader {
   readonly #slab = new Slab(SLAB_BYTES);
   /** The key whose value is read next: the library hands keys and values out one after the other. */
   #key: Uint8Array = FIRST_KEY;
+  /**
+   * The view of the last reported commit, whose pages the writer cannot reuse anyway. Without it the library begins a
+   * transaction in each turn, and wakes the event loop with a timer to end it.
+   */
+  #current: { readonly transaction: Transaction } | undefined;
   #pins = 0;
   #pageReader: PageReader | undefined;
   /** Set while reads bypass LMDB. */
@@ -56,7 +61,7 @@ export class LmdbReader {
     this.#key = key;
     const table = this.#lmdb.tables[bucket];
     try {
-      return transaction === undefined ? table.get(key) : table.get(key, { transaction });
+      return table.get(key, transaction === undefined ? this.#latest() : { transaction });
     } catch (error) {
       throw readFailure(this.#file, error);
     }
@@ -66,16 +71,24 @@ export class LmdbReader {
   rows(bucket: BucketName, from: Uint8Array, to: Uint8Array | undefined, transaction?: Transaction): RowCursor {
     if (this.#view !== undefined) return this.#view.rows(bucket, from, to);
     const start = from.length === 0 ? FIRST_KEY : from;
-    const options = {
-      start,
-      ...(to === undefined ? {} : { end: to }),
-      ...(transaction === undefined ? {} : { transaction }),
-    };
     try {
+      const range = { start, ...(to === undefined ? {} : { end: to }) };
+      const options = { ...range, transaction: transaction ?? this.#latest().transaction };
       return this.#cursor(this.#lmdb.tables[bucket].getRange(options)[Symbol.iterator]());
     } catch (error) {
       throw readFailure(this.#file, error);
     }
+  }
+
+  #latest(): { readonly transaction: Transaction } {
+    this.#current ??= { transaction: this.#lmdb.root.useReadTransaction() };
+    return this.#current;
+  }
+
+  #endLatest(): void {
+    this.#current?.transaction.done();
+    this.#current = undefined;
+    this.#lmdb.root.resetReadTxn();
   }
 
   #cursor(iterator: Iterator<Row>): RowCursor {
@@ -94,14 +107,14 @@ export class LmdbReader {
 
   /** From now on reads see the newest commit. */
   renew(): void {
-    this.#lmdb.root.resetReadTxn();
+    this.#endLatest();
     if (this.#view !== undefined) this.bypassLibrary();
   }
 
   /** The newest commit, kept readable until `unpin`. While it is kept, the pages it needs are not reused. */
   pin(): Transaction {
     const { root } = this.#lmdb;
-    root.resetReadTxn();
+    this.#endLatest();
     const transaction = root.useReadTransaction();
     // Reads outside the snapshot take another one from now on.
     root.resetReadTxn();
@@ -140,6 +153,7 @@ export class LmdbReader {
 
   close(): Promise<void> {
     this.#pageReader?.close();
+    this.#endLatest();
     return this.#lmdb.root.close();
   }
 
