@@ -4,6 +4,7 @@ import { printableLines, redactCommandLine, redactText } from "@quorate/flags";
 import {
   createConfigHost,
   type Notice,
+  optimizeSooner,
   type RunningServer,
   readConfig,
   startServer,
@@ -68,6 +69,7 @@ async function main(): Promise<void> {
     process.exit(EXIT_FAILED);
   }
   started();
+  optimizeSooner();
   await runToEnd(server, host);
 }
 

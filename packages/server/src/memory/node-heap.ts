@@ -5,9 +5,8 @@
 import { setFlagsFromString } from "node:v8";
 import { freeBytes } from "@quorate/base";
 import type { Pace } from "@quorate/control";
+import { knownV8 } from "../node-v8.ts";
 
-/** The V8 of Node 26, the newest in which these flags were tried. Others keep their own behaviour. */
-const NEWEST_V8 = 14;
 /** More external memory than V8 accepts without starting an incremental collection. Its pages are never touched. */
 const PRESSURE_BYTES = 256 * 1024 * 1024;
 /** The collection has long begun by then, and keeps the mode that it began in. */
@@ -15,8 +14,8 @@ const SHRINK_MS = 1_000;
 
 export type Heap = { readonly setPace: (pace: Pace) => void; readonly shrink: () => void };
 
-export function openHeap({ v8, bun, deno }: NodeJS.ProcessVersions = process.versions): Heap | undefined {
-  if (bun !== undefined || deno !== undefined || Number.parseInt(v8, 10) > NEWEST_V8) return undefined;
+export function openHeap(): Heap | undefined {
+  if (knownV8() === undefined) return undefined;
   let pace: Pace = "peak";
   return {
     setPace(next) {
