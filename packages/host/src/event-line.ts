@@ -15,6 +15,8 @@ export type EventLineDeps = {
   readonly now: () => number;
   readonly timers: Pick<Timers, "after">;
   readonly schedule: (turn: () => void) => void;
+  /** Whether an event needs no step of its own. */
+  readonly mayWait: (event: MemberEvent<Waiter>) => boolean;
   readonly step: (events: readonly MemberEvent<Waiter>[]) => void;
 };
 
@@ -36,7 +38,7 @@ export class EventLine {
   push(event: MemberEvent<Waiter>): boolean {
     if (this.#isClosed || this.#events.length >= MAX_QUEUED_EVENTS) return false;
     this.#events.push(event);
-    this.wake();
+    if (!this.#isScheduled && !this.#deps.mayWait(event)) this.wake();
     return true;
   }
 

@@ -65,7 +65,13 @@ export class MemberHost<B extends HostBackend, I> {
       activeSince: (id) => peers.activeSince(id),
       ...(figures === undefined ? {} : { figures }),
     });
-    this.#events = new EventLine({ now, timers, schedule, step: (events) => this.#step(events) });
+    this.#events = new EventLine({
+      now,
+      timers,
+      schedule,
+      mayWait: (event) => this.member.mayWait(event) && this.#around.isTiming?.() !== true,
+      step: (events) => this.#step(events),
+    });
     this.#appends = new AppendLine(log, (append) => {
       this.#around.appended?.(append);
       this.push({ kind: "appended", append });

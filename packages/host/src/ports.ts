@@ -57,6 +57,8 @@ export type Backends<B, I> = {
 export type HostEvents = {
   /** An append is durable; its responses come with the next step. */
   readonly appended?: (append: Append) => void;
+  /** True while `stepping` records when events arrive. Then each causes a step at once. */
+  readonly isTiming?: () => boolean;
   /** Before a step, with its events. */
   readonly stepping?: (events: readonly MemberEvent<Waiter>[]) => void;
   /** After a step, before its effects are performed. */

@@ -115,6 +115,8 @@ export class TraceRecorder {
     running?.onEnd?.(running.recording);
   }
 
+  readonly isTiming = (): boolean => this.#running.size > 0;
+
   readonly stepping = (events: readonly MemberEvent<unknown>[]): void => {
     if (this.#running.size === 0) return;
     const atUs = this.#deps.nowUs();

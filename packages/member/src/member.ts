@@ -149,6 +149,11 @@ export class Member<W> {
     return effects;
   }
 
+  /** Whether an event may wait for the next step instead of causing one. */
+  mayWait(event: MemberEvent<W>): boolean {
+    return this.#parts.raft.mayWait(event);
+  }
+
   /** Stops using the backend. Raft continues, so that a leader can hand over without losing its peers' proposals. */
   freeze(): void {
     this.#loop.freeze();

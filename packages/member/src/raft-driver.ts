@@ -30,8 +30,9 @@ import {
 import { AppendPacer, PACE_MS } from "./append-pacer.ts";
 import type { CommittedBatch } from "./applier.ts";
 import { DeferredCommits } from "./deferred-commits.ts";
-import type { Append, DiskSpace, Effects, LogRange } from "./events.ts";
+import type { Append, DiskSpace, Effects, LogRange, MemberEvent } from "./events.ts";
 import { HeldProposals } from "./held-proposals.ts";
+import { type LeaderView, mayAppendWait, mayMessageWait } from "./lazy-events.ts";
 import { type FollowerProgress, LogRetention } from "./log-retention.ts";
 import { logLimits, type MemberOptions, type MemberStart, raftConfig } from "./member-options.ts";
 import { PackedLog } from "./packed-log.ts";
@@ -74,6 +75,8 @@ export class RaftDriver {
   readonly #node: RawNode;
   #term: number;
   #commitIndex: number;
+  /** The last entry that raft has handed out to be saved. */
+  #lastIndex = 0;
   readonly #commits = new DeferredCommits();
   readonly #acks = new RepeatedAcks();
   readonly #pacer = new AppendPacer();
@@ -210,6 +213,19 @@ export class RaftDriver {
   applyConfChange(change: ConfChangeV2): ConfState {
     this.#pacer.reset();
     return this.#node.applyConfChange(change);
+  }
+
+  /** Whether nothing can follow from this event before another one comes. */
+  mayWait(event: MemberEvent<unknown>): boolean {
+    if (event.kind !== "receive" && event.kind !== "appended") return false;
+    if (this.#softState.raftState !== StateType.Leader || this.#isLogBehind) return false;
+    const view: LeaderView = {
+      id: this.#id,
+      node: this.#node,
+      commitIndex: this.#commitIndex,
+      lastIndex: this.#lastIndex,
+    };
+    return event.kind === "receive" ? mayMessageWait(view, event.message) : mayAppendWait(view, event.append);
   }
 
   /** Takes a message from a peer. */
@@ -353,6 +369,7 @@ export class RaftDriver {
   }
 
   #save(append: Append, effects: RaftEffects): void {
+    this.#lastIndex = append.entries.at(-1)?.index ?? this.#lastIndex;
     this.#backlog.add(append);
     effects.appends.push(append);
   }

@@ -206,7 +206,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   /** Connects to the known peers and starts ticking. @param steps observes every step. */
   start(
     peers: readonly (readonly [bigint, readonly string[]])[],
-    steps: Pick<HostEvents, "stepping" | "stepped"> = {},
+    steps: Pick<HostEvents, "isTiming" | "stepping" | "stepped"> = {},
   ): void {
     const { onLeadChanged, onRemoved, onFatal, afterStep } = this.#deps;
     for (const [id, urls] of peers) this.#links.addPeer(id, urls);
