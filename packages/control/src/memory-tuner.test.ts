@@ -17,8 +17,8 @@ class Process {
       heapBytes: () => (20 + this.garbageMib) * MIB,
       residentBytes: () => (60 + this.garbageMib + this.freeMib) * MIB,
       setPace: (pace) => this.#calls.push(pace),
-      shrinkHeap: () => {
-        this.#calls.push("shrink");
+      collect: (shrinks) => {
+        this.#calls.push(shrinks ? "shrink" : "collect");
         this.freeMib += this.garbageMib;
         this.garbageMib = 0;
       },
@@ -72,7 +72,7 @@ describe("control/memory-tuner", () => {
     process.garbageMib = 3;
     assert.deepEqual(process.run(5), []);
     process.garbageMib = 13;
-    assert.deepEqual(process.run(15), ["shrink", "release"]);
+    assert.deepEqual(process.run(15), ["collect", "release"]);
     process.freeMib = 5;
     assert.deepEqual(process.run(5), ["release"]);
   });

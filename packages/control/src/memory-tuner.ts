@@ -15,8 +15,8 @@ export type TunedMemory = {
   /** The anonymous memory of the process. */
   readonly residentBytes: () => number;
   readonly setPace: (pace: Pace) => void;
-  /** Starts a collection that also shrinks the heap. */
-  readonly shrinkHeap: () => void;
+  /** Starts a full collection. One that shrinks the heap too has a longer pause. */
+  readonly collect: (shrinks: boolean) => void;
   /** Returns the allocator's free pages to the system. */
   readonly releaseFreePages: () => void;
 };
@@ -84,10 +84,11 @@ export class MemoryTuner {
   #collectIfDue(): boolean {
     const bytes = this.#memory.heapBytes();
     const least = Math.min(this.#leastHeapBytes, bytes);
-    const isDue = least === 0 || bytes - least >= Math.max(MIN_GARBAGE_BYTES, MIN_GARBAGE_SHARE * least);
+    const isAfterPeak = least === 0;
+    const isDue = isAfterPeak || bytes - least >= Math.max(MIN_GARBAGE_BYTES, MIN_GARBAGE_SHARE * least);
     this.#leastHeapBytes = isDue ? Number.POSITIVE_INFINITY : least;
     if (!isDue) return false;
-    this.#memory.shrinkHeap();
+    this.#memory.collect(isAfterPeak);
     this.#releaseAtMs = 0;
     return true;
   }

@@ -5,7 +5,7 @@ import { BackendCommits } from "./backend-commits.ts";
 
 const MIB = 1024 * 1024;
 const KEY = Uint8Array.of(1);
-const OPTIONS = { backendBatchMs: 100, backendBatchLimit: 1_000, backendDeferMs: 5_000, quotaBytes: 100 * MIB };
+const OPTIONS = { id: 1n, backendBatchMs: 100, backendBatchLimit: 1_000, backendDeferMs: 5_000, quotaBytes: 100 * MIB };
 
 /** When the commit of one put starts, with a step every 50 ms. */
 function committedAtMs(change: (backend: MemoryBackend) => void, options = {}, sizeBytes = MIB) {

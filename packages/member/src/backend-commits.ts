@@ -6,12 +6,17 @@ import type { AppliedPosition, HostBackend } from "@quorate/base";
 
 /** A write buffer of this size is committed without waiting for the interval. */
 const COMMIT_BYTES = 8 * 1024 * 1024;
-/** A larger buffer is not deferred: writing it would delay the log's syncs on the same disk. */
-const MAX_DEFERRED_BYTES = 256 * 1024;
+/**
+ * A larger buffer is not deferred: writing it would delay the log's syncs on the same disk. Each member adds up to the
+ * spread, by its id. Then they commit at different times, and the quorum hides the delay.
+ */
+const DEFERRED_KIB = 256;
+const SPREAD_KIB = 256n;
 /** The quota counts committed pages, so nothing is deferred this close to it. */
-const QUOTA_MARGIN_BYTES = 4 * MAX_DEFERRED_BYTES;
+const QUOTA_MARGIN_BYTES = 2 * 1024 * 1024;
 
 export type BackendCommitOptions = {
+  readonly id: bigint;
   /** The batch interval and the batch limit. */
   readonly backendBatchMs: number;
   readonly backendBatchLimit: number;
@@ -24,12 +29,14 @@ export type BackendCommitOptions = {
 export class BackendCommits {
   readonly #options: BackendCommitOptions;
   readonly #backendBytes: () => number;
+  readonly #maxDeferredBytes: number;
   #startedMs = 0;
 
   /** @param backendBytes as they count against the quota. */
   constructor(options: BackendCommitOptions, backendBytes: () => number) {
     this.#options = options;
     this.#backendBytes = backendBytes;
+    this.#maxDeferredBytes = (DEFERRED_KIB + Number(options.id % SPREAD_KIB)) * 1024;
   }
 
   /** Starts a commit of everything up to `applied`, if one is due and none is in progress. */
@@ -43,7 +50,7 @@ export class BackendCommits {
     const { backendBatchLimit, backendBatchMs, backendDeferMs = 0, quotaBytes } = this.#options;
     if (bufferedChanges >= backendBatchLimit || bufferedBytes >= COMMIT_BYTES) return true;
     if (elapsedMs < backendBatchMs) return false;
-    if (elapsedMs >= backendDeferMs || isCommitRequested || bufferedBytes >= MAX_DEFERRED_BYTES) return true;
+    if (elapsedMs >= backendDeferMs || isCommitRequested || bufferedBytes >= this.#maxDeferredBytes) return true;
     return this.#backendBytes() + QUOTA_MARGIN_BYTES > quotaBytes;
   }
 }

@@ -53,7 +53,7 @@ describe("member/compaction-schedule", () => {
 
   for (const [when, writes, isHeld, pauseMs] of [
     ["skips the default pause while nothing is written", 0, false, undefined],
-    ["pauses between writes", 10, false, 1],
+    ["pauses between writes", 10, false, 5],
     ["skips the default pause if writes outrun it", 600, false, undefined],
     ["pauses while a read holds it up", 0, true, 10],
   ] as const) {
@@ -68,14 +68,20 @@ describe("member/compaction-schedule", () => {
     });
   }
 
-  it("runs short slices for a second after a write, at the pace of the default batches", () => {
-    const rows = new Rows(0);
+  it("runs short slices for a second after a write, with shorter pauses once it has taken long", () => {
+    const rows = new Rows(100_000);
     const schedule = new CompactionSchedule({ compactionBatchRows: 1_000, compactionPauseMs: 10 });
-    rows.index.changes++;
     schedule.step(rows, 0, newWants());
-    rows.left = 100_000;
-    for (let nowMs = 990; nowMs <= 1_000; nowMs += 0.5) schedule.step(rows, nowMs, newWants());
-    assert.deepEqual(rows.slices, [...Array.from({ length: 10 }, () => 100), 500]);
+    const at = (nowMs: number, writes: number) => {
+      const wants = newWants();
+      rows.index.changes += writes;
+      schedule.step(rows, nowMs, wants);
+      return [rows.slices.at(-1), wants.stepAgainMs];
+    };
+    assert.deepEqual(at(100, 1), [100, 5]);
+    assert.deepEqual(at(1_090, 0), [100, 5]);
+    assert.deepEqual(at(1_100, 0), [500, undefined]);
+    assert.deepEqual(at(10_000, 1), [100, 1]);
   });
 
   it("starts no batch until the one before is being committed", () => {

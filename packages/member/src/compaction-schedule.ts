@@ -1,17 +1,19 @@
 /**
  * The pace of a compaction: a batch in slices of one step each, then a pause, which leaves the event loop and the
- * backend's writer to requests. While clients write, the batch and its pause are split into tenths, because a write takes
- * several steps on each member and would wait for a slice in each. It decides when rows are removed, not which.
+ * backend's writer to requests. While clients write, every slice is short and followed by a pause, because a write
+ * takes several steps on each member and would wait for a slice in each. It decides when rows are removed, not which.
  */
 import { assert } from "@quorate/base";
 import { type Effects, stepWithin } from "./events.ts";
 
 /** Rows visited in one step. */
 const SLICE_ROWS = 500;
-/** The batch and the pause while clients write, and how long after a write that holds. */
+/** The slice while clients write, and how long after a write that holds. */
 const GENTLE_ROWS = 100;
-const GENTLE_PAUSE_MS = 1;
 const WRITING_MS = 1_000;
+/** The pause after it. A compaction that is not over in ten seconds continues at the average pace of the defaults. */
+const GENTLE_PAUSE_MS = { early: 5, late: 1 } as const;
+const EARLY_MS = 10_000;
 /** etcd's defaults. If an operator has chosen a slower pace, every pause is kept. */
 const DEFAULT_BATCH_ROWS = 1_000;
 const DEFAULT_PAUSE_MS = 10;
@@ -100,7 +102,8 @@ export class CompactionSchedule {
     const isGentle = this.#maySkipPauses && nowMs < this.#writingUntilMs && !isBehindWrites(run);
     if (run.store.stepCompaction(isGentle ? GENTLE_ROWS : Math.min(SLICE_ROWS, run.rowsLeft))) return true;
     if (isGentle || this.#pausesAfterSlice(run)) {
-      const pauseMs = isGentle ? GENTLE_PAUSE_MS : this.#options.compactionPauseMs;
+      const stage = nowMs - run.startedMs < EARLY_MS ? "early" : "late";
+      const pauseMs = isGentle ? GENTLE_PAUSE_MS[stage] : this.#options.compactionPauseMs;
       this.#resumeMs = nowMs + pauseMs;
       stepWithin(effects, pauseMs);
     } else effects.more = true;

@@ -13,8 +13,8 @@ import { processLimitBytes } from "./memory/node-memory.ts";
 const SEED_BYTES = 16;
 /** The largest share of its memory that a leader spends on entries for a lagging follower. */
 const LOG_MEMORY_SHARE = 0.25;
-/** Enough for a follower that reconnects at once, and for the entries that the dashboard shows. */
-const RESIDENT_LOG_BYTES = 256 * 1024;
+/** For the entries that the dashboard shows. More would live long enough to need full collections. */
+const RESIDENT_LOG_BYTES = 64 * 1024;
 
 function autoCompactionOf({ autoCompaction }: Config): MemberOptions["autoCompaction"] {
   if (autoCompaction.mode !== "revision") return autoCompaction;

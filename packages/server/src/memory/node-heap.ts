@@ -12,7 +12,7 @@ const PRESSURE_BYTES = 256 * 1024 * 1024;
 /** The collection has long begun by then, and keeps the mode that it began in. */
 const SHRINK_MS = 1_000;
 
-export type Heap = { readonly setPace: (pace: Pace) => void; readonly shrink: () => void };
+export type Heap = { readonly setPace: (pace: Pace) => void; readonly collect: (shrinks: boolean) => void };
 
 export function openHeap(): Heap | undefined {
   if (knownV8() === undefined) return undefined;
@@ -23,14 +23,16 @@ export function openHeap(): Heap | undefined {
       if (next !== pace) setFlagsFromString(`--semi-space-growth-factor=${next === "peak" ? 2 : 1}`);
       pace = next;
     },
-    shrink,
+    collect,
   };
 }
 
 /** `gc()` would hold the event loop for the whole collection, and leave the young generation as large as it is. */
-function shrink(): void {
-  setFlagsFromString("--optimize-for-size");
-  setTimeout(() => setFlagsFromString("--no-optimize-for-size"), SHRINK_MS).unref();
+function collect(shrinks: boolean): void {
+  if (shrinks) {
+    setFlagsFromString("--optimize-for-size");
+    setTimeout(() => setFlagsFromString("--no-optimize-for-size"), SHRINK_MS).unref();
+  }
   try {
     freeBytes(new Uint8Array(PRESSURE_BYTES));
   } catch (error) {

@@ -23,7 +23,7 @@ export function tuneMemory(): void {
         heap?.setPace(pace);
         allocator?.setPace(pace);
       },
-      shrinkHeap: () => heap?.shrink(),
+      collect: (shrinks) => heap?.collect(shrinks),
       releaseFreePages: () => allocator?.releaseFreePages(),
     },
     performance.now(),

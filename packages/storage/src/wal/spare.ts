@@ -5,8 +5,9 @@
 import { type Disk, type DiskFile, hasCode } from "@quorate/base";
 import type { SegmentName } from "./segment.ts";
 
-/** Zeros written and synced in one step: a millisecond or two. */
-const PIECE_BYTES = 1024 * 1024;
+/** Zeros written and synced in one step: as many as are missing, within these bounds. An append may wait for them. */
+const MIN_PIECE_BYTES = 256 * 1024;
+const MAX_PIECE_BYTES = 1024 * 1024;
 const SPARE_NAME = "0.tmp";
 
 export class SpareSegment {
@@ -42,7 +43,7 @@ export class SpareSegment {
   prepare(goal: number): boolean {
     if (this.has(goal)) return false;
     this.#file ??= this.#disk.open(this.#path, "create");
-    this.#written = this.#zeros.write(this.#file, this.#written);
+    this.#written = this.#zeros.write(this.#file, this.#written, goal);
     return !this.has(goal);
   }
 
@@ -80,12 +81,13 @@ export class ZeroWriter {
 
   constructor(size: number) {
     this.#size = size;
-    this.#piece = new Uint8Array(Math.min(size, PIECE_BYTES));
+    this.#piece = new Uint8Array(Math.min(size, MAX_PIECE_BYTES));
   }
 
   /** Writes and syncs the piece at `from`, after which nothing is written yet. @returns where the next one starts. */
-  write(file: DiskFile, from: number): number {
-    const length = Math.min(this.#piece.length, this.#size - from);
+  write(file: DiskFile, from: number, goal: number): number {
+    const wanted = Math.max(1, Math.ceil((goal - from) / MIN_PIECE_BYTES)) * MIN_PIECE_BYTES;
+    const length = Math.min(wanted, this.#piece.length, this.#size - from);
     if (length <= 0) return from;
     file.write(this.#piece.subarray(0, length), from);
     file.datasync();

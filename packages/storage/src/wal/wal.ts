@@ -275,7 +275,7 @@ export class Wal {
     this.#guard(() => {
       const goal = this.#offset + PREALLOCATED_BYTES;
       if (this.#preparedTo < Math.min(goal, this.#segmentSize))
-        this.#preparedTo = this.#zeros.write(this.#file, Math.max(this.#preparedTo, this.#offset));
+        this.#preparedTo = this.#zeros.write(this.#file, Math.max(this.#preparedTo, this.#offset), goal);
       else if (goal > this.#segmentSize) more = this.#spare.prepare(goal - this.#segmentSize);
       else more = false;
     });
