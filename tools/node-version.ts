@@ -37,6 +37,11 @@ export const END_TO_END: Readonly<Record<string, readonly string[]>> = {
     "packages/flags/src/node-tls-host.ts",
     "packages/http/src/listen/node-grpc-peer.ts",
   ],
+  "packages/server/src/tests/process-everyday.test.ts": [
+    "packages/server/src/memory/node-heap.ts",
+    "packages/server/src/memory/node-tuned-memory.ts",
+    "packages/server/src/node-v8.ts",
+  ],
   "packages/server/src/tests/process-join.test.ts": [],
   "packages/server/src/tests/process-memory.test.ts": ["packages/control/src/memory-guard.ts"],
   "packages/server/src/tests/process-overload.test.ts": [],

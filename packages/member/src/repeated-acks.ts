@@ -1,7 +1,7 @@
 /**
- * Omits a follower's response to an append that only advanced its commit index. It repeats the last acknowledgement, and
- * would cost the follower a step and the leader a wake-up for each write. To raft, the message was lost: a leader that
- * needs it probes again after the next heartbeat, and that probe is answered because it advances nothing.
+ * Omits a follower's response to an append that only advanced its commit index. It repeats the last acknowledgement,
+ * and would cost the follower a step and the leader a wake-up for each write. To raft, the message was lost: a leader
+ * that needs it probes again after the next heartbeat, and that probe is answered because it advances nothing.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import type { Append } from "./events.ts";

@@ -16,18 +16,17 @@ import {
   type BucketName,
   compareBytes,
   type HostBackend,
-  isDataBucket,
 } from "@quorate/base";
 import { LOCK_NAME } from "../data-dir.ts";
 import { StorageError } from "../errors.ts";
 import { type DataDirLock, lockDataDir } from "../node-lock.ts";
 import type { BackendObserver } from "../observer.ts";
 import type { BackendStats } from "./backend-protocol.ts";
-import { BlockPool } from "./block-pool.ts";
-import { ChangeLog, type Chunk } from "./change-log.ts";
+import { ChangeBuffer } from "./change-buffer.ts";
+import type { Chunk } from "./change-log.ts";
 import type { ImageExport, ImageJobInit, PinnedImage } from "./image-protocol.ts";
 import { nativeFormatOf } from "./lmdb-header.ts";
-import { appliedOf, CONSISTENT_INDEX_KEY, TERM_KEY, uint64Bytes } from "./meta-rows.ts";
+import { appliedOf } from "./meta-rows.ts";
 import {
   Defragmentation,
   type DefragmentHost,
@@ -41,8 +40,6 @@ import { checkAddressSpace } from "./node-lmdb-preflight.ts";
 import { LmdbReader, overlaid, visitRows } from "./node-lmdb-reader.ts";
 import { SnapshotPins } from "./node-snapshot-pins.ts";
 import { type Committed, type WriterEvents, WriterThread } from "./node-writer-thread.ts";
-import { Overlay } from "./overlay.ts";
-import { BUCKET_NUMBER } from "./row-layout.ts";
 
 /** The limit of concurrent images and hashes; each has its own thread. */
 const MAX_IMAGE_JOBS = 4;
@@ -89,10 +86,8 @@ class LmdbBackend implements HostBackend {
   readonly #lock: DataDirLock;
   readonly #hasCrashed: boolean;
   #writer: WriterThread;
-  readonly #pool = new BlockPool();
-  readonly #trimTimer = setInterval(() => this.#pool.trim(), TRIM_MS).unref();
-  readonly #log = new ChangeLog(this.#pool);
-  readonly #overlay = new Overlay(this.#pool);
+  readonly #buffer = new ChangeBuffer();
+  readonly #trimTimer = setInterval(() => this.#buffer.pool.trim(), TRIM_MS).unref();
   readonly #snapshots: SnapshotPins;
   /** In the order in which they began. */
   readonly #jobs = new Set<ImageJob>();
@@ -100,8 +95,6 @@ class LmdbBackend implements HostBackend {
   /** Files that defragmentation has replaced while snapshots still read them; settles when they are closed. */
   #retired: Promise<void> = Promise.resolve();
   #stats: BackendStats = { sizeBytes: 0, sizeInUseBytes: 0, mapSizeBytes: 0 };
-  #bufferedChanges = 0;
-  #isCommitRequested = false;
   #committed: AppliedPosition = { index: 0, term: 0 };
   #underWay: AppliedPosition | undefined;
   /** The number of callers that are holding commits back. */
@@ -157,20 +150,20 @@ class LmdbBackend implements HostBackend {
   }
 
   get bufferedChanges(): number {
-    return this.#bufferedChanges;
+    return this.#buffer.count;
   }
 
   /** The size of the `bufferedChanges`. The host bounds it between entries: one entry may need any amount. */
   get bufferedBytes(): number {
-    return this.#log.sizeBytes;
+    return this.#buffer.log.sizeBytes;
   }
 
   get isCommitRequested(): boolean {
-    return this.#isCommitRequested;
+    return this.#buffer.isCommitRequested;
   }
 
   requestCommit(): void {
-    this.#isCommitRequested = true;
+    this.#buffer.isCommitRequested = true;
   }
 
   get committed(): AppliedPosition {
@@ -192,7 +185,7 @@ class LmdbBackend implements HostBackend {
 
   get(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
     const reader = this.#check();
-    const change = this.#overlay.get(bucket, key);
+    const change = this.#buffer.overlay.get(bucket, key);
     return change === undefined ? reader.get(bucket, key) : change.value;
   }
 
@@ -204,7 +197,7 @@ class LmdbBackend implements HostBackend {
   ): void {
     const reader = this.#check();
     if (to !== undefined && compareBytes(from, to) >= 0) return;
-    const changes = this.#overlay.changes(bucket, from, to);
+    const changes = this.#buffer.overlay.changes(bucket, from, to);
     const rows = reader.rows(bucket, from, to);
     visitRows(changes === undefined ? rows : overlaid(rows, changes), visit);
   }
@@ -212,31 +205,20 @@ class LmdbBackend implements HostBackend {
   put(bucket: BucketName, key: Uint8Array, value: Uint8Array): void {
     this.#check();
     this.#checkKey(bucket, key);
-    this.#overlay.set(bucket, key, value);
-    this.#log.put(BUCKET_NUMBER[bucket], key, value);
-    this.#bufferedChanges++;
-    this.#isCommitRequested ||= !isDataBucket(bucket);
+    this.#buffer.add(bucket, key, value);
   }
 
   delete(bucket: BucketName, key: Uint8Array): void {
     this.#check();
     this.#checkKey(bucket, key);
-    this.#overlay.set(bucket, key, undefined);
-    this.#log.remove(BUCKET_NUMBER[bucket], key);
-    this.#bufferedChanges++;
-    this.#isCommitRequested ||= !isDataBucket(bucket);
+    this.#buffer.add(bucket, key, undefined);
   }
 
   startCommit(applied: AppliedPosition): boolean {
     this.#check();
     if (this.#underWay !== undefined) return false;
     assert(applied.index >= this.#committed.index, "the applied index does not go back");
-    this.put("meta", CONSISTENT_INDEX_KEY, uint64Bytes(applied.index));
-    this.put("meta", TERM_KEY, uint64Bytes(applied.term));
-    const chunks = this.#log.take();
-    this.#overlay.seal();
-    this.#bufferedChanges = 0;
-    this.#isCommitRequested = false;
+    const chunks = this.#buffer.seal(applied);
     this.#underWay = applied;
     this.#commits++;
     if (this.#holds > 0) this.#heldBack = chunks;
@@ -247,8 +229,8 @@ class LmdbBackend implements HostBackend {
   /** Resolves once the host's commits include every current change. @throws StorageError if the backend is gone */
   async flushed(): Promise<void> {
     this.#check();
-    if (this.#bufferedChanges > 0) this.requestCommit();
-    await this.commitsFinished(this.#commits + (this.#bufferedChanges > 0 ? 1 : 0));
+    if (this.#buffer.count > 0) this.requestCommit();
+    await this.commitsFinished(this.#commits + (this.#buffer.count > 0 ? 1 : 0));
     if (this.#failure !== undefined) throw this.#failure;
   }
 
@@ -381,8 +363,8 @@ class LmdbBackend implements HostBackend {
     assert(position !== undefined, "a finished commit was started");
     // Reads must see the commit before the sealed changes, which are the same, are dropped.
     this.#reader?.renew();
-    this.#overlay.dropSealed();
-    if (this.#defragmentation === undefined) this.#log.recycle(chunks);
+    this.#buffer.overlay.dropSealed();
+    if (this.#defragmentation === undefined) this.#buffer.log.recycle(chunks);
     else this.#defragmentation.work.keep(chunks);
     this.#stats = stats;
     this.#options.observer?.committed(seconds);
@@ -456,7 +438,7 @@ class LmdbBackend implements HostBackend {
         this.#afterSwitch = undefined;
         this.#release();
       },
-      recycle: (chunks) => this.#log.recycle(chunks),
+      recycle: (chunks) => this.#buffer.log.recycle(chunks),
       switchTo: ({ writer, reader, stats, oldFile }) => {
         assert(this.#reader !== undefined, "what is defragmented is open");
         const old: Retired = { writer: this.#writer, reader: this.#reader, jobs: [...this.#jobs], file: oldFile };

@@ -37,7 +37,7 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
   {
     name: "reads-back-replaced-entries",
     bug: "An entry that a later leader had replaced was read from the WAL again, and sent to a follower.",
-    expects: "R log matching; equal hashes",
+    expects: "log matching; C6 equal hashes",
     module: "storage/dist/wal/extents.js",
     find: "encoded.length = position;",
     replace: "if (position < encoded.length) { at = frame.end; continue; }",

@@ -1,0 +1,35 @@
+/** A backend's uncommitted changes in their two forms: a log for the writer, and an overlay that serves reads. */
+import { type AppliedPosition, type BucketName, isDataBucket } from "@quorate/base";
+import { BlockPool } from "./block-pool.ts";
+import { ChangeLog, type Chunk } from "./change-log.ts";
+import { CONSISTENT_INDEX_KEY, TERM_KEY, uint64Bytes } from "./meta-rows.ts";
+import { Overlay } from "./overlay.ts";
+import { BUCKET_NUMBER } from "./row-layout.ts";
+
+export class ChangeBuffer {
+  readonly pool: BlockPool = new BlockPool();
+  readonly log: ChangeLog = new ChangeLog(this.pool);
+  readonly overlay: Overlay = new Overlay(this.pool);
+  /** Changes since the last `seal`. */
+  count = 0;
+  isCommitRequested = false;
+
+  /** @param value undefined for a removal. */
+  add(bucket: BucketName, key: Uint8Array, value: Uint8Array | undefined): void {
+    this.overlay.set(bucket, key, value);
+    if (value === undefined) this.log.remove(BUCKET_NUMBER[bucket], key);
+    else this.log.put(BUCKET_NUMBER[bucket], key, value);
+    this.count++;
+    this.isCommitRequested ||= !isDataBucket(bucket);
+  }
+
+  /** Adds the applied position, and returns everything as one commit. The overlay keeps it until `dropSealed`. */
+  seal({ index, term }: AppliedPosition): Chunk[] {
+    this.add("meta", CONSISTENT_INDEX_KEY, uint64Bytes(index));
+    this.add("meta", TERM_KEY, uint64Bytes(term));
+    this.overlay.seal();
+    this.count = 0;
+    this.isCommitRequested = false;
+    return this.log.take();
+  }
+}
