@@ -28,6 +28,8 @@ const TIMEOUT_MS = 60_000;
 /** Comparisons in a row, once one has found a mismatch. */
 const MAX_ATTEMPTS = 10;
 const RETRY_MS = 100;
+/** Equal data that has not changed is compared again after as long as it has been so, but at least this often. */
+const MAX_UNCHANGED_PAUSE_MS = 3_600_000;
 
 export class MixedChecker {
   readonly kinds: PeerKinds;
@@ -43,6 +45,8 @@ export class MixedChecker {
   #revision = -1;
   /** The cluster is mixed, or has not had a complete and equal comparison since it was. */
   #needsCheck = false;
+  /** All members have had the same data at this revision since `sinceMs`. */
+  #unchanged: { readonly revision: number; readonly sinceMs: number; dueMs: number } | undefined;
 
   /** Starts checking. Each round ends by scheduling the next poll. */
   constructor(deps: CheckerDeps, pace: MixedPace = DEFAULT_PACE) {
@@ -60,6 +64,20 @@ export class MixedChecker {
   /** Compares at the next poll. */
   checkSoon(): void {
     this.#dueMs = 0;
+    this.#unchanged = undefined;
+  }
+
+  get #isDue(): boolean {
+    const { server } = this.#deps;
+    const unchanged = this.#unchanged?.revision === server.machine.parts.store.currentRev ? this.#unchanged : undefined;
+    return server.now() >= Math.max(this.#dueMs, unchanged?.dueMs ?? 0);
+  }
+
+  #foundEqual(revision: number): void {
+    const nowMs = this.#deps.server.now();
+    if (this.#unchanged?.revision !== revision) this.#unchanged = { revision, sinceMs: nowMs, dueMs: nowMs };
+    this.#unchanged.dueMs = nowMs + Math.min(nowMs - this.#unchanged.sinceMs, MAX_UNCHANGED_PAUSE_MS);
+    this.#needsCheck = this.kinds.isMixed;
   }
 
   #after(ms: number, run: () => void): void {
@@ -80,7 +98,7 @@ export class MixedChecker {
       if (isMixed && !wasMixed) logger.info("members of etcd are in this cluster: their data is compared with ours");
       if (!isMixed && wasMixed) logger.info("no member of etcd is left in this cluster");
       const hasAlarm = server.machine.parts.alarms.has(AlarmType.CORRUPT);
-      if (this.#needsCheck && isFirst && !hasAlarm && server.now() >= this.#dueMs) this.#check();
+      if (this.#needsCheck && isFirst && !hasAlarm && this.#isDue) this.#check();
       else this.#endRound();
     });
   }
@@ -158,7 +176,7 @@ export class MixedChecker {
       const found = { revision, hashes, kindOf: (id: bigint) => this.kinds.kindOf(id) };
       if (areSame(hashes)) {
         logger.debug("members have the same data", { revision, members: hashes.size });
-        if (isComplete) this.#needsCheck = this.kinds.isMixed;
+        if (isComplete) this.#foundEqual(revision);
         return done(found);
       }
       // A peer may have applied a compaction of this revision before this member did.

@@ -28,6 +28,8 @@ const NO_PAUSE = { intervalMs: 0, compactionIntervalMs: 0, mixedPace: { pollMs: 
 class Checkers {
   readonly #running = new Map();
   readonly #logs = new Set();
+  /** When a comparison of three members found the same data. */
+  readonly sameAtMs = [];
   same = 0;
   readonly warnings = [];
 
@@ -35,6 +37,7 @@ class Checkers {
     if (kind !== "quorate") return;
     this.#logs.add(ours);
     const write = (line) => {
+      if (/members have the same data.*"members":3/.test(line)) this.sameAtMs.push(performance.now());
       if (line.includes("members have the same data")) this.same++;
       else if (/"level":"(warn|error)"/.test(line)) this.warnings.push(line);
     };
@@ -179,4 +182,21 @@ it("server/corruption-false-alarms: a healthy mixed cluster never gets an alarm"
   } catch (error) {
     throw new Error(`${done.join(" ")}: ${rerun("corruption-false-alarms", seed)}`, { cause: error });
   }
+});
+
+it("server/corruption-false-alarms: unchanged data is compared ever more rarely", {
+  skip: skipWithoutEtcd(),
+}, async (t) => {
+  const cluster = await MixedCluster.start(["quorate", "etcd", "etcd"], { all: FLAGS, ours: [] });
+  const [member] = cluster.members;
+  await member.client.ok(KVService.put, put("a", "1"));
+  const checkers = new Checkers();
+  checkers.began(member);
+  t.after(async () => {
+    checkers.ends(member);
+    await cluster.stop();
+  });
+  await cluster.wait("seven comparisons", () => checkers.sameAtMs.length >= 7 || undefined);
+  const [fifth, sixth, seventh] = checkers.sameAtMs.slice(4).map((ms) => ms - checkers.sameAtMs[0]);
+  assert.ok(sixth >= 1.9 * fifth && seventh >= 1.9 * sixth, `compared after ${fifth}, ${sixth} and ${seventh} ms`);
 });
