@@ -119,6 +119,8 @@ export function parsePlan(source: string): Plan {
     memoryBytes,
     snapshotBytes,
     sliceUnits,
+    backendDeferMs: options.member.backendDeferMs,
+    residentLogBytes: options.member.residentLogBytes,
     corruptCheckMs: options.member.corruptCheckMs,
     autoRepair: options.member.autoRepair,
     guardsDisk: options.member.guardsDisk,

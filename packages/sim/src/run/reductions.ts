@@ -126,6 +126,8 @@ function plainerMembers(plan: Plan): Plan[] {
     { autoCompactionMs: undefined },
     { quotaBytes: undefined },
     { snapshotBytes: undefined },
+    { residentLogBytes: undefined },
+    { backendDeferMs: undefined },
     { memoryBytes: undefined },
     { sliceUnits: undefined },
     { corruptCheckMs: undefined },
