@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { LabCluster, type LabMember, put } from "@quorate/harness";
 import { KVService, newCompactionRequest } from "@quorate/proto";
-import type { RunningServer } from "../running-server.ts";
 import { alterNewestRow } from "../testing/node-altered-row.ts";
+import { storedIndex } from "../testing/node-stored.ts";
 
 const PASSED = "initial corruption checking passed; no corruption";
 
@@ -24,8 +24,6 @@ describe("server/corruption-initial", () => {
     );
   });
   after(() => cluster.stop());
-
-  const storedIndex = ({ member }: RunningServer): number => member.host.backend.committed.index;
 
   const passes = ({ log }: LabMember): number => log.split(PASSED).length - 1;
 

@@ -6,6 +6,7 @@ import { get, MixedCluster, put, putOp } from "@quorate/harness";
 import { AlarmType, KVService, newRequestOp, newTxnRequest } from "@quorate/proto";
 import { skipWithoutEtcd } from "@quorate/testkit";
 import { alterNewestRow } from "../testing/node-altered-row.ts";
+import { storedIndex } from "../testing/node-stored.ts";
 
 const CORRUPT = "15 etcdserver: corrupt cluster";
 /** The initial check would refuse the damaged member. */
@@ -22,8 +23,10 @@ async function clusterOf(t, kinds) {
 async function damage(cluster, member) {
   const { ours } = member;
   await cluster.wait("the member has stored everything", () => {
-    const { host, raft, machine } = ours.running.server.member;
-    return machine.parts.store.currentRev === 11 && host.backend.committed.index >= raft.commitIndex ? true : undefined;
+    const { raft, machine } = ours.running.server.member;
+    return machine.parts.store.currentRev === 11 && storedIndex(ours.running.server) >= raft.commitIndex
+      ? true
+      : undefined;
   });
   await member.stop();
   await alterNewestRow(ours);

@@ -16,6 +16,7 @@ import {
   newMemberRemoveRequest,
 } from "@quorate/proto";
 import { alterNewestRow } from "../testing/node-altered-row.ts";
+import { storedIndex } from "../testing/node-stored.ts";
 
 const CORRUPT = "15 etcdserver: corrupt cluster";
 /** The initial check would refuse the damaged member. */
@@ -31,7 +32,7 @@ async function clusterWithDamage(t, flags, isCompacted = false) {
   const applied = await cluster.settled();
   const [member] = await cluster.followers();
   await cluster.wait("the member has stored everything", () =>
-    member.running.server.member.host.backend.committed.index >= applied ? true : undefined,
+    storedIndex(member.running.server) >= applied ? true : undefined,
   );
   const id = member.running.server.member.memberId;
   await member.stop();

@@ -10,6 +10,7 @@ import { compactAll, get, haveEqualHashes, LabCluster, put, SteadyWrites, swap, 
 import { KVService, MaintenanceService, newAlarmRequest, newHashRequest } from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
 import { alterNewestRow } from "../testing/node-altered-row.ts";
+import { storedIndex } from "../testing/node-stored.ts";
 
 const MARK = "a value with pages of its own;";
 /** A member gives up after 15 election timeouts. */
@@ -44,7 +45,7 @@ describe("server/repair", () => {
 
   async function stored() {
     const applied = await cluster.settled();
-    const isStored = (member) => servedOf(member).host.backend.committed.index >= applied;
+    const isStored = (member) => storedIndex(member.running.server) >= applied;
     await cluster.wait("all have stored everything", () => cluster.running.every(isStored) || undefined);
   }
 
