@@ -15,7 +15,8 @@ const TEST_SECONDS = 900;
 const OWN_WORLD = ["unshare", "--map-root-user", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
 const OWN_NETWORK = [...OWN_WORLD, "sh", "-c", 'ip link set lo up && "$@"', "sh"];
 /** These kill a member, and then open its `member/snap/db` with bbolt. It must exist, and have the last writes. */
-const OPENS_BACKEND = /^Test(EtcdCorruptHash|PeriodicCheck|CompactHashCheck|HTTPLivezReadyz|CtlV3DefragOffline)/;
+const OPENS_BACKEND =
+  /^Test(EtcdCorruptHash|PeriodicCheck|CompactHashCheck|HTTPLivezReadyz|ForceNewCluster_MemberCount|CtlV3(DefragOffline|PromotingLearner))/;
 const FRESH_COPY = { ETCD_ETCD_COPY: "continuous" };
 
 export class Suite {
