@@ -355,7 +355,7 @@ class QuorateServer implements RunningServer {
     // The only voter need not wait for an election timeout.
     if (isAlone || (opened.isNew && first.length === 1)) member.host.push({ kind: "campaign" });
     const { electionTimeoutMs, logger } = { ...this.#options, ...this.#deps };
-    this.#stopPolling = member.timers.every(electionTimeoutMs, () => this.#services?.pollLeader());
+    this.#stopPolling = member.housekeeping.every(electionTimeoutMs, () => this.#services?.pollLeader());
     const { corruptCheckTimeMs, compactHashCheckTimeMs, featureGates } = this.#options;
     this.#corruptionChecker = new CorruptionChecker(
       {

@@ -13,7 +13,7 @@ import type {
   ServiceLimits,
   SignedTokens,
 } from "@quorate/api";
-import { type AppliedPosition, idToHex, messageOf } from "@quorate/base";
+import { type AppliedPosition, idToHex, messageOf, type Timers } from "@quorate/base";
 import {
   Controller,
   clusterPortOf,
@@ -99,7 +99,8 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   readonly limits: ServiceLimits;
   readonly signedTokens: SignedTokens | undefined;
   readonly storage: DurableStorage;
-  readonly timers: TickTimers;
+  readonly timers: Timers = nodeTimers;
+  readonly housekeeping: TickTimers;
   readonly observer: ServiceTimes;
   readonly memory: NodeMemory;
   readonly controller: Controller;
@@ -128,7 +129,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.limits = options.limits;
     this.signedTokens = options.signedTokens;
     this.storage = opened.storage;
-    this.timers = new TickTimers(nodeTimers, options.member.tickMs);
+    this.housekeeping = new TickTimers(nodeTimers, options.member.tickMs);
     this.observer = new ServiceTimes(deps.metrics, () => performance.now());
     this.#guard = this.#newDiskGuard();
     this.etcdCopy = new EtcdCopy(options.etcdCopy, {
@@ -160,7 +161,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     return new DiskGuard({
       memberId: this.memberId,
       version: this.version,
-      timers: this.timers,
+      timers: this.housekeeping,
       logger,
       dirs: [this.#options.dir.root, this.#options.dir.wal],
       lowBytes: LOW_DISK_BYTES,
@@ -185,7 +186,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       { guardsMemory: memoryLimitBytes >= 0, autoDefrag: autoDefrag ? DEFAULT_DEFRAG_OPTIONS : undefined },
       {
         now: () => this.now(),
-        timers: this.timers,
+        timers: this.housekeeping,
         random: { below: (bound) => randomInt(bound) },
         logger: this.#deps.logger,
         memory: this.memory,
@@ -235,7 +236,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       if (isLate) metrics.server.heartbeatSendFailuresTotal++;
       this.host.push({ kind: "tick" });
       this.etcdCopy.tick();
-      this.timers.tick();
+      this.housekeeping.tick();
     }, member.tickMs);
   }
 

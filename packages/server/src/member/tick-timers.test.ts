@@ -5,12 +5,11 @@ import { TickTimers } from "./tick-timers.ts";
 describe("server/member/tick-timers", () => {
   it("runs multiples of the tick with the ticks, never early, and leaves other periods to real timers", () => {
     const real: number[] = [];
-    const none = () => () => {};
     const every = (ms: number) => {
       real.push(ms);
       return () => {};
     };
-    const timers = new TickTimers({ after: none, nextTurn: none, every }, 100);
+    const timers = new TickTimers({ every }, 100);
     const firedAt: number[] = [];
     let tick = 0;
     const cancel = timers.every(300, () => firedAt.push(tick));

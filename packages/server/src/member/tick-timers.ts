@@ -1,23 +1,20 @@
-/** Runs periodic work with a member's tick instead of on timers of its own, each of which would wake the process. */
+/** Runs housekeeping with a member's tick instead of on timers of its own, each of which would wake the process. */
 import type { Timers } from "@quorate/base";
 
 type Repeat = { readonly wake: () => void; readonly ticks: number; left: number };
 
-export class TickTimers implements Timers {
-  readonly after: Timers["after"];
-  readonly nextTurn: Timers["nextTurn"];
-  readonly #timers: Timers;
+export class TickTimers implements Pick<Timers, "every"> {
+  readonly #timers: Pick<Timers, "every">;
   readonly #tickMs: number;
   readonly #repeats = new Set<Repeat>();
 
-  /** @param timers for everything else, including periods that are no multiple of the tick. */
-  constructor(timers: Timers, tickMs: number) {
+  /** @param timers for periods that are no multiple of the tick. */
+  constructor(timers: Pick<Timers, "every">, tickMs: number) {
     this.#timers = timers;
     this.#tickMs = tickMs;
-    this.after = (ms, wake) => timers.after(ms, wake);
-    this.nextTurn = (wake) => timers.nextTurn(wake);
   }
 
+  /** The first call may be up to a tick late. */
   every(ms: number, wake: () => void): () => void {
     const ticks = ms / this.#tickMs;
     if (!Number.isInteger(ticks)) return this.#timers.every(ms, wake);
