@@ -8,6 +8,8 @@ import { KVService } from "@quorate/proto";
 const MIB = 1024 * 1024;
 const VALUE = "v".repeat(50_000);
 const hasGlibc = "glibcVersionRuntime" in (process.report.getReport() as { header: object }).header;
+/** On Node 20, which cannot free a buffer at once, a member stays larger than this test allows. */
+const cannotReturnMemory = !(hasGlibc && "transfer" in ArrayBuffer.prototype) && "needs glibc, and Node 22 or later";
 
 async function metric({ place }: LabMember, name: string) {
   const text = await (await fetch(`${urlOf(place.clientPort)}/metrics`)).text();
@@ -70,7 +72,7 @@ describe("server/process: cost follows the work", () => {
     assert.equal((await member.client.ok(KVService.range, get("a"))).kvs[0]?.version, 20);
   });
 
-  it("returns the memory of a burst", { skip: !hasGlibc && "needs glibc" }, async (t) => {
+  it("returns the memory of a burst", { skip: cannotReturnMemory }, async (t) => {
     const cluster = await LabCluster.startFor(t, {
       mode: "spawned",
       size: 1,
