@@ -49,6 +49,14 @@ export interface RaftView {
   readonly appliedIndex: number;
 }
 
+/** A live view of the history that the member holds. Every bootstrap, restore and forced cluster begins another. */
+export interface HistoryView {
+  /** 0n if it has none, as in a cluster with members of etcd or an earlier release. */
+  readonly id: bigint;
+  /** It has no ID yet, but expects one as soon as it has a quorum. */
+  readonly isPending: boolean;
+}
+
 /** How far a backend has committed since it was opened. Live: read it when it is needed. */
 export interface CommitProgress {
   /** Changes that the next commit to start will hold. */
@@ -88,6 +96,7 @@ export interface EtcdServer {
   readonly version: string;
   readonly limits: ServiceLimits;
   readonly raft: RaftView;
+  readonly history?: HistoryView | undefined;
   /** The state machine: store, lessor, cluster and alarms. Installing a snapshot replaces it, so do not keep it. */
   readonly machine: Machine;
   /** The watches, which survive the installation of a snapshot. */

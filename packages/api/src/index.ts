@@ -16,6 +16,7 @@ export type {
   Confirmed,
   EtcdServer,
   Failed,
+  HistoryView,
   ImageExport,
   LeaderRequest,
   PeerResponse,

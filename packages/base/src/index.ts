@@ -38,7 +38,7 @@ export { RingQueue } from "./ring-queue.ts";
 export { type MethodDescriptor, StatusCode } from "./rpc.ts";
 export { SerialMap } from "./serial-map.ts";
 export { Slab } from "./slab.ts";
-export { StartError } from "./start-error.ts";
+export { REPLACE_MEMBER, StartError } from "./start-error.ts";
 export {
   bigFromHalves,
   compareIds,

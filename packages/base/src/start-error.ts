@@ -16,8 +16,15 @@ export type StartErrorCode =
   | "DiskFull"
   /** This member's log lacks entries that it has acknowledged to its peers. */
   | "Forgetful"
+  /** The other members hold another history of the cluster than this member's directory. */
+  | "OtherHistory"
   /** This member was removed from the cluster before. */
   | "Removed";
+
+/** The remedy for a data directory that cannot be used. It may still be the only copy of something. */
+export const REPLACE_MEMBER: string =
+  "remove this member from the cluster, move its data directory aside, and add it again; " +
+  "keep that directory until you have seen that the cluster has all data";
 
 export class StartError extends CodedError<{ readonly code: StartErrorCode }> {
   override readonly name = "StartError";

@@ -8,12 +8,24 @@ export { DiskGuard, type DiskGuardDeps } from "./disk/guard.ts";
 export type { DiskMonitor } from "./disk/monitor.ts";
 export { forceNewCluster } from "./force-new-cluster.ts";
 export { type HandOverDeps, handOver, type StoppingMember } from "./hand-over.ts";
+export { HistoryKeeper } from "./history/keeper.ts";
+export { formatLabel, HISTORY_HEADER, type HistoryLabel } from "./history/label.ts";
+export {
+  describeHistory,
+  forcedHistory,
+  formatHistoryFile,
+  type HistoryRecord,
+  LEARNING,
+  parseHistoryFile,
+  UNMARKED,
+} from "./history/record.ts";
+export { checkHistory, HISTORY_PATH, isOpenToOtherHistories } from "./history/survey.ts";
 export { Founding, type FoundingVerdict } from "./join/founding.ts";
 export { type Admission, finishJoin, type JoinDeps, type JoinedMember, join } from "./join/join.ts";
 export type { JoinRuntime } from "./join/ports.ts";
 export { membershipAfter, votersInLog } from "./log-membership.ts";
 export type { BlankLogGate } from "./lost-disk/blank-log-gate.ts";
-export { blankLogGateOf, checkFirstStart, checkRestart, type LostDiskDeps } from "./lost-disk/guard.ts";
+export { blankLogGateOf, checkFirstStart, checkRestart, isBlankLog, type LostDiskDeps } from "./lost-disk/guard.ts";
 export {
   checkLogRegression,
   formatProgressReport,

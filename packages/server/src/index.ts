@@ -36,6 +36,7 @@ export { type HandlerResponse as PageResponse, nodeTimers } from "@quorate/http"
 export { newSha256, sha1 } from "@quorate/storage";
 export { planFirstStart } from "./bootstrap/node-cluster-plan.ts";
 export { UNFINISHED_EXPORT, UNFINISHED_RESTORE } from "./bootstrap/node-data-checks.ts";
+export { copyHistoryRecord, writeHistoryRecord } from "./bootstrap/node-history-file.ts";
 export type { ClusterFlags, ClusterPlan } from "./bootstrap/plan.ts";
 export { FLAGS, flagNamed, parseCommandLine } from "./config/flags.ts";
 export { createConfigHost } from "./config/node-config-host.ts";

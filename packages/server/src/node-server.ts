@@ -5,12 +5,14 @@
 
 import { setTimeout as after } from "node:timers/promises";
 import type { ServiceLimits } from "@quorate/api";
-import { assert, idToHex, messageOf } from "@quorate/base";
+import { assert, idToHex, messageOf, type StartError } from "@quorate/base";
 import {
   type BlankLogGate,
   blankLogGateOf,
   CorruptionChecker,
   claimVersion,
+  describeHistory,
+  formatLabel,
   type RepairRequest,
 } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
@@ -174,17 +176,19 @@ class QuorateServer implements RunningServer {
       this.#deps.claimed?.(version);
       if (!opened.storage.restored.isNew && !this.#options.forceNewCluster) {
         const known = this.#knownPeers(opened, peers);
-        await verifyRestart(known, opened.start, this.#deps.dir);
+        const label = { clusterId: opened.clusterId, memberId: opened.id, history: opened.history };
+        this.#deps.peerClient.historyHeader = () => formatLabel(label);
+        await verifyRestart(known, opened.start, label, this.#deps.dir);
         await verifyHash(known, opened, this.#options, this.#deps.logger);
       }
-      this.#member = this.#createMember(opened, version, this.#gateOf(opened, peers));
+      this.#member = this.#createMember(opened, version, peers);
       this.#openServices(this.#member);
       assert(this.#health !== undefined, "services are open");
       const { enableGrpcGateway, enablePprof: hasProfiles } = this.#options;
       const methods = enableGrpcGateway ? this.#services?.served : undefined;
       const isAuthEnabled = (): boolean => this.member.machine.parts.auth.isEnabled;
       const optional = { methods, hasProfiles, traces: this.#traces, isAuthEnabled };
-      await this.#ports.listen(this.#member.transport, this.#health, optional);
+      await this.#ports.listen(this.#member.peerPort, this.#health, optional);
       // Last, so that a failed start leaves etcd's file as it was.
       await this.#member.etcdCopy.start();
       this.#begin(this.#member, opened, peers);
@@ -269,16 +273,20 @@ class QuorateServer implements RunningServer {
     return claimVersion(advertiseVersion, version === undefined ? undefined : { version, by });
   }
 
-  /** If the peers show that this member has run before, the data that this start created is removed. */
   #gateOf(opened: OpenedMember, first: readonly ClusterMember[]): BlankLogGate | undefined {
     const clusterVersion = (): string | undefined => this.member.machine.parts.cluster.version;
-    return blankLogGateOf(lostDiskDeps(this.#knownPeers(opened, first)), opened.start.log, clusterVersion, (error) => {
-      this.#undo = () => undoFirstStart(this.#deps.dir);
-      this.#end({ kind: "failed", error });
-    });
+    return blankLogGateOf(lostDiskDeps(this.#knownPeers(opened, first)), opened.start.log, clusterVersion, (error) =>
+      this.#refused(error),
+    );
   }
 
-  #createMember(opened: OpenedMember, version: string, gate: BlankLogGate | undefined): MemberServer {
+  /** If the peers show that a member with a blank log has run before, the data that this start created is removed. */
+  #refused(error: StartError): void {
+    if (error.code === "Forgetful") this.#undo = () => undoFirstStart(this.#deps.dir);
+    this.#end({ kind: "failed", error });
+  }
+
+  #createMember(opened: OpenedMember, version: string, first: readonly ClusterMember[]): MemberServer {
     const options = this.#options;
     const { logger, peerClient, dir, peerTls } = this.#deps;
     const member = { ...memberOptions(options, opened.id, logger), version };
@@ -318,7 +326,9 @@ class QuorateServer implements RunningServer {
       peerClient,
       metrics: this.#metrics,
       slow: this.#slow,
-      gate,
+      gate: this.#gateOf(opened, first),
+      firstMembers: first,
+      onOtherHistory: (error) => this.#refused(error),
       afterStep: () => {
         this.#services?.afterStep();
         // Send responses in the turn that produced them.
@@ -368,6 +378,7 @@ class QuorateServer implements RunningServer {
     logger.info("starting local member", {
       "local-member-id": idToHex(opened.id),
       "cluster-id": idToHex(opened.clusterId),
+      history: describeHistory(opened.history),
       "local-server-version": member.version,
       "initial-advertise-peer-urls": textsOf(this.#options.initialAdvertisePeerUrls),
       "advertise-client-urls": textsOf(this.#options.advertiseClientUrls),
@@ -379,8 +390,10 @@ class QuorateServer implements RunningServer {
   /** etcd's tooling waits for this line. */
   #awaitReady(member: MemberServer): void {
     const { logger } = this.#deps;
+    // A member that has served before may be ready without a quorum.
+    const awaitsHistory = !member.raft.isPublished;
     this.#readyTimer = setInterval(() => {
-      if (!member.raft.isPublished) return;
+      if (!member.raft.isPublished || (awaitsHistory && !member.history.isSettled)) return;
       clearInterval(this.#readyTimer);
       const { name, advertiseClientUrls } = this.#options;
       logger.info("published local member to cluster through raft", {

@@ -14,7 +14,13 @@ import { quote } from "@quorate/flags";
 import type { ClusterMember } from "@quorate/machine";
 import { decodeRevision } from "@quorate/mvcc";
 import { decodeWalMetadata } from "@quorate/proto";
-import { findEtcdBackend, readEtcdBackend, UNFINISHED_EXPORT, writeEtcdBackend } from "@quorate/server";
+import {
+  copyHistoryRecord,
+  findEtcdBackend,
+  readEtcdBackend,
+  UNFINISHED_EXPORT,
+  writeEtcdBackend,
+} from "@quorate/server";
 import {
   BboltImage,
   checkRoomFor,
@@ -63,6 +69,7 @@ export async function exportMember(request: ExportRequest, progress: Progress): 
     return await createMemberDir({ root: to, unfinished: UNFINISHED_EXPORT, walDir: undefined }, async (dir) => {
       await log.copyTo(dir);
       await copyBackend(source, dir, { log, progress });
+      await copyHistoryRecord(source, dir);
       return describe(dir, log, progress);
     });
   } finally {

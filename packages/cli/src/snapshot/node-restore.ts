@@ -25,7 +25,14 @@ import {
   newWalMetadata,
   type SnapshotMetadata,
 } from "@quorate/proto";
-import { type ClusterPlan, claimVersion, planFirstStart, positionOf, UNFINISHED_RESTORE } from "@quorate/server";
+import {
+  type ClusterPlan,
+  claimVersion,
+  planFirstStart,
+  positionOf,
+  UNFINISHED_RESTORE,
+  writeHistoryRecord,
+} from "@quorate/server";
 import { createNodeDisk, type DataDir, encodeBatch, MemberStorage, sha1 } from "@quorate/storage";
 import { createMemberDir, isUnusedDir } from "../node-staged-member.ts";
 import type { RestoreRequest } from "./command.ts";
@@ -87,6 +94,7 @@ async function fill(dir: DataDir, plan: ClusterPlan, source: Source, { request, 
     disarmAlarms(backend, progress);
     if (request.bumpRevision > 0) compactTo(backend, revision);
     await commit(backend);
+    await writeHistoryRecord(dir, { kind: "new", origin: "restore", since: new Date().toISOString(), revision });
     writeLog(dir, plan, { data, metadata });
     return { plan, revision, sizeBytes: backend.stats.sizeBytes };
   });

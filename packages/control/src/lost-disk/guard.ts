@@ -2,7 +2,7 @@
  * Lost-disk protection: before a member takes part, it asks its running peers what they know about it, and is refused
  * if its disk has less. If no peer responds, as in a new cluster or after all members were down, the member starts.
  */
-import { idToHex, StartError } from "@quorate/base";
+import { idToHex, REPLACE_MEMBER, StartError } from "@quorate/base";
 import { type ClusterMember, parseMembers } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
 import { decodeUtf8 } from "@quorate/proto";
@@ -94,7 +94,7 @@ export function blankLogGateOf(
  * Whether the log has no entry from a leader: at most the initial members, which each founder writes in term 1. Such
  * a member has not learned the cluster version, so it has never published its client URLs.
  */
-function isBlankLog(log: LogBounds): boolean {
+export function isBlankLog(log: LogBounds): boolean {
   return log.term(log.lastIndex()) <= 1;
 }
 
@@ -117,7 +117,10 @@ function findRegression(id: bigint, { log, confState, backend }: RestartedLog, r
 
 /** The first entries of a restored log and of a new one are equal, so raft would never notice the missing data. */
 function checkNotRestored(reports: Reports): StartError | undefined {
-  if (![...reports.values()].some(({ isRestored }) => isRestored)) return undefined;
+  return [...reports.values()].some(({ isRestored }) => isRestored) ? othersWereRestored() : undefined;
+}
+
+export function othersWereRestored(): StartError {
   return new StartError(
     "Forgetful",
     "the other members were restored from a snapshot, and this one starts without its data: " +
@@ -125,7 +128,7 @@ function checkNotRestored(reports: Reports): StartError | undefined {
   );
 }
 
-function alreadyBootstrapped(id: bigint): StartError {
+export function alreadyBootstrapped(id: bigint): StartError {
   return new StartError(
     "Forgetful",
     `member ${idToHex(id)} has already been bootstrapped: it has run before and its data is gone, including its ` +
@@ -137,7 +140,7 @@ function olderThanLastState(dataDir: string, lost: string): StartError {
   return new StartError(
     "Forgetful",
     `${dataDir} is older than this member's last state: ${lost}; running on an old copy could lose acknowledged ` +
-      "writes: put the newest state back, or remove this member from the cluster, delete its data directory, and add it again",
+      `writes: put the newest state back, or ${REPLACE_MEMBER}`,
   );
 }
 

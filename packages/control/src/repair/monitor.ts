@@ -9,6 +9,7 @@ import { AlarmType, decodeUtf8, type Message } from "@quorate/proto";
 import { type CheckerDeps, compareHashes, describeMismatch } from "../corruption/comparison.ts";
 import { HASH_TIMEOUT_MS } from "../corruption/peer-hash.ts";
 import { corruptMembers, WHOLE_CLUSTER } from "../corruption/verdict.ts";
+import type { HistoryLabel } from "../history/label.ts";
 import type { PeerAddress } from "../lost-disk/guard.ts";
 import { fieldsOf, wholeOf } from "./json-fields.ts";
 import {
@@ -29,6 +30,7 @@ const ACCEPTED: RepairHttpResponse = { status: 202, body: "{}" };
 
 export type RepairMonitorDeps = CheckerDeps & {
   readonly server: EtcdServer & { readonly backend: Pick<HostBackend, "committed" | "requestCommit"> };
+  readonly history: () => HistoryLabel;
   /** Sends this message with an image of the backend, as for raft. */
   readonly sendSnapshot: (message: Message) => void;
   /** The member must transfer its leadership, stop, and be repaired. Called once at most. */
@@ -157,6 +159,7 @@ export class RepairMonitor {
       clusterId,
       id,
       health: this.#health,
+      history: this.#deps.history().history,
       repairsDivergence: this.mode === "all",
       term: raft.term,
       storedIndex: backend.committed.index,
@@ -181,9 +184,9 @@ export class RepairMonitor {
 
   /** Members that can wait take turns, so that the others keep their quorum. */
   #awaitSource(error: unknown): void {
-    const { server, get } = this.#deps;
+    const { server, get, history } = this.#deps;
     if (this.#isStopped || this.#damaged !== server.machine) return;
-    askPeers({ get, clusterId: server.clusterId }, this.#peers, (peers) => {
+    askPeers({ get, clusterId: server.clusterId, label: history() }, this.#peers, (peers) => {
       const isTaken = peers.some(({ reply }) => typeof reply === "object" && reply.health === "repairing");
       if (!isTaken && mayHaveSource(peers)) this.#begin({ cause: "damage", reason: messageOf(error) }, error);
       else this.#cancelWait = server.timers.after(server.limits.electionTimeoutMs, () => this.#awaitSource(error));

@@ -9,6 +9,7 @@
 import { idToHex, type Timers } from "@quorate/base";
 import type { Snapshot, SnapshotMetadata } from "@quorate/proto";
 import type { DurableLog } from "@quorate/raft";
+import type { HistoryRecord } from "../history/record.ts";
 import { checkRestart, type LostDiskDeps, type PeerAddress } from "../lost-disk/guard.ts";
 import type { Log, PeerGet } from "../ports.ts";
 import { post, type RepairState, request, SNAPSHOT_REQUEST_PATH } from "./protocol.ts";
@@ -39,6 +40,7 @@ export type RepairFiles = {
 export type RepairDeps = {
   readonly id: bigint;
   readonly clusterId: bigint;
+  readonly history: HistoryRecord;
   /** For messages. */
   readonly dataDir: string;
   readonly stored: StoredLog;
@@ -82,8 +84,9 @@ class Repair {
   }
 
   search(): void {
-    const { id, clusterId, get } = this.#deps;
-    findSource({ id, clusterId, get, seeds: this.#seeds, minIndex: this.#logStart }, (found) => {
+    const { id, clusterId, history, get } = this.#deps;
+    const label = { clusterId, memberId: id, history };
+    findSource({ id, clusterId, label, get, seeds: this.#seeds, minIndex: this.#logStart }, (found) => {
       if (found.kind === "none") return this.#wait(found);
       this.#waiting = undefined;
       this.#checkLog(found.peers, () => this.#transfer(found.source));

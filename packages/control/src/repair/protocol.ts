@@ -10,6 +10,8 @@
 import { idFromHex, idToHex } from "@quorate/base";
 import { decodeUtf8, encodeUtf8, type Message, MessageType, newMessage } from "@quorate/proto";
 import { CONNECT_MS } from "../corruption/peer-hash.ts";
+import { type HistoryLabel, mayCopyFrom } from "../history/label.ts";
+import { type HistoryRecord, historyFromJson, historyToJson } from "../history/record.ts";
 import type { PeerAddress } from "../lost-disk/guard.ts";
 import type { PeerGet, PeerResponse } from "../ports.ts";
 import { fieldsOf, textsOf, wholeOf } from "./json-fields.ts";
@@ -27,7 +29,10 @@ const HEALTH = ["healthy", "damaged", "repairing"] as const;
 export type RepairState = {
   readonly clusterId: bigint;
   readonly id: bigint;
-  readonly health: (typeof HEALTH)[number];
+  /** `foreign`: the caller's own finding that the member may hold another history. */
+  readonly health: (typeof HEALTH)[number] | "foreign";
+  /** Undefined from an earlier release, and during a repair. */
+  readonly history?: HistoryRecord | undefined;
   readonly repairsDivergence: boolean;
   readonly term: number;
   /** A snapshot that it sends has at least this index. */
@@ -43,10 +48,16 @@ export type StateReply = RepairState | "unsupported" | "silent";
 export type RepairHttpRequest = { readonly method: string; readonly path: string; readonly body: Uint8Array };
 export type RepairHttpResponse = { readonly status: number; readonly body: string };
 
-export type Asker = { readonly get: PeerGet; readonly clusterId: bigint };
+export type Asker = {
+  readonly get: PeerGet;
+  readonly clusterId: bigint;
+  /** Set by a member that looks for a source. */
+  readonly label?: HistoryLabel;
+};
 
 export function stateResponse(state: RepairState): RepairHttpResponse {
-  const body = JSON.stringify(state, (_name, value: unknown) => (typeof value === "bigint" ? idToHex(value) : value));
+  const fields = { ...state, history: state.history && historyToJson(state.history) };
+  const body = JSON.stringify(fields, (_name, value: unknown) => (typeof value === "bigint" ? idToHex(value) : value));
   return { status: 200, body };
 }
 
@@ -65,8 +76,15 @@ export function requestState(asker: Asker, urls: readonly string[], done: (reply
   request(asker, urls, { path: REPAIR_PATH }, (response) => {
     if (response?.status === 404) return done("unsupported");
     const state = response?.status === 200 ? parseState(decodeUtf8(response.body)) : undefined;
-    done(state?.clusterId === asker.clusterId ? state : "silent");
+    if (state?.clusterId !== asker.clusterId) return done("silent");
+    done(asker.label === undefined || state.health === "repairing" ? state : asSourceFor(asker.label, state));
   });
+}
+
+function asSourceFor(own: HistoryLabel, state: RepairState): StateReply {
+  const { clusterId, id: memberId, history } = state;
+  if (mayCopyFrom(own, history && { clusterId, memberId, history })) return state;
+  return history === undefined ? "unsupported" : { ...state, health: "foreign" };
 }
 
 /** Calls back with true if the peer has accepted the request. */
@@ -112,6 +130,7 @@ function parseState(json: string | undefined): RepairState | undefined {
     clusterId,
     id,
     health,
+    history: historyFromJson(fields["history"]),
     repairsDivergence: fields["repairsDivergence"] === true,
     term: wholeOf(fields["term"]),
     storedIndex: wholeOf(fields["storedIndex"]),

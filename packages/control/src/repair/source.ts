@@ -6,6 +6,7 @@
 import { idToHex } from "@quorate/base";
 import { requestMatchingHash, requestPeerHash } from "../corruption/peer-hash.ts";
 import { gather } from "../gather.ts";
+import { describeHistory } from "../history/record.ts";
 import type { PeerAddress } from "../lost-disk/guard.ts";
 import { type Asker, isHealthy, type RepairState, requestState, type StateReply } from "./protocol.ts";
 
@@ -17,7 +18,7 @@ export type Opinion = "agrees" | "differs" | "damaged" | "unknown";
 
 export type PeerReply = PeerAddress & { readonly reply: StateReply };
 
-export type Search = Asker & {
+export type Search = Required<Asker> & {
   /** Of the member that needs the repair. */
   readonly id: bigint;
   /** The peer URLs of each member that it knows of. The list may be out of date. */
@@ -63,14 +64,25 @@ export function findSource(search: Search, done: (found: Found) => void): void {
       // The member that is furthest ahead has the newest membership.
       const [newest] = replies.filter(isHealthy).sort((a, b) => b.storedIndex - a.storedIndex);
       if (newest === undefined) {
-        const isFinal = replies.every((reply) => reply === "unsupported");
-        const why = isFinal ? "the other members run etcd or an earlier release" : "no healthy member responds";
-        return done({ kind: "none", why, isFinal });
+        return done(noSource(search, replies));
       }
       const others = newest.members.filter(({ id }) => id !== search.id);
       askPeers(search, others, (peers) => tryCandidates(search, peers, candidatesOf(peers, search.minIndex), done));
     },
   );
+}
+
+function noSource({ label }: Search, replies: readonly StateReply[]): Found {
+  if (replies.every((reply) => reply === "unsupported"))
+    return { kind: "none", why: "the other members run etcd or an earlier release", isFinal: true };
+  const foreign = replies.flatMap((reply) =>
+    typeof reply === "object" && reply.health === "foreign" && reply.history !== undefined
+      ? `member ${idToHex(reply.id)} holds ${describeHistory(reply.history)}`
+      : [],
+  );
+  if (foreign.length === 0) return { kind: "none", why: "no healthy member responds", isFinal: false };
+  const why = `this directory holds ${describeHistory(label.history)}, but ${foreign.join(", and ")}`;
+  return { kind: "none", why: `${why}; keep the directory: it may be the only copy of its data`, isFinal: false };
 }
 
 /** The one that is furthest behind comes first, because the others have its revision. */
@@ -118,6 +130,6 @@ function collectOpinions(
 
 /** Undefined if it depends on the peer's hash. etcd and earlier releases can confirm a source, but not be one. */
 function opinionWithoutHash(reply: StateReply): Opinion | undefined {
-  if (reply === "silent") return "unknown";
+  if (reply === "silent" || (reply !== "unsupported" && reply.health === "foreign")) return "unknown";
   return reply === "unsupported" || isHealthy(reply) ? undefined : "damaged";
 }

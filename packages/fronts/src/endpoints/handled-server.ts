@@ -82,6 +82,8 @@ export interface HandledServer {
   memberStatus?(): MemberStatus;
   /** Serves the peer endpoints of repair. */
   serveRepair?(request: RepairHttpRequest): RepairHttpResponse | undefined;
+  /** Serves the peer endpoint at which members compare their histories. */
+  serveHistory?(request: RepairHttpRequest, respond: (response: RepairHttpResponse) => void): void;
   /** All members, by id. */
   members(): readonly ClusterMember[];
   raftStatus(): RaftStatus;

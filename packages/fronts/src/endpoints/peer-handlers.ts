@@ -4,7 +4,7 @@
  */
 import type { LeaseKeeper, LeaseResult } from "@quorate/api";
 import { idFromHex, idToHex, UINT64_MAX } from "@quorate/base";
-import { formatProgressReport, PROGRESS_REPORT_PATH, REPAIR_PATH, STATUS_PATH } from "@quorate/control";
+import { formatProgressReport, HISTORY_PATH, PROGRESS_REPORT_PATH, REPAIR_PATH, STATUS_PATH } from "@quorate/control";
 import {
   getOnly,
   type Handler,
@@ -49,6 +49,7 @@ export type PeerHandledServer = Pick<
   | "members"
   | "memberStatus"
   | "serveRepair"
+  | "serveHistory"
   | "shortDisk"
   | "promote"
   | "hashKv"
@@ -80,6 +81,8 @@ export function peerHandlers(server: PeerHandledServer): Handler {
     }
     const { path } = request;
     if (server.inspect !== undefined && path.startsWith(INSPECT_PATH)) return server.inspect(request, respond);
+    if (server.serveHistory !== undefined && path === HISTORY_PATH)
+      return server.serveHistory(request, ({ status, body }) => respond(json(status, body)));
     const repair = path.startsWith(REPAIR_PATH) ? server.serveRepair?.(request) : undefined;
     if (repair !== undefined) return respond(json(repair.status, repair.body));
     const handler = path.startsWith(PROMOTE_PREFIX)

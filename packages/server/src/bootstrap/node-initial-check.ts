@@ -1,5 +1,5 @@
 /** Runs the initial corruption check on a member's opened data. */
-import { idToHex, StartError } from "@quorate/base";
+import { idToHex, REPLACE_MEMBER, StartError } from "@quorate/base";
 import { divergenceReason, type InitialMismatch, initialCheck } from "@quorate/control";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { Config } from "../config/config.ts";
@@ -25,6 +25,6 @@ export async function verifyHash(
   throw new StartError(
     "BadData",
     `${idToHex(memberId)} found data inconsistency with peers: at revision ${mismatch.revision} they have other data ` +
-      "than this member; if this member is wrong, remove it from the cluster, delete its data directory, and add it again",
+      `than this member; if this member is wrong, ${REPLACE_MEMBER}`,
   );
 }

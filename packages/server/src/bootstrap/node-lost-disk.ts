@@ -1,13 +1,21 @@
-/** Runs control's lost-disk checks over the peers' HTTP ports. */
+/** Runs control's lost-disk and history checks over the peers' HTTP ports. */
 import { readdirSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import type { StartError } from "@quorate/base";
-import { checkFirstStart, checkRestart, type LostDiskDeps } from "@quorate/control";
+import {
+  checkFirstStart,
+  checkHistory,
+  checkRestart,
+  type HistoryLabel,
+  isBlankLog,
+  type LostDiskDeps,
+} from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
 import type { DataDir } from "@quorate/storage";
 import type { PeerClient, PeerReply } from "../peers/node-peer-client.ts";
 import { hasSnapshots } from "./node-data-checks.ts";
+import { historyPath } from "./node-history-file.ts";
 
 /** A host that has not accepted the connection by then counts as down. */
 const CONNECT_MS = 500;
@@ -21,13 +29,30 @@ export type KnownPeers = {
 };
 
 /** @throws StartError `Forgetful` if a member without a log has run before. */
-export function verifyFirstStart(peers: KnownPeers, isFounder: boolean): Promise<void> {
-  return unlessRefused((done) => checkFirstStart(lostDiskDeps(peers), isFounder, done));
+export async function verifyFirstStart(peers: KnownPeers, isFounder: boolean): Promise<void> {
+  const refusal = await new Promise<StartError | undefined>((done) =>
+    checkFirstStart(lostDiskDeps(peers), isFounder, done),
+  );
+  if (refusal !== undefined) throw refusal;
 }
 
-/** @throws StartError `Forgetful` if the log is older than what the peers know. */
-export function verifyRestart(peers: KnownPeers, start: MemberStart, { root }: DataDir): Promise<void> {
-  return unlessRefused((done) => checkRestart(lostDiskDeps(peers), start, root, done));
+/**
+ * @throws StartError `OtherHistory`; `Forgetful` if the log is older than what the peers know. What peers of another
+ * history know about this member's ID says nothing about its log, so that verdict comes first.
+ */
+export async function verifyRestart(
+  peers: KnownPeers,
+  start: MemberStart,
+  label: HistoryLabel,
+  { root }: DataDir,
+): Promise<void> {
+  const own = { label, dataDir: resolve(root), members: peers.others, isBlank: isBlankLog(start.log) };
+  const [other, older] = await Promise.all([
+    new Promise<StartError | undefined>((done) => checkHistory(own, peers.client.get, done)),
+    new Promise<StartError | undefined>((done) => checkRestart(lostDiskDeps(peers), start, root, done)),
+  ]);
+  const refusal = other ?? older;
+  if (refusal !== undefined) throw refusal;
 }
 
 export function lostDiskDeps({ client, id, others }: KnownPeers): LostDiskDeps {
@@ -51,10 +76,6 @@ export function undoFirstStart(dir: DataDir): void {
   if (hasSnapshots(dir)) return;
   // The WAL directory may be a mounted volume, so it stays.
   for (const name of readdirSync(dir.wal)) if (name.endsWith(".wal")) rmSync(join(dir.wal, name));
-  for (const path of [dir.snap, join(dir.root, "member/backend")]) rmSync(path, { recursive: true, force: true });
-}
-
-async function unlessRefused(check: (done: (refusal: StartError | undefined) => void) => void): Promise<void> {
-  const refusal = await new Promise<StartError | undefined>(check);
-  if (refusal !== undefined) throw refusal;
+  for (const path of [dir.snap, join(dir.root, "member/backend"), historyPath(dir)])
+    rmSync(path, { recursive: true, force: true });
 }

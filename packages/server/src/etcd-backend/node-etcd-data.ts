@@ -6,7 +6,15 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type AppliedPosition, bytesFromLatin1, crc32c, MemoryBackend, messageOf, StartError } from "@quorate/base";
+import {
+  type AppliedPosition,
+  bytesFromLatin1,
+  crc32c,
+  MemoryBackend,
+  messageOf,
+  REPLACE_MEMBER,
+  StartError,
+} from "@quorate/base";
 import { votersInLog } from "@quorate/control";
 import { Cluster, type ClusterMember, formatConfState, memberRow } from "@quorate/machine";
 import { type ConfState, newConfState, newSnapshotMetadata, type SnapshotMetadata } from "@quorate/proto";
@@ -32,8 +40,7 @@ import { checkStamp, encodeStamp } from "./copy-stamp.ts";
 const ETCD_BACKEND_NAME = "db";
 /** Beside a backend that was imported: the bbolt transaction id of its source, in decimal. */
 const IMPORTED_TXID_NAME = "imported-txid";
-const WHAT_TO_DO =
-  "put back the file that belongs here, or remove this member from the cluster, delete its data directory, and add it again";
+const WHAT_TO_DO = `put back the file that belongs here, or ${REPLACE_MEMBER}`;
 /** The small buckets that describe the cluster and the applied position. */
 const METADATA_BUCKETS = ["auth", "cluster", "members", "members_removed", "meta"] as const;
 

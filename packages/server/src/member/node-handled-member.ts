@@ -54,6 +54,7 @@ export function handledMember(
     isRoomShort: () => server.isDiskLow || server.isAway,
     memberStatus: () => server.controller.status,
     serveRepair: (request) => server.repairMonitor.serve(request),
+    serveHistory: (request, respond) => server.history.serve(request, respond),
     members: () => cluster().list(),
     raftStatus: () => raftStatusOf(server),
     serializableRead: (done) => done(undefined),

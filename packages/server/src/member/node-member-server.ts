@@ -21,6 +21,7 @@ import {
   DiskGuard,
   type DiskMonitor,
   type HandOverDeps,
+  type HistoryKeeper,
   handOver,
   type PeerAckTracker,
   type RepairMode,
@@ -46,6 +47,7 @@ import type { PeerRequest } from "../peers/node-peer-client.ts";
 import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
 import { discardDamaged } from "../repair/node-damaged-backend.ts";
 import { NodeBackends, readerOf } from "./node-backends.ts";
+import { NodeHistory, type NodeHistoryDeps } from "./node-history.ts";
 import { IndexCheckpoints } from "./node-index-checkpoints.ts";
 import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
 import { TickTimers } from "./tick-timers.ts";
@@ -76,19 +78,20 @@ export type MemberServerOptions = PeerLinksOptions & {
   readonly memoryLimitBytes: number;
 };
 
-export type MemberServerDeps = Omit<PeerLinksDeps, "host"> & {
-  readonly slow: SlowLog;
-  /** Called after each step of the member. */
-  readonly afterStep: () => void;
-  readonly onLeadChanged: () => void;
-  /** Redirects clients to other members until `resumeClients`. Resolves when their open calls have ended. */
-  readonly suspendClients: () => Promise<void>;
-  readonly resumeClients: () => void;
-  readonly onFatal: (error: unknown) => void;
-  readonly repairs: () => RepairStatus;
-  /** The member must stop for a repair. */
-  readonly onRepair: (request: RepairRequest, error: unknown) => void;
-};
+export type MemberServerDeps = Omit<PeerLinksDeps, "host"> &
+  Pick<NodeHistoryDeps, "firstMembers" | "onOtherHistory"> & {
+    readonly slow: SlowLog;
+    /** Called after each step of the member. */
+    readonly afterStep: () => void;
+    readonly onLeadChanged: () => void;
+    /** Redirects clients to other members until `resumeClients`. Resolves when their open calls have ended. */
+    readonly suspendClients: () => Promise<void>;
+    readonly resumeClients: () => void;
+    readonly onFatal: (error: unknown) => void;
+    readonly repairs: () => RepairStatus;
+    /** The member must stop for a repair. */
+    readonly onRepair: (request: RepairRequest, error: unknown) => void;
+  };
 
 type Host = MemberHost<LmdbBackend, PeerImage>;
 type Parts = { readonly host: Host; readonly links: PeerLinks; readonly backends: NodeBackends };
@@ -111,6 +114,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   readonly #links: PeerLinks;
   readonly #backends: NodeBackends;
   readonly #guard: DiskGuard;
+  readonly #history: NodeHistory;
   readonly #checkpoints: IndexCheckpoints;
   #ticker: NodeJS.Timeout | undefined;
   #isStopping = false;
@@ -132,6 +136,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.housekeeping = new TickTimers(nodeTimers, options.member.tickMs);
     this.observer = new ServiceTimes(deps.metrics, () => performance.now());
     this.#guard = this.#newDiskGuard();
+    this.#history = new NodeHistory(opened, { ...deps, server: this, name: options.member.name, dir: options.dir });
     this.etcdCopy = new EtcdCopy(options.etcdCopy, {
       dir: options.dir,
       backend: () => backends.maintenance.backend,
@@ -149,6 +154,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.controller = this.#newController();
     this.repairMonitor = new RepairMonitor(options.autoRepair, {
       server: this,
+      history: () => this.history.label,
       get: deps.peerClient.get,
       logger: deps.logger,
       sendSnapshot: (message) => host.sendSnapshot(message),
@@ -215,6 +221,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       ...steps,
       afterStep: () => {
         this.afterStep();
+        this.history.afterStep();
         afterStep();
       },
       leadChanged: onLeadChanged,
@@ -226,6 +233,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     if (this.#options.initialElectionTickAdvance) void this.#advanceTicks(peers.map(([id]) => id));
     this.#guard.start();
     this.controller.start();
+    this.history.start();
     this.#checkpoints.start();
     const { member, metrics, logger } = { ...this.#options, ...this.#deps };
     const lines = new TickLog(member.tickMs, logger);
@@ -252,6 +260,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   kill(): void {
     if (this.#isStopping || this.#killed !== undefined) return;
     clearInterval(this.#ticker);
+    this.history.stop();
     this.transport.stop();
     this.#killed = new Promise((done) => this.host.stop(done));
   }
@@ -262,6 +271,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.#isStopping = true;
     this.controller.stop();
     this.repairMonitor.stop();
+    const historyStopped = this.#history.stop();
     // Before a repair nothing is worth saving.
     const isAbrupt = this.#killed !== undefined || this.repairMonitor.hasBegun;
     const abandoned = isAbrupt ? this.#checkpoints.abandon() : await this.#checkpoints.stop();
@@ -274,7 +284,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     if (!isAbrupt && this.disk.level === "enough") await this.#commitApplied();
     await (isAbrupt ? this.etcdCopy.abandon() : this.etcdCopy.stop(this.raft.appliedIndex));
     try {
-      await Promise.all([this.#backends.maintenance.close(), abandoned]);
+      await Promise.all([this.#backends.maintenance.close(), abandoned, historyStopped]);
     } finally {
       // A WAL that was waiting for disk space fails to close, but it holds everything that was acknowledged.
       await this.storage.close().catch((error: unknown) => this.#endOnFullDisk(error));
@@ -298,6 +308,18 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
 
   get transport(): Transport {
     return this.#links.transport;
+  }
+
+  get history(): HistoryKeeper {
+    return this.#history.keeper;
+  }
+
+  /** The peer port before its other endpoints: refuses another history, and serves raft. */
+  get peerPort(): Pick<Transport, "handle"> {
+    return {
+      handle: (request, response) =>
+        this.#history.refuse(request, response) || this.transport.handle(request, response),
+    };
   }
 
   get disk(): DiskMonitor {

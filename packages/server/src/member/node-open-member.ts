@@ -4,8 +4,8 @@
  */
 import { existsSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { messageOf, StartError } from "@quorate/base";
-import { forceNewCluster } from "@quorate/control";
+import { messageOf, REPLACE_MEMBER, StartError } from "@quorate/base";
+import { forcedHistory, forceNewCluster, type HistoryRecord } from "@quorate/control";
 import { type Machine, type MachineOptions, MachineRestore } from "@quorate/machine";
 import { confStateOf, type FoundLog, hardStateOf, lastIndexOf, type MemberStart, memberStart } from "@quorate/member";
 import { encodeRevision } from "@quorate/mvcc";
@@ -32,6 +32,7 @@ import {
   startStorageThread,
 } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
+import { newHistoryId, readHistoryRecord, writeHistoryRecord } from "../bootstrap/node-history-file.ts";
 import {
   type EtcdBackend,
   findEtcdBackend,
@@ -121,6 +122,7 @@ export type OpenedMember = {
   readonly state: OpenedState;
   readonly start: MemberStart;
   readonly isNew: boolean;
+  readonly history: HistoryRecord;
 };
 
 /** @throws StorageError, StartError `BadData`, `BadCluster`, with nothing left open. */
@@ -202,7 +204,8 @@ async function openWithLog(
     await removeImagesAtStart(options.dir, state.backend.committed.index);
     const { start, isBootstrap } = await startOf(storage, state, options);
     storage.dropRestoredEntries?.();
-    return { id: owner.nodeId, clusterId: owner.clusterId, storage, state, start, isNew: isBootstrap };
+    const history = await readHistoryRecord(options.dir, options.logger);
+    return { id: owner.nodeId, clusterId: owner.clusterId, storage, state, start, isNew: isBootstrap, history };
   } catch (error) {
     await state.backend.close();
     throw error;
@@ -241,7 +244,7 @@ async function makeBackend(options: OpenOptions, restored: Restored): Promise<st
     "BadData",
     `${dir.root} cannot be used: its log begins at index ${snapshot.index}, ` +
       "and neither the backend nor a received snapshot reaches that index; " +
-      "remove this member from the cluster, delete its data directory, and add it again",
+      REPLACE_MEMBER,
     new StorageError("Corrupt", "the backend is missing", { path: dir.root }),
   );
 }
@@ -259,8 +262,7 @@ async function startOf(
   if (applied > lastIndex) {
     throw new StartError(
       "BadData",
-      `${options.dir.root} is damaged: the backend holds entry ${applied}, the log ends at ${lastIndex}; ` +
-        "remove this member from the cluster, delete its data directory, and add it again",
+      `${options.dir.root} is damaged: the backend holds entry ${applied}, the log ends at ${lastIndex}; ${REPLACE_MEMBER}`,
     );
   }
   if (options.forceNewCluster) {
@@ -273,6 +275,8 @@ async function startOf(
       snapshotIndex: log.snapshot?.index ?? 0,
       peerUrls: options.peerUrls,
     });
+    // First, so that a crash cannot leave the changed log with the old ID.
+    await writeHistoryRecord(options.dir, forcedHistory(newHistoryId(), new Date().toISOString()));
     await storage.save(lone.hardState, lone.added, true);
     log = { ...log, entries: lone.entries, hardState: lone.hardState };
     options.logger.warn(`forcing a new cluster of this member alone at index ${lone.hardState.commit}`);

@@ -1,6 +1,6 @@
 /** Short HTTP requests to other members' peer ports, bounded in size and time. Retrying is left to the caller. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
-import type { PeerGet } from "@quorate/control";
+import { HISTORY_HEADER, type PeerGet } from "@quorate/control";
 import { createDialer, DEFAULT_LIMITS, type Dialer, type TlsOptions } from "@quorate/rafthttp";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { descriptorBudget } from "@quorate/tls";
@@ -37,6 +37,8 @@ export type PeerReply = {
 export class PeerClient {
   /** Shared by all outgoing peer connections, so that each cause of failure is logged once. */
   readonly dialer: Dialer;
+  /** Returns the label for every request. There is none until the data directory has been read. */
+  historyHeader: (() => string) | undefined;
   readonly #limit = new ConcurrencyLimit(
     Math.min(Math.ceil(descriptorBudget().shares.peers * SHARE_OF_PEERS), MAX_RUNNING),
     MAX_WAITING,
@@ -47,7 +49,14 @@ export class PeerClient {
     const dialer = createDialer(tls, DEFAULT_LIMITS.dialTimeoutMs, (url, why) =>
       logger?.warn("cannot reach peer", { "peer-url": url, error: why }),
     );
-    this.dialer = wrap?.(dialer) ?? dialer;
+    const inner = wrap?.(dialer) ?? dialer;
+    this.dialer = {
+      open: (url, options, own) => {
+        const label = this.historyHeader && { [HISTORY_HEADER]: this.historyHeader() };
+        return inner.open(url, { ...options, headers: Object.assign({}, options.headers, label) }, own);
+      },
+      close: () => inner.close(),
+    };
   }
 
   /** Resolves to undefined if the request fails or times out. */

@@ -108,7 +108,11 @@ export class Ports {
    * Opens every port, peer ports first.
    * @throws StartError `ListenFailed`; the caller then calls `close`.
    */
-  async listen(transport: Transport, health: HealthDeps, optional: OptionalEndpoints = {}): Promise<void> {
+  async listen(
+    transport: Pick<Transport, "handle">,
+    health: HealthDeps,
+    optional: OptionalEndpoints = {},
+  ): Promise<void> {
     const options = this.#options;
     const { logger } = this.#deps;
     const endpoints = this.#endpointsOf(health, optional);

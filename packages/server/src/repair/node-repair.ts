@@ -3,6 +3,7 @@ import { EMPTY_BYTES, idToHex, messageOf, StartError } from "@quorate/base";
 import {
   backoffMs,
   claimVersion,
+  formatLabel,
   type PendingRepair,
   peerUrlsInLog,
   type RepairDeps,
@@ -27,6 +28,7 @@ import {
   withCallbacks,
 } from "@quorate/storage";
 import { ProcessReader, renderRepairingMetrics, type StructuredLogger } from "@quorate/telemetry";
+import { readHistoryRecord } from "../bootstrap/node-history-file.ts";
 import type { Config } from "../config/config.ts";
 import { positionOf } from "../etcd-backend/node-etcd-data.ts";
 import { dataDirOf, peerTlsOf } from "../node-server-options.ts";
@@ -74,9 +76,10 @@ class RepairRun {
       journal.cancel();
       return false;
     }
+    const history = await readHistoryRecord(this.#dir, logger);
     const pending = journal.begin(request);
     logger.error("repairing the backend from a healthy member", { cause: pending.cause, reason: pending.reason });
-    const end = await this.#repair(storage, { id, clusterId }, pending);
+    const end = await this.#repair(storage, { id, clusterId, history }, pending);
     if (end?.kind === "failed") throw this.#giveUp(pending, end.why);
     if (end === undefined) return true;
     journal.finish(pending);
@@ -146,11 +149,12 @@ class RepairRun {
     });
   }
 
-  async #connect({ id, clusterId }: Identity): Promise<{ client: PeerClient; receiver: SnapshotReceiver }> {
+  async #connect({ id, clusterId, history }: Identity): Promise<{ client: PeerClient; receiver: SnapshotReceiver }> {
     const config = this.#config;
     const { logger, journal, wrapDialer } = this.#deps;
     const peerTls = peerTlsOf(config, logger);
     const client = new PeerClient(peerTls, logger, wrapDialer);
+    client.historyHeader = () => formatLabel({ clusterId, memberId: id, history });
     this.#closers.push(() => client.close());
     const version = claimVersion(config.advertiseVersion, undefined);
     const receiver = await SnapshotReceiver.open({ id, clusterId, version, urls: [] }, this.#dir, logger);
@@ -189,7 +193,7 @@ class RepairRun {
   }
 }
 
-type Identity = Pick<RepairDeps, "id" | "clusterId">;
+type Identity = Pick<RepairDeps, "id" | "clusterId" | "history">;
 
 function logRepaired(
   logger: StructuredLogger,

@@ -9,6 +9,7 @@ import {
   PROGRESS_REPORT_PATH,
   RepairMonitor,
   type RepairRequest,
+  UNMARKED,
 } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 import type { ProcessServer, ProcessServerDeps } from "./process-server.ts";
@@ -34,6 +35,8 @@ export function repairMonitorOf(
   if (deps.corruption.isEtcd(server.memberId)) return undefined;
   return new RepairMonitor(isOn ? "all" : "off", {
     server,
+    history: () =>
+      server.history?.label ?? { clusterId: server.clusterId, memberId: server.memberId, history: UNMARKED },
     get: getOf(server, deps),
     logger: silentLogger,
     sendSnapshot: (message) => server.host.sendSnapshot(message),

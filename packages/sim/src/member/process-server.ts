@@ -18,18 +18,20 @@ import type { CallHeaders } from "@quorate/client";
 import {
   type Controller,
   clusterPortOf,
+  type HistoryKeeper,
   type PeerProgressReport,
   type RepairMonitor,
   STATUS_PATH,
 } from "@quorate/control";
 import { leaseHandlersOf, peerHandlers } from "@quorate/fronts";
 import { type Caller, ServedMember } from "@quorate/host";
-import { requestTimeoutMs } from "@quorate/member";
+import { type MemberStart, requestTimeoutMs } from "@quorate/member";
 import { newSha256, sha1 } from "@quorate/storage";
 import type { Process } from "./process.ts";
 import { type ControlWorld, controllerOf } from "./process-control.ts";
 import { type CorruptionWorld, repairMonitorOf, startCorruptionChecks } from "./process-corruption.ts";
 import { type DiskWorld, ProcessDisk } from "./process-disk.ts";
+import { type HistoryWorld, historyKeeperOf } from "./process-history.ts";
 import { type AuthPorts, authPorts } from "./sim-auth.ts";
 import type { SimBackend } from "./sim-backend.ts";
 import { isSimCaller, SimCall } from "./sim-call.ts";
@@ -53,6 +55,8 @@ export type ProcessServerDeps = {
   readonly askPeer: (to: bigint, request: PeerRequest, answer: (answer: PeerResponse | undefined) => void) => void;
   readonly corruption: CorruptionWorld;
   readonly disk: DiskWorld;
+  readonly history: HistoryWorld;
+  readonly log: MemberStart["log"];
 };
 
 const MAX_REQUEST_BYTES = 1_572_864;
@@ -67,6 +71,8 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   /** Undefined unless the plan turns the full-disk policy on. */
   readonly disk: ProcessDisk | undefined;
   readonly repairMonitor: RepairMonitor | undefined;
+  /** Undefined for an etcd, and unless the plan turns it on. */
+  readonly history: HistoryKeeper | undefined;
   readonly #process: Process;
   readonly #deps: ProcessServerDeps;
   readonly #registry = new MethodRegistry(this);
@@ -108,6 +114,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     const cluster = clusterPortOf(this, (id, done) => deps.askPeer(id, STATUS_REQUEST, done));
     this.#controller = controllerOf(process, cluster, deps.control, deps.random.fork("control"));
     this.disk = settings.guardsDisk === true ? new ProcessDisk(this, settings.tickMs, deps) : undefined;
+    this.history = settings.keepsHistory === true ? historyKeeperOf(this, deps) : undefined;
     this.repairMonitor = repairMonitorOf(this, settings.autoRepair === true, deps);
     this.#pages = peerHandlers(this.#pagesOf());
     process.clock.every(this.limits.electionTimeoutMs, () => this.#services.pollLeader());
@@ -117,6 +124,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     const guard = this.disk?.guard;
     const afterStep = (): void => {
       this.afterStep();
+      this.history?.afterStep();
       this.#services.afterStep();
     };
     const askVersions = guard && (() => guard.poll((versions) => this.host.push({ kind: "versions", versions })));
@@ -126,6 +134,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       askVersions,
     );
     guard?.start();
+    this.history?.start();
     const { corruptCheckMs } = this.#process.settings;
     if (corruptCheckMs !== undefined) startCorruptionChecks(this, corruptCheckMs, this.#deps);
     if (this.#process.settings.memoryBytes !== undefined) this.#controller.start();
@@ -171,6 +180,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   /** Ends in good order: who waits is told. What the log still does, the end of the process cuts off. */
   stop(): void {
     this.#controller.stop();
+    this.history?.stop();
     this.endWaits();
     this.#services.stop();
     this.host.stop(() => undefined);
@@ -218,6 +228,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   }
 
   #pagesOf(): Parameters<typeof peerHandlers>[0] {
+    const { history } = this;
     return {
       clusterId: this.clusterId,
       serverVersion: this.version,
@@ -225,6 +236,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       storageVersion: () => undefined,
       members: () => this.machine.parts.cluster.list(),
       serveRepair: (request) => this.repairMonitor?.serve(request),
+      ...(history && { serveHistory: (request, respond) => history.serve(request, respond) }),
       memberStatus: () => this.#controller.status,
       promote: (id, _token, done) =>
         promoteMember(this, id, (code) => done(code === undefined ? { kind: "promoted" } : { kind: "failed", code })),

@@ -64,6 +64,7 @@ export class RepairProcess {
       {
         ...{ id, clusterId, get, backoffMs, timers: clock, now: () => clock.now(), logger: silentLogger },
         dataDir: this.#member.disk.dir.root,
+        history: this.#member.history,
         stored: log.restored,
         log: { save: log.save, saveSnapshot },
         files: this.#files,

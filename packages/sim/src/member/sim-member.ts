@@ -3,11 +3,12 @@
  * outlives a process, and the way from there to the next one.
  */
 import { assert, fail, type Prng } from "@quorate/base";
+import { type HistoryRecord, LEARNING, UNMARKED } from "@quorate/control";
 import { lastIndexOf, type MemberOptions, type MemberStart, memberStart } from "@quorate/member";
 import { encodeWalMetadata, newWalMetadata } from "@quorate/proto";
 import type { Peer, TraceLogger } from "@quorate/raft";
-import { dataDir } from "@quorate/storage";
-import type { DiskOptions, Loss, MemberSettings, Slot } from "../run/plan.ts";
+import { dataDir, hasWal } from "@quorate/storage";
+import { type DiskOptions, type Loss, type MemberSettings, OLD_VERSION, type Slot } from "../run/plan.ts";
 import type { Timeline } from "../world/event-queue.ts";
 import { MemberClock } from "../world/member-clock.ts";
 import { SimDisk } from "../world/sim-disk.ts";
@@ -30,7 +31,7 @@ export type SimMemberOptions = {
   readonly version: string;
 };
 
-export type SimMemberDeps = Omit<ProcessServerDeps, "clusterId" | "version" | "random"> & {
+export type SimMemberDeps = Omit<ProcessServerDeps, "clusterId" | "version" | "random" | "log"> & {
   readonly timeline: Timeline;
   readonly random: Prng;
   /** Runs the checks of a start, and returns the version that the member claims. Throws if it is refused. */
@@ -38,6 +39,9 @@ export type SimMemberDeps = Omit<ProcessServerDeps, "clusterId" | "version" | "r
   readonly worldOf: (member: SimMember) => World;
   readonly raftTrace: TraceLogger | undefined;
 };
+
+/** A data directory. */
+export type DiskCopy = { readonly disk: SimDisk; readonly backend: SimBackend; readonly history: HistoryRecord };
 
 /** A process with what belongs to it. */
 export type Running = {
@@ -64,6 +68,8 @@ export class SimMember {
   isRemoved = false;
   /** Its disk was damaged, wiped or set back: it never counts again under this id. */
   isLost = false;
+  /** The history record on its disk. */
+  history: HistoryRecord = UNMARKED;
   /** Runs instead of a process. */
   repairing: RepairProcess | undefined;
   readonly #deps: SimMemberDeps;
@@ -121,6 +127,7 @@ export class SimMember {
     const { settings, slot } = this.options;
     const clock = new MemberClock(timeline, { rate: settings.clockRates[slot] ?? 1, startMs: BOOT_MS });
     const world = this.#deps.worldOf(this);
+    if (!hasWal(this.#disk.files, this.#disk.dir)) this.history = this.#firstHistory();
     const opened = this.openLog(random, world);
     const { restored } = opened;
     const log = { ...restored, snapshot: restored.snapshot?.metadata };
@@ -146,6 +153,8 @@ export class SimMember {
       unixSeconds,
       askPeer,
       progressReportOn: this.#deps.progressReportOn,
+      history: this.#deps.history,
+      log: start.log,
       control,
       corruption,
       disk,
@@ -190,8 +199,8 @@ export class SimMember {
   }
 
   /** What the next start would find, of log and rows, as another member of the same id: for checks, and for old copies. */
-  copyOfDisk(): { readonly disk: SimDisk; readonly backend: SimBackend } {
-    return { disk: this.#disk.copy(), backend: SimBackend.copyOf(this.backend) };
+  copyOfDisk(): DiskCopy {
+    return { disk: this.#disk.copy(), backend: SimBackend.copyOf(this.backend), history: this.history };
   }
 
   /** The directory is empty from now on. Only while nothing runs. */
@@ -203,9 +212,10 @@ export class SimMember {
   }
 
   /** The directory is another one from now on. Only while nothing runs. */
-  replaceDisk({ disk, backend }: { readonly disk: SimDisk; readonly backend: SimBackend }): void {
+  replaceDisk({ disk, backend, history }: DiskCopy): void {
     assert(this.#running === undefined, "nobody writes to a directory that is replaced");
     this.#disk = disk;
+    this.history = history;
     this.#backend = backend;
     this.#images.clear();
   }
@@ -247,6 +257,12 @@ export class SimMember {
       random: random.fork("raft"),
       ...(raftTrace === undefined ? {} : { raftTrace }),
     };
+  }
+
+  #firstHistory(): HistoryRecord {
+    if (this.options.settings.keepsHistory !== true || this.advertiseVersion === OLD_VERSION) return UNMARKED;
+    if (this.options.bootstrap === undefined) return LEARNING;
+    return { kind: "new", origin: "bootstrap", since: String(Math.floor(this.#deps.timeline.nowMs)) };
   }
 
   #dropImages(index: number): void {

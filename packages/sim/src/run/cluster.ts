@@ -12,6 +12,7 @@ import type { TraceLogger } from "@quorate/raft";
 import type { SimHost, World } from "../member/process.ts";
 import type { SimBackend } from "../member/sim-backend.ts";
 import { SimMember } from "../member/sim-member.ts";
+import { Histories } from "../start/histories.ts";
 import { LostDisks } from "../start/lost-disks.ts";
 import { VersionClaims } from "../start/version-claims.ts";
 import type { TraceKind, TraceSink } from "../trace/trace-event.ts";
@@ -58,6 +59,7 @@ export class Cluster {
   readonly network: SimNetwork<SimBackend>;
   readonly atlas: FaultAtlas = new FaultAtlas();
   readonly lostDisks: LostDisks;
+  readonly histories: Histories;
   readonly versionClaims: VersionClaims = new VersionClaims(this);
   readonly corruption: CorruptionCheck;
   readonly repairs: Repairs;
@@ -101,6 +103,7 @@ export class Cluster {
       this.#random.fork("peer requests"),
     );
     this.lostDisks = new LostDisks(this, plan.options.member.protectsLostDisks === true, this.#peerRequests);
+    this.histories = new Histories(this, plan.options.member.keepsHistory === true);
     this.corruption = new CorruptionCheck(this, plan.options.member);
     this.repairs = new Repairs(this, plan.options.member, { requests: this.#peerRequests, observer: deps.observer });
     this.fullDisk = new FullDiskCheck(this, plan.options.member);
@@ -262,12 +265,13 @@ export class Cluster {
     this.start(this.#place(slot, id, false));
   }
 
-  /** Returns a separate cluster whose only member, not yet started, has the identity and the flags of `survivor`. */
-  branch(survivor: SimMember, deps: Partial<ClusterDeps>): Cluster {
+  /** Returns a separate cluster whose members have not started: the founders, or only one like `survivor`. */
+  branch(deps: Partial<ClusterDeps>, survivor?: SimMember): Cluster {
     // The copy may have a CORRUPT alarm whose cause the branch does not know.
     const member = { ...this.#plan.options.member, corruptCheckMs: undefined };
     const options = { ...this.#plan.options, member, spares: this.#plan.options.spares + 1 };
     const branch = new Cluster({ ...this.#plan, options }, { ...this.#deps, ...deps });
+    if (survivor === undefined) return branch;
     for (const founder of branch.current) branch.#dismiss(founder);
     branch.#place(survivor.slot, survivor.id, false).advertiseVersion = survivor.advertiseVersion;
     return branch;
@@ -307,6 +311,7 @@ export class Cluster {
         raftTrace: deps.raftTrace,
         checkStart: (start, isFirst) => {
           const version = this.versionClaims.claim(member, start, isFirst);
+          if (!isFirst) this.histories.checkStart(member, start, version);
           this.lostDisks.checkStart(member, start, isFirst);
           return version;
         },
@@ -315,6 +320,7 @@ export class Cluster {
         unixSeconds: () => EPOCH_SECONDS + Math.floor(timeline.nowMs / 1_000),
         askPeer: (to, request, answer) => this.#peerRequests.ask({ from: id, to, request }, answer),
         corruption: this.corruption.worldOf(() => member),
+        history: this.histories.worldOf(() => member),
         disk: this.fullDisk.worldOf(() => member),
         control: {
           memoryLimitBytes: () => (this.isHealing ? Infinity : (slot + 1) * (options.member.memoryBytes ?? Infinity)),

@@ -114,6 +114,7 @@ function drawMember(prng: Prng, mix: Mix): MemberSettings {
     residentLogBytes: prng.fork("residentLog").pick([undefined, 0, 0, 2_000]),
     tokens: prng.fork("tokens").pick(TOKEN_KINDS),
     protectsLostDisks: prng.fork("lostDisks").chance(0.8),
+    keepsHistory: mix.meanMs.has("emptyStart") || prng.fork("history").chance(0.3) || undefined,
     corruptCheckMs: drawCorruptCheck(prng.fork("corruptCheck"), mix),
     autoRepair: mix.meanMs.has("damageBackend") || prng.fork("autoRepair").chance(0.6) || undefined,
     guardsDisk: mix.meanMs.has("diskFull") || undefined,

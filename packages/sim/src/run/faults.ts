@@ -216,6 +216,12 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
     draw: ({ target }) => ({ target }),
     says: (f) => `a copy of ${whom(f.target)} forces a new cluster`,
   },
+  emptyStart: {
+    needs: ANY,
+    fields: { hasIds: flag },
+    draw: ({ prng }) => ({ hasIds: prng.chance(0.7) }),
+    says: (f) => `all members start empty, then copies of their disks return${f.hasIds ? "" : " without history IDs"}`,
+  },
   upgrade: {
     needs: ANY,
     fields: { target, version: text },

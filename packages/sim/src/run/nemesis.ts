@@ -5,6 +5,7 @@
 
 import type { DiskSpace } from "@quorate/member";
 import type { SimMember } from "../member/sim-member.ts";
+import { tryEmptyStart } from "../start/empty-start.ts";
 import { tryForcedCluster } from "../start/forced-cluster.ts";
 import { restartGracefully } from "../start/graceful-restart.ts";
 import { replaceByJoin } from "../start/replacement.ts";
@@ -117,6 +118,8 @@ export class Nemesis {
         return this.#onRunning(fault.target, (member) => restartGracefully(cluster, member, fault));
       case "forceNewCluster":
         return tryForcedCluster(cluster, this.#find(fault.target));
+      case "emptyStart":
+        return tryEmptyStart(cluster, fault.hasIds);
       case "upgrade":
         return this.#upgrade(fault);
     }

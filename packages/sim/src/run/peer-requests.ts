@@ -4,7 +4,8 @@
  */
 
 import type { PeerResponse } from "@quorate/api";
-import type { Prng } from "@quorate/base";
+import { EMPTY_BYTES, type Prng } from "@quorate/base";
+import { isOpenToOtherHistories } from "@quorate/control";
 import type { PeerRequest } from "../member/process-server.ts";
 import type { Timeline } from "../world/event-queue.ts";
 import type { Roster } from "./roster.ts";
@@ -15,6 +16,7 @@ type RequestHost = {
   readonly queue: Timeline;
   readonly roster: Pick<Roster, "byId">;
   readonly network: { readonly isOpen: (from: bigint, to: bigint) => boolean };
+  readonly histories: { readonly admits: (to: bigint, from: bigint) => boolean };
   /** Runs code of a member: what it throws ends its process. */
   readonly guard: (id: bigint, run: () => void) => void;
 };
@@ -35,7 +37,7 @@ export class PeerRequests {
 
   /** Gets there and back, or is answered with undefined when its time is up. The answer dies with the process that asked. */
   ask({ from, to, request }: RoutedRequest, answer: (answer: PeerResponse | undefined) => void): void {
-    const { queue, roster, network } = this.#cluster;
+    const { queue, roster, network, histories } = this.#cluster;
     const asker = roster.byId(from)?.running ?? roster.byId(from)?.repairing;
     let isAnswered = false;
     const once = (result: PeerResponse | undefined): void => {
@@ -48,12 +50,15 @@ export class PeerRequests {
       const { running, repairing } = roster.byId(to) ?? {};
       const [server, clock] = running === undefined ? [repairing, repairing?.clock] : [running.server, running.clock];
       if (server === undefined || !network.isOpen(from, to)) return once(undefined);
-      const serve = (): void =>
-        server.servePeer(request, (result) => {
-          queue.after(this.#wayMs(), () => {
-            if (network.isOpen(to, from)) once(result);
-          });
+      const respond = (result: PeerResponse | undefined): void => {
+        queue.after(this.#wayMs(), () => {
+          if (network.isOpen(to, from)) once(result);
         });
+      };
+      const serve = (): void => {
+        if (isOpenToOtherHistories(request.path) || histories.admits(to, from)) server.servePeer(request, respond);
+        else respond({ status: 412, body: EMPTY_BYTES });
+      };
       clock?.after(0, () => this.#cluster.guard(to, serve));
     });
   }

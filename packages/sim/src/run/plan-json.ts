@@ -55,6 +55,7 @@ const MEMBER = {
   memoryBytes: optional(whole),
   tokens: optional(oneOf(TOKEN_KINDS)),
   protectsLostDisks: optional(flag),
+  keepsHistory: optional(flag),
   corruptCheckMs: optional(whole),
   autoRepair: optional(flag),
   guardsDisk: optional(flag),
@@ -122,6 +123,7 @@ export function parsePlan(source: string): Plan {
     backendDeferMs: options.member.backendDeferMs,
     residentLogBytes: options.member.residentLogBytes,
     corruptCheckMs: options.member.corruptCheckMs,
+    keepsHistory: options.member.keepsHistory,
     autoRepair: options.member.autoRepair,
     guardsDisk: options.member.guardsDisk,
   };

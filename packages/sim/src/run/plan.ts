@@ -79,6 +79,8 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: "restart"; readonly target: Target; readonly claim: string; readonly downMs: number }
   /** A copy of the member's directory is started with --force-new-cluster, apart from the run. */
   | { readonly kind: "forceNewCluster"; readonly target: Target }
+  /** All members start empty, then copies of their disks return. `hasIds` false: disks from before history IDs. */
+  | { readonly kind: "emptyStart"; readonly hasIds: boolean }
   /** The member's next start has this version. */
   | { readonly kind: "upgrade"; readonly target: Target; readonly version: string }
 );
@@ -135,6 +137,8 @@ export type MemberSettings = {
   readonly tokens?: (typeof TOKEN_KINDS)[number];
   /** Members run the lost-disk protection, so they are also restarted on wiped disks, and voters on old copies. */
   readonly protectsLostDisks?: boolean | undefined;
+  /** Members agree on a history ID, and refuse other histories. */
+  readonly keepsHistory?: boolean | undefined;
   /** Turns on the corruption checks, with this interval for the periodic one. `diverge` needs them. */
   readonly corruptCheckMs?: number | undefined;
   /** Members repair their backends. `damageBackend` needs it. */

@@ -131,6 +131,7 @@ function plainerMembers(plan: Plan): Plan[] {
     { memoryBytes: undefined },
     { sliceUnits: undefined },
     { corruptCheckMs: undefined },
+    { keepsHistory: undefined },
     { autoRepair: undefined },
     { guardsDisk: undefined },
   ];

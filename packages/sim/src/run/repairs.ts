@@ -67,7 +67,7 @@ export class Repairs {
     return member.backend.damage !== undefined || this.#recordOf(member).pending !== undefined;
   }
 
-  damage(member: SimMember, { found }: Fault & { readonly kind: "damageBackend" }): boolean {
+  damage(member: SimMember, { found }: Pick<Fault & { readonly kind: "damageBackend" }, "found">): boolean {
     const cluster = this.#cluster;
     if (!this.mayRepair(member) || member.version === OLD_VERSION || this.needsRepair(member)) return false;
     if (member.backend.committed.term < 2) return false;
@@ -217,6 +217,7 @@ export class Repairs {
   }
 
   #checkSource(member: SimMember, process: RepairProcess, source: SimMember): void {
+    this.#cluster.histories.checkCopy(member, source);
     const { diverged = [], damaged } = this.#during.get(process) ?? {};
     if (!diverged.includes(source) || !hasOtherHash(source)) return;
     const good = listedBy(source).find(({ id, clientUrls }) => {

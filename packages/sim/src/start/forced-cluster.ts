@@ -4,7 +4,7 @@
  * of its whole log, and can be joined by a new member that ends with the same data.
  */
 import { messageOf, silentLogger } from "@quorate/base";
-import { forceNewCluster, membershipAfter } from "@quorate/control";
+import { forcedHistory, forceNewCluster, membershipAfter } from "@quorate/control";
 import { encodeContext, newMember } from "@quorate/machine";
 import { confStateOf, type FoundLog, hardStateOf, lastIndexOf } from "@quorate/member";
 import { ConfChangeType, newConfChange } from "@quorate/proto";
@@ -12,26 +12,14 @@ import { encodeBatch, MemberStorage } from "@quorate/storage";
 import { checkConvergence, type MemberDump } from "../check/convergence-check.ts";
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import { openState } from "../member/open-state.ts";
-import type { SimMember } from "../member/sim-member.ts";
+import type { DiskCopy, SimMember } from "../member/sim-member.ts";
 import type { Cluster } from "../run/cluster.ts";
-import type { MemberObserver } from "../run/member-observer.ts";
 import { liveDump, rebuiltDump } from "../run/rebuild.ts";
-import { silentTraceSink } from "../trace/trace-event.ts";
-import { EventQueue } from "../world/event-queue.ts";
+import { branchOf, isSettled, MAX_WAIT_MS, runUntil } from "./branch.ts";
 
+const FORCED_ID = 0xf04cedn;
 const NEW_URL = "http://survivor:2380";
 const JOINER = newMember({ id: 0x10a1n, peerUrls: ["http://joiner:2380"] });
-/** For each step of the recovery. */
-const MAX_WAIT_MS = 60_000;
-
-const OBSERVER: MemberObserver = {
-  started() {},
-  ended() {},
-  durable() {},
-  leaving() {},
-  stepped() {},
-  failed: ({ lane }, error) => broke(`${lane} fails: ${messageOf(error)}`),
-};
 
 /** Returns false if the member cannot be the survivor. @throws RuleBroken */
 export function tryForcedCluster(cluster: Cluster, member: SimMember | undefined): boolean {
@@ -40,20 +28,14 @@ export function tryForcedCluster(cluster: Cluster, member: SimMember | undefined
   const lastIndex = forceOnDisk(member, copy);
   if (lastIndex === undefined) return false;
   cluster.tell(member, "member", `a copy of its directory, with entries up to ${lastIndex}, forces a new cluster`);
-  const queue = new EventQueue();
-  queue.step(cluster.queue.nowMs);
-  const forced = cluster.branch(member, {
-    queue,
-    random: cluster.randomOf("forced cluster"),
-    trace: silentTraceSink,
-    raftTrace: undefined,
-    observer: OBSERVER,
-    onProcessEnded() {},
-  });
-  forced.isHealing = true;
-  forced.network.heal();
+  const forced = branchOf(
+    cluster,
+    "forced cluster",
+    ({ lane }, error) => broke(`${lane} fails: ${messageOf(error)}`),
+    member,
+  );
   const survivor = forced.current[0]!;
-  survivor.replaceDisk(copy);
+  survivor.replaceDisk({ ...copy, history: forcedHistory(FORCED_ID, "0") });
   forced.start(survivor);
   checkAlone(forced, survivor, rebuiltDump(member, lastIndex));
   checkJoin(forced, survivor);
@@ -61,10 +43,7 @@ export function tryForcedCluster(cluster: Cluster, member: SimMember | undefined
 }
 
 /** Rewrites the log as a server does. Returns the last index before that, or undefined if the copy is of no use. */
-function forceOnDisk(
-  { id, options }: SimMember,
-  { disk, backend }: ReturnType<SimMember["copyOfDisk"]>,
-): number | undefined {
+function forceOnDisk({ id, options }: SimMember, { disk, backend }: DiskCopy): number | undefined {
   const storage = new MemberStorage(disk.files, {
     dir: disk.dir,
     metadata: new Uint8Array(0),
@@ -102,7 +81,7 @@ function forceOnDisk(
 }
 
 function checkAlone(forced: Cluster, survivor: SimMember, expected: MemberDump): void {
-  runUntil(forced, "the survivor does not lead", () => forced.leader === survivor && isSettled(survivor));
+  expect(forced, "the survivor does not lead", () => forced.leader === survivor && isSettled(survivor));
   const { cluster, store } = survivor.running!.host.machine.parts;
   const urls = cluster.list().flatMap(({ peerUrls }) => peerUrls);
   if (urls.join() !== NEW_URL) broke(`the members of the new cluster are at ${urls.join(", ")}`);
@@ -120,7 +99,7 @@ function checkJoin(forced: Cluster, survivor: SimMember): void {
   const context = encodeContext({ member: JOINER, isPromote: false });
   const change = newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: JOINER.id, context });
   survivor.running!.server.changeMembership(change, () => undefined);
-  runUntil(forced, "no member can be added", () => forced.configuration.voters.has(JOINER.id));
+  expect(forced, "no member can be added", () => forced.configuration.voters.has(JOINER.id));
   forced.admit(forced.roster.freeSlot!, JOINER.id);
   const both = forced.current;
   // A member publishes itself through the log, so this also shows that the two can commit.
@@ -128,21 +107,13 @@ function checkJoin(forced: Cluster, survivor: SimMember): void {
     isSettled(member) &&
     member.running?.host.member.isPublished === true &&
     member.running.host.member.appliedIndex === forced.configuration.index;
-  runUntil(forced, "a new member does not catch up", () => both.every(isReady));
+  expect(forced, "a new member does not catch up", () => both.every(isReady));
   const [difference] = checkConvergence(both.map(liveDump));
   if (difference !== undefined) broke(difference.sentence);
 }
 
-/** Whether the member has applied its whole log. */
-function isSettled({ running }: SimMember): boolean {
-  if (running === undefined) return false;
-  const { member, machine } = running.host;
-  return member.appliedIndex === member.logBounds.last && !machine.parts.store.compacting;
-}
-
-function runUntil({ queue }: Cluster, problem: string, isDone: () => boolean): void {
-  const untilMs = queue.nowMs + MAX_WAIT_MS;
-  while (!isDone()) if (!queue.step(untilMs)) broke(`${problem} within ${MAX_WAIT_MS / 1_000} s`);
+function expect(forced: Cluster, problem: string, isDone: () => boolean): void {
+  if (!runUntil(forced, isDone)) broke(`${problem} within ${MAX_WAIT_MS / 1_000} s`);
 }
 
 function broke(sentence: string): never {

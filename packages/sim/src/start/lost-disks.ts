@@ -20,12 +20,10 @@ import { parseMembers } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
 import { decodeUtf8, type Message, MessageType } from "@quorate/proto";
 import type { PeerRequest } from "../member/process-server.ts";
-import type { SimMember } from "../member/sim-member.ts";
+import type { DiskCopy, Running, SimMember } from "../member/sim-member.ts";
 import type { Cluster } from "../run/cluster.ts";
 import type { PeerRequests } from "../run/peer-requests.ts";
 import { responder, violate } from "./checks.ts";
-
-type DiskCopy = ReturnType<SimMember["copyOfDisk"]>;
 
 /** A term, and an index acknowledged in it. A vote has index 0. */
 type Ack = { readonly term: number; readonly index: number };
@@ -116,6 +114,7 @@ export class LostDisks {
     const running = member?.running;
     const inbox = this.#inboxes.get(to);
     if (member === undefined || running === undefined || inbox === undefined) return;
+    if (!this.#cluster.histories.admitsMessage(member, message.from)) return;
     const deliver = (): boolean => {
       if (member.isLost) {
         if (inbox.barred.has(message.from))
@@ -142,7 +141,7 @@ export class LostDisks {
 
   #askAtStart(member: SimMember, start: MemberStart, isFirst: boolean, peers: readonly bigint[]): void {
     const deps = depsOf(member, peers, ({ id }, path, done) => {
-      const running = responder(this.#cluster, member, id);
+      const running = this.#responder(member, id, isFirst);
       if (running === undefined) done(undefined);
       else running.server.servePeer(getRequest(path), done);
     });
@@ -154,12 +153,18 @@ export class LostDisks {
       this.#checkRefusal(member, refusal);
       throw refusal;
     }
-    const witness = peers.find((id) => this.#knowsMore(id, member, start));
+    const witness = peers.find((id) => this.#knowsMore(id, member, start, isFirst));
     if (witness !== undefined) this.#missed(member, `${witness.toString(16)} responded, and knows more than its log`);
   }
 
-  #knowsMore(peer: bigint, member: SimMember, { log }: MemberStart): boolean {
+  /** A member's first start comes before its record, so only a restart can be refused as another history. */
+  #responder(member: SimMember, peer: bigint, isFirst: boolean): Running | undefined {
     const running = responder(this.#cluster, member, peer);
+    return isFirst || this.#cluster.histories.admits(peer, member.id) ? running : undefined;
+  }
+
+  #knowsMore(peer: bigint, member: SimMember, { log }: MemberStart, isFirst: boolean): boolean {
+    const running = this.#responder(member, peer, isFirst);
     if (running === undefined) return false;
     const own = { term: log.initialState().hardState.term, index: log.lastIndex() };
     const ack = this.#inboxes.get(peer)?.acks.get(member.id);

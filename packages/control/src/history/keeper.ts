@@ -1,0 +1,314 @@
+/**
+ * Owns the history record of a running member: gets it an ID, notes which peers have stored that ID, and refuses peers
+ * of another history. It surveys its peers when something has changed, and sends nothing once all have the ID.
+ *
+ * A member takes or draws an ID only in a claim: a linearizable read, then a survey of the members as of that read.
+ * It draws one only if every member that has ever served replies that it has none. Only such a member claims, so of
+ * two claims the later one surveys the earlier one's member. That either has its ID by then, or one of the two yields.
+ */
+import type { EtcdServer, HistoryView } from "@quorate/api";
+import { type Cancel, idToHex, type StartError, type Timers } from "@quorate/base";
+import { type ClusterMember, isStarted } from "@quorate/machine";
+import { isBlankLog } from "../lost-disk/guard.ts";
+import type { LogBounds } from "../lost-disk/peer-acks.ts";
+import type { Log, PeerGet } from "../ports.ts";
+import type { RepairHttpRequest, RepairHttpResponse } from "../repair/protocol.ts";
+import { conflicts, formatLabel, type HistoryLabel, parseLabel } from "./label.ts";
+import { describeHistory, type HistoryRecord, type KnownHistory } from "./record.ts";
+import {
+  describeConflict,
+  type ForeignPeer,
+  foreignPeers,
+  formatReport,
+  type HistoryReply,
+  type HistoryRequest,
+  hasServed,
+  parseHistoryRequest,
+  refusalOf,
+  type Surveyor,
+  survey,
+} from "./survey.ts";
+
+const TICK_MS = 100;
+/** The pause between surveys that change nothing doubles up to this. */
+const MAX_PAUSE_MS = 60_000;
+
+export type HistoryKeeperDeps = {
+  readonly server: Pick<
+    EtcdServer,
+    "clusterId" | "memberId" | "machine" | "raft" | "confirmRead" | "activeSince" | "now"
+  >;
+  readonly name: string;
+  readonly dataDir: string;
+  /** The members according to the flags, for as long as the backend lists none. */
+  readonly firstMembers: readonly ClusterMember[];
+  /** The member's durable log, as it grows. */
+  readonly log: LogBounds;
+  /** Makes the record durable. Calls back once, with false if that failed. */
+  readonly save: (record: HistoryRecord, done: (isSaved: boolean) => void) => void;
+  /** Random, and not 0. */
+  readonly newId: () => bigint;
+  /** The time as ISO 8601. */
+  readonly date: () => string;
+  readonly get: PeerGet;
+  readonly timers: Pick<Timers, "every">;
+  readonly logger: Log;
+  /** The member must exit. */
+  readonly onRefused: (refusal: StartError) => void;
+};
+
+type Round = { isClaiming: boolean };
+
+export class HistoryKeeper implements HistoryView {
+  readonly #deps: HistoryKeeperDeps;
+  #label: HistoryLabel;
+  #header: string;
+  /** The record as it is on disk. */
+  #stored: HistoryRecord;
+  #isSaving = false;
+  #round: Round | undefined;
+  /** A claim has ended without an ID, and not because it yielded. */
+  #hasGivenUp = false;
+  #dueMs = 0;
+  #pauseMs = TICK_MS;
+  /** Changes when a member publishes itself or reconnects, or a leader appears for a claim. */
+  #situation = 0;
+  /** The ID, or the kind of record, that each peer showed last. */
+  readonly #heard = new Map<bigint, string>();
+  #hasServed = false;
+  #loggedConflict = "";
+  #cancel: Cancel | undefined;
+
+  constructor(record: HistoryRecord, deps: HistoryKeeperDeps) {
+    const { clusterId, memberId } = deps.server;
+    this.#deps = deps;
+    this.#label = { clusterId, memberId, history: record };
+    this.#header = formatLabel(this.#label);
+    this.#stored = record;
+  }
+
+  get label(): HistoryLabel {
+    return this.#label;
+  }
+
+  /** The value of `HISTORY_HEADER`. */
+  get header(): string {
+    return this.#header;
+  }
+
+  get id(): bigint {
+    const { history } = this.#label;
+    return history.kind === "known" ? history.id : 0n;
+  }
+
+  get isPending(): boolean {
+    const { kind } = this.#label.history;
+    return (kind === "new" || kind === "learning") && !this.#hasGivenUp;
+  }
+
+  /** False while it expects an ID, or is writing it. */
+  get isSettled(): boolean {
+    return !this.isPending && !this.#isSaving;
+  }
+
+  start(): void {
+    this.#cancel = this.#deps.timers.every(TICK_MS, () => this.#tick());
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
+  }
+
+  /** Claims as soon as the member has published itself, so that a new cluster has its ID before it has data. */
+  afterStep(): void {
+    if (this.#hasServed) return;
+    const { machine, memberId } = this.#deps.server;
+    const own = machine.parts.cluster.members.get(memberId);
+    this.#hasServed = own !== undefined && isStarted(own);
+    if (this.#hasServed) this.#tick();
+  }
+
+  /** Whether to serve a peer's request. @param header Undefined from etcd or an earlier release. */
+  admits(header: string | undefined): boolean {
+    const label = parseLabel(header);
+    if (label === undefined) return true;
+    this.#note(label);
+    return !conflicts(this.#label, label);
+  }
+
+  /** Serves `HISTORY_PATH`. */
+  serve({ method, body }: RepairHttpRequest, respond: (response: RepairHttpResponse) => void): void {
+    const request = method === "POST" ? parseHistoryRequest(body) : undefined;
+    if (request === undefined) return respond({ status: 400, body: '{"message":"expected a POST with a label"}' });
+    const { server, name, dataDir } = this.#deps;
+    const reply = (isStranger: boolean): void => {
+      const isBusy = this.#meetClaim(request);
+      const report = { label: this.#label, name, dataDir, isStored: this.#stored.kind === "known", isBusy, isStranger };
+      respond({ status: 200, body: formatReport(report) });
+      this.#note(request.label);
+    };
+    if (server.raft.lead === 0n || !this.#looksStrange(request)) return reply(false);
+    server.confirmRead((failure) => reply(failure === undefined && this.#looksStrange(request)));
+  }
+
+  /** Of two claims, that of the lower member ID continues. Returns true if the caller must yield. */
+  #meetClaim({ label, isClaiming }: HistoryRequest): boolean {
+    const round = this.#round;
+    if (!isClaiming || round?.isClaiming !== true) return false;
+    round.isClaiming = this.#label.memberId < label.memberId;
+    return round.isClaiming;
+  }
+
+  /** A member without an ID has served according to its own data, but not according to this member's. */
+  #looksStrange({ label, hasServed }: HistoryRequest): boolean {
+    const { history, clusterId } = this.#label;
+    if (!hasServed || label.clusterId !== clusterId || label.history.kind === "known") return false;
+    // Old versions of etcd left attributes out of the backend.
+    if (history.kind !== "known" || history.origin === "upgrade") return false;
+    const { members, removed } = this.#deps.server.machine.parts.cluster;
+    const listed = members.get(label.memberId);
+    return listed === undefined ? !removed.has(label.memberId) : !isStarted(listed);
+  }
+
+  /** A peer that shows a new label is surveyed at once. */
+  #note({ memberId, history }: HistoryLabel): void {
+    const state = history.kind === "known" ? idToHex(history.id) : history.kind;
+    if (this.#heard.get(memberId) === state || !this.#members.some(({ id }) => id === memberId)) return;
+    this.#heard.set(memberId, state);
+    this.#hurry();
+    this.#tick();
+  }
+
+  #hurry(): void {
+    this.#dueMs = 0;
+    this.#pauseMs = TICK_MS;
+  }
+
+  get #members(): readonly ClusterMember[] {
+    const { cluster } = this.#deps.server.machine.parts;
+    return cluster.members.size > 0 ? [...cluster.members.values()] : this.#deps.firstMembers;
+  }
+
+  get #surveyor(): Surveyor {
+    const { log, dataDir } = this.#deps;
+    return { label: this.#label, dataDir, members: this.#members, isBlank: isBlankLog(log) };
+  }
+
+  #tick(): void {
+    if (this.#round !== undefined || this.#cancel === undefined) return;
+    const { server } = this.#deps;
+    let situation = this.id === 0n && server.raft.lead !== 0n ? 1 : 0;
+    for (const member of server.machine.parts.cluster.members.values())
+      if (isStarted(member)) situation += 2 + (server.activeSince(member.id) ?? 0);
+    if (situation !== this.#situation) this.#hurry();
+    this.#situation = situation;
+    if (server.now() >= this.#dueMs) this.#beginRound();
+  }
+
+  #beginRound(): void {
+    const { server, get } = this.#deps;
+    const round = { isClaiming: this.id === 0n && server.raft.lead !== 0n && hasServed(this.#surveyor) };
+    this.#round = round;
+    this.#dueMs = Number.POSITIVE_INFINITY;
+    const ask = (): void => {
+      if (this.#cancel === undefined) return;
+      survey(this.#surveyor, get, round.isClaiming, (replies) => this.#endRound(round, replies));
+    };
+    if (!round.isClaiming) return ask();
+    server.confirmRead((failure) => {
+      if (failure !== undefined) round.isClaiming = false;
+      ask();
+    });
+  }
+
+  #endRound({ isClaiming }: Round, replies: readonly HistoryReply[]): void {
+    if (this.#cancel === undefined) return;
+    const foreign = foreignPeers(this.#label, replies);
+    const refusal = refusalOf(this.#surveyor, foreign);
+    if (refusal !== undefined) {
+      this.stop();
+      return this.#deps.onRefused(refusal);
+    }
+    this.#logConflict(foreign);
+    const own = replies.map((reply) => (foreign.some(({ peer }) => peer === reply.peer) ? silenced(reply) : reply));
+    if (isClaiming) this.#endClaim(own);
+    const isComplete = this.#noteHolders(own) && foreign.length === 0;
+    this.#save();
+    this.#round = undefined;
+    if (!isComplete) this.#dueMs = Math.min(this.#dueMs, this.#deps.server.now() + this.#pauseMs);
+    this.#pauseMs = Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
+    this.#tick();
+  }
+
+  #endClaim(replies: readonly HistoryReply[]): void {
+    const { server, logger } = this.#deps;
+    const known = replies.flatMap(({ peer, report }) =>
+      typeof report === "object" && report.label.history.kind === "known" ? { peer, ...report.label.history } : [],
+    );
+    const taken = known.find(({ peer }) => peer.id === server.raft.lead) ?? known[0];
+    if (taken === undefined) {
+      if (replies.some(({ report }) => typeof report === "object" && report.isBusy)) return;
+      this.#hasGivenUp = replies.some(({ peer, report }) => typeof report !== "object" && isStarted(peer));
+      if (this.#hasGivenUp) return;
+    }
+    const { id, origin, since, revision } = taken ?? this.#draw();
+    this.#set({ kind: "known", id, origin, since, revision, holders: [] });
+    logger.info(`this member holds ${describeHistory(this.#label.history)}`, { "history-id": idToHex(id) });
+  }
+
+  #draw(): Omit<KnownHistory, "kind" | "holders"> {
+    const { history } = this.#label;
+    const begun = history.kind === "new" ? history : ({ origin: "upgrade", since: this.#deps.date() } as const);
+    return { ...begun, id: this.#deps.newId() };
+  }
+
+  /** Returns true if there is nothing more to learn from these peers until one of them reconnects. */
+  #noteHolders(replies: readonly HistoryReply[]): boolean {
+    const { history } = this.#label;
+    if (history.kind !== "known") return false;
+    // A member that has gone back to etcd or an earlier release may return with a directory that was made there.
+    const holds = ({ peer, report }: HistoryReply): boolean =>
+      report === "silent" ? history.holders.includes(peer.id) : report !== "unsupported" && report.isStored;
+    const holders = replies.filter(holds).map(({ peer }) => peer.id);
+    if (holders.length !== history.holders.length || holders.some((id) => !history.holders.includes(id)))
+      this.#set({ ...history, holders });
+    return replies.every((reply) => holds(reply) || reply.report === "unsupported" || !isStarted(reply.peer));
+  }
+
+  #set(history: HistoryRecord): void {
+    this.#label = { ...this.#label, history };
+    this.#header = formatLabel(this.#label);
+  }
+
+  /** A failed write is repeated after a later survey. */
+  #save(): void {
+    const { history } = this.#label;
+    if (this.#isSaving || history === this.#stored) return;
+    this.#isSaving = true;
+    this.#deps.save(history, (isSaved) => {
+      this.#isSaving = false;
+      if (this.#cancel === undefined) return;
+      if (!isSaved) {
+        this.#dueMs = Math.min(this.#dueMs, this.#deps.server.now() + this.#pauseMs);
+        return;
+      }
+      // The survey tells the peers of the new ID.
+      if (this.#stored.kind !== "known") this.#hurry();
+      this.#stored = history;
+      this.#save();
+      this.#tick();
+    });
+  }
+
+  #logConflict(foreign: readonly ForeignPeer[]): void {
+    const conflict = foreign.length === 0 ? "" : describeConflict(this.#surveyor, foreign);
+    if (conflict !== "" && conflict !== this.#loggedConflict)
+      this.#deps.logger.error("refusing members of another history", { reason: conflict });
+    this.#loggedConflict = conflict;
+  }
+}
+
+function silenced({ peer }: HistoryReply): HistoryReply {
+  return { peer, report: "silent" };
+}

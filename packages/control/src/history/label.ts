@@ -1,0 +1,62 @@
+/**
+ * The label that a member puts on every request to a peer, and the rules by which two labels show different histories.
+ * Two members of one history never conflict: each rule rests on something that was durable before it was told.
+ */
+import { idFromHex, idToHex } from "@quorate/base";
+import { fieldsOf } from "../repair/json-fields.ts";
+import { type HistoryRecord, historyFromJson, historyToJson } from "./record.ts";
+
+/** etcd and earlier releases neither send nor read it. */
+export const HISTORY_HEADER = "x-quorate-history";
+
+export type HistoryLabel = { readonly clusterId: bigint; readonly memberId: bigint; readonly history: HistoryRecord };
+
+/** ASCII JSON, which is a valid header value. */
+export function formatLabel({ clusterId, memberId, history }: HistoryLabel): string {
+  return JSON.stringify({ cluster: idToHex(clusterId), member: idToHex(memberId), ...historyToJson(history) });
+}
+
+export function parseLabel(text: unknown): HistoryLabel | undefined {
+  const fields = fieldsOf(text);
+  const [clusterId, memberId] = [fields["cluster"], fields["member"]].map((hex) => idFromHex(String(hex)));
+  const history = historyFromJson(fields);
+  if (clusterId === undefined || memberId === undefined || history === undefined) return undefined;
+  return { clusterId, memberId, history };
+}
+
+/** Whether two members of one cluster ID hold different histories. Another cluster ID is refused elsewhere. */
+export function conflicts(a: HistoryLabel, b: HistoryLabel): boolean {
+  if (a.clusterId !== b.clusterId) return false;
+  if (a.history.kind === "known" && b.history.kind === "known") return a.history.id !== b.history.id;
+  return beganDifferently(a.history, b.history) || lacksStoredId(a, b) || lacksStoredId(b, a);
+}
+
+/** Whether `own` has no ID, although `peer` saw its member store one. */
+export function lacksStoredId({ memberId, history }: HistoryLabel, { history: peer }: HistoryLabel): boolean {
+  const isWithoutId = history.kind === "new" || history.kind === "unmarked";
+  return isWithoutId && peer.kind === "known" && peer.holders.includes(memberId);
+}
+
+function beganDifferently(a: HistoryRecord, b: HistoryRecord): boolean {
+  const [first, second] = [firstRevision(a), firstRevision(b)];
+  return first !== undefined && second !== undefined && first !== second;
+}
+
+/** 0 for an empty store. */
+function firstRevision(record: HistoryRecord): number | undefined {
+  if (record.kind === "learning" || record.kind === "unmarked") return undefined;
+  return record.origin === "bootstrap" ? 0 : record.revision;
+}
+
+/**
+ * Whether a repair may replace the data of `own` with that of `source`. It discards data, so the absence of a conflict
+ * is not enough. `source` is undefined for an earlier release.
+ */
+export function mayCopyFrom(own: HistoryLabel, source: HistoryLabel | undefined): boolean {
+  if (source !== undefined && conflicts(own, source)) return false;
+  const theirs = source?.history;
+  if (own.history.kind === "known") return theirs?.kind === "known";
+  // A directory from before IDs may be the real volume of a cluster that has since started again without it.
+  if (own.history.kind !== "unmarked" || theirs?.kind !== "known") return true;
+  return theirs.origin === "upgrade";
+}

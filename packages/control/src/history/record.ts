@@ -1,0 +1,100 @@
+/** What a data directory knows about the history that it holds, and the JSON of that. See docs/adr/0008. */
+import { crc32c, idFromHex, idToHex } from "@quorate/base";
+import { encodeUtf8 } from "@quorate/proto";
+import { fieldsOf, textsOf, wholeOf } from "../repair/json-fields.ts";
+
+/** `upgrade`: the cluster was already running, with etcd or an earlier release. */
+const ORIGINS = ["bootstrap", "restore", "force-new-cluster", "upgrade"] as const;
+export type HistoryOrigin = (typeof ORIGINS)[number];
+
+/** How and when a history began. */
+export type Beginning = {
+  readonly origin: HistoryOrigin;
+  /** As ISO 8601. Only for messages: no decision depends on a clock. */
+  readonly since: string;
+  /** The revision that a restore began with. */
+  readonly revision?: number | undefined;
+};
+
+export type KnownHistory = Beginning & {
+  readonly kind: "known";
+  readonly id: bigint;
+  /** The other members that have stored this ID. A directory of theirs that lacks it is not the one they used. */
+  readonly holders: readonly bigint[];
+};
+
+export type HistoryRecord =
+  | KnownHistory
+  /** Created by a bootstrap or a restore, whose members have not agreed on an ID yet. */
+  | (Beginning & { readonly kind: "new" })
+  /** Takes the ID of its peers: the member has joined, or its record was damaged. */
+  | { readonly kind: "learning" }
+  /** There is no record: etcd or an earlier release created the directory. */
+  | { readonly kind: "unmarked" };
+
+export const LEARNING: HistoryRecord = { kind: "learning" };
+export const UNMARKED: HistoryRecord = { kind: "unmarked" };
+
+/** A history that begins with one member, which needs nobody's agreement. */
+export function forcedHistory(id: bigint, since: string): KnownHistory {
+  return { kind: "known", id, origin: "force-new-cluster", since, holders: [] };
+}
+
+export function historyToJson(record: HistoryRecord): Readonly<Record<string, unknown>> {
+  if (record.kind === "learning" || record.kind === "unmarked") return { kind: record.kind };
+  const { kind, origin, since, revision } = record;
+  const begun = { origin, since, revision };
+  if (kind === "new") return { kind, ...begun };
+  return { kind, id: idToHex(record.id), ...begun, holders: record.holders.map(idToHex) };
+}
+
+export function historyFromJson(json: unknown): HistoryRecord | undefined {
+  const fields = fieldsOf(json);
+  const { kind } = fields;
+  if (kind === "learning" || kind === "unmarked") return { kind };
+  const origin = ORIGINS.find((known) => known === fields["origin"]);
+  const since = String(fields["since"]);
+  if (origin === undefined || !/^[\d:.TZ+-]{1,40}$/.test(since)) return undefined;
+  const begun = { origin, since, revision: wholeOf(fields["revision"]) || undefined };
+  if (kind === "new") return { kind, ...begun };
+  const id = idFromHex(String(fields["id"]));
+  if (kind !== "known" || !id) return undefined;
+  return { kind, id, ...begun, holders: textsOf(fields["holders"]).flatMap((hex) => idFromHex(hex) ?? []) };
+}
+
+/** The content of `member/history.json`. */
+export function formatHistoryFile(record: HistoryRecord): string {
+  const history = historyToJson(record);
+  return `${JSON.stringify({ ...history, checksum: checksumOf(history) })}\n`;
+}
+
+/** Undefined if the file is damaged. The checksum covers fields that a later release may add. */
+export function parseHistoryFile(text: string): HistoryRecord | undefined {
+  const { checksum, ...history } = fieldsOf(text);
+  return checksum === checksumOf(history) ? historyFromJson(history) : undefined;
+}
+
+function checksumOf(history: Readonly<Record<string, unknown>>): number {
+  return crc32c(encodeUtf8(JSON.stringify(history)));
+}
+
+/** Continues "this directory holds". */
+export function describeHistory(record: HistoryRecord): string {
+  if (record.kind === "unmarked") return "a history without an ID, begun by etcd or an earlier release";
+  if (record.kind === "learning") return "a history whose ID it has not learned yet";
+  const name = record.kind === "known" ? `history ${idToHex(record.id)}` : "a history without an ID yet";
+  return `${name} (${eventOf(record)} at ${record.since})`;
+}
+
+function eventOf({ origin, revision }: Beginning): string {
+  switch (origin) {
+    case "bootstrap":
+      return "started empty";
+    case "restore":
+      return `restored to revision ${revision}`;
+    case "force-new-cluster":
+      return "begun by --force-new-cluster";
+    case "upgrade":
+      return "older than its ID, which it got";
+  }
+}

@@ -1,0 +1,162 @@
+/**
+ * The peer endpoint at which members compare their histories, and the verdict on a member that finds others.
+ *
+ *     POST /quorate/history   {label, hasServed, isClaiming} -> {label, name, dataDir, isStored, isBusy, isStranger}
+ */
+import { idToHex, StartError } from "@quorate/base";
+import { type ClusterMember, isStarted } from "@quorate/machine";
+import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
+import { gather } from "../gather.ts";
+import { alreadyBootstrapped, othersWereRestored } from "../lost-disk/guard.ts";
+import type { PeerGet } from "../ports.ts";
+import { fieldsOf } from "../repair/json-fields.ts";
+import { REPAIR_PATH, request } from "../repair/protocol.ts";
+import { conflicts, formatLabel, type HistoryLabel, lacksStoredId, parseLabel } from "./label.ts";
+import { describeHistory } from "./record.ts";
+
+export const HISTORY_PATH = "/quorate/history";
+/** Of a peer's text in a message. */
+const MAX_TEXT = 256;
+
+export type HistoryRequest = {
+  readonly label: HistoryLabel;
+  /** According to the caller's data, the caller has published its attributes. */
+  readonly hasServed: boolean;
+  /** The caller is about to take or draw an ID. */
+  readonly isClaiming: boolean;
+};
+
+export type HistoryReport = {
+  readonly label: HistoryLabel;
+  readonly name: string;
+  readonly dataDir: string;
+  /** Its ID is on its disk. */
+  readonly isStored: boolean;
+  /** It is claiming too, and goes first. */
+  readonly isBusy: boolean;
+  /** Its quorum has confirmed that the caller never served in its history. */
+  readonly isStranger: boolean;
+};
+
+/** `unsupported`: etcd, or an earlier release. */
+export type HistoryReply = { readonly peer: ClusterMember; readonly report: HistoryReport | "unsupported" | "silent" };
+export type ForeignPeer = { readonly peer: ClusterMember; readonly report: HistoryReport };
+
+/** A member as far as the comparison needs it. */
+export type Surveyor = {
+  readonly label: HistoryLabel;
+  readonly dataDir: string;
+  /** The members that it knows, including itself. */
+  readonly members: readonly ClusterMember[];
+  /** Its log has no entry from a leader. */
+  readonly isBlank: boolean;
+};
+
+/** The endpoints at which a member finds out which history a peer holds. All others refuse another history. */
+export function isOpenToOtherHistories(path: string): boolean {
+  return path === HISTORY_PATH || path === REPAIR_PATH;
+}
+
+export function hasServed({ label, members }: Surveyor): boolean {
+  return members.some((member) => member.id === label.memberId && isStarted(member));
+}
+
+/** Asks all peers at once. */
+export function survey(own: Surveyor, get: PeerGet, isClaiming: boolean, done: (all: HistoryReply[]) => void): void {
+  const { label, members } = own;
+  const body = encodeUtf8(JSON.stringify({ label: formatLabel(label), hasServed: hasServed(own), isClaiming }));
+  const ask = (peer: ClusterMember, replied: (reply: HistoryReply) => void): void =>
+    request({ get }, peer.peerUrls, { method: "POST", path: HISTORY_PATH, body }, (response) => {
+      if (response?.status === 404) return replied({ peer, report: "unsupported" });
+      const report = response?.status === 200 ? parseReport(decodeUtf8(response.body)) : undefined;
+      replied({ peer, report: report && isAbout(peer, label, report) ? report : "silent" });
+    });
+  gather(
+    members.filter(({ id }) => id !== label.memberId),
+    ask,
+    done,
+  );
+}
+
+/** Another member may have taken over the URL. It matters only if it holds another history. */
+function isAbout(peer: ClusterMember, own: HistoryLabel, { label }: HistoryReport): boolean {
+  return (label.clusterId === own.clusterId && label.memberId === peer.id) || conflicts(own, label);
+}
+
+export function foreignPeers(own: HistoryLabel, replies: readonly HistoryReply[]): ForeignPeer[] {
+  return replies.flatMap(({ peer, report }) => {
+    if (typeof report !== "object") return [];
+    return conflicts(own, report.label) || (report.isStranger && own.history.kind !== "known") ? { peer, report } : [];
+  });
+}
+
+/**
+ * Returns why the member must exit, or undefined if it may run and refuse those peers. A stray member must not stop a
+ * healthy cluster, so a member with data runs as long as its own history can have a quorum.
+ */
+export function refusalOf(own: Surveyor, foreign: readonly ForeignPeer[]): StartError | undefined {
+  if (foreign.length === 0) return undefined;
+  const { label, members, isBlank } = own;
+  const { history } = label;
+  if (isBlank && history.kind === "new" && history.origin === "bootstrap") {
+    const hasRun = foreign.some(({ report }) => lacksStoredId(label, report.label));
+    return hasRun ? alreadyBootstrapped(label.memberId) : othersWereRestored();
+  }
+  const voters = members.filter(({ isLearner }) => !isLearner).length;
+  // A peer that has lost its disk exits by itself, and will be replaced.
+  const stays = ({ label }: HistoryReport): boolean => history.kind !== "known" || label.history.kind === "known";
+  const lost = foreign.filter(({ peer, report }) => !peer.isLearner && stays(report)).length;
+  const mayHaveQuorum = (lost === 0 || 2 * (voters - lost) > voters) && !foreign.some(({ report }) => report.isStranger);
+  if (mayHaveQuorum && !isBlank) return undefined;
+  return new StartError("OtherHistory", `${describeConflict(own, foreign)}; ${remedyFor(own)}`);
+}
+
+/** Checks a member that has a log, before it starts. */
+export function checkHistory(own: Surveyor, get: PeerGet, done: (refusal: StartError | undefined) => void): void {
+  survey(own, get, false, (replies) => done(refusalOf(own, foreignPeers(own.label, replies))));
+}
+
+export function describeConflict({ label, dataDir }: Surveyor, foreign: readonly ForeignPeer[]): string {
+  const others = foreign.map(({ peer, report }) => {
+    const member = `member ${report.name} (${idToHex(report.label.memberId)} at ${peer.peerUrls.join(", ")})`;
+    return `${report.dataDir} of ${member} holds ${describeHistory(report.label.history)}`;
+  });
+  return `${dataDir} holds ${describeHistory(label.history)}, but ${others.join(", and ")}`;
+}
+
+function remedyFor({ label }: Surveyor): string {
+  const remedy =
+    "each may be the only copy of its data, so keep all of these directories: " +
+    "stop the members of the history that you do not want, and start every member on a directory of the other";
+  if (label.history.kind !== "unmarked") return remedy;
+  return `${remedy}; if this directory has only lost its member/history.json, copy that file from another member`;
+}
+
+export function parseHistoryRequest(body: Uint8Array): HistoryRequest | undefined {
+  const fields = fieldsOf(decodeUtf8(body));
+  const label = parseLabel(fields["label"]);
+  return label && { label, hasServed: fields["hasServed"] === true, isClaiming: fields["isClaiming"] === true };
+}
+
+export function formatReport(report: HistoryReport): string {
+  return JSON.stringify({ ...report, label: formatLabel(report.label) });
+}
+
+function parseReport(json: string | undefined): HistoryReport | undefined {
+  const fields = fieldsOf(json);
+  const label = parseLabel(fields["label"]);
+  if (label === undefined) return undefined;
+  return {
+    label,
+    name: printable(fields["name"]),
+    dataDir: printable(fields["dataDir"]),
+    isStored: fields["isStored"] === true,
+    isBusy: fields["isBusy"] === true,
+    isStranger: fields["isStranger"] === true,
+  };
+}
+
+/** The text ends up on an operator's terminal. */
+function printable(text: unknown): string {
+  return typeof text === "string" ? text.slice(0, MAX_TEXT).replace(/\p{C}/gu, "?") : "?";
+}

@@ -1,0 +1,44 @@
+/** The server's history keeper in a simulated process. */
+import { idToHex, type StartError, silentLogger } from "@quorate/base";
+import { HistoryKeeper, type HistoryRecord } from "@quorate/control";
+import type { ClusterMember } from "@quorate/machine";
+import { peerGetOf } from "./process-corruption.ts";
+import type { ProcessServer, ProcessServerDeps } from "./process-server.ts";
+
+export type HistoryWorld = {
+  readonly stored: () => HistoryRecord;
+  readonly store: (record: HistoryRecord) => void;
+  readonly firstMembers: () => readonly ClusterMember[];
+  /** This process must exit. */
+  readonly refused: (refusal: StartError) => void;
+};
+
+const MAX_SAVE_MS = 20;
+const SAVE_FAILURE_CHANCE = 0.05;
+
+/** Undefined for an etcd. */
+export function historyKeeperOf(server: ProcessServer, deps: ProcessServerDeps): HistoryKeeper | undefined {
+  const { history, log, askPeer, corruption, unixSeconds } = deps;
+  const { memberId, clusterId, timers } = server;
+  if (corruption.isEtcd(memberId)) return undefined;
+  const random = deps.random.fork("history");
+  const firstMembers = history.firstMembers();
+  const members = (): ClusterMember[] => [...server.machine.parts.cluster.list(), ...firstMembers];
+  return new HistoryKeeper(history.stored(), {
+    ...{ server, firstMembers, log, timers },
+    name: idToHex(memberId),
+    dataDir: "/data",
+    // A crash may come before or after the file is in place, and a write that fails may have got that far.
+    save: (record, done) =>
+      void timers.after(random.below(MAX_SAVE_MS), () => {
+        const isSaved = !random.chance(SAVE_FAILURE_CHANCE);
+        if (isSaved || random.chance(0.5)) history.store(record);
+        timers.after(random.below(MAX_SAVE_MS), () => done(isSaved));
+      }),
+    newId: () => BigInt(1 + random.below(2 ** 31)),
+    date: () => String(unixSeconds()),
+    get: peerGetOf(clusterId, members, { askPeer, isEtcd: corruption.isEtcd }),
+    logger: silentLogger,
+    onRefused: history.refused,
+  });
+}

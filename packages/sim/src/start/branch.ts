@@ -1,0 +1,43 @@
+/** What the faults share that try a recovery on copies of the disks, in a cluster and on a timeline of their own. */
+import type { SimMember } from "../member/sim-member.ts";
+import type { Cluster } from "../run/cluster.ts";
+import type { MemberObserver } from "../run/member-observer.ts";
+import { silentTraceSink } from "../trace/trace-event.ts";
+import { EventQueue } from "../world/event-queue.ts";
+
+/** For each step of a recovery. */
+export const MAX_WAIT_MS = 60_000;
+
+/** Returns a cluster with the founders of `cluster`, or else only `survivor`, which have not started. It has no faults. */
+export function branchOf(
+  cluster: Cluster,
+  label: string,
+  failed: MemberObserver["failed"],
+  survivor?: SimMember,
+): Cluster {
+  const queue = new EventQueue();
+  queue.step(cluster.queue.nowMs);
+  const observer = { started() {}, ended() {}, durable() {}, leaving() {}, stepped() {}, failed };
+  const random = cluster.randomOf(label);
+  const branch = cluster.branch(
+    { queue, random, observer, trace: silentTraceSink, raftTrace: undefined, onProcessEnded() {} },
+    survivor,
+  );
+  branch.isHealing = true;
+  branch.network.heal();
+  return branch;
+}
+
+/** Returns false if the condition does not hold in time. */
+export function runUntil({ queue }: Cluster, isDone: () => boolean, maxMs: number = MAX_WAIT_MS): boolean {
+  const untilMs = queue.nowMs + maxMs;
+  while (!isDone()) if (!queue.step(untilMs)) return false;
+  return true;
+}
+
+/** Whether the member has applied its whole log. */
+export function isSettled({ running }: SimMember): boolean {
+  if (running === undefined) return false;
+  const { member, machine } = running.host;
+  return member.appliedIndex === member.logBounds.last && !machine.parts.store.compacting;
+}

@@ -1,0 +1,101 @@
+/**
+ * The fault `emptyStart`: on a timeline of its own, a quorum or all of the founders start on empty directories, as if
+ * their volumes were not mounted. Then copies of their real disks return, one after the other. `Histories` checks that
+ * the two histories never mix; this checks that the old one runs again in the end, with all of its data.
+ */
+import { hasCode, messageOf } from "@quorate/base";
+import { UNMARKED } from "@quorate/control";
+import { RuleBroken } from "../check/raft-rule-broken.ts";
+import type { DiskCopy, SimMember } from "../member/sim-member.ts";
+import type { Cluster } from "../run/cluster.ts";
+import { shuffled } from "../run/draw.ts";
+import { OLD_VERSION } from "../run/plan.ts";
+import { branchOf, isSettled, MAX_WAIT_MS, runUntil } from "./branch.ts";
+
+/** No message of a process is under way for longer. */
+const DOWN_MS = 2_000;
+const MAX_GAP_MS = 3_000;
+/** How often a supervisor starts a member that has exited. */
+const RESTART_MS = 1_000;
+
+/** Returns false if the cluster is not fit for it. @throws RuleBroken */
+export function tryEmptyStart(cluster: Cluster, hasIds: boolean): boolean {
+  const { current } = cluster;
+  const leader = cluster.leader?.running?.host.machine.parts;
+  if (leader === undefined || !hasItsFounders(cluster) || !current.every((member) => isFit(cluster, member)))
+    return false;
+  const copies = current.map((member) => ({ ...member.copyOfDisk(), ...(hasIds ? {} : { history: UNMARKED }) }));
+  const { currentRev } = leader.store;
+  cluster.tell(current[0]!, "member", "the members start empty, and copies of their directories return");
+  const branch = branchOf(cluster, "empty start", ({ lane }, error) => {
+    if (!hasCode(error, "OtherHistory")) broke(`${lane} fails: ${messageOf(error)}`);
+  });
+  for (const member of branch.current) member.advertiseVersion = current[member.slot]?.advertiseVersion;
+  startEmpty(branch, hasIds);
+  for (const member of shuffled(branch.randomOf("order"), branch.current))
+    putBack(branch, member, copies[member.slot]!);
+  awaitOldHistory(branch, currentRev);
+  return true;
+}
+
+function hasItsFounders({ current, roster, configuration, isChanging }: Cluster): boolean {
+  const isFounder = ({ id }: SimMember): boolean => roster.founders.some((founder) => founder.id === id);
+  const sizes = [current.length, configuration.voters.size + configuration.learners.size];
+  return !isChanging && current.every(isFounder) && sizes.every((size) => size === roster.founders.length);
+}
+
+/** A copy includes neither the image of a snapshot that is being installed nor a pending repair. */
+function isFit(cluster: Cluster, member: SimMember): boolean {
+  const { running, history, version, disk, backend } = member;
+  if (running === undefined || history.kind !== "known" || version === OLD_VERSION || !disk.hasPower) return false;
+  if (cluster.atlas.isDamaged(member.id) || cluster.repairs.needsRepair(member)) return false;
+  return (
+    backend.alteredKey === undefined &&
+    backend.committed.index >= running.host.member.logBounds.first - 1 &&
+    isSettled(member)
+  );
+}
+
+/** A directory without an ID is recognized because its member has stored the new one, so then all must start. */
+function startEmpty(branch: Cluster, hasIds: boolean): void {
+  const all = branch.current;
+  const started = hasIds && branch.randomOf("quorum").chance(0.3) ? all.slice(0, (all.length >> 1) + 1) : all;
+  for (const member of started) branch.start(member);
+  const knowsAll = ({ history }: SimMember): boolean =>
+    history.kind === "known" && history.holders.length === started.length - 1;
+  if (!runUntil(branch, () => started.every(knowsAll))) broke("a new cluster does not agree on an ID");
+}
+
+function putBack(branch: Cluster, member: SimMember, copy: DiskCopy): void {
+  const random = branch.randomOf("return");
+  if (member.isUp) branch.crash(member, "kill");
+  runUntil(branch, () => false, DOWN_MS);
+  member.replaceDisk(copy);
+  const isFirst = branch.histories.returned.size === 0;
+  branch.histories.returned.add(member);
+  // Its repair must wait for the other old disks.
+  if (isFirst && branch.current.length >= 3 && random.chance(0.3)) branch.repairs.damage(member, { found: "start" });
+  for (const returned of branch.histories.returned) branch.start(returned);
+  runUntil(branch, () => false, random.below(MAX_GAP_MS));
+}
+
+function awaitOldHistory(branch: Cluster, revision: number): void {
+  const hasOldData = (member: SimMember): boolean => {
+    const { host, server } = member.running ?? {};
+    return (
+      host !== undefined &&
+      host.member.lead !== 0n &&
+      host.machine.parts.store.currentRev >= revision &&
+      server?.history?.id !== 0n
+    );
+  };
+  for (let waitedMs = 0; waitedMs < MAX_WAIT_MS; waitedMs += RESTART_MS) {
+    for (const member of branch.current) branch.start(member);
+    if (runUntil(branch, () => branch.current.every(hasOldData), RESTART_MS)) return;
+  }
+  broke(`the old disks do not reach revision ${revision} within ${MAX_WAIT_MS / 1_000} s`);
+}
+
+function broke(sentence: string): never {
+  throw new RuleBroken({ rule: "C26 old history", sentence, at: undefined, operations: [] });
+}
