@@ -24,6 +24,14 @@ export function navigate(path: string, params?: Params, { replace = false } = {}
   route.value = currentRoute();
 }
 
+/** Call when a slow action begins. Returns a `navigate` that does nothing if the user has gone elsewhere meanwhile. */
+export function navigateLater(): typeof navigate {
+  const { hash } = location;
+  return (...place) => {
+    if (location.hash === hash) navigate(...place);
+  };
+}
+
 function currentRoute(): Route {
   const [, view = "", section = "", query = ""] = /^#?\/?([^/?]*)\/?([^?]*)\??(.*)$/s.exec(location.hash) ?? [];
   return { view, section, params: new URLSearchParams(query) };

@@ -1,7 +1,7 @@
 /** The leases with their time and their keys, and one lease, which can be revoked. */
 import { useState } from "preact/hooks";
 import { useLoad, usePoll } from "../frame/hooks.ts";
-import { href, navigate } from "../frame/router.ts";
+import { href, navigateLater } from "../frame/router.ts";
 import { useSession } from "../frame/session.ts";
 import { Button } from "../ui/button.tsx";
 import { Confirm } from "../ui/dialog.tsx";
@@ -155,6 +155,7 @@ function Revoke({ id, onClose }: { readonly id: bigint; readonly onClose: () => 
   const readKeys = async (signal: AbortSignal) => (await readLease(newReader(signal), id))?.keys ?? [];
   const seen = useLoad(readKeys, []);
   const run = async (): Promise<void> => {
+    const navigate = navigateLater();
     const shown = new Set(seen.value);
     if ((await readKeys(new AbortController().signal)).some((key) => !shown.has(key))) {
       seen.reload();

@@ -1,6 +1,6 @@
 /** Creates a key. It never replaces one that exists. */
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { navigate } from "../frame/router.ts";
+import { navigate, navigateLater } from "../frame/router.ts";
 import { useSession } from "../frame/session.ts";
 import { useAction } from "../ui/action.ts";
 import { Button } from "../ui/button.tsx";
@@ -25,13 +25,14 @@ export function NewKey({ name }: { readonly name: Key }) {
   const key = parseKey(draft.name ?? "");
   const value = draftBytes(draft);
   const mayWrite = covers(useRights().writable, only(key));
-  const leave = (kind: "key" | "folder", path: Key): void => {
+  const leave = (kind: "key" | "folder", path: Key, go = navigate): void => {
     onDraft(undefined);
-    navigate("keys", browseParams(kind, path));
+    go("keys", browseParams(kind, path));
   };
   const onSubmit = (event: Event): void => {
     event.preventDefault();
     if (value === undefined || !mayWrite) return;
+    const go = navigateLater();
     action.run(async () => {
       const { isDone } = await (draft.ttl
         ? createExpiringKey(client, key, value, Number(draft.ttl))
@@ -39,7 +40,7 @@ export function NewKey({ name }: { readonly name: Key }) {
       noteWrite();
       if (!isDone) return setExisting(key);
       toast("Created", "ok");
-      leave("key", key);
+      leave("key", key, go);
     });
   };
   return (

@@ -270,9 +270,22 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
     await confirm(page, "Revoke lease");
     await shows(page.getByRole("dialog"), /deletes its 2 keys.*was not revoked/);
     await lab.check(page, "keys-revoke");
+    // The user moves on before the response arrives, which must not take them back to the leases.
+    let respond = (): void => {};
+    const movedOn = new Promise<void>((resolve) => {
+      respond = resolve;
+    });
+    await page.route("**/lease/revoke", async (route) => {
+      const response = await route.fetch();
+      await movedOn;
+      await route.fulfill({ response });
+    });
     await confirm(page, "Revoke lease");
     const next = await waiting;
     await go(page, "#/keys/locks?name=locks/nightly");
+    respond();
+    await page.getByText("Revoked", { exact: true }).waitFor();
+    assert.equal(new URL(page.url()).hash, "#/keys/locks?name=locks/nightly");
     await shows(queue.nth(1), `Holder${next.lease.toString(16)}`);
     await Promise.all([next.release(), term.resign()]);
   });
