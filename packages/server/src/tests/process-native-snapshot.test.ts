@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { ETCD_RELEASES, getPrefix, LabCluster, LabMember, pairs, put, SERVER_MAIN } from "@quorate/harness";
-import { ClusterService, KVService, newMemberAddRequest } from "@quorate/proto";
+import { ClusterService, KVService, MaintenanceService, newMemberAddRequest } from "@quorate/proto";
 
 const KEYS = 150;
 const FLAGS = ["--snapshot-count=50", "--experimental-snapshot-catchup-entries=5"];
@@ -24,6 +24,8 @@ async function startPair(t: TestContext, program?: readonly string[], flags: rea
   );
   for (let n = 0; n < KEYS; n++) await leader.client.ok(KVService.put, put(`k/${n}`, `${n}`.repeat(20 * n)));
   await leader.logged("saved snapshot to disk");
+  // An image has the backend's last commit, and a hash commits everything.
+  await leader.client.ok(MaintenanceService.hash, {});
   return { cluster, leader, learner };
 }
 
