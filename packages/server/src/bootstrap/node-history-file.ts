@@ -1,39 +1,75 @@
-/** Reads and writes `member/history.json`, which says what history a data directory holds. */
+/**
+ * Reads and writes `member/history.json`, which says what history a data directory holds. A separate WAL directory may
+ * be another volume, so it gets a copy once there is an ID.
+ */
 import { randomBytes } from "node:crypto";
+import { rmSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { hasCode, type Logger, silentLogger } from "@quorate/base";
-import { formatHistoryFile, type HistoryRecord, LEARNING, parseHistoryFile, UNMARKED } from "@quorate/control";
-import { type DataDir, renameDurably } from "@quorate/storage";
+import { hasCode, type Logger, StartError, silentLogger } from "@quorate/base";
+import {
+  describeHistory,
+  formatHistoryFile,
+  type HistoryRecord,
+  LEARNING,
+  parseHistoryFile,
+  UNMARKED,
+} from "@quorate/control";
+import { type DataDir, dataDir, renameDurably } from "@quorate/storage";
 
-export function historyPath({ snap }: DataDir): string {
-  return join(dirname(snap), "history.json");
-}
+const NAME = "history.json";
 
 /** A damaged record does not stop the start: the member takes the ID from its peers again. */
 export async function readHistoryRecord(dir: DataDir, logger: Pick<Logger, "warn">): Promise<HistoryRecord> {
-  const path = historyPath(dir);
-  const text = await readFile(path, "utf8").catch((error: unknown) => (hasCode(error, "ENOENT") ? undefined : ""));
-  if (text === undefined) return UNMARKED;
-  const record = parseHistoryFile(text);
-  if (record === undefined) logger.warn(`${path} is damaged: taking the history ID from the other members`);
-  return record ?? LEARNING;
+  const records = await Promise.all(pathsOf(dir).map((path) => readRecord(path, logger)));
+  return records.find(({ kind }) => kind === "known") ?? records[0] ?? UNMARKED;
+}
+
+/** @throws StartError `OtherHistory` if a separate WAL directory does not belong to the data directory. */
+export async function checkWalHistory(dir: DataDir): Promise<void> {
+  const [data, wal] = await Promise.all(pathsOf(dir).map((path) => readRecord(path, silentLogger)));
+  if (data === undefined || wal?.kind !== "known") return;
+  if (data.kind !== "new" && (data.kind !== "known" || data.id === wal.id)) return;
+  throw new StartError(
+    "OtherHistory",
+    `${dir.root} holds ${describeHistory(data)}, but ${dir.wal} holds ${describeHistory(wal)}; ` +
+      "keep both, and start the member with a --data-dir and a --wal-dir of the same history",
+  );
 }
 
 /** Replaces the record atomically and durably. */
 export async function writeHistoryRecord(dir: DataDir, record: HistoryRecord): Promise<void> {
-  const path = historyPath(dir);
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  await writeFile(`${path}.tmp`, formatHistoryFile(record), { mode: 0o600 });
-  await renameDurably(`${path}.tmp`, path, dirname(path));
+  for (const path of pathsOf(dir).slice(0, record.kind === "known" ? 2 : 1)) {
+    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    await writeFile(`${path}.tmp`, formatHistoryFile(record), { mode: 0o600 });
+    await renameDurably(`${path}.tmp`, path, dirname(path));
+  }
 }
 
-export function newHistoryId(): bigint {
-  return randomBytes(8).readBigUInt64BE() || 1n;
+/** Only for a directory without data. */
+export function removeHistoryRecord(dir: DataDir): void {
+  for (const path of pathsOf(dir)) rmSync(path, { force: true });
 }
 
 /** etcd ignores the file, and a member that comes back from etcd needs it. */
 export async function copyHistoryRecord(from: DataDir, to: DataDir): Promise<void> {
   const record = await readHistoryRecord(from, silentLogger);
   if (record.kind !== "unmarked") await writeHistoryRecord(to, record);
+}
+
+export function newHistoryId(): bigint {
+  return randomBytes(8).readBigUInt64BE() || 1n;
+}
+
+function pathsOf({ root, wal }: DataDir): string[] {
+  const own = join(root, "member", NAME);
+  return wal === dataDir(root).wal ? [own] : [own, join(wal, NAME)];
+}
+
+async function readRecord(path: string, logger: Pick<Logger, "warn">): Promise<HistoryRecord> {
+  const text = await readFile(path, "utf8").catch((error: unknown) => (hasCode(error, "ENOENT") ? undefined : ""));
+  if (text === undefined) return UNMARKED;
+  const record = parseHistoryFile(text);
+  if (record === undefined) logger.warn(`${path} is damaged: taking the history ID from the other members`);
+  return record ?? LEARNING;
 }

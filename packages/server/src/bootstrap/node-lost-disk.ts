@@ -15,7 +15,7 @@ import type { MemberStart } from "@quorate/member";
 import type { DataDir } from "@quorate/storage";
 import type { PeerClient, PeerReply } from "../peers/node-peer-client.ts";
 import { hasSnapshots } from "./node-data-checks.ts";
-import { historyPath } from "./node-history-file.ts";
+import { removeHistoryRecord } from "./node-history-file.ts";
 
 /** A host that has not accepted the connection by then counts as down. */
 const CONNECT_MS = 500;
@@ -74,8 +74,8 @@ export function lostDiskDeps({ client, id, others }: KnownPeers): LostDiskDeps {
 export function undoFirstStart(dir: DataDir): void {
   // The files of a restored member were there before its first start.
   if (hasSnapshots(dir)) return;
+  removeHistoryRecord(dir);
   // The WAL directory may be a mounted volume, so it stays.
   for (const name of readdirSync(dir.wal)) if (name.endsWith(".wal")) rmSync(join(dir.wal, name));
-  for (const path of [dir.snap, join(dir.root, "member/backend"), historyPath(dir)])
-    rmSync(path, { recursive: true, force: true });
+  for (const path of [dir.snap, join(dir.root, "member/backend")]) rmSync(path, { recursive: true, force: true });
 }

@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync } from "node:fs";
 import { StartError } from "@quorate/base";
-import { type ClusterVersion, claimVersion, type HistoryRecord, LEARNING } from "@quorate/control";
+import { type ClusterVersion, claimVersion, LEARNING } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import type { OnUnknownHost } from "@quorate/http";
 import { type ClusterMember, encodeMember } from "@quorate/machine";
@@ -29,7 +29,7 @@ import { type JoiningDeps, seekAdmission } from "../join/node-joining.ts";
 import type { FirstStart } from "../member/node-open-member.ts";
 import { planFirstStart, planJoining } from "./node-cluster-plan.ts";
 import { checkDataDir, foreignFilesIn, permissionProblem } from "./node-data-checks.ts";
-import { writeHistoryRecord } from "./node-history-file.ts";
+import { checkWalHistory, removeHistoryRecord, writeHistoryRecord } from "./node-history-file.ts";
 import { askClusterVersion, askMembers } from "./node-join.ts";
 import { verifyFirstStart } from "./node-lost-disk.ts";
 import { type ClusterPlan, planNewCluster } from "./plan.ts";
@@ -82,7 +82,8 @@ export async function planStart(
     }
     // Foreign files do not prevent a start.
     mkdirSync(`${dir.root}/member`, { recursive: true, mode: 0o700 });
-    if (plan.first !== undefined && !hasLogIn(dir)) await writeHistoryRecord(dir, firstHistory(plan.first));
+    if (plan.first !== undefined && !hasLogIn(dir)) await beginHistory(dir, plan.first);
+    else if (!options.forceNewCluster) await checkWalHistory(dir);
     return { ...plan, lock: locks };
   } catch (error) {
     await locks.release();
@@ -104,8 +105,10 @@ class DirectoryLocks implements DataDirLock {
   };
 }
 
-function firstHistory({ bootstrap }: FirstStart): HistoryRecord {
-  return bootstrap === undefined ? LEARNING : { kind: "new", origin: "bootstrap", since: new Date().toISOString() };
+function beginHistory(dir: DataDir, { bootstrap }: FirstStart): Promise<void> {
+  removeHistoryRecord(dir);
+  const since = new Date().toISOString();
+  return writeHistoryRecord(dir, bootstrap === undefined ? LEARNING : { kind: "new", origin: "bootstrap", since });
 }
 
 function hasLogIn(dir: DataDir): boolean {

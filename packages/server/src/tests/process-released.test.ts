@@ -66,6 +66,10 @@ describe("server/released data", { skip: skipWithoutReleased() }, () => {
         const { kvs } = await client.ok(KVService.range, get("/after"));
         assert.equal(kvs.length, 1);
       }
+      const ids = new Set<string | undefined>();
+      for (const member of members)
+        ids.add(await member.wait("it has a history ID", () => /"history-id": ?"(\w+)"/.exec(member.log)?.[1]));
+      assert.equal(ids.size, 1);
     });
   }
 });

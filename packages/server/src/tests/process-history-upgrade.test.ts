@@ -1,0 +1,67 @@
+// @ts-nocheck: a test needs no annotations.
+/** A cluster of etcd or an earlier release gets its history ID in a rolling upgrade, and a member can go back. */
+import assert from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { setTimeout as rest } from "node:timers/promises";
+import { AcknowledgedLoad, ETCD_RELEASES, haveEqualHashes, LabCluster, LabMember } from "@quorate/harness";
+
+const earlier = process.env["QUORATE_EARLIER"];
+const PROGRAMS = [
+  {
+    name: "an earlier release",
+    program: [process.execPath, earlier],
+    skip: earlier === undefined && "no earlier release here: set QUORATE_EARLIER to its dist/quorate.js",
+  },
+  { ...ETCD_RELEASES[0], name: "etcd" },
+];
+
+function idOf({ place }) {
+  const path = join(place.dataDir, "member/history.json");
+  return existsSync(path) ? JSON.parse(readFileSync(path, "utf8")).id : undefined;
+}
+
+describe("server/process-history-upgrade", () => {
+  for (const { name, program, skip } of PROGRAMS) {
+    it(`rolls three members of ${name} forward, one back and forward again, under writes`, { skip }, async (t) => {
+      const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, program });
+      const { members } = cluster;
+      const ports = members.map(({ place }) => place.clientPort);
+      const load = new AcknowledgedLoad({ ports, writers: 3, now: () => performance.now(), rest });
+      t.after(() => load.stop());
+      const progress = () => {
+        const goal = load.acknowledged + 100;
+        return cluster.wait("writes are acknowledged", () => load.acknowledged >= goal || undefined);
+      };
+      const roll = async (i, to) => {
+        await progress();
+        await members[i].stop();
+        members[i] = new LabMember(members[i].place, "spawned", to);
+        await cluster.boot(members[i]);
+        await members[i].ready();
+      };
+
+      await roll(0);
+      await roll(1);
+      await progress();
+      assert.deepEqual(members.map(idOf), [undefined, undefined, undefined]);
+      await roll(2);
+      await cluster.wait("all have an ID", () => members.every(idOf) || undefined);
+      const id = idOf(members[0]);
+      await roll(1, program);
+      await roll(0);
+      await roll(1);
+      await progress();
+      await load.stop();
+
+      assert.deepEqual(members.map(idOf), [id, id, id]);
+      assert.deepEqual(load.problems, []);
+      for (const member of members) {
+        assert.deepEqual(await load.lostWrites(member.client), []);
+        assert.doesNotMatch(member.log, /another history|history mismatch/);
+      }
+      assert.equal(await haveEqualHashes(members), true);
+    });
+  }
+});
