@@ -1,9 +1,8 @@
 /** Finds the figures of `snapshot status`: those of the file, or of the member that the file is only a copy of. */
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { existsSync, rmSync } from "node:fs";
 import { BboltImage, type DataDir, dataDir } from "@quorate/storage";
 import { saveImage } from "../node-member-image.ts";
+import { makeTempFolder } from "../node-temp-file.ts";
 import { findMemberSource, type MemberSource, readMember } from "./node-member-source.ts";
 import { commit, type Source, withReplayed } from "./node-replay.ts";
 import { checkCopy, type Reporter, withFile } from "./node-saved-file.ts";
@@ -26,7 +25,7 @@ async function statusOfMember(member: MemberSource, progress: Reporter): Promise
   const hasCopy = existsSync(file);
   progress.say(hasCopy ? `Warning: ${data}` : `Warning: ${file} does not exist: ${data}`);
   if (hasCopy) withFile(file, (source) => checkCopy(file, source, progress));
-  const staging = dataDir(mkdtempSync(join(tmpdir(), "quorate-status-")));
+  const staging = dataDir(makeTempFolder());
   try {
     return statusOfFile(await imageOf(await readMember(member, staging, progress), staging, progress));
   } finally {
