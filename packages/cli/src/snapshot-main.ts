@@ -2,13 +2,17 @@
 import type { Progress } from "@quorate/telemetry";
 import { runCommand } from "./node-command.ts";
 import { type RestoreRequest, readSnapshotCommand } from "./snapshot/command.ts";
+import { describeAuth, describeSize } from "./snapshot/contents.ts";
 import { describeMember, restoreSnapshot } from "./snapshot/node-restore.ts";
 import { readStatus } from "./snapshot/node-status.ts";
 import { formatStatus } from "./snapshot/status.ts";
 
 async function restore(request: RestoreRequest, progress: Progress): Promise<undefined> {
-  const { plan, revision } = await restoreSnapshot(request, progress);
+  const { plan, revision, sizeBytes, savedBytes, isAuthEnabled } = await restoreSnapshot(request, progress);
   progress.say(`restored ${request.file} to ${request.dataDir}: revision ${revision}, ${describeMember(plan)}`);
+  progress.say(`${describeAuth(isAuthEnabled)} Users and roles are those that were saved with these keys.`);
+  progress.say("Leases start their TTL again, or the remaining TTL of their last checkpoint.");
+  progress.say(describeSize(sizeBytes, savedBytes));
 }
 
 await runCommand(async (argv, progress) => {

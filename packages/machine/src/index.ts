@@ -91,6 +91,6 @@ export {
 } from "./membership/version-table.ts";
 export { type MachineOptions, MachineRestore, openMachine } from "./open-machine.ts";
 export { fitsQuota, putCost, quotaCost, txnCost } from "./quota.ts";
-export { leaseKey } from "./schema.ts";
+export { AUTH_ENABLED_KEY, AUTH_REVISION_KEY, CLUSTER_VERSION_KEY, leaseKey } from "./schema.ts";
 export { UnknownEntryError } from "./unknown-entry.ts";
 export { isV2Request } from "./v2.ts";

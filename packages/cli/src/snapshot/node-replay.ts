@@ -14,6 +14,8 @@ const REPLAY_COMMIT_BYTES = 64 * 1024 * 1024;
 export type Replay = {
   /** About how much they add to the backend. */
   readonly bytes: number;
+  /** It also writes the snapshot's keys that are to be kept, so none are imported. */
+  readonly writesAllKeys?: boolean;
   /** Awaits `pace` after each change, which bounds the memory. Resolves to the revision after them. */
   run(backend: HostBackend, pace: () => Promise<void> | undefined): Promise<number>;
 };
@@ -21,7 +23,7 @@ export type Replay = {
 /** `image` is a bbolt file. */
 export type Source = { readonly image: string; readonly replay: Replay | undefined };
 
-/** Calls `use` with the open backend and its revision. The last changes are not committed yet. */
+/** Calls `use` with the open backend and the revision of its last row. The last changes are not committed yet. */
 export async function withReplayed<T>(
   { image, replay }: Source,
   origin: Pick<BackendOrigin, "dir" | "position" | "without">,
@@ -31,6 +33,7 @@ export async function withReplayed<T>(
   const quotaBytes = statSync(image).size + (replay?.bytes ?? 0);
   const { file, lastKey } = await makeBackendOf(image, {
     ...origin,
+    without: [...(origin.without ?? []), ...(replay?.writesAllKeys === true ? (["key"] as const) : [])],
     quotaBytes,
     onProgress: ({ readBytes, totalBytes }) => progress.report("importing", readBytes, totalBytes),
   });

@@ -6,8 +6,16 @@
  *     DIR/restore.tmp/member/wal,snap  a log that starts with a snapshot of them
  *     DIR/member                       renamed when everything is on disk
  */
-import { existsSync, rmSync } from "node:fs";
-import { assert, EMPTY_BYTES, type HostBackend, idToHex, StartError, silentLogger } from "@quorate/base";
+import { existsSync, rmSync, statSync } from "node:fs";
+import {
+  assert,
+  type BucketName,
+  EMPTY_BYTES,
+  type HostBackend,
+  idToHex,
+  StartError,
+  silentLogger,
+} from "@quorate/base";
 import { quote } from "@quorate/flags";
 import { Alarms, Cluster, encodeMember } from "@quorate/machine";
 import { v2Document } from "@quorate/member";
@@ -33,9 +41,10 @@ import {
   UNFINISHED_RESTORE,
   writeHistoryRecord,
 } from "@quorate/server";
-import { createNodeDisk, type DataDir, encodeBatch, MemberStorage, sha1 } from "@quorate/storage";
+import { createNodeDisk, type DataDir, encodeBatch, MemberStorage, type Pair, sha1 } from "@quorate/storage";
 import { createMemberDir, isUnusedDir } from "../node-staged-member.ts";
 import type { RestoreRequest } from "./command.ts";
+import { adviceOnAlarm, contentsOf } from "./contents.ts";
 import { findMemberSource, readMember } from "./node-member-source.ts";
 import { commit, type Replay, type Source, withReplayed } from "./node-replay.ts";
 import { checkSavedFile, missingHash, type Reporter } from "./node-saved-file.ts";
@@ -43,7 +52,17 @@ import { checkSavedFile, missingHash, type Reporter } from "./node-saved-file.ts
 /** The term of the initial log, as when etcd bootstraps a cluster. */
 const TERM = 1;
 
-export type Restored = { readonly plan: ClusterPlan; readonly revision: number; readonly sizeBytes: number };
+/** The revision of a store in which nothing has happened. */
+const FIRST_REVISION = 1;
+
+export type Restored = {
+  readonly plan: ClusterPlan;
+  readonly revision: number;
+  readonly sizeBytes: number;
+  /** The size of the imported bbolt file and the replayed changes. */
+  readonly savedBytes: number;
+  readonly isAuthEnabled: boolean;
+};
 
 /** @throws StartError, BadFileError or StorageError, and then leaves nothing behind. */
 export async function restoreSnapshot(request: RestoreRequest, progress: Reporter, replay?: Replay): Promise<Restored> {
@@ -89,15 +108,25 @@ async function fill(dir: DataDir, plan: ClusterPlan, source: Source, { request, 
   const metadata = newSnapshotMetadata({ index: voters.length, term: TERM, confState: newConfState({ voters }) });
   const origin = { dir, position: positionOf(metadata), without: ["members", "members_removed"] } as const;
   return withReplayed(source, origin, progress, async (backend, replayed) => {
-    const revision = replayed + request.bumpRevision;
+    const { isAuthEnabled, compactRevision } = contentsOf((bucket) => rowsOf(backend, bucket));
+    // A compaction may have removed the rows of the last revisions. The bump counts from the last row, as in etcdutl.
+    const revision = Math.max(replayed + request.bumpRevision, compactRevision, FIRST_REVISION);
     const data = addMembers(backend, plan, request.file);
     disarmAlarms(backend, progress);
     if (request.bumpRevision > 0) compactTo(backend, revision);
     await commit(backend);
     await writeHistoryRecord(dir, { kind: "new", origin: "restore", since: new Date().toISOString(), revision });
     writeLog(dir, plan, { data, metadata });
-    return { plan, revision, sizeBytes: backend.stats.sizeBytes };
+    const savedBytes = statSync(source.image).size + (source.replay?.bytes ?? 0);
+    return { plan, revision, sizeBytes: backend.stats.sizeBytes, savedBytes, isAuthEnabled };
   });
+}
+
+/** For small buckets. */
+function rowsOf(backend: HostBackend, bucket: BucketName): Pair[] {
+  const rows: Pair[] = [];
+  backend.range(bucket, EMPTY_BYTES, undefined, (key, value) => rows.push({ key, value }) > 0);
+  return rows;
 }
 
 /** Alarms refer to old members, even if a new one gets the same ID. A new member over its quota raises its own. */
@@ -105,7 +134,8 @@ function disarmAlarms(backend: HostBackend, progress: Reporter): void {
   const alarms = new Alarms(backend);
   for (const { memberID, alarm } of alarms.list()) {
     alarms.apply({ action: AlarmAction.DEACTIVATE, memberID, alarm });
-    progress.say(`Warning: dropping the alarm ${alarmTypeName(alarm)} of the old member ${idToHex(memberID)}`);
+    const name = `${alarmTypeName(alarm)} of the old member ${idToHex(memberID)}`;
+    progress.say(`Warning: dropping the alarm ${name}${adviceOnAlarm(alarm)}`);
   }
 }
 
