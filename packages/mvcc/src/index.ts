@@ -21,7 +21,7 @@ export { RangeRun, type RowSink, readableRevision } from "./range-run.ts";
 export { openStore, Restore } from "./restore.ts";
 export { decodeRevision, encodeRevision, isTombstone, type Revision } from "./revision.ts";
 export { RowCheck } from "./row-check.ts";
-export { META_SCHEDULED_COMPACT } from "./schema.ts";
+export { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT } from "./schema.ts";
 export { Selection } from "./selection.ts";
 export type { Store } from "./store.ts";
 export { type CommitListener, type LeaseAttachments, noLeases } from "./store-state.ts";

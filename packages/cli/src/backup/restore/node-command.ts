@@ -2,8 +2,9 @@
 import { formatTime } from "@quorate/backup";
 import { type Command, type Context, command, type Flag, flagName } from "../../ctl/command.ts";
 import { usageError } from "../../ctl/failure.ts";
-import { option, text, toggle, whole } from "../../ctl/values.ts";
+import { option, seconds, text, toggle, whole } from "../../ctl/values.ts";
 import { RESTORE_FLAGS, type RestoreRequest, readSnapshotCommand } from "../../snapshot/command.ts";
+import { UNKNOWN_TTL_SECONDS } from "./node-lease-ttls.ts";
 import { restoreMember } from "./node-member.ts";
 import { restorePrefix } from "./node-prefix.ts";
 import { Source, type Target } from "./node-source.ts";
@@ -26,6 +27,11 @@ const PREFIX_FLAGS = {
   yes: toggle("with --prefix: do not ask", { short: "y" }),
 };
 
+const HISTORY_FLAGS = {
+  keepHistory: toggle("keep the history before the revision, even if the database may then exceed its old quota"),
+};
+
+type Own = { readonly keepHistory: boolean; readonly unknownTtl: number };
 type Values = Readonly<Record<string, unknown>>;
 
 export const restore: Command = command({
@@ -41,7 +47,9 @@ export const restore: Command = command({
     revision: option("N", "the revision to restore", whole),
     time: option("TIME", 'such as 2026-03-01T14:05:00Z or "10m ago"', moment),
     prefix: option("PREFIX", "put the keys with this prefix back into a running cluster", text),
+    unknownTtl: option("TTL", `for a lease whose TTL the backup lacks; default ${UNKNOWN_TTL_SECONDS}`, seconds),
     ...PREFIX_FLAGS,
+    ...HISTORY_FLAGS,
     ...MEMBER_FLAGS,
   },
   examples: [
@@ -49,20 +57,21 @@ export const restore: Command = command({
     'quorate backup restore backups --time "10m ago" --prefix jobs/',
   ],
   async run(context, [dir = ""], flags) {
-    const { prefix } = flags;
+    const { prefix, unknownTtl = UNKNOWN_TTL_SECONDS } = flags;
     const values: Values = flags;
-    if (prefix === undefined) return void (await runForMember(context, dir, flags));
-    const [misplaced] = givenOf(MEMBER_FLAGS, values).filter((key) => key !== "skipHashCheck");
+    if (prefix === undefined) return void (await runForMember(context, dir, { ...flags, unknownTtl }));
+    const [misplaced] = givenOf({ ...MEMBER_FLAGS, ...HISTORY_FLAGS }, values).filter((key) => key !== "skipHashCheck");
     if (misplaced !== undefined) throw usageError(`--${flagName(misplaced)} does not go with --prefix`);
     if (flags.deleteNew && flags.onlyMissing) throw usageError("give only one of --delete-new and --only-missing");
     // Node has replaced the bytes already, so the prefix would match other keys.
     if (prefix.includes("\ufffd")) throw usageError("--prefix is not UTF-8: give a shorter prefix");
-    const source = await Source.open(dir, flags, context.out);
-    return restorePrefix(context, source, { ...flags, prefix, skipHashCheck: values["skipHashCheck"] === true });
+    const source = await Source.open(dir, flags, "keys", context.out);
+    const skipHashCheck = values["skipHashCheck"] === true;
+    return restorePrefix(context, source, { ...flags, prefix, unknownTtl, skipHashCheck });
   },
 });
 
-async function runForMember({ out, givenFlags }: Context, dir: string, flags: Target & Values): Promise<void> {
+async function runForMember({ out, givenFlags }: Context, dir: string, flags: Target & Own & Values): Promise<void> {
   const [misplaced] = givenOf({ ...PREFIX_FLAGS, endpoints: undefined }, { ...givenFlags, ...flags });
   if (misplaced !== undefined)
     throw usageError(`--${flagName(misplaced)} needs --prefix; without it the command creates a data directory`);
@@ -72,7 +81,8 @@ async function runForMember({ out, givenFlags }: Context, dir: string, flags: Ta
       "a relative --time is ambiguous for a cluster, because it differs for each member: " +
         `give all of them --time ${formatTime(flags.time.ms)}`,
     );
-  await restoreMember(await Source.open(dir, flags, out), request, out);
+  const { keepHistory, unknownTtl } = flags;
+  await restoreMember(await Source.open(dir, flags, "all", out), { ...request, keepHistory, unknownTtl }, out);
 }
 
 function requestOf(values: Values): RestoreRequest {

@@ -9,7 +9,7 @@ describe("cli/backup/key-sorter", () => {
   it("returns the last change of each key in order, without deleted keys", () => {
     withSeed("node-key-sorter", ({ prng }) => {
       for (const changes of [0, 1, 5_000]) {
-        const sorter = new KeySorter(prng.pick([5_000, 200_000]));
+        const sorter = new KeySorter({ runBytes: prng.pick([5_000, 200_000]) });
         const model = new Map<string, KeyRecord>();
         for (let modRevision = 1; modRevision <= changes; modRevision++) {
           const index = prng.below(1_000);

@@ -9,13 +9,14 @@ type Records = Generator<KeyRecord, void>;
 
 export class KeySorter {
   readonly #runBytes: number;
-  readonly #spool = new Spool();
+  readonly #spool: Spool;
   /** Oldest first. Each is sorted, and has the last of its changes to each key. */
   readonly #runs: Span[] = [];
   #pending: KeyRecord[] = [];
   #pendingBytes = 0;
 
-  constructor(runBytes: number = RUN_BYTES) {
+  constructor({ dirs, runBytes = RUN_BYTES }: { readonly dirs?: readonly string[]; readonly runBytes?: number }) {
+    this.#spool = new Spool(dirs);
     this.#runBytes = runBytes;
   }
 

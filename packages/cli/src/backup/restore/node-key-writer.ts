@@ -7,6 +7,7 @@ import { type Client, compare, op } from "@quorate/client";
 import { BATCH_BYTES, isTooManyOps } from "../../ctl/data/loader.ts";
 import { hasCode } from "../../ctl/failure.ts";
 import { isRestored } from "./node-plan.ts";
+import type { PrefixLeases } from "./node-prefix-leases.ts";
 import type { KeyRecord, Spool } from "./node-spool.ts";
 
 /** The default --max-txn-ops is 128, of which a nested transaction gets what the outer one leaves. */
@@ -18,8 +19,7 @@ export type Outcome = "written" | "changed after the preview" | "too large for t
 
 export type KeyWriterOptions = {
   readonly values: Spool;
-  /** The TTL that a lease of the backup was granted with. */
-  readonly ttlOf: (lease: bigint) => number;
+  readonly leases: PrefixLeases;
   readonly onOutcome: (step: KeyRecord, outcome: Outcome) => void;
 };
 
@@ -60,6 +60,7 @@ export class KeyWriter {
     } catch (error) {
       const isTooLarge = hasCode(error, "RequestTooLarge");
       const isRepeatable = hasCode(error, "OutcomeUnknown") || hasCode(error, "LeaseNotFound");
+      if (hasCode(error, "LeaseNotFound")) await this.#options.leases.dropEnded(batch);
       if (isRepeatable && attempt < MAX_ATTEMPTS) return this.#write(batch, attempt + 1);
       if (isTooLarge && batch.length === 1) return this.#options.onOutcome(batch[0]!, "too large for the cluster");
       if (batch.length === 1 || !(isTooLarge || isTooManyOps(error))) throw error;
@@ -71,13 +72,13 @@ export class KeyWriter {
   }
 
   async #commit(batch: readonly KeyRecord[]): Promise<void> {
-    const { values, onOutcome } = this.#options;
-    const leases = await this.#leasesFor(batch);
+    const { values, leases, onOutcome } = this.#options;
+    const targetOf = await leases.prepare(batch);
     const success = batch.map(({ key: name, value, lease, modRevision }) => {
       const key = bytesFromLatin1(name);
       return op.txn({
         compare: [compare.modRevision(key, "=", modRevision)],
-        success: [value === undefined ? op.delete(key) : op.put(key, values.read(value), { lease: leases.get(lease) })],
+        success: [value === undefined ? op.delete(key) : op.put(key, values.read(value), { lease: targetOf(lease) })],
         failure: [op.get(key)],
       });
     });
@@ -87,19 +88,5 @@ export class KeyWriter {
       const isWritten = result.succeeded || isRestored(result.results[0], batch[i]!, values);
       onOutcome(batch[i]!, isWritten ? "written" : "changed after the preview");
     }
-  }
-
-  /**
-   * A lease that has ended is replaced, for each batch anew so that none expires during a long restore. Its id is not
-   * reused: its owner could renew it, and believe that it still holds its locks.
-   */
-  async #leasesFor(batch: readonly KeyRecord[]): Promise<Map<bigint, bigint>> {
-    const { leases } = this.#db;
-    const saved = [...new Set(batch.flatMap(({ lease }) => lease || []))];
-    const pairs = saved.map(async (id): Promise<[bigint, bigint]> => {
-      const { lease } = (await leases.get(id)) ?? (await leases.grant(this.#options.ttlOf(id)));
-      return [id, lease];
-    });
-    return new Map(await Promise.all(pairs));
   }
 }

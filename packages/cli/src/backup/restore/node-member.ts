@@ -1,71 +1,107 @@
 /**
- * Creates a member's data directory from a backup: a restored snapshot, with the rows of the later changes appended as
- * the old cluster had them. No index of keys is built, so the memory does not depend on the size of the data.
+ * Creates a member's data directory from a backup: a restored snapshot with the rows of the later changes. No index of
+ * keys is built, so the memory does not depend on the size of the data.
  */
-import { type ChangeEvent, formatTime } from "@quorate/backup";
-import { type Backend, formatBytes } from "@quorate/base";
-import { leaseKey } from "@quorate/machine";
-import { encodeRevision, type Revision } from "@quorate/mvcc";
-import { decodeLease, encodeKeyValue, encodeLease, newKeyValue } from "@quorate/proto";
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { formatTime, type Snapshot } from "@quorate/backup";
+import { AlarmType } from "@quorate/proto";
 import type { Output } from "../../ctl/output.ts";
+import { tempDirs } from "../../node-temp-file.ts";
 import type { RestoreRequest } from "../../snapshot/command.ts";
-import type { Replay } from "../../snapshot/node-replay.ts";
-import { checkDirs, describeMember, restoreSnapshot } from "../../snapshot/node-restore.ts";
-import { type Source, UNKNOWN_TTL_SECONDS } from "./node-source.ts";
+import { type Contents, contentsOf } from "../../snapshot/contents.ts";
+import { checkDirs, describeMember, type Restored, restoreSnapshot } from "../../snapshot/node-restore.ts";
+import { shouldCompact } from "./history.ts";
+import { type MemberOptions, type MemberReport, notesOf } from "./member-report.ts";
+import { CurrentRows } from "./node-current-rows.ts";
+import { describeUnknownTtls } from "./node-lease-ttls.ts";
+import { MemberRows } from "./node-member-rows.ts";
+import { bucketRows } from "./node-rows.ts";
+import type { Source } from "./node-source.ts";
 
-const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
-/** The changes are compressed, so only a bound of their size is known. It costs address space, not memory. */
-const MAX_DEFLATE_RATIO = 1032;
-const MAX_CHANGE_BYTES = 256 * 1024 ** 3;
+type Request = RestoreRequest & MemberOptions;
 
-export async function restoreMember(source: Source, given: RestoreRequest, out: Output): Promise<void> {
-  const { snapshot, revision: saved } = source.plan;
-  const { dataDir, cluster } = given;
-  checkDirs(given);
-  if (!given.skipHashCheck) await source.checkSnapshot();
+export async function restoreMember(source: Source, request: Request, out: Output): Promise<void> {
+  checkDirs(request);
+  if (!request.skipHashCheck) await source.checkSnapshot();
+  const contents = readContents(source, source.plan.snapshot);
+  const current = new CurrentRows([nearestExisting(request.dataDir), ...tempDirs()]);
+  try {
+    const sizes = await current.read(source);
+    const isCompacted = shouldCompact(sizes, {
+      keepHistory: request.keepHistory,
+      isMarkedCompacted: request.bumpRevision > 0,
+      hadNoSpace: contents.alarms.includes(AlarmType.NOSPACE),
+    });
+    const rows = new MemberRows(source, { ...request, current, isCompacted, bytes: sizes.changeBytes });
+    const restored = await createMember(source, request, rows, out);
+    const { plan, peers, timeMs } = source;
+    const report = { plan, peers, timeMs, contents, next: readNext(source), sizes, isCompacted, options: request };
+    print(report, restored, [...rows.withoutTtl], out);
+  } finally {
+    current.close();
+  }
+}
+
+function createMember(source: Source, request: Request, rows: MemberRows, out: Output): Promise<Restored> {
+  const { snapshot, revision } = source.plan;
+  const { cluster, bumpRevision } = request;
   // Members with different data must not form a cluster. With this token they get different cluster ids.
-  const initialClusterToken = [cluster.initialClusterToken, snapshot.name, saved, given.bumpRevision].join("/");
-  const { plan, revision, sizeBytes } = await restoreSnapshot(
-    { ...given, file: source.snapshotFile, skipHashCheck: true, cluster: { ...cluster, initialClusterToken } },
+  const data = [snapshot.name, revision, bumpRevision, ...(rows.writesAllKeys ? ["compacted"] : [])];
+  const initialClusterToken = [cluster.initialClusterToken, ...data].join("/");
+  return restoreSnapshot(
+    { ...request, file: source.snapshotFile, skipHashCheck: true, cluster: { ...cluster, initialClusterToken } },
     { report: (what, done, total) => source.report(what, done, total), say: (line) => out.note(line) },
-    replayOf(source),
+    rows,
   );
+}
+
+function print(
+  report: MemberReport & { readonly options: Request },
+  { plan, revision, sizeBytes }: Restored,
+  leasesWithoutTtl: readonly bigint[],
+  out: Output,
+): void {
+  const { snapshot, revision: saved } = report.plan;
+  const { dataDir, unknownTtl } = report.options;
   const bumped = revision === saved ? "" : `, raised to ${revision},`;
   out.result(
-    { dataDir, revision, savedRevision: saved, snapshot: snapshot.name, memberId: plan.id, clusterId: plan.clusterId },
+    {
+      dataDir,
+      revision,
+      savedRevision: saved,
+      snapshot: snapshot.name,
+      memberId: plan.id,
+      clusterId: plan.clusterId,
+      authEnabled: report.contents.isAuthEnabled,
+      usersAsOf: formatTime(snapshot.timeMs),
+      sizeBytes,
+      compactRevision: bumped !== "" || report.isCompacted ? revision : report.contents.compactRevision,
+      unknownTtls: leasesWithoutTtl.length,
+    },
     `Restored revision ${saved}${bumped} to ${dataDir}: ${describeMember(plan)}.`,
   );
-  out.note(`Users and roles are as of the snapshot of ${formatTime(snapshot.timeMs)}. Leases start their TTL again.`);
-  if (plan.members.length > 1) out.note(`Restore every other member with --revision ${saved}.`);
-  if (sizeBytes > DEFAULT_QUOTA_BYTES)
-    out.note(`With its history the database has ${formatBytes(sizeBytes)}: set --quota-backend-bytes above that.`);
+  for (const note of notesOf(report, { sizeBytes, members: plan.members.length })) out.note(note);
+  if (leasesWithoutTtl.length > 0) out.note(describeUnknownTtls(leasesWithoutTtl, unknownTtl));
 }
 
-function replayOf(source: Source): Replay {
-  return {
-    bytes: Math.min(MAX_CHANGE_BYTES, MAX_DEFLATE_RATIO * source.changeBytes),
-    async run(backend, pace) {
-      for await (const block of source.changes()) {
-        for (const { revision: main, events } of block)
-          for (const [sub, event] of events.entries()) putRow(backend, { main, sub }, event);
-        await pace();
-      }
-      return source.plan.revision;
-    },
-  };
+function readContents({ plan }: Source, { name }: Snapshot): Contents {
+  return contentsOf((bucket) => bucketRows(join(plan.dir, name), bucket));
 }
 
-function putRow(backend: Backend, at: Revision, event: ChangeEvent): void {
-  const isDelete = event.type === "delete";
-  const kv = isDelete ? newKeyValue({ key: event.key }) : event.kv;
-  backend.put("key", encodeRevision(at, isDelete), encodeKeyValue(kv));
-  if (!isDelete && kv.lease !== 0n) putLease(backend, kv.lease, event.ttl);
+/** The restore does not need that snapshot, which may be damaged or just removed. */
+function readNext(source: Source): MemberReport["next"] {
+  const snapshot = source.nextSnapshot;
+  try {
+    return snapshot && { snapshot, contents: readContents(source, snapshot) };
+  } catch {
+    return undefined;
+  }
 }
 
-/** Without its lease a key would never expire. A lease that was revoked later stays without keys until it expires. */
-function putLease(backend: Backend, ID: bigint, ttl: number | undefined): void {
-  const key = leaseKey(ID);
-  const row = backend.get("lease", key);
-  if (row !== undefined && (ttl === undefined || ttl === decodeLease(row).TTL)) return;
-  backend.put("lease", key, encodeLease({ ID, TTL: ttl ?? UNKNOWN_TTL_SECONDS, RemainingTTL: 0 }));
+/** The data directory's volume is writable and large, unlike some temporary directories. */
+function nearestExisting(path: string): string {
+  let dir = resolve(path);
+  while (!existsSync(dir)) dir = dirname(dir);
+  return dir;
 }

@@ -8,7 +8,11 @@ import type { KeyRecord, Spool } from "./node-spool.ts";
 export type Action = "create" | "change" | "delete" | "keep" | "unchanged";
 
 /** `modRevision` is the key's in the cluster, 0 if it is missing. The value and the lease are the backup's. */
-export type Step = KeyRecord & { readonly action: Action };
+export type Step = KeyRecord & {
+  readonly action: Action;
+  /** The key's lease in the cluster. */
+  readonly currentLease?: bigint | undefined;
+};
 
 export type Policy = {
   /** Deletes the keys that the backup does not have. */
@@ -31,7 +35,8 @@ export async function* stepsOf(
     for (; saved && saved.key < key; saved = keys.next().value) yield creation(saved);
     if (saved && saved.key === key) {
       const differing = onlyMissing ? "keep" : "change";
-      yield { ...saved, modRevision, action: isRestored(entry, saved, values) ? "unchanged" : differing };
+      const action = isRestored(entry, saved, values) ? "unchanged" : differing;
+      yield { ...saved, modRevision, action, currentLease: entry.lease };
       saved = keys.next().value;
     } else yield { key, value: undefined, lease: 0n, modRevision, action: deleteNew ? "delete" : "keep" };
   }

@@ -7,8 +7,11 @@ import type { Context } from "../../ctl/command.ts";
 import { EXIT, Failure, failureOf, usageError } from "../../ctl/failure.ts";
 import type { Output } from "../../ctl/output.ts";
 import { counted } from "../../ctl/text.ts";
+import { tempDirs } from "../../node-temp-file.ts";
 import { KeyWriter, type Outcome } from "./node-key-writer.ts";
+import { describeUnknownTtls } from "./node-lease-ttls.ts";
 import { type Action, currentKeys, type Policy, type Step, stepsOf } from "./node-plan.ts";
+import { PrefixLeases } from "./node-prefix-leases.ts";
 import { SavedPrefix } from "./node-saved-prefix.ts";
 import type { Source } from "./node-source.ts";
 import { appendRecord, type KeyRecord, readRecords, Spool } from "./node-spool.ts";
@@ -23,10 +26,17 @@ export type PrefixOptions = Policy & {
   readonly dryRun: boolean;
   readonly yes: boolean;
   readonly skipHashCheck: boolean;
+  readonly unknownTtl: number;
 };
 
 type Counts = Record<Action, number>;
-type Work = { readonly db: Client; readonly revision: number; readonly saved: SavedPrefix; readonly writes: Spool };
+type Work = {
+  readonly db: Client;
+  readonly revision: number;
+  readonly saved: SavedPrefix;
+  readonly leases: PrefixLeases;
+  readonly writes: Spool;
+};
 
 /** Resolves to the exit code. */
 export async function restorePrefix(context: Context, source: Source, options: PrefixOptions): Promise<number> {
@@ -35,17 +45,17 @@ export async function restorePrefix(context: Context, source: Source, options: P
   // A missing permission is reported before the long read.
   await db.count({ prefix: options.prefix });
   if (!options.skipHashCheck) await source.checkSnapshot();
-  const work = {
-    db,
-    revision: source.plan.revision,
-    saved: new SavedPrefix(encodeUtf8(options.prefix)),
-    writes: new Spool(),
-  };
+  const dirs = [...tempDirs(), source.plan.dir];
+  const saved = new SavedPrefix(encodeUtf8(options.prefix), dirs);
+  const leases = new PrefixLeases(db, (lease) => saved.ttlOf(lease) ?? options.unknownTtl);
+  const work = { db, revision: source.plan.revision, saved, leases, writes: new Spool(dirs) };
   try {
     await work.saved.read(source);
     const counts = await preview(work, options, out);
     const total = counts.create + counts.change + counts.delete;
     summarize(work, counts, options, out);
+    if (total > 0) out.note("Written keys get new revisions, and their versions continue from the cluster's.");
+    await planLeases(work, options, out);
     if (options.dryRun || total === 0) return 0;
     if (!options.yes) {
       if (!context.isInteractive) throw usageError("there is no terminal to ask on: add --yes to write these keys");
@@ -59,13 +69,14 @@ export async function restorePrefix(context: Context, source: Source, options: P
 }
 
 /** Lists the keys that differ, and records what is to be written. */
-async function preview({ db, saved, writes }: Work, options: PrefixOptions, out: Output): Promise<Counts> {
+async function preview({ db, saved, leases, writes }: Work, options: PrefixOptions, out: Output): Promise<Counts> {
   const counts = { create: 0, change: 0, delete: 0, keep: 0, unchanged: 0 };
   const current = currentKeys(db, encodeUtf8(options.prefix));
   let [compared, unlisted] = [0, 0];
   for await (const step of stepsOf({ keys: saved.keys(), values: saved.values }, current, options)) {
     const { action } = step;
     counts[action]++;
+    leases.add(step);
     if (action !== "keep" && action !== "unchanged") appendRecord(writes, step);
     if (action !== "unchanged") {
       if (options.dryRun || counts[action] <= LISTED_KEYS) list(step, out);
@@ -106,17 +117,28 @@ function summarize(
     out.note(`The last deletion up to then was revision ${lastDeletion}: --revision ${lastDeletion - 1} is before it.`);
 }
 
+async function planLeases({ saved, leases }: Work, { unknownTtl }: PrefixOptions, out: Output): Promise<void> {
+  const ended = await leases.plan();
+  const unknown = ended.filter((lease) => saved.ttlOf(lease) === undefined);
+  if (leases.movedKeys > 0)
+    out.note(`Keeping the lease of ${counted(leases.movedKeys, "unchanged key")}, although the backup has another.`);
+  if (ended.length > 0)
+    out.note(`Replacing ${counted(ended.length, "ended lease")}: each gets a new ID, and starts its TTL again.`);
+  if (unknown.length > 0) out.note(describeUnknownTtls(unknown, unknownTtl));
+}
+
 async function write(work: Work, total: number, { out, interruption }: Context): Promise<number> {
-  const { db, revision, saved, writes } = work;
+  const { db, revision, saved, leases, writes } = work;
   let [written, skipped] = [0, 0];
-  const onOutcome = ({ key: name }: KeyRecord, outcome: Outcome): void => {
+  const onOutcome = (step: KeyRecord, outcome: Outcome): void => {
+    leases.done(step);
     if (outcome === "written") return void written++;
     skipped++;
-    const key = bytesFromLatin1(name);
+    const key = bytesFromLatin1(step.key);
     if (out.isJson) out.json({ action: "skip", key, reason: outcome });
     else out.line("skip", key, outcome);
   };
-  const writer = new KeyWriter(db, { values: saved.values, ttlOf: (lease) => saved.ttlOf(lease), onOutcome });
+  const writer = new KeyWriter(db, { values: saved.values, leases, onOutcome });
   const signal = interruption();
   const state = (): string => `${written} of ${counted(total, "key")}`;
   try {
@@ -132,7 +154,8 @@ async function write(work: Work, total: number, { out, interruption }: Context):
     throw new Failure(`${message || "interrupted"}\n${advice}`, exitCode <= EXIT.usage ? EXIT.failed : exitCode);
   }
   out.result({ written, skipped }, `Wrote ${state()}.`);
-  if (skipped === 0) return 0;
-  out.note(`Skipped ${counted(skipped, "key")}. For a new preview, run the command again with --revision ${revision}.`);
-  return EXIT.no;
+  const again = `For a new preview, run the command again with --revision ${revision}.`;
+  if (skipped > 0) out.note(`Skipped ${counted(skipped, "key")}. ${again}`);
+  if (leases.lost > 0) out.note(`${counted(leases.lost, "lease")} ended meanwhile, so keys may be missing. ${again}`);
+  return skipped + leases.lost === 0 ? 0 : EXIT.no;
 }

@@ -1,4 +1,4 @@
-/** Temporary files that hold the keys and values of a prefix, which may be larger than the memory. */
+/** Temporary files that hold keys and values of a backup, which may be larger than the memory. */
 import { closeSync, readSync, writeFileSync } from "node:fs";
 import { assert, messageOf } from "@quorate/base";
 import { Failure } from "../../ctl/failure.ts";
@@ -25,10 +25,15 @@ const HEAD_BYTES = 32;
 
 /** An append-only file of bytes. */
 export class Spool {
-  readonly #fd = explained(openTempFile);
+  readonly #fd: number;
   readonly #buffer = Buffer.allocUnsafeSlow(WRITE_BYTES);
   #buffered = 0;
   #size = 0;
+
+  /** @param dirs where to try to create it. */
+  constructor(dirs?: readonly string[]) {
+    this.#fd = explained(() => openTempFile(dirs));
+  }
 
   get size(): number {
     return this.#size;

@@ -1,0 +1,82 @@
+/** The sentences that say how a member restored from a backup differs from what the cluster had. Does no I/O. */
+import { formatTime, type RestorePlan, type Snapshot } from "@quorate/backup";
+import { type Contents, describeAuth, describeSize } from "../../snapshot/contents.ts";
+import { describeCompaction, type HistorySizes } from "./history.ts";
+
+export type MemberOptions = {
+  readonly keepHistory: boolean;
+  readonly unknownTtl: number;
+  readonly bumpRevision: number;
+};
+
+export type MemberReport = {
+  readonly plan: RestorePlan;
+  /** All snapshots with the revision of the plan's, oldest first. */
+  readonly peers: readonly Snapshot[];
+  /** The value of --time. */
+  readonly timeMs: number | undefined;
+  readonly contents: Contents;
+  /** The snapshot after the plan's. */
+  readonly next: { readonly snapshot: Snapshot; readonly contents: Contents } | undefined;
+  readonly sizes: HistorySizes;
+  readonly isCompacted: boolean;
+  readonly options: MemberOptions;
+};
+
+export function notesOf(
+  report: MemberReport,
+  made: { readonly sizeBytes: number; readonly members: number },
+): string[] {
+  const { plan, contents } = report;
+  const version =
+    contents.clusterVersion === undefined ? "" : ` So is the cluster version, ${contents.clusterVersion}.`;
+  return [
+    `${describeAuth(contents.isAuthEnabled)} ` +
+      `Users and roles are as of the snapshot of ${formatTime(plan.snapshot.timeMs)}.${version}`,
+    ...laterAuth(report),
+    ...earlierAuth(report),
+    "Leases start their TTL again. Those without keys are as of that snapshot, also if they have ended since.",
+    ...history(report),
+    describeSize(made.sizeBytes, savedBytes(report)),
+    ...(made.members > 1 ? [`Restore every other member with ${sameFlags(report)}.`] : []),
+  ];
+}
+
+/** Changes of auth have no revision, so they may be from before the restored one. */
+function laterAuth({ contents, next }: MemberReport): string[] {
+  if (next === undefined) return [];
+  const { isAuthEnabled, authRevision } = next.contents;
+  if (isAuthEnabled === contents.isAuthEnabled && authRevision === contents.authRevision) return [];
+  const state = isAuthEnabled ? "enabled" : "disabled";
+  const change = isAuthEnabled === contents.isAuthEnabled ? "users or roles were changed" : `auth was ${state}`;
+  const { timeMs, revision } = next.snapshot;
+  return [
+    `Warning: ${change} before the next snapshot, of ${formatTime(timeMs)} and revision ${revision}. ` +
+      "That change is not restored, and may be older than the restored keys.",
+  ];
+}
+
+function earlierAuth({ plan, peers, timeMs }: MemberReport): string[] {
+  if (timeMs !== undefined || peers.length < 2 || plan.snapshot.revision !== plan.revision) return [];
+  return [
+    `That is the last of ${peers.length} snapshots with revision ${plan.revision}. ` +
+      `For earlier users and roles, give a --time after ${formatTime(peers[0]!.timeMs)}.`,
+  ];
+}
+
+function history({ plan, sizes, isCompacted, options }: MemberReport): string[] {
+  if (options.bumpRevision > 0) return [];
+  if (isCompacted) return [describeCompaction(sizes, plan.revision)];
+  return sizes.changeBytes === 0 ? [] : ["Compactions since that snapshot are not repeated."];
+}
+
+function savedBytes({ plan: { snapshot }, sizes, isCompacted }: MemberReport): number {
+  return isCompacted ? Math.max(snapshot.bytes, sizes.currentBytes) : snapshot.bytes + sizes.changeBytes;
+}
+
+/** A revision alone chooses the last snapshot up to it, which --time may have excluded. */
+function sameFlags({ plan, timeMs, next, options }: MemberReport): string {
+  const needsTime = timeMs !== undefined && (next === undefined || next.snapshot.revision <= plan.revision);
+  const target = needsTime ? `--time ${formatTime(timeMs)}` : `--revision ${plan.revision}`;
+  return options.keepHistory ? `${target} --keep-history` : target;
+}

@@ -1,0 +1,147 @@
+/**
+ * Chooses, for each lease of a backup, the one lease in the cluster that its keys are written with: itself if it still
+ * exists, and otherwise a replacement. An ID is not reused: its owner could renew it, and believe that it still holds
+ * its locks.
+ */
+import type { Client } from "@quorate/client";
+import { hasCode } from "../../ctl/failure.ts";
+import type { Step } from "./node-plan.ts";
+import type { KeyRecord } from "./node-spool.ts";
+
+/** A replacement is renewed after this share of its TTL, while it has keys to come. */
+const RENEW_SHARE = 1 / 3;
+/** The number of concurrent lease calls. */
+const MAX_CALLS = 128;
+
+type Group = {
+  /** Keys that are still to be written. */
+  pending: number;
+  /** Another lease that an unchanged key has, such as the replacement of an interrupted restore. */
+  candidate: bigint | undefined;
+  /** Undefined while a new lease is needed. */
+  target: bigint | undefined;
+};
+
+export class PrefixLeases {
+  /** Unchanged keys that have another lease than in the backup. */
+  movedKeys = 0;
+  /** Leases that ended while their keys were being written. */
+  lost = 0;
+  readonly #db: Client;
+  readonly #ttlOf: (lease: bigint) => number;
+  readonly #now: () => number;
+  /** By the lease in the backup. */
+  readonly #groups = new Map<bigint, Group>();
+  /** When the replacements with pending keys are due, by the lease in the backup. */
+  readonly #renewalsMs = new Map<bigint, number>();
+  #nextRenewalMs = Number.POSITIVE_INFINITY;
+
+  constructor(db: Client, ttlOf: (lease: bigint) => number, now: () => number = () => performance.now()) {
+    this.#now = now;
+    this.#db = db;
+    this.#ttlOf = ttlOf;
+  }
+
+  /** Call it for each step of the preview. */
+  add({ action, lease, currentLease }: Step): void {
+    if (lease === 0n || action === "keep") return;
+    const group = this.#groups.get(lease) ?? { pending: 0, candidate: undefined, target: undefined };
+    this.#groups.set(lease, group);
+    if (action !== "unchanged") group.pending++;
+    else if (currentLease !== lease) {
+      this.movedKeys++;
+      group.candidate ??= currentLease;
+    }
+  }
+
+  /** Looks up the leases of the keys to write, and changes nothing. Returns those that need a new one. */
+  async plan(): Promise<bigint[]> {
+    const needed = [...this.#groups.keys()].filter((lease) => this.#group(lease).pending > 0);
+    const taken = new Set<bigint>();
+    await inBatches(needed, async (lease) => {
+      const group = this.#group(lease);
+      if (await this.#db.leases.get(lease)) group.target = lease;
+      else if (group.candidate !== undefined) await this.#adopt(lease, group.candidate, taken);
+    });
+    return needed.filter((lease) => this.#group(lease).target === undefined);
+  }
+
+  /** Grants and renews what a transaction needs. Returns a function from a lease of the backup to the cluster's. */
+  async prepare(batch: readonly KeyRecord[]): Promise<(lease: bigint) => bigint | undefined> {
+    await this.#renewDue();
+    await inBatches(leasesOf(batch), async (lease) => {
+      const group = this.#group(lease);
+      if (group.target !== undefined) return;
+      const sentMs = this.#now();
+      group.target = (await this.#db.leases.grant(this.#ttlOf(lease))).lease;
+      this.#schedule(lease, sentMs);
+    });
+    return (lease) => this.#groups.get(lease)?.target;
+  }
+
+  /** After `LeaseNotFound`: the next `prepare` replaces the leases that have ended. */
+  async dropEnded(batch: readonly KeyRecord[]): Promise<void> {
+    await inBatches(leasesOf(batch), async (lease) => {
+      const { target } = this.#group(lease);
+      if (target !== undefined && (await this.#db.leases.get(target)) === undefined) this.#drop(lease);
+    });
+  }
+
+  /** Call it for each key that was written or skipped. */
+  done({ lease }: KeyRecord): void {
+    if (lease !== 0n && --this.#group(lease).pending === 0) this.#renewalsMs.delete(lease);
+  }
+
+  /** A replacement has the old TTL, and stands for one lease only. */
+  async #adopt(lease: bigint, candidate: bigint, taken: Set<bigint>): Promise<void> {
+    const ttl = (await this.#db.leases.get(candidate))?.grantedTtl;
+    if (ttl !== this.#ttlOf(lease) || taken.has(candidate) || this.#groups.has(candidate)) return;
+    taken.add(candidate);
+    this.#group(lease).target = candidate;
+    this.#schedule(lease, Number.NEGATIVE_INFINITY);
+  }
+
+  async #renewDue(): Promise<void> {
+    const nowMs = this.#now();
+    if (nowMs < this.#nextRenewalMs) return;
+    this.#nextRenewalMs = Number.POSITIVE_INFINITY;
+    const due: bigint[] = [];
+    for (const [lease, dueMs] of this.#renewalsMs) {
+      if (dueMs <= nowMs) due.push(lease);
+      else this.#nextRenewalMs = Math.min(this.#nextRenewalMs, dueMs);
+    }
+    await inBatches(due, async (lease) => {
+      try {
+        await this.#db.leases.renew(this.#group(lease).target!);
+        this.#schedule(lease, nowMs);
+      } catch (error) {
+        if (!hasCode(error, "LeaseNotFound")) throw error;
+        this.#drop(lease);
+      }
+    });
+  }
+
+  #schedule(lease: bigint, renewedMs: number): void {
+    const dueMs = renewedMs + RENEW_SHARE * 1000 * this.#ttlOf(lease);
+    this.#renewalsMs.set(lease, dueMs);
+    this.#nextRenewalMs = Math.min(this.#nextRenewalMs, dueMs);
+  }
+
+  #drop(lease: bigint): void {
+    this.#group(lease).target = undefined;
+    this.#renewalsMs.delete(lease);
+    this.lost++;
+  }
+
+  #group(lease: bigint): Group {
+    return this.#groups.get(lease)!;
+  }
+}
+
+function leasesOf(batch: readonly KeyRecord[]): bigint[] {
+  return [...new Set(batch.flatMap(({ lease }) => lease || []))];
+}
+
+async function inBatches(leases: readonly bigint[], call: (lease: bigint) => Promise<void>): Promise<void> {
+  for (let at = 0; at < leases.length; at += MAX_CALLS) await Promise.all(leases.slice(at, at + MAX_CALLS).map(call));
+}

@@ -1,0 +1,61 @@
+/** Reads a backup as the rows that a backend has for it: the snapshot's, then one for each event of the changes. */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { type BucketName, bytesFromLatin1 } from "@quorate/base";
+import { decodeRevision, isTombstone, type Revision } from "@quorate/mvcc";
+import { decodeKeyValue, type KeyValue, newKeyValue } from "@quorate/proto";
+import { BboltError, BboltImage, openFileSource, type Pair } from "@quorate/storage";
+import { Failure } from "../../ctl/failure.ts";
+import type { Source } from "./node-source.ts";
+
+/** After this much of the snapshot, progress is shown and a connection can respond to probes. */
+const TURN_BYTES = 4 * 1024 * 1024;
+
+/** Its bytes are valid only during the visit. */
+export type Row = {
+  readonly revision: Revision;
+  readonly isDelete: boolean;
+  readonly kv: KeyValue;
+  /** The bytes of a snapshot's row. Undefined for a change. */
+  readonly stored: Uint8Array | undefined;
+  /** The granted TTL of a change's lease, if the backup saved it. */
+  readonly ttl: number | undefined;
+};
+
+/** `pace` is awaited every few megabytes. */
+export type RowVisitor = { readonly visit: (row: Row) => void; readonly pace?: () => Promise<void> | undefined };
+
+export function* bucketRows(file: string, bucket: BucketName): Generator<Pair, void> {
+  const source = openFileSource(file);
+  try {
+    yield* new BboltImage(source).bucket(bytesFromLatin1(bucket))?.pairs() ?? [];
+  } catch (error) {
+    throw error instanceof BboltError ? new Failure(`${file} is damaged: ${error.message}`) : error;
+  } finally {
+    source.close();
+  }
+}
+
+export async function visitSnapshot(source: Source, { visit, pace }: RowVisitor): Promise<void> {
+  let [done, reported] = [0, 0];
+  for (const { key, value: stored } of bucketRows(source.snapshotFile, "key")) {
+    const kv = decodeKeyValue(stored);
+    visit({ revision: decodeRevision(key), isDelete: isTombstone(key), kv, stored, ttl: undefined });
+    done += key.length + stored.length;
+    if (done - reported < TURN_BYTES) continue;
+    reported = done;
+    source.report("reading the snapshot", done, source.plan.snapshot.bytes);
+    await Promise.all([pace?.(), nextTurn()]);
+  }
+}
+
+export async function visitChanges(source: Source, { visit, pace }: RowVisitor): Promise<void> {
+  for await (const block of source.changes()) {
+    for (const { revision: main, events } of block)
+      for (const [sub, event] of events.entries()) {
+        const isDelete = event.type === "delete";
+        const kv = isDelete ? newKeyValue({ key: event.key }) : event.kv;
+        visit({ revision: { main, sub }, isDelete, kv, stored: undefined, ttl: isDelete ? undefined : event.ttl });
+      }
+    await pace?.();
+  }
+}
