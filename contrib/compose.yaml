@@ -6,6 +6,11 @@
 # and a lost volume. To replace a member, remove its container and its volume, and run the command again.
 # Traffic is not encrypted. With auth enabled, run it with ETCD_JOIN_USER (root), ETCD_JOIN_PASSWORD and
 # ETCDCTL_USER (root:PASSWORD) in the environment.
+#
+# To put deleted keys back:
+#
+#     docker compose --file contrib/compose.yaml exec backup \
+#       quorate backup restore backup --endpoints=m1:2379 --time="10m ago" --prefix=PREFIX
 x-container: &container
   build: ..
   restart: unless-stopped

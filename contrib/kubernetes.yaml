@@ -9,6 +9,11 @@
 #
 # To grow, raise `replicas` and extend --initial-cluster and --join. To shrink, run `quorate member remove` first,
 # and delete the claim afterwards.
+#
+# To put deleted keys back:
+#
+#     kubectl exec -it deployment/quorate-backup -- \
+#       quorate backup restore backup --endpoints=quorate-client:2379 --time="10m ago" --prefix=PREFIX
 apiVersion: v1
 kind: Service
 metadata:

@@ -21,7 +21,7 @@ else {
   const skip = skipWithoutLinux("unshare, nsenter, ip and user namespaces", CAN_SANDBOX);
   describe("conformance/contrib/containers", { skip, concurrency: true }, () => {
     for (const file of Object.keys(DEPLOYMENTS)) {
-      it(`${file}: first start, restart, lost volume and backup`, async () => {
+      it(`${file}: first start, restart, lost volume, backup and restore`, async () => {
         const root = tempFolder();
         const { NODE_TEST_CONTEXT: _, ...env } = process.env;
         const command = [...UNSHARE, process.execPath, import.meta.filename, file, root];
@@ -100,6 +100,21 @@ async function runDeployment({ members, backup }: Deployment, root: string): Pro
     const folder = backup.args.find((arg) => arg.startsWith("--to="))!.slice("--to=".length);
     const verify = sandbox.run(backup, [QUORATE, "backup", "verify", folder]);
     assert.equal((await verify.exited).code, 0, verify.output());
+
+    await call(first, "kv/deleterange", { key: btoa("after") });
+    const endpoints = backup.args.find((arg) => arg.startsWith("--endpoints="))!;
+    for (const flags of [[endpoints, "--prefix=after", "--yes"], ["--data-dir=restored"]]) {
+      const restore = sandbox.run(backup, [
+        QUORATE,
+        "backup",
+        "restore",
+        folder,
+        `--revision=${header.revision}`,
+        ...flags,
+      ]);
+      assert.equal((await restore.exited).code, 0, restore.output());
+    }
+    assert.equal((await call<{ count: string }>(first, "kv/range", { key: btoa("after") })).count, "1");
 
     for (const container of running.keys()) {
       for (const probe of container.probes) {
