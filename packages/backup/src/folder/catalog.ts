@@ -70,7 +70,8 @@ function whyNot({ dir, snapshots, ranges, gaps, missing }: Catalog, revision: nu
   if (end === undefined) return "it is before the oldest snapshot";
   const isNext = ({ after, last }: Span): boolean => after <= end && end < last;
   const [gap, hole] = [gaps.find(isNext), missing.find(isNext)];
-  if (gap !== undefined) return `the cluster compacted ${describeSpan(gap)} before the backup could save them`;
+  if (gap !== undefined)
+    return `the cluster compacted ${describeSpan(gap)} before the backup could save them, or could not send them`;
   return hole === undefined ? "it is after the last saved one" : `the file with ${describeSpan(hole)} is missing`;
 }
 

@@ -1,8 +1,8 @@
-/** Reads the revision of a snapshot file, and verifies the file without blocking the event loop. */
+/** Reads the revision and the auth state of a snapshot file, and verifies the file without blocking the event loop. */
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { bytesFromLatin1, equalBytes, hasCode, messageOf } from "@quorate/base";
+import { bytesFromLatin1, equalBytes, hasCode, messageOf, viewOf } from "@quorate/base";
 import { decodeRevision, META_SCHEDULED_COMPACT } from "@quorate/mvcc";
 import { BboltImage, hasDigest, type ImageSource, newSha256, openFileSource, withoutDigest } from "@quorate/storage";
 import { BackupError } from "../errors.ts";
@@ -21,6 +21,20 @@ export function revisionOfSnapshot(path: string): number {
     const compacted = meta.find(({ key }) => equalBytes(key, META_SCHEDULED_COMPACT))?.value;
     const last = image.bucket(bytesFromLatin1("key"))?.lastKey();
     return Math.max(FIRST_REVISION, ...[compacted, last].map((key) => (key ? decodeRevision(key).main : 0)));
+  });
+}
+
+/** What AuthStatus would report for the file. */
+export function authOfSnapshot(path: string): { readonly enabled: boolean; readonly revision: number } {
+  return withSource(path, (source) => {
+    const rows = [...(new BboltImage(source).bucket(bytesFromLatin1("auth"))?.pairs() ?? [])];
+    const [enabled, revision] = ["authEnabled", "authRevision"].map(
+      (name) => rows.find(({ key }) => equalBytes(key, bytesFromLatin1(name)))?.value,
+    );
+    return {
+      enabled: enabled?.[0] === 1,
+      revision: revision?.length === 8 ? Number(viewOf(revision).getBigUint64(0)) : FIRST_REVISION,
+    };
   });
 }
 

@@ -10,20 +10,20 @@ const MAX_WAITING = 1_200;
 const IDLE_INTERVAL_MS = 5_000;
 
 /** `newest` may have been left out of `marks`. The log is as recent as `newest` once they are written. */
-export type DueMarks = { readonly marks: readonly Mark[]; readonly newest: Mark | undefined };
+export type DueMarks<M> = { readonly marks: readonly Mark[]; readonly newest: M | undefined };
 
-export class MarkQueue {
-  readonly #waiting: Mark[] = [];
+export class MarkQueue<M extends Mark = Mark> {
+  readonly #waiting: M[] = [];
   #written: Mark | undefined;
   /** The latest mark that was left out. It is written after all if the next one has another revision. */
   #skipped: Mark | undefined;
 
-  add(mark: Mark): void {
+  add(mark: M): void {
     if (this.#waiting.length < MAX_WAITING) this.#waiting.push(mark);
   }
 
   /** The marks for a block that ends at `revision`. With `isFinal`, the newest one is not left out. */
-  take(revision: number, isFinal: boolean): DueMarks {
+  take(revision: number, isFinal: boolean): DueMarks<M> {
     const reached = this.#waiting.splice(0, this.#waiting.findLastIndex((mark) => mark.revision <= revision) + 1);
     const marks: Mark[] = [];
     for (const mark of reached) {

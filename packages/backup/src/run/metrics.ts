@@ -1,8 +1,9 @@
 /** The state of a running backup, and its Prometheus metrics. */
 import { Exposition } from "@quorate/telemetry";
 
-export type Task = "changes" | "snapshot" | "retention";
+export type Task = "changes" | "snapshot" | "retention" | "auth";
 
+/** Ages do not depend on the wall clock while the backup runs. One that is not known is infinite. */
 export type BackupStatus = {
   /** The newest revision that can be restored; 0 if there is none. */
   readonly revision: number;
@@ -10,8 +11,18 @@ export type BackupStatus = {
   readonly ageMs: number;
   /** 0 if there is no snapshot. */
   readonly lastSnapshotMs: number;
+  readonly snapshotAgeMs: number;
   readonly snapshotIntervalMs: number;
+  /** How long ago a snapshot was last known to have the cluster's users and roles. */
+  readonly authAgeMs: number;
   readonly bytes: number;
+  /** Of the newest gap in the folder, also from an earlier run. */
+  readonly gapAgeMs: number;
+  /** Revisions whose files are no longer in the folder. */
+  readonly missingRevisions: number;
+  readonly damagedFiles: number;
+  /** The tasks whose last attempt has failed. */
+  readonly failingTasks: number;
   /** Since the start, like `failures`. */
   readonly gaps: number;
   readonly failures: Readonly<Record<Task, number>>;
@@ -26,9 +37,15 @@ export function renderBackupMetrics(status: BackupStatus): string {
       "Time of the newest snapshot, or 0.",
       status.lastSnapshotMs / 1000,
     )
+    .gauge("quorate_backup_snapshot_age_seconds", "Age of the newest snapshot.", status.snapshotAgeMs / 1000)
+    .gauge("quorate_backup_auth_age_seconds", "Age of the saved users and roles.", status.authAgeMs / 1000)
     .gauge("quorate_backup_snapshot_interval_seconds", "Time between snapshots.", status.snapshotIntervalMs / 1000)
     .gauge("quorate_backup_size_bytes", "Size of the snapshots and the change log.", status.bytes)
-    .counter("quorate_backup_gaps_total", "Compactions of changes that had not been saved.", status.gaps)
+    .gauge("quorate_backup_gap_age_seconds", "Age of the newest gap, or +Inf.", status.gapAgeMs / 1000)
+    .gauge("quorate_backup_missing_revisions", "Revisions whose files are missing.", status.missingRevisions)
+    .gauge("quorate_backup_damaged_files", "Files that were found to be damaged.", status.damagedFiles)
+    .gauge("quorate_backup_failing_tasks", "Tasks whose last attempt has failed.", status.failingTasks)
+    .counter("quorate_backup_gaps_total", "Changes that were compacted, or too large to send.", status.gaps)
     .family("quorate_backup_failures_total", "counter", "Failed attempts, which are repeated.");
   for (const [task, count] of Object.entries(status.failures)) metrics.sample(count, ["task", task]);
   return metrics.text();

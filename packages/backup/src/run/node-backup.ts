@@ -1,22 +1,28 @@
 /**
- * A running backup: three tasks that do not wait for each other save the changes, take snapshots and apply the
- * retention. A task that fails is reported and repeated, unless repeating cannot help.
+ * A running backup: four tasks that do not wait for each other save the changes, take snapshots, poll the auth status
+ * and apply the retention. A task that fails is reported and repeated, unless repeating cannot help.
  */
 import { EventEmitter, once } from "node:events";
 import { rm } from "node:fs/promises";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, InvariantViolation, messageOf } from "@quorate/base";
 import type { Client } from "@quorate/client";
 import { BackupError } from "../errors.ts";
-import type { Mark } from "../folder/block.ts";
 import { type Catalog, describeSpan } from "../folder/catalog.ts";
 import type { Span } from "../folder/names.ts";
-import { checkSnapshot } from "../folder/node-snapshot-file.ts";
+import { authOfSnapshot, checkSnapshot } from "../folder/node-snapshot-file.ts";
+import { monotonicOf, NEVER } from "./clock.ts";
+import { TaskFailures } from "./failures.ts";
 import type { BackupStatus, Task } from "./metrics.ts";
+import { now } from "./node-clock.ts";
 import { downloadSnapshot } from "./node-download.ts";
 import { FolderWriter } from "./node-folder-writer.ts";
 import { follow } from "./node-follower.ts";
-import { expiryOf, isIntervalOver, isRestorable } from "./schedule.ts";
+import type { Probe } from "./probe.ts";
+import { expiryOf } from "./retention.ts";
+import { isRestorable } from "./schedule.ts";
+import { type Due, type SavedSnapshot, SnapshotSchedule, timeForName } from "./snapshot-schedule.ts";
 
 export type BackupOptions = {
   /** With root's rights, if auth is enabled. The caller closes it. */
@@ -26,6 +32,8 @@ export type BackupOptions = {
   /** A segment with changes is finished after this long. */
   readonly segmentIntervalMs?: number | undefined;
   readonly retentionMs?: number | undefined;
+  /** A watch or snapshot that delivers nothing for this long is started again, and then gets twice as long. */
+  readonly stallTimeoutMs?: number | undefined;
   /** Gets a line for each event that an operator should know of. */
   readonly report?: ((message: string) => void) | undefined;
   /** Called often during long work. */
@@ -47,14 +55,21 @@ const DEFAULTS = {
   snapshotIntervalMs: 6 * 60 * MINUTE_MS,
   segmentIntervalMs: 5 * MINUTE_MS,
   retentionMs: 7 * 24 * 60 * MINUTE_MS,
+  stallTimeoutMs: 30_000,
 };
-const FIRST_RETRY_MS = 250;
-/** A failed snapshot may have cost the cluster much work. */
-const MAX_RETRY_MS: Record<Task, number> = { changes: 1_000, snapshot: MINUTE_MS, retention: MINUTE_MS };
+/** Auth has no watch. On etcd each request is an entry of the raft log. */
+const AUTH_POLL_MS = 1_000;
 const ACTIONS: Record<Task, string> = {
   changes: "save changes",
   snapshot: "take a snapshot",
   retention: "remove old files",
+  auth: "check for changes of users and roles",
+};
+const REASONS: Record<Due["reason"], string> = {
+  missing: "",
+  interval: "",
+  clock: ", because the clock was set back",
+  auth: ", because auth has changed",
 };
 const AUTH_CODES = ["AuthFailed", "Unauthenticated", "PermissionDenied"];
 
@@ -68,25 +83,41 @@ class Backup implements RunningBackup {
   readonly done: Promise<void>;
   readonly #options: BackupOptions;
   readonly #snapshotIntervalMs: number;
+  readonly #stallTimeoutMs: number;
   readonly #folder: FolderWriter;
+  readonly #schedule: SnapshotSchedule;
   readonly #stop = new AbortController();
-  /** Emits "change" when the folder has changed. */
+  /** Emits "change" when the folder has changed, or a snapshot may have become due. */
   readonly #events = new EventEmitter().setMaxListeners(0);
-  readonly #failures = { changes: 0, snapshot: 0, retention: 0 };
-  /** The tasks that are failing: how often, and what was last reported when. */
-  readonly #troubles = new Map<Task, { readonly count: number; readonly reportedMs: number }>();
-  readonly #hasWorked = new Set<Task>();
+  /** A failed snapshot may have cost the cluster much work, so it waits longer. */
+  readonly #tasks: Record<Task, TaskFailures> = {
+    changes: new TaskFailures(1_000),
+    snapshot: new TaskFailures(MINUTE_MS),
+    retention: new TaskFailures(MINUTE_MS),
+    auth: new TaskFailures(5_000),
+  };
+  /** Then a refusal means that auth was enabled meanwhile, and not that the backup was started without rights. */
+  #hasSeenAuthDisabled = false;
   /** The newest mark that the log has reached in this run, and how many it has reached. */
-  #mark: Mark | undefined;
+  #mark: Probe | undefined;
   #markCount = 0;
+  /** Monotonic, like `#gapMs`. */
   #restorableMs: number;
+  #gapMs: number;
   #gaps = 0;
 
   constructor(options: BackupOptions, folder: FolderWriter) {
     this.#options = options;
     this.#snapshotIntervalMs = options.snapshotIntervalMs ?? DEFAULTS.snapshotIntervalMs;
+    this.#stallTimeoutMs = options.stallTimeoutMs ?? DEFAULTS.stallTimeoutMs;
     this.#folder = folder;
-    this.#restorableMs = folder.catalog?.ranges.at(-1)?.toMs ?? Date.now();
+    const start = now();
+    this.#schedule = new SnapshotSchedule(this.#snapshotIntervalMs, this.#lastSnapshot(), start);
+    const savedMs = this.#isRestorable() ? folder.recoveredMarkMs : folder.catalog?.ranges.at(-1)?.toMs;
+    this.#restorableMs = monotonicOf(savedMs, start);
+    // A gap that is dated in the future may be a recent one.
+    const gap = folder.catalog?.gaps.at(-1);
+    this.#gapMs = gap === undefined ? NEVER : monotonicOf(Math.min(gap.timeMs, start.wallMs), start);
     this.done = this.#run();
     // A caller may look only after `saved` or `stop`.
     this.done.catch(() => {});
@@ -98,15 +129,23 @@ class Backup implements RunningBackup {
   }
 
   status(): BackupStatus {
-    const { ranges = [], snapshots = [], segments = [] } = this.#folder.catalog ?? {};
+    const { ranges = [], snapshots = [], segments = [], missing = [] } = this.#folder.catalog ?? {};
+    const { changes, snapshot, retention, auth } = this.#tasks;
+    const { monotonicMs: nowMs } = now();
     return {
       revision: ranges.at(-1)?.last ?? 0,
-      ageMs: Math.max(0, Date.now() - this.#restorableMs),
-      lastSnapshotMs: snapshots.at(-1)?.timeMs ?? 0,
+      ageMs: nowMs - (ranges.length === 0 ? NEVER : this.#restorableMs),
+      lastSnapshotMs: snapshots.length === 0 ? 0 : this.#schedule.last.wallMs,
+      snapshotAgeMs: nowMs - this.#schedule.last.monotonicMs,
       snapshotIntervalMs: this.#snapshotIntervalMs,
+      authAgeMs: nowMs - this.#schedule.authSavedMs,
       bytes: [...snapshots, ...segments].reduce((sum, { bytes }) => sum + bytes, 0),
+      gapAgeMs: nowMs - this.#gapMs,
+      missingRevisions: missing.reduce((sum, { after, last }) => sum + last - after, 0),
+      damagedFiles: this.#folder.damagedFiles,
+      failingTasks: Object.values(this.#tasks).filter(({ isFailing }) => isFailing).length,
       gaps: this.#gaps,
-      failures: { ...this.#failures },
+      failures: { changes: changes.total, snapshot: snapshot.total, retention: retention.total, auth: auth.total },
     };
   }
 
@@ -122,10 +161,13 @@ class Backup implements RunningBackup {
       this.#repeat("changes", () => this.#saveChanges()),
       this.#repeat("snapshot", () => this.#takeSnapshot()),
       this.#repeat("retention", () => this.#applyRetention()),
+      this.#repeat("auth", () => this.#pollAuth()),
     ];
+    const lagCheck = setInterval(() => this.#reportLag(), 2 * this.#stallTimeoutMs);
     try {
       await Promise.all(tasks);
     } finally {
+      clearInterval(lagCheck);
       this.#stop.abort();
       await Promise.allSettled(tasks);
       await this.#folder.close().catch((error: unknown) => this.#report(`Warning: ${messageOf(error)}`));
@@ -146,65 +188,105 @@ class Backup implements RunningBackup {
 
   /** Returns the time until the next attempt. Throws the error if there should be none. */
   #failed(task: Task, error: unknown): number {
-    const lacksRights = !this.#hasWorked.has(task) && AUTH_CODES.some((code) => hasCode(error, code));
+    const failures = this.#tasks[task];
+    const hadRights = failures.hasWorked || this.#hasSeenAuthDisabled || task === "auth";
+    const lacksRights = !hadRights && AUTH_CODES.some((code) => hasCode(error, code));
     if (lacksRights || error instanceof BackupError || error instanceof InvariantViolation) throw error;
-    this.#failures[task]++;
-    const { count = 0, reportedMs = Number.NEGATIVE_INFINITY } = this.#troubles.get(task) ?? {};
-    const isReported = performance.now() - reportedMs >= MINUTE_MS;
-    if (isReported) this.#report(`Warning: cannot ${ACTIONS[task]}, and will keep trying: ${messageOf(error)}`);
-    this.#troubles.set(task, { count: count + 1, reportedMs: isReported ? performance.now() : reportedMs });
-    return Math.min(FIRST_RETRY_MS * 2 ** count, MAX_RETRY_MS[task]);
+    const { retryMs, shouldReport } = failures.failed(error, now().monotonicMs);
+    if (shouldReport) this.#report(`Warning: cannot ${ACTIONS[task]}, and will keep trying: ${messageOf(error)}`);
+    this.#events.emit("change");
+    return retryMs;
   }
 
-  #worked(task: Task): void {
-    this.#hasWorked.add(task);
-    this.#troubles.delete(task);
+  /** For what is slow without failing, such as a disk that hangs or a cluster that writes faster. */
+  #reportLag(): void {
+    const { ageMs } = this.status();
+    if (ageMs <= 2 * this.#stallTimeoutMs || this.#tasks.changes.isFailing) return;
+    const age = Number.isFinite(ageMs) ? `${Math.round(ageMs / 1000)} s` : "an unknown time";
+    this.#report(`Warning: the backup is behind the cluster by ${age}`);
   }
 
-  #saveChanges(): Promise<void> {
+  async #saveChanges(): Promise<void> {
     const { client, progress } = this.#options;
-    const onGap = (span: Span): void => {
+    const [folder, task] = [this.#folder, this.#tasks.changes];
+    const onGap = (span: Span, cause: string): void => {
       this.#gaps++;
-      this.#report(`Warning: the cluster was compacted past the backup, so the log lacks ${describeSpan(span)}`);
+      this.#gapMs = now().monotonicMs;
+      this.#report(`Warning: ${cause}, so the log lacks ${describeSpan(span)}`);
     };
-    const onSaved = (mark: Mark | undefined): void => {
-      if (!this.#hasWorked.has("changes") || this.#troubles.has("changes"))
-        this.#report(`Saving changes to ${this.#folder.dir}, now at revision ${this.#folder.end?.revision}`);
-      this.#worked("changes");
+    const onSaved = (mark: Probe | undefined): void => {
+      if (task.worked()) this.#report(`Saving changes to ${folder.dir}, now at revision ${folder.end?.revision}`);
       if (mark !== undefined) [this.#mark, this.#markCount] = [mark, this.#markCount + 1];
       this.#changed();
     };
     const onBehind = (revision: number, last: number): void =>
       progress?.(`catching up: revision ${revision} of ${last}`);
-    return follow({ client, folder: this.#folder, onGap, onSaved, onBehind }, this.#stop.signal);
+    const stallTimeoutMs = task.stallTimeoutMs(this.#stallTimeoutMs);
+    const interruption = await follow({ client, folder, stallTimeoutMs, onGap, onSaved, onBehind }, this.#stop.signal);
+    if (interruption !== undefined && task.interrupted(now().monotonicMs)) throw new Error(interruption);
+  }
+
+  async #pollAuth(): Promise<void> {
+    const { signal } = this.#stop;
+    const sentMs = now().monotonicMs;
+    const auth = await this.#options.client.auth.status({ signal });
+    this.#hasSeenAuthDisabled ||= !auth.enabled;
+    this.#schedule.observeAuth(auth, sentMs);
+    this.#tasks.auth.worked();
+    this.#changed();
+    await sleep(AUTH_POLL_MS, undefined, { signal });
   }
 
   async #takeSnapshot(): Promise<void> {
-    const folder = this.#folder;
-    // Only a cluster that has been checked may add files to the folder.
-    await this.#until(() => this.#hasWorked.has("changes") && this.#isSnapshotDue());
+    const [folder, task] = [this.#folder, this.#tasks.snapshot];
+    const due = await this.#until(() => this.#dueSnapshot());
     try {
-      const { revision, timeMs } = await downloadSnapshot(this.#options.client, folder, {
-        attempt: this.#failures.snapshot,
+      const taken = await downloadSnapshot(this.#options.client, folder, {
+        attempt: task.total,
+        stallTimeoutMs: task.stallTimeoutMs(this.#stallTimeoutMs),
         signal: this.#stop.signal,
         onProgress: (received, total) => this.#options.progress?.(`taking a snapshot: ${percent(received, total)}`),
       });
-      await this.#confirm(revision);
-      await folder.addSnapshot(revision, timeMs);
-      this.#report(`Saved a snapshot of revision ${revision}`);
+      await this.#confirm(taken.revision);
+      const name = await folder.addSnapshot(taken.revision, timeForName(taken, this.#lastSnapshot()));
+      this.#schedule.saved(name, taken, due);
+      this.#report(`Saved a snapshot of revision ${taken.revision}${REASONS[due.reason]}`);
     } finally {
       await rm(folder.downloadPath, { force: true });
     }
-    this.#worked("snapshot");
     this.#changed();
+    // The next one is due at once, and must not follow without a pause.
+    if (!this.#isRestorable()) throw new Error("the change log does not continue the last one");
+    task.worked();
+  }
+
+  #dueSnapshot(): Due | undefined {
+    const { hasWorked, isFailing } = this.#tasks.changes;
+    // Only a cluster that has been checked may add files to the folder, and only the log can confirm a snapshot.
+    if (!hasWorked || isFailing) return undefined;
+    return this.#schedule.due(this.#folder.catalog?.snapshots ?? [], this.#isRestorable(), now());
+  }
+
+  /** The one that a restore of the newest revision uses. */
+  #lastSnapshot(): SavedSnapshot | undefined {
+    const last = this.#folder.catalog?.snapshots.at(-1);
+    if (last === undefined) return undefined;
+    const path = join(this.#folder.dir, last.name);
+    try {
+      return { ...last, auth: authOfSnapshot(path) };
+    } catch (error) {
+      this.#report(`Warning: cannot read ${path}: ${messageOf(error)}`);
+      this.#folder.markDamaged(last.name);
+      return { ...last, auth: undefined };
+    }
   }
 
   /** Waits until the log has passed the snapshot, which shows that both are of the same history. */
   async #confirm(revision: number): Promise<void> {
-    const [count, failures] = [this.#markCount, this.#failures.changes];
+    const [count, failures] = [this.#markCount, this.#tasks.changes.total];
     const isConfirmed = (): boolean => this.#markCount > count && (this.#mark?.revision ?? 0) >= revision;
     // If the disk is full, the log needs the space more.
-    const hasFailed = (): boolean => this.#failures.changes > failures;
+    const hasFailed = (): boolean => this.#tasks.changes.total > failures;
     await this.#until(() => isConfirmed() || hasFailed());
     if (!isConfirmed()) throw new Error("the change log has not reached its revision");
   }
@@ -215,14 +297,14 @@ class Backup implements RunningBackup {
     // Also while the disk is full. A new folder has nothing to remove.
     if (this.#folder.catalog !== undefined) {
       await this.#folder.refresh();
-      await this.#removeExpired(this.#folder.catalog, Date.now() - retentionMs);
-      this.#worked("retention");
+      await this.#removeExpired(this.#folder.catalog, retentionMs);
+      this.#tasks.retention.worked();
     }
     await sleep(Math.min(MINUTE_MS, Math.max(1_000, retentionMs)), undefined, { signal });
   }
 
-  async #removeExpired(catalog: Catalog, cutoffMs: number): Promise<void> {
-    const expiry = expiryOf(catalog, cutoffMs);
+  async #removeExpired(catalog: Catalog, retentionMs: number): Promise<void> {
+    const expiry = expiryOf(catalog, { retentionMs, snapshotIntervalMs: this.#snapshotIntervalMs }, now().wallMs);
     if (expiry === undefined) return;
     const { base, names } = expiry;
     const hasOlder = base !== catalog.snapshots[0];
@@ -244,18 +326,17 @@ class Backup implements RunningBackup {
     return catalog !== undefined && end !== undefined && isRestorable(catalog, end.revision);
   }
 
-  #isSnapshotDue(): boolean {
-    const lastMs = this.#folder.catalog?.snapshots.at(-1)?.timeMs ?? 0;
-    return !this.#isRestorable() || isIntervalOver(lastMs, Date.now(), this.#snapshotIntervalMs);
-  }
-
   #changed(): void {
-    if (this.#mark !== undefined && this.#isRestorable()) this.#restorableMs = this.#mark.sentMs;
+    if (this.#mark !== undefined && this.#isRestorable()) this.#restorableMs = this.#mark.monotonicMs;
     this.#events.emit("change");
   }
 
-  async #until(condition: () => boolean): Promise<void> {
-    while (!condition()) await once(this.#events, "change", { signal: this.#stop.signal });
+  async #until<T>(find: () => T | false | undefined): Promise<T> {
+    for (;;) {
+      const found = find();
+      if (found) return found;
+      await once(this.#events, "change", { signal: this.#stop.signal });
+    }
   }
 
   #report(message: string): void {

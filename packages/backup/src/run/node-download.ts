@@ -1,26 +1,30 @@
 /** Downloads a snapshot over a connection of its own, so that it does not delay the watch. */
 import { type Client, saveSnapshot } from "@quorate/client";
 import { freeBytes } from "@quorate/storage";
-import { revisionOfSnapshot } from "../folder/node-snapshot-file.ts";
+import { authOfSnapshot, revisionOfSnapshot } from "../folder/node-snapshot-file.ts";
+import type { Instant } from "./clock.ts";
+import { StallError } from "./failures.ts";
+import { now } from "./node-clock.ts";
 import type { FolderWriter } from "./node-folder-writer.ts";
 import { checkProbe, probe } from "./probe.ts";
 import { spaceForSnapshot } from "./schedule.ts";
+import type { TakenSnapshot } from "./snapshot-schedule.ts";
 
 export type DownloadOptions = {
   /** Chooses the endpoint, so that a failed attempt is repeated at another one. */
   readonly attempt: number;
+  /** The download fails if nothing arrives for this long. */
+  readonly stallTimeoutMs: number;
   readonly signal: AbortSignal;
   readonly onProgress: (receivedBytes: number, totalBytes: number) => void;
 };
-
-export type Downloaded = { readonly revision: number; readonly timeMs: number };
 
 /** Leaves the verified file at the folder's `downloadPath`. */
 export async function downloadSnapshot(
   client: Client,
   folder: FolderWriter,
   options: DownloadOptions,
-): Promise<Downloaded> {
+): Promise<TakenSnapshot> {
   const { attempt, signal } = options;
   const voters = client.endpoints.filter(({ state, isLearner }) => state === "ready" && !isLearner);
   const url = voters[attempt % voters.length]?.url;
@@ -30,25 +34,49 @@ export async function downloadSnapshot(
     const saved = { dir: folder.dir, clusterId: folder.clusterId, revision: folder.end?.revision ?? 0 };
     // After a linearizable read the member has all that the log has, so the log continues its snapshot.
     checkProbe(await probe(member, signal), saved);
-    let [timeMs, total] = [0, 0];
-    const onProgress = (received: number, totalBytes: number): void => {
-      total = totalBytes;
-      options.onProgress(received, totalBytes);
-    };
-    async function* chunks(): AsyncGenerator<Uint8Array> {
-      for await (const chunk of member.maintenance.snapshot({ signal, onProgress })) {
-        if (timeMs === 0) {
-          timeMs = Date.now();
-          await checkSpace(folder.dir, total);
-        }
-        yield chunk;
-      }
-    }
-    await saveSnapshot(folder.downloadPath, chunks());
-    return { revision: revisionOfSnapshot(folder.downloadPath), timeMs };
+    const at = await receive(member, folder, options);
+    return { revision: revisionOfSnapshot(folder.downloadPath), auth: authOfSnapshot(folder.downloadPath), at };
   } finally {
     await member.close({ force: true });
   }
+}
+
+/** Resolves to the time of the first bytes. The snapshot has nothing that happened later. */
+async function receive(member: Client, folder: FolderWriter, options: DownloadOptions): Promise<Instant> {
+  const { signal, stallTimeoutMs } = options;
+  let at: Instant | undefined;
+  let total = 0;
+  const onProgress = (received: number, totalBytes: number): void => {
+    total = totalBytes;
+    options.onProgress(received, totalBytes);
+  };
+  const stream = member.maintenance.snapshot({ signal, onProgress });
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for (;;) {
+      const { done, value } = await unlessStalled(stream.next(), stallTimeoutMs);
+      if (done) return;
+      if (at === undefined) {
+        at = now();
+        await checkSpace(folder.dir, total);
+      }
+      yield value;
+    }
+  }
+  try {
+    await saveSnapshot(folder.downloadPath, chunks());
+  } finally {
+    // It may wait for a read that only closing the member's client ends.
+    stream.return().catch(() => {});
+  }
+  return at!;
+}
+
+function unlessStalled<T>(read: Promise<T>, timeoutMs: number): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const stall = (): void => reject(new StallError(`the member has sent nothing for ${timeoutMs / 1000} s`));
+    const timer = setTimeout(stall, timeoutMs);
+    read.finally(() => clearTimeout(timer)).then(resolve, reject);
+  });
 }
 
 async function checkSpace(dir: string, snapshotBytes: number): Promise<void> {

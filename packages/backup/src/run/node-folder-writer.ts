@@ -11,7 +11,7 @@ import { assert, hasCode, messageOf } from "@quorate/base";
 import { type DataDirLock, lockDataDir, renameDurably, syncPath } from "@quorate/storage";
 import { BackupError } from "../errors.ts";
 import { type Block, encodePayload, extend, frame, NO_FINGERPRINT } from "../folder/block.ts";
-import { type Catalog, catalogOf, describeSpan, withoutFiles } from "../folder/catalog.ts";
+import { type Catalog, catalogOf, describeSpan, type Files, withoutFiles } from "../folder/catalog.ts";
 import {
   encodeIdentity,
   gapName,
@@ -47,11 +47,12 @@ export class FolderWriter {
   /** Of the finished files. Undefined until the cluster has been reached for the first time. */
   #finished: Catalog | undefined;
   #end: LogEnd | undefined;
+  #recoveredMarkMs: number | undefined;
   #sequence = 1;
   #file: FileHandle | undefined;
   /** The synced part of `#file`. */
   #open: Segment | undefined;
-  readonly #damaged: string[] = [];
+  #damaged: readonly string[] = [];
   #queue: Promise<unknown> = Promise.resolve();
 
   private constructor(dir: string, lock: DataDirLock, options: WriterOptions) {
@@ -91,6 +92,16 @@ export class FolderWriter {
     return this.#end;
   }
 
+  /** When an earlier run last had all changes of the cluster, if its last segment says so. */
+  get recoveredMarkMs(): number | undefined {
+    return this.#recoveredMarkMs;
+  }
+
+  /** How many of the files in the folder were found to be damaged. */
+  get damagedFiles(): number {
+    return this.#damaged.length;
+  }
+
   /** Where a snapshot waits for `addSnapshot`. */
   get downloadPath(): string {
     return join(this.dir, DOWNLOAD_NAME);
@@ -125,22 +136,19 @@ export class FolderWriter {
     });
   }
 
-  /** The log continues after the gap. */
-  addGap(span: Span, timeMs: number): Promise<void> {
+  /** The log continues after the gap. `cause` is for whoever reads the file. */
+  addGap(span: Span, timeMs: number, cause: string): Promise<void> {
     return this.#inTurn(async () => {
       await this.#finishSegment();
       const name = gapName(this.#files.history, span, timeMs);
-      await this.#writeSmallFile(
-        name,
-        `The cluster compacted ${describeSpan(span)} before the backup could save them.\n`,
-      );
+      await this.#writeSmallFile(name, `The log lacks ${describeSpan(span)}: ${cause}.\n`);
       this.#finished = catalogOf({ ...this.#files, gaps: [...this.#files.gaps, { ...span, name, timeMs }] });
       this.#end = { revision: span.last, fingerprint: NO_FINGERPRINT };
     });
   }
 
-  /** Finishes the segment first, so that the finished files alone have no hole before the snapshot. */
-  addSnapshot(revision: number, timeMs: number): Promise<void> {
+  /** Finishes the segment first, so that the finished files alone have no hole before the snapshot. Returns its name. */
+  addSnapshot(revision: number, timeMs: number): Promise<string> {
     return this.#inTurn(async () => {
       await this.#finishSegment();
       const name = snapshotName(this.#files.history, revision, timeMs);
@@ -148,18 +156,20 @@ export class FolderWriter {
       await renameDurably(this.downloadPath, join(this.dir, name), this.dir);
       const snapshots = [...this.#files.snapshots, { name, bytes, revision, timeMs }];
       this.#finished = catalogOf({ ...this.#files, snapshots });
+      return name;
     });
   }
 
   /** Removes finished files, in order. Appends do not wait for that. */
   async remove(names: readonly string[]): Promise<void> {
+    this.#finished = withoutFiles(this.#files, names);
     for (const name of names) await rm(join(this.dir, name), { force: true });
     await this.refresh();
   }
 
   /** Leaves a file out of the catalog, so that nothing relies on it. It stays in the folder. */
   markDamaged(name: string): void {
-    this.#damaged.push(name);
+    this.#damaged = [...this.#damaged, name];
     this.#finished = withoutFiles(this.#files, [name]);
   }
 
@@ -182,7 +192,7 @@ export class FolderWriter {
     return this.#finished;
   }
 
-  #inTurn(work: () => Promise<void>): Promise<void> {
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(work).catch(async (error: unknown) => {
       // Nothing that this process writes could be restored any more.
       if (hasCode(error, "ENOENT") && (await this.#isRemoved())) throw this.#removed();
@@ -203,7 +213,13 @@ export class FolderWriter {
 
   async #list(identity: Identity): Promise<void> {
     await stat(join(this.dir, IDENTITY_NAME));
-    this.#finished = withoutFiles(await listFiles(this.dir, identity), this.#damaged);
+    const listing = await listFiles(this.dir, identity);
+    const listed = new Set(namesOf(listing));
+    const [lost, ...others] = namesOf(this.#finished ?? listing).filter((name) => !listed.has(name));
+    const more = others.length === 0 ? "" : ` and ${others.length} more`;
+    if (lost !== undefined) this.#options.report(`Warning: something else has removed ${join(this.dir, lost)}${more}`);
+    this.#damaged = this.#damaged.filter((name) => listed.has(name));
+    this.#finished = withoutFiles(listing, this.#damaged);
   }
 
   async #write(name: string, bytes: Uint8Array, at: number): Promise<void> {
@@ -248,9 +264,11 @@ export class FolderWriter {
     this.#sequence = Math.max(this.#files.segments.at(-1)?.sequence ?? 0, ...listing.open) + 1;
     for (const sequence of listing.open) await this.#recoverSegment(sequence);
     const { segments, gaps, snapshots } = this.#files;
+    for (const span of this.#files.missing)
+      this.#options.report(`Warning: ${this.dir} lacks the file with ${describeSpan(span)}`);
     const segment = segments.at(-1);
     const revision = Math.max(segment?.last ?? 0, gaps.at(-1)?.last ?? 0, snapshots.at(-1)?.revision ?? 0);
-    const fingerprint = segment === undefined ? NO_FINGERPRINT : await this.#lastFingerprint(segment);
+    const fingerprint = segment === undefined ? NO_FINGERPRINT : await this.#readLastSegment(segment);
     if (revision > 0) this.#end = { revision, fingerprint: revision === segment?.last ? fingerprint : NO_FINGERPRINT };
   }
 
@@ -267,10 +285,14 @@ export class FolderWriter {
     await this.#finishSegment();
   }
 
-  async #lastFingerprint(segment: Segment): Promise<number> {
+  /** Notes its last mark, and returns its last fingerprint. */
+  async #readLastSegment(segment: Segment): Promise<number> {
     let fingerprint = NO_FINGERPRINT;
     try {
-      for await (const { block } of readSegment(this.dir, segment)) fingerprint = block.fingerprint;
+      for await (const { block } of readSegment(this.dir, segment)) {
+        fingerprint = block.fingerprint;
+        this.#recoveredMarkMs = block.marks.at(-1)?.sentMs ?? this.#recoveredMarkMs;
+      }
       return fingerprint;
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
@@ -280,4 +302,8 @@ export class FolderWriter {
       return NO_FINGERPRINT;
     }
   }
+}
+
+function namesOf({ snapshots, segments }: Files): string[] {
+  return [...snapshots, ...segments].map(({ name }) => name);
 }

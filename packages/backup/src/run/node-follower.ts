@@ -4,53 +4,62 @@
  * again, because it may have been compacted, restored or replaced meanwhile.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { hasCode } from "@quorate/base";
-import type { Client, WatchBatch, WatchEvent } from "@quorate/client";
+import { hasCode, messageOf } from "@quorate/base";
+import type { Client, ClientError, WatchBatch, WatchEvent } from "@quorate/client";
 import { newKeyValue } from "@quorate/proto";
-import {
-  type Change,
-  type ChangeEvent,
-  fingerprintOf,
-  type Mark,
-  NO_FINGERPRINT,
-  sizeOfChange,
-} from "../folder/block.ts";
+import { type Change, type ChangeEvent, fingerprintOf, NO_FINGERPRINT, sizeOfChange } from "../folder/block.ts";
 import type { Span } from "../folder/names.ts";
+import { StallError } from "./failures.ts";
 import { LeaseTtls } from "./lease-ttls.ts";
 import { MarkQueue } from "./marks.ts";
 import type { FolderWriter } from "./node-folder-writer.ts";
-import { checkProbe, isCompacted, otherHistory, type Probe, probe } from "./probe.ts";
+import { checkProbe, grantedTtl, isCompacted, otherHistory, type Probe, probe } from "./probe.ts";
 
 export type FollowerDeps = {
   readonly client: Client;
   readonly folder: FolderWriter;
-  readonly onGap: (span: Span) => void;
+  /** The follower fails if the watch delivers nothing for this long, although the cluster has more. */
+  readonly stallTimeoutMs: number;
+  readonly onGap: (span: Span, cause: string) => void;
   /** The log has advanced. With a mark, it has everything that the cluster had then. */
-  readonly onSaved: (mark: Mark | undefined) => void;
+  readonly onSaved: (mark: Probe | undefined) => void;
   readonly onBehind: (revision: number, clusterRevision: number) => void;
 };
 
 /** A change waits at most for this, for the TTLs of its leases, and for the disk. */
 const FLUSH_INTERVAL_MS = 200;
-const LEASE_WAIT_MS = 300;
 const PROBE_INTERVAL_MS = 500;
 /** A block ends with the revision that reaches this size. */
 const BLOCK_BYTES = 4 * 1024 * 1024;
 
-/** Resolves when another follower should take over, or `signal` has fired. */
-export async function follow(deps: FollowerDeps, signal: AbortSignal): Promise<void> {
+const COMPACTED = "the cluster was compacted past the backup";
+
+/** Why a watch has ended. With `isGap`, another one would end in the same way. */
+type Ending = { readonly cause: string; readonly isGap: boolean };
+
+/**
+ * Resolves when another follower should take over, or `signal` has fired: to what has interrupted the watch, or to
+ * undefined if it has recorded a gap.
+ */
+export async function follow(deps: FollowerDeps, signal: AbortSignal): Promise<string | undefined> {
   const { client, folder } = deps;
   const first = await probe(client, signal);
   const saved = folder.end?.revision;
   checkProbe(first, { dir: folder.dir, clusterId: folder.clusterId, revision: saved ?? 0 });
   if (saved === undefined) await folder.begin(first.clusterId, first.revision);
   // Also if the next revision is exactly the compacted one: etcd before 3.5.16 has lost its deletions.
-  else if (await isCompacted(client, saved, signal)) return skipGap(deps, saved, signal);
-  await new Follower(deps, first).run(signal);
+  else if (await isCompacted(client, saved, signal)) return skipGap(deps, COMPACTED, signal);
+  const { cause, isGap } = await new Follower(deps, first).run(signal);
+  return isGap ? skipGap(deps, cause, signal) : cause;
 }
 
-/** The changes between the compaction and now are skipped too: no snapshot leads to them. */
-async function skipGap({ client, folder, onGap }: FollowerDeps, after: number, signal: AbortSignal): Promise<void> {
+/** The changes between the lost ones and now are skipped too: no snapshot leads to them. */
+async function skipGap(
+  { client, folder, onGap }: FollowerDeps,
+  cause: string,
+  signal: AbortSignal,
+): Promise<undefined> {
+  const after = folder.end!.revision;
   const { revision, raftIndex } = await client.maintenance.status({ signal });
   // Each revision takes an entry of the raft log, except those of `snapshot restore --bump-revision`.
   if (revision - after > raftIndex)
@@ -58,14 +67,15 @@ async function skipGap({ client, folder, onGap }: FollowerDeps, after: number, s
   const now = await probe(client, signal);
   checkProbe(now, { dir: folder.dir, clusterId: folder.clusterId, revision: after + 1 });
   const span = { after, last: now.revision };
-  await folder.addGap(span, now.receivedMs);
-  onGap(span);
+  await folder.addGap(span, now.receivedMs, cause);
+  onGap(span, cause);
+  return undefined;
 }
 
 class Follower {
   readonly #deps: FollowerDeps;
   readonly #stop = new AbortController();
-  readonly #marks = new MarkQueue();
+  readonly #marks = new MarkQueue<Probe>();
   readonly #leases: LeaseTtls;
   /** The last revision that was received. */
   #position: number;
@@ -78,24 +88,30 @@ class Follower {
   #pending: Change[] = [];
   #pendingBytes = 0;
   #flushed: Promise<void> = Promise.resolve();
+  /** The last reason for which the watch has lost its stream. */
+  #interruption: ClientError | undefined;
+  /** How long the watch has owed a response. Undefined while one is being processed. */
+  #stalledMs: number | undefined = 0;
 
   constructor(deps: FollowerDeps, first: Probe) {
     this.#deps = deps;
-    this.#leases = new LeaseTtls(deps.client);
+    this.#leases = new LeaseTtls((lease) => grantedTtl(deps.client, lease));
     ({ revision: this.#position, fingerprint: this.#fingerprint } = deps.folder.end!);
     this.#historyEnd = first.revision;
     this.#marks.add(first);
   }
 
-  async run(signal: AbortSignal): Promise<void> {
+  async run(signal: AbortSignal): Promise<Ending> {
     const stop = (): void => this.#stop.abort();
     signal.addEventListener("abort", stop);
     if (signal.aborted) stop();
     const loops = [this.#receive(), this.#observe(), this.#flushRegularly()];
     try {
-      await Promise.race(loops);
+      return await Promise.race(loops);
     } catch (error) {
-      if (!this.#stop.signal.aborted && !hasCode(error, "Compacted") && !hasCode(error, "ClusterChanged")) throw error;
+      if (hasCode(error, "ClusterChanged")) return { cause: messageOf(error), isGap: false };
+      if (this.#stop.signal.aborted) return this.#interrupted();
+      throw error;
     } finally {
       stop();
       signal.removeEventListener("abort", stop);
@@ -104,16 +120,41 @@ class Follower {
     }
   }
 
-  async #receive(): Promise<void> {
+  async #receive(): Promise<Ending> {
     await this.#skipImpossibleComparison();
+    const from = this.#isCompared ? this.#position + 1 : this.#position;
+    try {
+      await this.#watch(from);
+      return this.#interrupted();
+    } catch (error) {
+      if (!hasCode(error, "Compacted")) throw error;
+      if (await this.#isCompacted(this.#position)) return { cause: COMPACTED, isGap: false };
+      // Quorate cancels a watch as compacted to the next revision if the events of one do not fit in its memory.
+      const refused = ((error as ClientError).compactRevision ?? 0) - 1;
+      if (refused !== from || from !== this.#position)
+        return { cause: `revision ${this.#position + 1} has more events than a member can send`, isGap: true };
+      // The log has that revision or starts after it. It was requested only for the comparison.
+      this.#isCompared = true;
+      return this.#receive();
+    }
+  }
+
+  #interrupted(): Ending {
+    const isLost = this.#stop.signal.aborted;
+    const cause = isLost ? `the watch was interrupted: ${this.#interruption?.message ?? "a new login"}` : COMPACTED;
+    return { cause, isGap: false };
+  }
+
+  /** Resolves if a compaction has removed events, or the follower stops, as it does when the stream is replaced. */
+  async #watch(fromRevision: number): Promise<void> {
     let connections = 0;
-    const watch = this.#deps.client.watch({
-      prefix: "",
-      fromRevision: this.#isCompared ? this.#position + 1 : this.#position,
-      signal: this.#stop.signal,
-      onStatus: (interruption) => interruption === undefined && ++connections > 1 && this.#stop.abort(),
-    });
+    const onStatus = (interruption: ClientError | undefined): void => {
+      if (interruption !== undefined) this.#interruption = interruption;
+      else if (++connections > 1) this.#stop.abort();
+    };
+    const watch = this.#deps.client.watch({ prefix: "", fromRevision, signal: this.#stop.signal, onStatus });
     for await (const batch of watch.batches()) {
+      this.#stalledMs = undefined;
       const changes = await this.#accept(changesOf(batch, Date.now()));
       if (changes === undefined) return;
       for (const change of changes) {
@@ -121,6 +162,7 @@ class Follower {
         if (this.#pendingBytes >= BLOCK_BYTES) await this.#flush(false);
       }
       if (batch.revision > this.#position) return this.#expectCompaction();
+      this.#stalledMs = 0;
     }
   }
 
@@ -166,7 +208,7 @@ class Follower {
   }
 
   #add(change: Change): void {
-    for (const event of change.events) if (event.type === "put" && event.kv.lease) this.#leases.request(event.kv.lease);
+    this.#leases.request(change);
     this.#pending.push(change);
     this.#pendingBytes += sizeOfChange(change);
     this.#position = change.revision;
@@ -182,9 +224,19 @@ class Follower {
       checkProbe(mark, { dir: folder.dir, clusterId: folder.clusterId, revision });
       this.#marks.add(mark);
       if (this.#position < previous) onBehind(this.#position, mark.revision);
+      this.#checkStall(this.#position < previous || !this.#isCompared);
       [this.#historyEnd, previous] = [previous, mark.revision];
       if (!this.#isCompared) await this.#skipImpossibleComparison();
     }
+  }
+
+  /** Counts probes instead of time, so that a pause of this process is no stall. */
+  #checkStall(isOwed: boolean): void {
+    if (this.#stalledMs === undefined) return;
+    this.#stalledMs = isOwed ? this.#stalledMs + PROBE_INTERVAL_MS : 0;
+    if (this.#stalledMs < this.#deps.stallTimeoutMs) return;
+    const cause = this.#interruption === undefined ? "" : `: ${this.#interruption.message}`;
+    throw new StallError(`the watch has delivered nothing for ${this.#stalledMs / 1000} s${cause}`);
   }
 
   async #flushRegularly(): Promise<never> {
@@ -201,20 +253,16 @@ class Follower {
   }
 
   async #write(isFinal: boolean): Promise<void> {
-    const [pending, position] = [this.#pending, this.#position];
+    const [pending, after] = [this.#pending, this.#position - this.#pending.length];
     [this.#pending, this.#pendingBytes] = [[], 0];
-    const { marks, newest } = this.#marks.take(position, isFinal);
-    const changes = pending.length === 0 ? [] : await this.#leases.addTo(pending, LEASE_WAIT_MS);
+    const { changes, error } = await this.#leases.addTo(pending);
+    const { marks, newest } = this.#marks.take(after + changes.length, isFinal);
     const last = changes.at(-1);
     if (last !== undefined) this.#fingerprint = fingerprintOf(last);
     if (changes.length + marks.length > 0)
-      await this.#deps.folder.append({
-        after: position - changes.length,
-        fingerprint: this.#fingerprint,
-        changes,
-        marks,
-      });
+      await this.#deps.folder.append({ after, fingerprint: this.#fingerprint, changes, marks });
     if (last !== undefined || newest !== undefined) this.#deps.onSaved(newest);
+    if (error !== undefined) throw new Error(`cannot read the TTL of a lease: ${error.message}`, { cause: error });
   }
 }
 

@@ -1,20 +1,22 @@
 /** The reads with which a backup observes its cluster, and the checks that the cluster is still the same one. */
 import { hasCode, idToHex } from "@quorate/base";
 import type { Client } from "@quorate/client";
-import { KVService, newRangeRequest } from "@quorate/proto";
+import { KVService, LeaseService, newRangeRequest } from "@quorate/proto";
 import { BackupError } from "../errors.ts";
 import type { Mark } from "../folder/block.ts";
+import { now } from "./node-clock.ts";
 
-/** `clusterId` is 0 if a proxy has left it out. */
-export type Probe = Mark & { readonly clusterId: bigint };
+/** `clusterId` is 0 if a proxy has left it out. `monotonicMs` is when it was sent. */
+export type Probe = Mark & { readonly clusterId: bigint; readonly monotonicMs: number };
 
 /** Only the header of the response matters. */
 const ANY_KEY = Uint8Array.of(0);
 
 export async function probe(client: Client, signal: AbortSignal): Promise<Probe> {
-  const sentMs = Date.now();
+  const { wallMs: sentMs, monotonicMs } = now();
   const { header } = await client.call(KVService.range, newRangeRequest({ key: ANY_KEY, countOnly: true }), { signal });
-  return { revision: header?.revision ?? 0, clusterId: header?.clusterId ?? 0n, sentMs, receivedMs: Date.now() };
+  const times = { sentMs, monotonicMs, receivedMs: now().wallMs };
+  return { revision: header?.revision ?? 0, clusterId: header?.clusterId ?? 0n, ...times };
 }
 
 /** Whether the cluster has been compacted to a later revision than this one. */
@@ -26,6 +28,12 @@ export async function isCompacted(client: Client, revision: number, signal: Abor
     if (hasCode(error, "Compacted")) return true;
     throw error;
   }
+}
+
+/** Undefined if the lease has ended. Not `leases.get`, which also says so of one that has expired and still has keys. */
+export async function grantedTtl(client: Client, lease: bigint): Promise<number | undefined> {
+  const { grantedTTL } = await client.call(LeaseService.leaseTimeToLive, { ID: lease, keys: false });
+  return grantedTTL > 0 ? grantedTTL : undefined;
 }
 
 /** What the folder had when a probe was sent. */

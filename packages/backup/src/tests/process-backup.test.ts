@@ -1,10 +1,10 @@
 /** A running backup against Quorate, etcd 3.5 and etcd 3.7. */
 import assert from "node:assert/strict";
-import { cpSync, readdirSync, readFileSync, renameSync, rmSync, statSync, truncateSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
-import { type Client, connect, op } from "@quorate/client";
-import { ETCD_RELEASES, LabCluster, urlOf } from "@quorate/harness";
+import { type Client, op } from "@quorate/client";
+import { LabCluster } from "@quorate/harness";
 import { tempFolder, until } from "@quorate/testkit";
 import {
   type BackupOptions,
@@ -13,21 +13,10 @@ import {
   readCatalog,
   readChanges,
   revisionAt,
-  startBackup,
   verifyBackup,
 } from "../index.ts";
 import { clusterKeys, restoredKeys } from "../testing/node-restored.ts";
-
-const FLAGS = ["--heartbeat-interval=20", "--election-timeout=200"];
-const PATIENT = { timeoutMs: 60_000, connectTimeoutMs: 60_000 };
-const SERVERS = [
-  { name: "Quorate", lab: {}, skip: false },
-  ...ETCD_RELEASES.filter(({ minor }) => minor !== "3.6").map(({ minor, program, skip }) => ({
-    name: `etcd ${minor}`,
-    lab: { program },
-    skip,
-  })),
-];
+import { clientOf, FLAGS, runBackup, SERVERS } from "../testing/node-running.ts";
 
 for (const { name, lab, skip } of SERVERS)
   describe(`backup/process-backup: ${name}`, { skip }, () => {
@@ -35,7 +24,7 @@ for (const { name, lab, skip } of SERVERS)
     let db: Client;
     before(async () => {
       cluster = await LabCluster.start({ mode: "spawned", size: 1, flags: FLAGS, ...lab });
-      db = await connect({ endpoints: [urlOf(cluster.members[0]!.place.clientPort)], ...PATIENT });
+      db = await clientOf(cluster);
     });
     after(async () => {
       await db?.close({ force: true });
@@ -43,11 +32,8 @@ for (const { name, lab, skip } of SERVERS)
     });
 
     const put = async (key: string, value = "v"): Promise<number> => (await db.put(key, value)).revision;
-    const start = async (t: TestContext, dir: string, options: Partial<BackupOptions> = {}): Promise<RunningBackup> => {
-      const backup = await startBackup({ client: db, dir, ...options });
-      t.after(() => backup.stop().catch(() => {}));
-      return backup;
-    };
+    const start = async (t: TestContext, dir: string, options: Partial<BackupOptions> = {}): Promise<RunningBackup> =>
+      (await runBackup(t, db, { dir, ...options })).backup;
     /** Runs a backup until it has saved one more revision. */
     const saveOnce = async (t: TestContext, dir: string): Promise<number> => {
       const revision = await put("once");
@@ -94,16 +80,13 @@ for (const { name, lab, skip } of SERVERS)
       const { lease } = await db.leases.grant(900);
       await db.put("leased", "1", { lease });
       const backup = await start(t, dir);
-      // A TTL is recorded only if its response comes in time, but it is then kept for the later puts.
-      await cluster.wait("a put has the TTL of its lease", async () => {
-        const { revision } = await db.put("leased", "2", { lease });
-        await backup.saved(revision);
-        await assertRestores(dir, revision);
-        let ttl: number | undefined;
-        for await (const changes of readChanges(planRestore(await readCatalog(dir), revision)))
-          for (const event of changes.at(-1)!.events) ttl = event.type === "put" ? event.ttl : undefined;
-        return ttl === 900 || undefined;
-      });
+      const { revision } = await db.put("leased", "2", { lease });
+      await backup.saved(revision);
+      await assertRestores(dir, revision);
+      const ttls: (number | undefined)[] = [];
+      for await (const changes of readChanges(planRestore(await readCatalog(dir), revision)))
+        for (const event of changes.flatMap(({ events }) => events)) if (event.type === "put") ttls.push(event.ttl);
+      assert.deepEqual(ttls, [900, 900]);
       await backup.stop();
       for (const [file, bytes] of files) assert.deepEqual(readFileSync(join(dir, file)), bytes);
       assert.equal((await readCatalog(dir)).snapshots.length, 1);
@@ -175,7 +158,7 @@ for (const { name, lab, skip } of SERVERS)
     it("applies the retention, but keeps older files in place of a damaged snapshot", async (t) => {
       const dir = tempFolder();
       const periodic = await start(t, dir, { snapshotIntervalMs: 1 });
-      for (const _ of [1, 2, 3]) {
+      for (const _ of [1, 2, 3, 4]) {
         await put("periodic");
         const changedMs = Date.now();
         await until(() => periodic.status().lastSnapshotMs > changedMs, "another snapshot");
@@ -183,7 +166,7 @@ for (const { name, lab, skip } of SERVERS)
       const revision = await put("periodic");
       await periodic.saved(revision);
       await periodic.stop();
-      const [intact, damaged] = (await readCatalog(dir)).snapshots.slice(-2);
+      const [intact, damaged, newest] = (await readCatalog(dir)).snapshots.slice(-3);
       truncateSync(join(dir, damaged!.name), 5_000);
 
       const lines: string[] = [];
@@ -193,13 +176,37 @@ for (const { name, lab, skip } of SERVERS)
       const { catalog, problems } = await verifyBackup(dir);
       assert.deepEqual(
         [catalog.snapshots, problems],
-        [[intact], [`${join(dir, damaged!.name)} is damaged: it is incomplete`]],
+        [[intact, newest], [`${join(dir, damaged!.name)} is damaged: it is incomplete`]],
       );
       assert.deepEqual(
         catalog.ranges.map(({ first, last }) => [first, last]),
         [[intact!.revision, revision]],
       );
       assert.ok(lines.some((line) => line.includes(damaged!.name)));
+      assert.equal(backup.status().damagedFiles, 1);
+    });
+
+    it("reports files that were removed or cannot be read, and replaces its last snapshot", async (t) => {
+      const dir = tempFolder();
+      for (const _ of [1, 2, 3]) await saveOnce(t, dir);
+      const { segments, snapshots } = await readCatalog(dir);
+      rmSync(join(dir, segments.find(({ after, last }) => last > after)!.name));
+      const holed = await start(t, dir);
+      await holed.stop();
+      assert.equal(holed.status().missingRevisions, 1);
+      writeFileSync(join(dir, snapshots[0]!.name), "");
+      const { backup, reports } = await runBackup(t, db, { dir, retentionMs: 1_000 });
+      assert.equal(backup.status().damagedFiles, 1);
+      await reports(/lacks the file with revision \d+$/);
+      await reports(/cannot read .*snapshot-/);
+      await reports(/^Saved a snapshot/);
+
+      const { name: replaced } = (await readCatalog(dir)).snapshots.at(-1)!;
+      const revision = await put("removed");
+      await backup.saved(revision);
+      rmSync(join(dir, replaced));
+      await reports(/something else has removed .*snapshot-/);
+      await reports(new RegExp(`^Saved a snapshot of revision ${revision}$`));
     });
 
     it("stays recent while the cluster is idle, and stops if its folder is removed", async (t) => {

@@ -19,7 +19,8 @@ export const run: Command = command({
   summary: "save snapshots and every change, until stopped",
   about:
     "Keeps periodic snapshots and a log of all changes in a folder, at most a second behind the cluster. It waits " +
-    "for a cluster that is down, and continues where an earlier run stopped. With auth it needs the role root.",
+    "for a cluster that is down, and continues where an earlier run stopped. With auth it needs the role root. A " +
+    "change of users or roles gets a snapshot of its own.",
   examples: ["quorate backup run --endpoints 10.0.0.1:2379,10.0.0.2:2379 --to /srv/backup"],
   flags: {
     to: option("DIR", "the folder; it is created if necessary", text),

@@ -1,0 +1,45 @@
+/** Decides which files the retention removes. A wrong clock may delay that, and cannot go below the floor. */
+import type { Catalog } from "../folder/catalog.ts";
+import type { Segment, Snapshot } from "../folder/names.ts";
+
+export type RetentionPolicy = { readonly retentionMs: number; readonly snapshotIntervalMs: number };
+
+/** `names` can be removed if `base` is intact. */
+export type Expiry = { readonly base: Snapshot; readonly names: readonly string[] };
+
+/**
+ * Keeps the last snapshot before the window, or an earlier one that the floor needs, and the log from there. If files
+ * are removed in the order given, an interruption leaves no hole.
+ */
+export function expiryOf(catalog: Catalog, policy: RetentionPolicy, nowMs: number): Expiry | undefined {
+  const { snapshots, segments, gaps } = catalog;
+  // A snapshot is no newer than those that follow it, whatever its name says.
+  const expired = snapshots.findLastIndex(({ timeMs }) => timeMs <= nowMs - policy.retentionMs);
+  const index = Math.min(expired, floorOf(snapshots, policy));
+  const base = snapshots[index];
+  if (base === undefined) return undefined;
+  const baseMs = snapshots.slice(index).reduce((least, { timeMs }) => Math.min(least, timeMs), base.timeMs);
+  // An idle cluster has many segments at one revision. The last that begins before the snapshot has its marks.
+  const hasMarks = (next: Segment): boolean => baseMs < next.fromMs && next.fromMs <= nowMs;
+  const isNeeded = ({ last }: Segment, at: number): boolean => {
+    const next = segments[at + 1];
+    return next === undefined || last > base.revision || (last === base.revision && hasMarks(next));
+  };
+  const files = [
+    ...snapshots.slice(0, index),
+    ...segments.slice(0, segments.findIndex(isNeeded)),
+    ...gaps.filter(({ last }) => last <= base.revision),
+  ];
+  return files.length === 0 ? undefined : { base, names: files.map(({ name }) => name) };
+}
+
+/**
+ * The index of the oldest snapshot that stays whatever the time is. The kept ones span the retention, and the distance
+ * between two counts as one interval at most, so neither an outage nor a jump of the clock uses up the retention.
+ */
+function floorOf(snapshots: readonly Snapshot[], { retentionMs, snapshotIntervalMs }: RetentionPolicy): number {
+  let index = snapshots.length - 1;
+  for (let spanMs = 0; index > 0 && spanMs < retentionMs; index--)
+    spanMs += Math.min(Math.max(0, snapshots[index]!.timeMs - snapshots[index - 1]!.timeMs), snapshotIntervalMs);
+  return index;
+}

@@ -1,0 +1,107 @@
+/** Decides when a snapshot is due, and which time its name gets. */
+import type { Snapshot } from "../folder/names.ts";
+import { type Instant, monotonicOf, NEVER } from "./clock.ts";
+
+/** Every change to users, roles or passwords raises `revision`. Enabling auth does not. */
+export type AuthState = { readonly enabled: boolean; readonly revision: number };
+
+/** A snapshot of the folder. `auth` is undefined if the file cannot be read. */
+export type SavedSnapshot = Snapshot & { readonly auth: AuthState | undefined };
+
+/** `at` is when its first bytes arrived. */
+export type TakenSnapshot = { readonly revision: number; readonly auth: AuthState; readonly at: Instant };
+
+/** Why a snapshot is taken, and what the cluster had reported before. */
+export type Due = {
+  readonly reason: "missing" | "interval" | "clock" | "auth";
+  readonly auth: AuthState | undefined;
+  readonly sinceMs: number;
+};
+
+/** Auth changes get this many snapshots at once, and one per interval in the long run. */
+const AUTH_BURST = 10;
+const AUTH_INTERVAL_MS = 60_000;
+/** Smaller steps back are ordinary corrections. */
+const CLOCK_STEP_MS = 60_000;
+
+export class SnapshotSchedule {
+  readonly #intervalMs: number;
+  #lastName: string | undefined;
+  #last: Instant;
+  /** What the last snapshot holds, and what the cluster reported before it: members of etcd may count differently. */
+  #savedAuth: readonly (AuthState | undefined)[];
+  #authSavedMs = NEVER;
+  #observed: { readonly auth: AuthState; readonly sentMs: number; readonly isSettled: boolean } | undefined;
+  #authSnapshotMs = NEVER;
+  /** When the whole of `AUTH_BURST` is available again. */
+  #authRefilledMs = NEVER;
+
+  constructor(intervalMs: number, last: SavedSnapshot | undefined, now: Instant) {
+    this.#intervalMs = intervalMs;
+    this.#lastName = last?.name;
+    this.#last = { wallMs: last?.timeMs ?? 0, monotonicMs: monotonicOf(last?.timeMs, now) };
+    this.#savedAuth = [last?.auth];
+  }
+
+  get last(): Instant {
+    return this.#last;
+  }
+
+  /** The last monotonic time at which a snapshot is known to have had the cluster's users and roles. */
+  get authSavedMs(): number {
+    return Math.max(this.#authSavedMs, this.#last.monotonicMs);
+  }
+
+  /** The response to a request that was sent at the monotonic time `sentMs`. */
+  observeAuth(auth: AuthState, sentMs: number): void {
+    this.#observed = { auth, sentMs, isSettled: isSameAuth(auth, this.#observed?.auth) };
+    if (this.#isSaved(auth)) this.#authSavedMs = sentMs;
+  }
+
+  /** `isRestorable` is about the end of the log. */
+  due(snapshots: readonly Snapshot[], isRestorable: boolean, now: Instant): Due | undefined {
+    const isComplete = isRestorable && snapshots.some(({ name }) => name === this.#lastName);
+    const reason = isComplete ? this.#reason(now) : "missing";
+    return reason && { reason, auth: this.#observed?.auth, sinceMs: now.monotonicMs };
+  }
+
+  saved(name: string, { auth, at }: TakenSnapshot, due: Due): void {
+    [this.#lastName, this.#last, this.#savedAuth] = [name, at, [auth, due.auth]];
+    if (due.reason !== "auth") return;
+    this.#authSnapshotMs = due.sinceMs;
+    this.#authRefilledMs = Math.max(this.#authRefilledMs, due.sinceMs) + AUTH_INTERVAL_MS;
+  }
+
+  #reason(now: Instant): Due["reason"] | undefined {
+    if (now.monotonicMs - this.#last.monotonicMs >= this.#intervalMs) return "interval";
+    // A restore by time needs a snapshot that is dated before that time.
+    if (now.wallMs < this.#last.wallMs - CLOCK_STEP_MS) return "clock";
+    return this.#isAuthDue(now.monotonicMs) ? "auth" : undefined;
+  }
+
+  /** The first change of a burst gets a snapshot at once, and the others when they pause. */
+  #isAuthDue(nowMs: number): boolean {
+    const observed = this.#observed;
+    if (observed === undefined || observed.sentMs < this.#last.monotonicMs || this.#isSaved(observed.auth))
+      return false;
+    if (this.#authRefilledMs - nowMs > (AUTH_BURST - 1) * AUTH_INTERVAL_MS) return false;
+    return observed.isSettled || nowMs - this.#authSnapshotMs >= AUTH_INTERVAL_MS;
+  }
+
+  #isSaved(auth: AuthState): boolean {
+    return this.#savedAuth.some((saved) => isSameAuth(auth, saved));
+  }
+}
+
+/**
+ * A restore uses the last snapshot of a revision, by the times in their names. So one with other users must be dated
+ * after `last`, even if the clock was set back. The result is never before the real time of the snapshot.
+ */
+export function timeForName({ revision, auth, at }: TakenSnapshot, last: SavedSnapshot | undefined): number {
+  const mustFollow = last?.revision === revision && !isSameAuth(auth, last.auth);
+  return mustFollow ? Math.max(at.wallMs, last.timeMs + 1) : at.wallMs;
+}
+
+function isSameAuth(a: AuthState, b: AuthState | undefined): boolean {
+  return a.enabled === b?.enabled && a.revision === b.revision;
+}

@@ -1,0 +1,53 @@
+/** Starts the backups of tests, and names the servers that they run against. */
+import type { TestContext } from "node:test";
+import { type Client, type ClientOptions, connect } from "@quorate/client";
+import { ETCD_RELEASES, type LabCluster, urlOf } from "@quorate/harness";
+import { tempFolder, until } from "@quorate/testkit";
+import { type BackupOptions, type RunningBackup, startBackup } from "../run/node-backup.ts";
+
+export const FLAGS: readonly string[] = ["--heartbeat-interval=20", "--election-timeout=200"];
+
+type Server = {
+  readonly name: string;
+  readonly lab: { readonly program?: readonly string[] };
+  readonly skip: string | boolean;
+};
+
+export const SERVERS: readonly Server[] = [
+  { name: "Quorate", lab: {}, skip: false },
+  ...ETCD_RELEASES.filter(({ minor }) => minor !== "3.6").map(({ minor, program, skip }) => ({
+    name: `etcd ${minor}`,
+    lab: { program },
+    skip,
+  })),
+];
+
+export type TestBackup = {
+  readonly backup: RunningBackup;
+  readonly dir: string;
+  readonly lines: readonly string[];
+  /** Resolves when it has reported such a line. */
+  readonly reports: (pattern: RegExp) => Promise<void>;
+};
+
+export function clientOf(cluster: LabCluster, options: Partial<ClientOptions> = {}): Promise<Client> {
+  const endpoints = [urlOf(cluster.members[0]!.place.clientPort)];
+  return connect({ endpoints, timeoutMs: 60_000, connectTimeoutMs: 60_000, ...options });
+}
+
+/** In a new folder, unless `options` name one. It is stopped after the test. */
+export async function runBackup(
+  t: TestContext,
+  client: Client,
+  options: Partial<BackupOptions> = {},
+): Promise<TestBackup> {
+  const [dir, lines] = [options.dir ?? tempFolder(), [] as string[]];
+  const backup = await startBackup({ client, dir, report: (line) => lines.push(line), ...options });
+  t.after(() => backup.stop().catch(() => {}));
+  const reports = (pattern: RegExp): Promise<void> =>
+    until(
+      () => lines.some((line) => pattern.test(line)),
+      () => `${pattern} in ${JSON.stringify(lines)}`,
+    );
+  return { backup, dir, lines, reports };
+}
