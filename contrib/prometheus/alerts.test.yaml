@@ -144,4 +144,116 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Changes were compacted before they were saved, so some revisions cannot be restored.
+              summary: Changes were compacted before they were saved, or were too large to send, so some revisions cannot be restored.
+  # A gap before the first scrape.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_backup_gaps_total', values: 1x70 }
+      - { series: 'quorate_backup_gap_age_seconds', values: 5+60x70 }
+    alert_rule_test:
+      - { alertname: QuorateBackupGap, eval_time: 61m }
+      - alertname: QuorateBackupGap
+        eval_time: 0m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: Changes were compacted before they were saved, or were too large to send, so some revisions cannot be restored.
+  # A process that keeps exiting.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_backup_age_seconds', values: 900 stale _ _ 900 stale _ _ 900 stale }
+    alert_rule_test:
+      - { alertname: QuorateBackupBehind, eval_time: 4m }
+      - alertname: QuorateBackupBehind
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: The newest state that can be restored is more than a minute old.
+  # The backup's clock is ahead.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_backup_last_snapshot_timestamp_seconds', values: 1e9x70 }
+      - { series: 'quorate_backup_snapshot_age_seconds', values: 0+60x70 }
+      - { series: 'quorate_backup_snapshot_interval_seconds', values: 600x70 }
+    alert_rule_test:
+      - { alertname: QuorateBackupSnapshotOld, eval_time: 50m }
+      - alertname: QuorateBackupSnapshotOld
+        eval_time: 52m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: The last full snapshot is older than two intervals.
+  # The target of one of two backups is down.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_backup_age_seconds{job="j",instance="a"}', values: 1x30 }
+      - { series: 'quorate_backup_age_seconds{job="j",instance="b"}', values: 1x9 stale }
+      - { series: 'up{job="j",instance="b"}', values: 1x9 0x20 }
+    alert_rule_test:
+      - { alertname: QuorateBackupDown, eval_time: 19m }
+      - alertname: QuorateBackupDown
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: j }
+            exp_annotations:
+              summary: A backup process that reported metrics within the last day no longer does.
+  # Job a has lost its target, and job b has got another.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_backup_age_seconds{job="a",instance="1"}', values: 1x9 stale }
+      - { series: 'quorate_backup_age_seconds{job="b",instance="2"}', values: 1x4 stale }
+      - { series: 'quorate_backup_age_seconds{job="b",instance="3"}', values: _x5 1x30 }
+    alert_rule_test:
+      - { alertname: QuorateBackupDown, eval_time: 19m }
+      - alertname: QuorateBackupDown
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: a }
+            exp_annotations:
+              summary: A backup process that reported metrics within the last day no longer does.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_backup_auth_age_seconds', values: 1x9 301+60x20 }
+    alert_rule_test:
+      - { alertname: QuorateBackupAuthBehind, eval_time: 24m }
+      - alertname: QuorateBackupAuthBehind
+        eval_time: 26m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: A restore may lack changes to users and roles, or have auth disabled.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_backup_failing_tasks', values: 1x20 }
+    alert_rule_test:
+      - { alertname: QuorateBackupFailing, eval_time: 14m }
+      - alertname: QuorateBackupFailing
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: The backup cannot save changes, take a snapshot, read the auth status or remove old files. Its log says why.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_backup_missing_revisions', values: 0x9 5x5 }
+      - { series: 'quorate_backup_damaged_files', values: 0x15 }
+    alert_rule_test:
+      - { alertname: QuorateBackupFilesLost, eval_time: 9m }
+      - alertname: QuorateBackupFilesLost
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: Files of the backup are missing or damaged. `quorate backup verify` names them.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_backup_missing_revisions', values: 0x5 }
+      - { series: 'quorate_backup_damaged_files', values: 1x5 }
+    alert_rule_test:
+      - alertname: QuorateBackupFilesLost
+        eval_time: 0m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: Files of the backup are missing or damaged. `quorate backup verify` names them.

@@ -64,20 +64,56 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No backup process reports metrics.
+      - alert: QuorateBackupDown
+        # One of several backups: its target is down, or its job has no target any more.
+        expr: >-
+          (
+            count by (job) (up == 0 and last_over_time(quorate_backup_age_seconds[1d]))
+            or count by (job) (last_over_time(quorate_backup_age_seconds[1d])) unless on (job) quorate_backup_age_seconds
+          ) and on () quorate_backup_age_seconds
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: A backup process that reported metrics within the last day no longer does.
+      # These rules use gauges, which need no earlier scrape and no agreement between clocks. With last_over_time they
+      # also fire for a process that keeps exiting, and so is scraped only now and then.
       - alert: QuorateBackupBehind
-        expr: quorate_backup_age_seconds > 60
+        expr: last_over_time(quorate_backup_age_seconds[15m]) > 60
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: The newest state that can be restored is more than a minute old.
       - alert: QuorateBackupSnapshotOld
-        expr: time() - quorate_backup_last_snapshot_timestamp_seconds > 2 * quorate_backup_snapshot_interval_seconds
+        # The timestamp is for a backup of a release without the age.
+        expr: >-
+          last_over_time(quorate_backup_snapshot_age_seconds[15m])
+          > 2 * last_over_time(quorate_backup_snapshot_interval_seconds[15m])
+          or (time() - quorate_backup_last_snapshot_timestamp_seconds > 2 * quorate_backup_snapshot_interval_seconds
+          unless quorate_backup_snapshot_age_seconds)
         for: 30m
         labels: { severity: warning }
         annotations:
           summary: The last full snapshot is older than two intervals.
-      - alert: QuorateBackupGap
-        expr: increase(quorate_backup_gaps_total[1h]) > 0
+      - alert: QuorateBackupAuthBehind
+        expr: last_over_time(quorate_backup_auth_age_seconds[15m]) > 300
+        for: 15m
         labels: { severity: warning }
         annotations:
-          summary: Changes were compacted before they were saved, so some revisions cannot be restored.
+          summary: A restore may lack changes to users and roles, or have auth disabled.
+      - alert: QuorateBackupFailing
+        expr: last_over_time(quorate_backup_failing_tasks[15m]) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The backup cannot save changes, take a snapshot, read the auth status or remove old files. Its log says why.
+      - alert: QuorateBackupGap
+        # The counter is for a backup of a release without the gauge.
+        expr: quorate_backup_gap_age_seconds < 3600 or increase(quorate_backup_gaps_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Changes were compacted before they were saved, or were too large to send, so some revisions cannot be restored.
+      - alert: QuorateBackupFilesLost
+        expr: quorate_backup_missing_revisions > 0 or quorate_backup_damaged_files > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Files of the backup are missing or damaged. `quorate backup verify` names them.
