@@ -148,8 +148,8 @@ tests:
   # A gap before the first scrape.
   - interval: 1m
     input_series:
-      - { series: 'quorate_backup_gaps_total', values: 1x70 }
-      - { series: 'quorate_backup_gap_age_seconds', values: 5+60x70 }
+      - { series: "quorate_backup_gaps_total", values: 1x70 }
+      - { series: "quorate_backup_gap_age_seconds", values: 5+60x70 }
     alert_rule_test:
       - { alertname: QuorateBackupGap, eval_time: 61m }
       - alertname: QuorateBackupGap
@@ -161,7 +161,7 @@ tests:
   # A process that keeps exiting.
   - interval: 1m
     input_series:
-      - { series: 'quorate_backup_age_seconds', values: 900 stale _ _ 900 stale _ _ 900 stale }
+      - { series: "quorate_backup_age_seconds", values: 900 stale _ _ 900 stale _ _ 900 stale }
     alert_rule_test:
       - { alertname: QuorateBackupBehind, eval_time: 4m }
       - alertname: QuorateBackupBehind
@@ -173,9 +173,9 @@ tests:
   # The backup's clock is ahead.
   - interval: 1m
     input_series:
-      - { series: 'quorate_backup_last_snapshot_timestamp_seconds', values: 1e9x70 }
-      - { series: 'quorate_backup_snapshot_age_seconds', values: 0+60x70 }
-      - { series: 'quorate_backup_snapshot_interval_seconds', values: 600x70 }
+      - { series: "quorate_backup_last_snapshot_timestamp_seconds", values: 1e9x70 }
+      - { series: "quorate_backup_snapshot_age_seconds", values: 0+60x70 }
+      - { series: "quorate_backup_snapshot_interval_seconds", values: 600x70 }
     alert_rule_test:
       - { alertname: QuorateBackupSnapshotOld, eval_time: 50m }
       - alertname: QuorateBackupSnapshotOld
@@ -214,7 +214,7 @@ tests:
               summary: A backup process that reported metrics within the last day no longer does.
   - interval: 1m
     input_series:
-      - { series: 'quorate_backup_auth_age_seconds', values: 1x9 301+60x20 }
+      - { series: "quorate_backup_auth_age_seconds", values: 1x9 301+60x20 }
     alert_rule_test:
       - { alertname: QuorateBackupAuthBehind, eval_time: 24m }
       - alertname: QuorateBackupAuthBehind
@@ -225,7 +225,7 @@ tests:
               summary: A restore may lack changes to users and roles, or have auth disabled.
   - interval: 1m
     input_series:
-      - { series: 'quorate_backup_failing_tasks', values: 1x20 }
+      - { series: "quorate_backup_failing_tasks", values: 1x20 }
     alert_rule_test:
       - { alertname: QuorateBackupFailing, eval_time: 14m }
       - alertname: QuorateBackupFailing
@@ -236,8 +236,8 @@ tests:
               summary: The backup cannot save changes, take a snapshot, read the auth status or remove old files. Its log says why.
   - interval: 1m
     input_series:
-      - { series: 'quorate_backup_missing_revisions', values: 0x9 5x5 }
-      - { series: 'quorate_backup_damaged_files', values: 0x15 }
+      - { series: "quorate_backup_missing_revisions", values: 0x9 5x5 }
+      - { series: "quorate_backup_damaged_files", values: 0x15 }
     alert_rule_test:
       - { alertname: QuorateBackupFilesLost, eval_time: 9m }
       - alertname: QuorateBackupFilesLost
@@ -248,8 +248,8 @@ tests:
               summary: Files of the backup are missing or damaged. `quorate backup verify` names them.
   - interval: 1m
     input_series:
-      - { series: 'quorate_backup_missing_revisions', values: 0x5 }
-      - { series: 'quorate_backup_damaged_files', values: 1x5 }
+      - { series: "quorate_backup_missing_revisions", values: 0x5 }
+      - { series: "quorate_backup_damaged_files", values: 1x5 }
     alert_rule_test:
       - alertname: QuorateBackupFilesLost
         eval_time: 0m
