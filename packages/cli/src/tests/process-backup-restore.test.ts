@@ -50,10 +50,10 @@ for (const source of ["Quorate", "etcd"]) {
       for (let i = 0; i < 60; i++) await writes.write();
       await db.put("app/old", "in the snapshot", { ttl: 3_000 });
       await db.auth.users.add("root", "secret");
+      await db.auth.users.add("late", "secret");
       first = await revisionOf(db);
       const backup = await startBackup({ client: db, dir });
       await backup.saved(first);
-      await db.auth.users.add("late", "secret");
       for (let i = 0; i < 60; i++) await writes.write();
       [endedLease, liveLease] = [(await db.leases.grant(1_000)).lease, (await db.leases.grant(2_000)).lease];
       await db.put("app/ended", "1", { lease: endedLease });
@@ -109,7 +109,7 @@ for (const source of ["Quorate", "etcd"]) {
       for (const endpoint of urlsOf(target)) assert.equal((await client.maintenance.hashKV({ endpoint })).hash, hash);
       assert.deepEqual(await detachedKeys(client), []);
       assert.equal((await client.leases.get(endedLease)).grantedTtl, 1_000);
-      assert.deepEqual(await client.auth.users.list(), ["root"]);
+      assert.deepEqual(await client.auth.users.list(), ["late", "root"]);
       await client.leases.revoke(liveLease);
       assert.equal(await client.get("app/live"), undefined);
     });
