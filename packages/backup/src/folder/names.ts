@@ -27,7 +27,7 @@ export type Extent = Span & { readonly fromMs: number; readonly toMs: number };
 /** A file of the change log. The `bytes` of an open one are those of its complete blocks. */
 export type Segment = File & Extent & { readonly sequence: number; readonly isOpen: boolean };
 
-/** Revisions that the cluster compacted before they were saved, or could not send. `timeMs` is when that was noticed. */
+/** Revisions that the cluster compacted too early, or could not send. `timeMs` is when that was noticed. */
 export type Gap = Span & { readonly name: string; readonly timeMs: number };
 
 export type NamedFile = { readonly history: string } & (

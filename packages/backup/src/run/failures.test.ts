@@ -20,6 +20,13 @@ describe("backup/failures", () => {
     assert.deepEqual([reports, task.total], [[false, false, true], 8]);
   });
 
+  it("logs another cause at once, up to a bound", () => {
+    const task = new TaskFailures(1_000);
+    const messages = ["1.5 MB free", "2 MB free", "a", "3 MB free", "b", "c", "d", "e"];
+    const logged = messages.filter((message) => task.failed(new Error(message), 0).shouldReport);
+    assert.deepEqual(logged, ["1.5 MB free", "a", "b", "c", "d"]);
+  });
+
   it("counts an interruption that follows another soon, or without any work in between", () => {
     const task = new TaskFailures(1_000);
     const afterWork = (ms: number): boolean => {

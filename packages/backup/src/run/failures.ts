@@ -1,8 +1,11 @@
 /** Counts the failures of one task, and decides when it is repeated and what is logged. Times are monotonic. */
+import { messageOf } from "@quorate/base";
 import { NEVER } from "./clock.ts";
 
 const FIRST_RETRY_MS = 250;
+/** Within this time each cause is logged once, up to `MAX_CAUSES`. */
 const REPORT_INTERVAL_MS = 60_000;
+const MAX_CAUSES = 5;
 /** A task that fails again within this time has not recovered, even if it did some work in between. */
 const RECOVERY_MS = 5_000;
 
@@ -18,6 +21,7 @@ export class TaskFailures {
   #isFailing = false;
   #failedMs = NEVER;
   #reportedMs = NEVER;
+  readonly #reportedCauses = new Set<string>();
   #isReported = false;
   #interruptedMs = NEVER;
   #isInterrupted = false;
@@ -49,8 +53,8 @@ export class TaskFailures {
     this.#total++;
     this.#isFailing = true;
     this.#failedMs = nowMs;
-    const shouldReport = nowMs - this.#reportedMs >= REPORT_INTERVAL_MS;
-    if (shouldReport) [this.#reportedMs, this.#isReported] = [nowMs, true];
+    const shouldReport = this.#isNewCause(error, nowMs);
+    this.#isReported ||= shouldReport;
     return { retryMs: Math.min(FIRST_RETRY_MS * 2 ** this.#inSequence++, this.#maxRetryMs), shouldReport };
   }
 
@@ -68,5 +72,17 @@ export class TaskFailures {
     this.#isFailing = this.#isReported = this.#isInterrupted = false;
     this.#stalls = 0;
     return shouldReport;
+  }
+
+  /** Messages that differ only in numbers, such as the free space, have the same cause. */
+  #isNewCause(error: unknown, nowMs: number): boolean {
+    const [causes, cause] = [this.#reportedCauses, messageOf(error).replaceAll(/[\d.]+/g, "")];
+    if (nowMs - this.#reportedMs >= REPORT_INTERVAL_MS) {
+      causes.clear();
+      this.#reportedMs = nowMs;
+    }
+    if (causes.has(cause) || causes.size === MAX_CAUSES) return false;
+    causes.add(cause);
+    return true;
   }
 }

@@ -147,7 +147,7 @@ export class FolderWriter {
     });
   }
 
-  /** Finishes the segment first, so that the finished files alone have no hole before the snapshot. Returns its name. */
+  /** Returns its name. Finishes the segment first, so that the finished files alone have no hole before it. */
   addSnapshot(revision: number, timeMs: number): Promise<string> {
     return this.#inTurn(async () => {
       await this.#finishSegment();

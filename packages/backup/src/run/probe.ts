@@ -4,7 +4,7 @@ import type { Client } from "@quorate/client";
 import { KVService, LeaseService, newRangeRequest } from "@quorate/proto";
 import { BackupError } from "../errors.ts";
 import type { Mark } from "../folder/block.ts";
-import { now } from "./node-clock.ts";
+import { now } from "./now.ts";
 
 /** `clusterId` is 0 if a proxy has left it out. `monotonicMs` is when it was sent. */
 export type Probe = Mark & { readonly clusterId: bigint; readonly monotonicMs: number };
@@ -30,7 +30,7 @@ export async function isCompacted(client: Client, revision: number, signal: Abor
   }
 }
 
-/** Undefined if the lease has ended. Not `leases.get`, which also says so of one that has expired and still has keys. */
+/** Undefined if the lease has ended. `leases.get` also says so of one that has expired and still has keys. */
 export async function grantedTtl(client: Client, lease: bigint): Promise<number | undefined> {
   const { grantedTTL } = await client.call(LeaseService.leaseTimeToLive, { ID: lease, keys: false });
   return grantedTTL > 0 ? grantedTTL : undefined;
