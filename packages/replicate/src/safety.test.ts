@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Prng, silentLogger } from "@quorate/base";
-import { MessageType } from "@quorate/proto";
+import { MessageType, newHardState } from "@quorate/proto";
 import { jsonCodec } from "./codec.ts";
 import { CommandIds, MAX_COMMAND_IDS } from "./command-ids.ts";
 import { Rejection } from "./errors.ts";
@@ -18,6 +18,15 @@ async function assertFails(cluster: Cluster, id: number, expected: object): Prom
   assert.throws(() => {
     if (end.reason === "failed") throw end.error;
   }, expected);
+}
+
+/** Bounds the messages: a leader and a replica that can never follow it would exchange them without time passing. */
+async function assertEnd(cluster: Cluster, ids: readonly number[]): Promise<void> {
+  let left = 5_000;
+  cluster.world.filter = (m) => (left-- > 0 ? m : undefined);
+  await cluster.wait(2_000);
+  const running = ids.filter((id) => cluster.at(id).status() !== undefined);
+  assert.deepEqual(running, []);
 }
 
 /** Does not know the word "new". */
@@ -273,6 +282,54 @@ describe("replicate/membership changes", () => {
     await assertFails(cluster, 4, { code: "BadOption", message: /start it with join: true$/ });
     await cluster.join(4);
     assert.equal(await cluster.say(4, "b"), "a b");
+  });
+
+  describe("when replicas without join meet each other before the leader", () => {
+    const listing = (count: number) => ({
+      members: Object.fromEntries(Array.from({ length: count }, (_, i) => [i + 1, url(i + 1)])),
+    });
+
+    /** The cluster adds replicas up to `count`. Those in `late` list them all, and at first reach only each other. */
+    async function race(late: readonly number[], count: number): Promise<Cluster> {
+      const cluster = await Cluster.of(ALL.filter((id) => !late.includes(id)));
+      await cluster.say(1, "a");
+      for (let id = 4; id <= count; id++) await cluster.world.until(cluster.at(1).addMember(id, url(id)));
+      cluster.world.filter = (m) => (late.includes(Number(m.from)) === late.includes(Number(m.to)) ? m : undefined);
+      for (const id of late) await cluster.start(id, listing(count));
+      await cluster.wait(500);
+      await assertEnd(cluster, late);
+      return cluster;
+    }
+
+    for (const [who, late, count] of [
+      ["an added replica and a slow first member", [3, 4], 4],
+      ["two added replicas", [4, 5], 5],
+      ["a slow first member alone", [3], 4],
+    ] as const) {
+      it(`refuses ${who} before anything is written`, async () => {
+        const cluster = await race(late, count);
+        for (const id of late) {
+          await assertFails(cluster, id, { code: "BadOption", message: /start it with join: true$/ });
+          await cluster.start(id, { ...listing(count), join: true });
+          assert.equal(await cluster.wordsAt(id), "a");
+        }
+      });
+    }
+  });
+
+  it("ends a replica whose log begins with other first members than the leader's", async () => {
+    const members = { ...MEMBERS, 4: url(4) };
+    const other = await Cluster.of([2, 3, 4], { members });
+    await other.say(4, "x");
+    const { entries } = (await (other.world.disks.get(4) as Disk).open(undefined as never)).restored;
+    const cluster = await Cluster.of(ALL);
+    await cluster.world.until(cluster.at(1).addMember(4, url(4)));
+    const disk = new Disk();
+    await (await disk.open(undefined as never)).save(newHardState({ term: 1, commit: 4 }), entries.slice(0, 4), true);
+    cluster.world.disks.set(4, disk);
+    await cluster.start(4, { members });
+    await assertEnd(cluster, [4]);
+    await assertFails(cluster, 4, { code: "BadOption", message: /began with other first members.*under a new id/ });
   });
 });
 

@@ -12,6 +12,7 @@ import type { MemoryStorage } from "@quorate/raft";
 import { ReplicaError } from "../errors.ts";
 import { type Members, votersOf } from "../members.ts";
 import type { Host, ReplicaStorage } from "../ports.ts";
+import { contradictsFirstMembers, firstMembersIn, listOf } from "./first-members.ts";
 import { type Difference, Outcomes } from "./outcomes.ts";
 import { byText, PeerStore } from "./peer-store.ts";
 import { isFromLegacy, type PeerRecord, type PeerStatus, type StartCheck, statusIn, statusMessage } from "./status.ts";
@@ -56,7 +57,11 @@ export class PeerView {
   readonly #store: PeerStore;
   readonly #acks: PeerAckTracker;
   readonly #peers = new Map<bigint, Peer>();
+  /** Peers whose different first members were logged. */
+  readonly #warned = new Set<bigint>();
   readonly #startCommit: number;
+  /** The first members, if this run began with an empty log and without `join`. */
+  readonly #foundsWith: string | undefined;
   #isFounding: boolean;
   #presumesLegacy: boolean;
   #isStopped = false;
@@ -68,10 +73,11 @@ export class PeerView {
     this.#acks = new PeerAckTracker(deps.log);
     this.#startCommit = deps.storage.restored.hardState.commit;
     this.#isFounding = deps.isFounding;
+    this.#foundsWith = deps.isFounding ? listOf(deps.members().urls.keys()) : undefined;
     this.#presumesLegacy = this.#store.isUpgraded;
   }
 
-  /** True until a peer has accepted this replica as one of the first members. Nothing may be saved before that. */
+  /** True until peers have accepted this replica as one of the first members. Nothing may be saved before that. */
   get isFounding(): boolean {
     return this.#isFounding;
   }
@@ -104,6 +110,11 @@ export class PeerView {
       return false;
     }
     if (isFromLegacy(message)) this.#noteLegacy(from, peer);
+    if (peer.hasAccepted && contradictsFirstMembers(message, this.#deps.log)) {
+      const problem = `began with other first members than the cluster that replica ${from} leads`;
+      this.#fail("BadOption", `replica ${this.#deps.id} ${problem}; ${REPLACE_IT}, with join: true`);
+      return false;
+    }
     this.#acks.note(message);
     if (peer.hasAccepted) peer.heardAtMs = this.#deps.host.now();
     return peer.hasAccepted;
@@ -152,6 +163,7 @@ export class PeerView {
     peer.isStatusDue = true;
     if (isNewRun) this.#deps.host.nextTurn(() => this.#sendDue(peer));
     if (!peer.hasAccepted && status.startCheck?.run === this.#run) this.#applyStartCheck(id, peer, status.startCheck);
+    if (this.#isFounding && peer.hasAccepted && !this.#isStopped) this.#considerFounding(id, status);
     if (peer.startCheck === undefined || peer.startCheck.problem !== undefined) return;
     peer.heardAtMs = this.#deps.host.now();
     this.#learn(id, status);
@@ -187,7 +199,29 @@ export class PeerView {
       return this.#fail("LostData", `${self} has lost data: ${regression}; put its newest data back, or ${REPLACE_IT}`);
     }
     peer.hasAccepted = true;
-    this.#isFounding = false;
+  }
+
+  /**
+   * Ends the wait once a peer has begun with the same members, or most of them are about to. One that merely lists this
+   * replica is no evidence: it may have been added too, or have started late with the list of today's members.
+   */
+  #considerFounding(id: bigint, { isFounding, firstMembers }: PeerStatus): void {
+    const own = this.#firstMembers();
+    if (firstMembers !== undefined && firstMembers !== own) {
+      const problem = `replica ${this.#deps.id} lists ${own} as the first members, and replica ${id} lists ${firstMembers}`;
+      if (!isFounding) this.#fail("BadOption", `${problem}; list the same ones, or start it with join: true`);
+      else if (!this.#warned.has(id)) this.#deps.logger.warn(`${problem}; they cannot start a cluster together`);
+      this.#warned.add(id);
+      return;
+    }
+    const agreeing = [...this.#peers.values()].filter(
+      ({ hasAccepted, status }) => hasAccepted && (status?.firstMembers ?? own) === own,
+    );
+    this.#isFounding = isFounding && 2 * (agreeing.length + 1) <= this.#deps.members().urls.size;
+  }
+
+  #firstMembers(): string | undefined {
+    return this.#foundsWith ?? firstMembersIn(this.#deps.log);
   }
 
   /** Finds an old copy of the storage, which has the right id. */
@@ -298,6 +332,7 @@ export class PeerView {
       startedEmpty,
       isDurable: isPersistent || log.lastIndex() > 0,
       isFounding: this.#isFounding,
+      firstMembers: this.#isFounding || status?.isFounding ? this.#firstMembers() : undefined,
       version,
       applied,
       acceptsStreams,

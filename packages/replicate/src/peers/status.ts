@@ -47,6 +47,8 @@ export type PeerStatus = {
   readonly isDurable: boolean;
   /** The sender is about to write the first entries of a new cluster. */
   readonly isFounding: boolean;
+  /** The members that it is about to write, or has written, as `listOf` gives them. Missing if it cannot tell. */
+  readonly firstMembers?: string | undefined;
   readonly version: number;
   readonly applied: number;
   readonly acceptsStreams: boolean;

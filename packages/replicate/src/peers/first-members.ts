@@ -1,0 +1,34 @@
+/**
+ * Compares the members that replicas began their cluster with. Each first member writes them as the first entries of
+ * its log, in term 1, and counts them as committed. So a replica that wrote another list can never follow the others.
+ */
+import { type Message, MessageType } from "@quorate/proto";
+import { confChangeOfEntry, type MemoryStorage } from "@quorate/raft";
+
+/** No leader is elected in this term. */
+const BOOTSTRAP_TERM = 1;
+
+/** The sorted ids, as one text. */
+export function listOf(ids: Iterable<bigint>): string {
+  return [...ids].sort((a, b) => Number(a - b)).join(", ");
+}
+
+/** Undefined if the log no longer has its first entries. */
+export function firstMembersIn(log: MemoryStorage): string | undefined {
+  const ids: bigint[] = [];
+  for (let index = 1; isBootstrapEntry(log, index); index++) {
+    const [entry] = log.entries(index, index + 1, Number.POSITIVE_INFINITY);
+    const change = entry && confChangeOfEntry(entry);
+    if (change?.kind === "v1") ids.push(change.change.nodeId);
+  }
+  return ids.length === 0 ? undefined : listOf(ids);
+}
+
+/** Whether a leader has an entry of its own where this log has a first member. */
+export function contradictsFirstMembers({ type, index, logTerm }: Message, log: MemoryStorage): boolean {
+  return type === MessageType.MsgApp && logTerm > BOOTSTRAP_TERM && isBootstrapEntry(log, index);
+}
+
+function isBootstrapEntry(log: MemoryStorage, index: number): boolean {
+  return index >= log.firstIndex() && index <= log.lastIndex() && log.term(index) === BOOTSTRAP_TERM;
+}
