@@ -5,17 +5,18 @@ import { pathToFileURL } from "node:url";
 import { dispatch } from "./dispatch.ts";
 import { runCached } from "./node-cached-program.ts";
 import { nameProcess } from "./node-process-name.ts";
+import { relaunchWith } from "./node-relaunch.ts";
 
 /** These do not connect. */
 const LOCAL = /^(--help|-h|help|version|completion|dev)$/;
 
-/** `prepare` is called before any program but a client command, and may replace the process. */
-export function launch(prepare?: () => void): void {
+/** `nodeFlags` gives the flags that any program but a client command should run with. */
+export function launch(nodeFlags?: () => readonly string[]): void {
   const { program, words } = dispatch(process.argv.slice(2));
   const main = join(import.meta.dirname, `${program}-main`);
   // A client command names its process itself, without passwords.
   if (program !== "ctl") {
-    prepare?.();
+    if (nodeFlags !== undefined) relaunchWith(nodeFlags());
     nameProcess();
     process.argv.splice(2, words.length, ...words);
   }

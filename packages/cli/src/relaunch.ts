@@ -1,0 +1,30 @@
+/** Decides whether the installed command replaces its process to get Node's flags for a member, and with which flags. */
+
+export type Launched = {
+  readonly execArgv: readonly string[];
+  readonly nodeOptions: string;
+  /** What each descriptor after standard error refers to, if `execve` would close it. */
+  readonly descriptors: readonly string[];
+};
+
+/** Returns the flags of the new process, or undefined to continue in this one. The user's own flags take precedence. */
+export function relaunchFlags(wanted: readonly string[], launched: Launched): string[] | undefined {
+  const { execArgv, nodeOptions, descriptors } = launched;
+  const given = [...nodeOptions.split(/\s+/), ...execArgv].map(nameOf);
+  const missing = wanted.filter((flag) => !given.includes(nameOf(flag)));
+  const hasInspector = given.some((name) => /^--inspect(-brk|-wait)?$/.test(name));
+  if (missing.length === 0 || hasInspector || hasInherited(descriptors)) return undefined;
+  return [...missing, ...execArgv];
+}
+
+function nameOf(flag: string): string {
+  return flag.replace(/=.*|"/gs, "").replaceAll("_", "-");
+}
+
+/** Node's own descriptors are its event queues, /dev/null, and pipes of which it has both ends. */
+function hasInherited(descriptors: readonly string[]): boolean {
+  return descriptors.some((target) => {
+    if (target.startsWith("pipe:")) return descriptors.indexOf(target) === descriptors.lastIndexOf(target);
+    return !target.startsWith("anon_inode:") && target !== "/dev/null";
+  });
+}
