@@ -12,6 +12,7 @@ import { withConstants } from "./package/constants.ts";
 import { bundleDashboard } from "./package/dashboard-bundle.ts";
 import { entryDeclarations, standaloneDeclarations } from "./package/declarations.ts";
 import { withPlainFields } from "./package/fields.ts";
+import { PROGRAM_GUARD, requiring, withLibraryGuard } from "./package/node-guard.ts";
 import { buildPlaygroundPage } from "./package/playground-page.ts";
 import { replaceFolder } from "./package/replace-folder.ts";
 
@@ -92,7 +93,7 @@ const { outputFiles: forJest } = await build({
   write: false,
 });
 const commonJs = Object.keys(libraries).map((name) => {
-  const text = name === "client" ? forJest[0]!.text : `module.exports = require("./${name}.js");\n`;
+  const text = name === "client" ? forJest[0]!.text : requiring(`./${name}.js`);
   return [`${name}.cjs`, text] as const;
 });
 
@@ -117,6 +118,8 @@ replaceFolder(
 function tuned(name: string, bundle: string): string {
   const isOfMember = name === "server-main" || threads.some(([thread]) => thread === name);
   const text = withLazyBuiltins(withConstants(isOfMember ? withPlainFields(bundle) : bundle, sources));
+  if (name in libraries) return withLibraryGuard(text);
+  if (name === "quorate" || name === "raftexample") return PROGRAM_GUARD + text;
   // commander is CommonJS, and requires Node's modules.
   return name === "backup-main" ? `const require = process.getBuiltinModule;\n${text}` : text;
 }

@@ -6,6 +6,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type BuildOptions, build } from "esbuild";
+import { PROGRAM_GUARD } from "./node-guard.ts";
 
 /** Loaded on first use: most commands need neither TLS nor compression nor child processes. */
 const LAZY = /^node:(tls|crypto|zlib|dns\/promises|os|child_process)$/;
@@ -20,7 +21,7 @@ const require = (name) =>
 export async function bundleCommands(root: string, compiled: (name: string) => string): Promise<[string, string][]> {
   const asScript = { banner: { js: SCRIPT_START }, footer: { js: "})" }, minify: true, lineLimit: 200 };
   return [
-    ["launch.cjs", await bundle(compiled("node-launch"))],
+    ["launch.cjs", await bundle(compiled("node-launch"), { banner: { js: `"use strict";\n${PROGRAM_GUARD}` } })],
     ["ctl-main.script.js", await bundle(compiled("ctl-main"), asScript)],
     ["commander.LICENSE", readFileSync(join(root, "node_modules/commander/LICENSE"), "utf8")],
   ];

@@ -1,0 +1,30 @@
+/**
+ * The first lines of the package's files, which name the versions of Node that it needs. They test for the feature that
+ * the file uses, so whatever can run it still does: an older Node that has the feature, Bun and Deno.
+ */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+const { engines } = JSON.parse(readFileSync(join(import.meta.dirname, "../../../package.json"), "utf8"));
+const MESSAGE = `"Quorate needs Node.js ${engines.node}, and this is " + process.version + "; install Node.js 24"`;
+const IS_TOO_OLD = "process.getBuiltinModule === undefined";
+
+/** For a command: one line, without a stack trace. */
+export const PROGRAM_GUARD: string = `if (${IS_TOO_OLD}) { console.error(${MESSAGE}); process.exit(1); }\n`;
+
+/** Guards a library if it loads any of Node's modules. Others also run in a browser. */
+export function withLibraryGuard(bundle: string): string {
+  if (!bundle.includes("process.getBuiltinModule(")) return bundle;
+  return `if (${IS_TOO_OLD}) throw new Error(${MESSAGE});\n${bundle}`;
+}
+
+/** A CommonJS file that exports an ES module. */
+export function requiring(path: string): string {
+  return `try {
+  module.exports = require("${path}");
+} catch (cause) {
+  if (cause.code !== "ERR_REQUIRE_ESM" || process.features.require_module) throw cause;
+  throw Object.assign(new Error(${MESSAGE}, { cause }), { code: cause.code });
+}
+`;
+}
