@@ -1,7 +1,8 @@
 /** `npm run bench:etcd`: puts the same loads on etcd and on Quorate in turns, and reports ratios. See docs/benchmarks.md. */
-import { mkdtempSync, statfsSync, writeFileSync } from "node:fs";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freeBytesNow } from "@quorate/storage";
 import { type Baseline, SCENARIOS } from "./catalogue.ts";
 import { chartPage } from "./chart.ts";
 import { removeFolder } from "./cluster.ts";
@@ -35,8 +36,7 @@ function findBaseline(baseline: Baseline, ours: System): System | undefined {
 }
 
 function fitToDisk(scale: Scale, folder: string): Scale {
-  const { bavail, bsize } = statfsSync(folder);
-  const scaleGb = Math.floor((bavail * bsize) / DISK_FACTOR / 1e8) / 10;
+  const scaleGb = Math.floor(freeBytesNow(folder) / DISK_FACTOR / 1e8) / 10;
   if (scaleGb >= scale.scaleGb) return scale;
   if (scaleGb === 0) throw new PlainError(`the disk of ${folder} is full`);
   log(`note: the disk is too small for ${scale.scaleGb} GB; using ${scaleGb} GB`);

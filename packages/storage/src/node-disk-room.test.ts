@@ -1,15 +1,62 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import fs, { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, it } from "node:test";
+import { describe, it, type TestContext } from "node:test";
+import { skipWithoutLinux } from "@quorate/testkit";
 import { hasRoomFor, judgeDiskRoom, LOW_DISK_BYTES } from "./disk-room.ts";
-import { freeBytes } from "./node-disk-room.ts";
+import { checkRoomFor, freeBytes, isRoomFor } from "./node-disk-room.ts";
 
 const MIB = 1024 * 1024;
 
+/** Makes statfs report these figures, or fail with this error. */
+function report(t: TestContext, result: object): void {
+  const statfs = (): object => {
+    if (result instanceof Error) throw result;
+    return result;
+  };
+  t.mock.method(fs, "statfsSync", statfs);
+  t.mock.method(fs.promises, "statfs", async () => statfs());
+  syncBuiltinESMExports();
+  t.after(() => {
+    t.mock.restoreAll();
+    syncBuiltinESMExports();
+  });
+}
+
 describe("storage/node-disk-room", () => {
+  it("counts blocks in frsize", async (t) => {
+    report(t, { bsize: MIB, frsize: 4096, blocks: 10_000, bavail: 256 });
+    assert.equal(await freeBytes(tmpdir()), MIB);
+    assert.ok(!isRoomFor(2 * MIB, tmpdir(), 0));
+    assert.throws(() => checkRoomFor(MIB, tmpdir()), { code: "NoSpace", message: /enlarge the volume$/ });
+  });
+
+  it("finds frsize where Node does not report it", {
+    skip: skipWithoutLinux("stat", ["stat", "-f", "/"]),
+  }, async (t) => {
+    const { bsize } = fs.statfsSync(tmpdir());
+    report(t, { type: 1, bsize: 256 * bsize, blocks: 10_000, bavail: 100 });
+    assert.equal(await freeBytes(tmpdir()), 100 * bsize);
+  });
+
+  for (const [what, result] of Object.entries({
+    "only zeros": { bsize: 4096, blocks: 0, bavail: 0 },
+    "no block size": { bsize: 0, frsize: 0, blocks: 100, bavail: 50 },
+    "more free blocks than blocks": { bsize: 4096, blocks: 1, bavail: 2 },
+    "a negative count, unsigned": { bsize: 4096, blocks: 2 ** 64, bavail: 2 ** 64 },
+    "an error": Object.assign(new Error("not implemented"), { code: "ENOSYS" }),
+  })) {
+    it(`refuses nothing if statfs gives ${what}`, async (t) => {
+      report(t, result);
+      assert.equal(await freeBytes(tmpdir()), Number.POSITIVE_INFINITY);
+      assert.ok(isRoomFor(MIB, tmpdir(), MIB));
+      checkRoomFor(MIB, tmpdir());
+    });
+  }
+
   it("calls a disk low before the next segment of the log and the reserve do not fit", () => {
     assert.equal(LOW_DISK_BYTES, 64_000_000 + 64 * MIB);
     assert.equal(judgeDiskRoom(LOW_DISK_BYTES, "enough"), "enough");

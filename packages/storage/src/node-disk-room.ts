@@ -1,38 +1,69 @@
-/** Measures the free space of a disk. */
-import { statfsSync } from "node:fs";
+/** Measures the free space of a disk. A disk that gives no usable figure counts as unlimited: its writes will tell. */
+import { spawnSync } from "node:child_process";
+import { type StatsFs, statfsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
-import { messageOf } from "@quorate/base";
-import { hasRoomFor } from "./disk-room.ts";
+import { hasCode, messageOf } from "@quorate/base";
+import { type DiskFigures, freeBytesOf, hasRoomFor } from "./disk-room.ts";
 import { StorageError } from "./errors.ts";
 
-/** Bytes that this process can still write to the file system of `dir`, without root's reserve. @throws StorageError */
+/** Up to this `bsize`, it is also the unit of the block counts. */
+const PLAIN_BLOCK_BYTES = 4096;
+const STAT_TIMEOUT_MS = 2_000;
+
+/** What `stat` said, by the type of a file system and its `bsize`. */
+const fragmentSizes = new Map<string, number | undefined>();
+
+/**
+ * Bytes that this process can still write to the file system of `dir`, without root's reserve; Infinity if unknown.
+ * @throws StorageError if `dir` does not exist.
+ */
 export async function freeBytes(dir: string): Promise<number> {
   try {
-    const { bavail, bsize } = await statfs(dir);
-    return bavail * bsize;
+    return freeBytesOf(withFragmentSize(await statfs(dir), dir));
   } catch (cause) {
-    throw new StorageError(
-      "IoFailed",
-      `${dir}: asking for free space failed: ${messageOf(cause)}`,
-      { path: dir },
-      cause,
-    );
+    if (!hasCode(cause, "ENOENT")) return Number.POSITIVE_INFINITY;
+    const message = `${dir}: asking for free space failed: ${messageOf(cause)}`;
+    throw new StorageError("IoFailed", message, { path: dir }, cause);
+  }
+}
+
+/** Like `freeBytes`, for a thread that may block. It never throws. */
+export function freeBytesNow(dir: string): number {
+  try {
+    return freeBytesOf(withFragmentSize(statfsSync(dir), dir));
+  } catch {
+    return Number.POSITIVE_INFINITY;
   }
 }
 
 /** For a thread that may block: whether so many bytes may be written to `dir` and leave `spare` free. */
 export function isRoomFor(bytes: number, dir: string, spare: number): boolean {
-  const { bavail, bsize } = statfsSync(dir);
-  return bavail * bsize >= bytes + spare;
+  return freeBytesNow(dir) >= bytes + spare;
 }
 
 /** For a thread that may block, before it makes a file of this size. @throws StorageError `NoSpace` */
 export function checkRoomFor(fileBytes: number, dir: string): void {
-  const { bavail, bsize } = statfsSync(dir);
-  if (hasRoomFor(fileBytes, bavail * bsize)) return;
+  const free = freeBytesNow(dir);
+  if (hasRoomFor(fileBytes, free)) return;
   throw new StorageError(
     "NoSpace",
-    `${dir} has no room for a file of ${fileBytes} bytes: ${bavail * bsize} are free, and some must stay so`,
+    `${dir} has no room for a file of ${fileBytes} bytes: ${free} are free, and some must stay so; free some space or enlarge the volume`,
     { path: dir },
   );
+}
+
+/**
+ * Where Node lacks `frsize`, the command `stat` is asked once. Without that, `bsize` gives an upper bound, which refuses
+ * nothing that would fit.
+ */
+function withFragmentSize(stats: StatsFs & DiskFigures, dir: string): DiskFigures {
+  if (stats.frsize !== undefined || stats.bsize <= PLAIN_BLOCK_BYTES || process.platform !== "linux") return stats;
+  const kind = `${stats.type} ${stats.bsize}`;
+  if (!fragmentSizes.has(kind)) fragmentSizes.set(kind, askFragmentSize(dir));
+  return { ...stats, frsize: fragmentSizes.get(kind) };
+}
+
+function askFragmentSize(dir: string): number | undefined {
+  const { stdout } = spawnSync("stat", ["-f", "-c", "%S", "--", dir], { encoding: "latin1", timeout: STAT_TIMEOUT_MS });
+  return Number(stdout) || undefined;
 }

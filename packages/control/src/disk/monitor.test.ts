@@ -32,6 +32,13 @@ describe("control/disk/monitor", () => {
     assert.deepEqual([monitor.shortDir, monitor.freeBytes], ["wal", 0]);
   });
 
+  it("keeps no figure for a disk that stops reporting one", () => {
+    const { monitor, lines, levelAt } = setUp(["wal"]);
+    assert.deepEqual([0, Number.POSITIVE_INFINITY, Number.NaN].flatMap(levelAt), ["full", "enough", "enough"]);
+    assert.deepEqual(lines, ["the disk is full", "cannot measure free disk space"]);
+    assert.equal(monitor.freeBytes, undefined);
+  });
+
   it("leaves a level only well above its threshold", () => {
     const { monitor, lines, levelAt } = setUp(["wal"]);
     const levels = [0, 32 * MIB - 1, 32 * MIB, 1.25 * LOW - 1, 1.25 * LOW].flatMap(levelAt);

@@ -11,6 +11,7 @@ export type DiskMonitorDeps = {
   readonly dirs: readonly string[];
   /** With less than this free, a disk is low. */
   readonly lowBytes: number;
+  /** Gives Infinity if the file system has no usable figure. */
   readonly freeBytes: (dir: string, done: (bytes: number) => void, failed: (error: unknown) => void) => void;
   readonly logger: Log;
 };
@@ -43,7 +44,7 @@ export class DiskMonitor {
     return this.level === "enough" ? undefined : this.#fullest?.dir;
   }
 
-  /** Of the fullest disk; undefined before the first measurement. */
+  /** Of the fullest disk; undefined while none has been measured. */
   get freeBytes(): number | undefined {
     return this.#fullest?.freeBytes;
   }
@@ -66,26 +67,32 @@ export class DiskMonitor {
   }
 
   #measureDir(dir: string, done: () => void): void {
-    const { freeBytes, lowBytes, logger } = this.#deps;
-    freeBytes(
-      dir,
-      (bytes) => {
-        const level = levelOf(bytes, lowBytes, this.#latest.get(dir)?.level ?? "enough");
-        this.#latest.set(dir, { dir, level, freeBytes: bytes });
-        done();
-      },
-      (error) => {
-        // A disk that cannot be measured is assumed to have space, as it would be without this monitor.
-        if (!this.#unreadable.has(dir)) logger.warn("cannot measure free disk space", { dir, error: messageOf(error) });
-        this.#unreadable.add(dir);
-        done();
-      },
-    );
+    const { freeBytes, lowBytes } = this.#deps;
+    const failed = (error: unknown): void => {
+      this.#forget(dir, error);
+      done();
+    };
+    const measured = (bytes: number): void => {
+      if (!Number.isFinite(bytes)) return failed("the file system reports no usable figure");
+      const level = levelOf(bytes, lowBytes, this.#latest.get(dir)?.level ?? "enough");
+      this.#latest.set(dir, { dir, level, freeBytes: bytes });
+      done();
+    };
+    freeBytes(dir, measured, failed);
+  }
+
+  /** A disk that cannot be measured is treated as it would be without this monitor, whatever it last reported. */
+  #forget(dir: string, error: unknown): void {
+    if (!this.#unreadable.has(dir))
+      this.#deps.logger.warn("cannot measure free disk space", { dir, error: messageOf(error) });
+    this.#unreadable.add(dir);
+    this.#latest.delete(dir);
   }
 
   #log(before: DiskLevel): void {
     const { logger, lowBytes } = this.#deps;
     const fields = { dir: this.#fullest?.dir, "free-bytes": this.freeBytes, "needed-bytes": lowBytes };
+    if (this.#fullest === undefined) return;
     if (this.level === "enough") logger.info("disk space is available again", fields);
     else if (this.level === "full") logger.error("the disk is full", fields);
     else if (before === "enough") logger.error("disk space is low", fields);

@@ -48,7 +48,8 @@ export async function checkDataDir(dir: DataDir): Promise<FoundData> {
       "BadData",
       `${dir.root} holds a ${hasBackend ? "backend" : "snapshot"}, but there is no log in ${dir.wal}; ` +
         "if the log is elsewhere, set --wal-dir; " +
-        "if it is lost, remove this member from the cluster, delete its data directory, and add it again",
+        "if it is lost, remove this member from the cluster, move its data directory aside, and add it again; " +
+        "keep the old directory until the member is healthy",
     );
   }
   const needed = hasLog ? OLD_MEMBER_BYTES : NEW_MEMBER_BYTES;
@@ -84,7 +85,7 @@ function checkUsable({ root }: DataDir): void {
   ] as const) {
     if (existsSync(`${root}/${unfinished}`)) {
       const text = `${root} holds ${what} that was not finished: run \`${command}\` again`;
-      throw new StartError("BadData", `${text}, or delete the directory to start with nothing`);
+      throw new StartError("BadData", `${text}, or move the directory aside to start with nothing`);
     }
   }
 }
@@ -92,7 +93,8 @@ function checkUsable({ root }: DataDir): void {
 async function checkFreeSpace(path: string, needed: number): Promise<void> {
   const free = await freeBytes(nearestThatExists(path));
   if (free >= needed) return;
-  throw new StartError("DiskFull", `no space left for ${path}: ${free} bytes are free, a start needs ${needed}`);
+  const problem = `no space left for ${path}: ${free} bytes are free, a start needs ${needed}`;
+  throw new StartError("DiskFull", `${problem}; free some space or enlarge the volume`);
 }
 
 function nearestThatExists(path: string): string {
