@@ -9,7 +9,7 @@ import { textsOf } from "@quorate/flags";
 import type { OnUnknownHost } from "@quorate/http";
 import { type ClusterMember, encodeMember } from "@quorate/machine";
 import {
-  checkAddressSpace,
+  checkAddressSpaceForMember,
   createNodeDisk,
   type DataDir,
   type DataDirLock,
@@ -17,7 +17,6 @@ import {
   findBackend,
   hasWal,
   lockDataDir,
-  mapBytes,
   sha1,
 } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
@@ -34,10 +33,6 @@ import { askClusterVersion, askMembers } from "./node-join.ts";
 import { verifyFirstStart } from "./node-lost-disk.ts";
 import { type ClusterPlan, planNewCluster } from "./plan.ts";
 
-/**
- * For the threads of the log, the backend and one image. V8 aborts the process if it cannot reserve a thread's share.
- */
-const THREADS_ADDRESS_BYTES = 2 * 1024 ** 3;
 /** A peer that does not accept a connection within this time counts as down. */
 const CONNECT_MS = 500;
 
@@ -71,7 +66,7 @@ export async function planStart(
       if (options.join !== undefined || existsSync(path === dir.wal ? path : `${path}/member`)) await locks.take(path);
     }
     let plan = await planFor(options, dir, deps);
-    checkAddressSpace(findBackend(dir) ?? dir.root, mapBytes(options.quotaBackendBytes) + THREADS_ADDRESS_BYTES);
+    checkAddressSpaceForMember(findBackend(dir) ?? dir.root);
     for (const path of paths) await locks.take(path);
     // Another process may have started and exited there since the first look.
     if (hasLogIn(dir) !== hadLog) plan = await planFor(options, dir, deps);

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { chmodSync, chownSync } from "node:fs";
 import { describe, it } from "node:test";
 import { get, isFailure, LabCluster, LabMember, pairs, put, runCampaign, SERVER_MAIN } from "@quorate/harness";
-import { KVService } from "@quorate/proto";
+import { KVService, MaintenanceService } from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
 import { drawSeed, rerun, skipWithoutLinux } from "@quorate/testkit";
 
@@ -58,15 +58,16 @@ describe("server/process-damage", () => {
     assert.equal(results.length, indexes.length);
   });
 
-  it("names a limit on address space, and starts with a quota that fits", {
+  it("starts with any quota under a limit on address space, and names a limit that is too low", {
     skip: skipWithoutLinux("ulimit -v"),
   }, async (t) => {
     const { member } = await stoppedMember(t, limitedTo(6_000_000));
-    await assertRefused(member, [], /db\.lmdb cannot be opened.*ulimit -v.*--quota-backend-bytes/);
+    await assertServes(member, ["--quota-backend-bytes=-1"]);
+    await member.client.ok(MaintenanceService.defragment, {});
+    await member.stop();
     // Too little for the threads. With much less, Node 24 aborts before it has loaded the program.
     const tight = new LabMember(member.place, "spawned", [...limitedTo(2_500_000), process.execPath, SERVER_MAIN]);
-    await assertRefused(tight, [], /limited to 2441 MiB/);
-    await assertServes(member, ["--quota-backend-bytes=100000000"]);
+    await assertRefused(tight, [], /db\.lmdb cannot be mapped.*limited to 2441 MiB; raise the limit \(ulimit -v/);
   });
 
   it("starts with a quota that is larger than the address space", async (t) => {

@@ -17,6 +17,7 @@ export type BackendStats = {
   readonly sizeBytes: number;
   /** Pages that hold rows. The rest is free, and used before the file grows. */
   readonly sizeInUseBytes: number;
+  /** The size that the file may reach with what snapshots retain. It grows with data above the quota. */
   readonly mapSizeBytes: number;
 };
 

@@ -1,12 +1,47 @@
-/** How much address space a backend's file gets. */
+/**
+ * How much address space a backend's file gets. The map is neither memory nor disk, and is no limit on the data: LMDB
+ * maps a file that outgrows it again, at twice its size, and keeps the old map until the file is closed.
+ */
 
-/** The map is address space, not memory or disk. It covers the quota and the pages that snapshots retain. */
-const MAP_PER_QUOTA = 4;
-const MIN_MAP_BYTES = 1024 * 1024 * 1024;
-/** A process has 2^47 bytes of address space, and maps two files while it defragments. */
+const MIB = 1024 * 1024;
+const GIB: number = 1024 * MIB;
+/** Covers the rows and the pages that snapshots retain. */
+const MAP_PER_DATA = 4;
+/** A process has at most 2^47 bytes of address space. */
 const MAX_MAP_BYTES = 2 ** 44;
+/** The most that is mapped for data that does not exist yet. A 39-bit kernel gives a process 512 GiB in all. */
+const MAX_ADVANCE_BYTES: number = 32 * GIB;
+/** The file in use, its defragmented copy and a received snapshot. */
+const OPEN_FILES = 3;
 
-/** A map that a backend of this quota never fills, because the quota refuses writes long before. */
+/** For the threads of the log, the backend and one image. V8 aborts the process if it cannot reserve a thread's share. */
+export const THREADS_ADDRESS_BYTES: number = 2 * GIB;
+
+export type MapPlan = {
+  /** What the quota asks for. */
+  readonly wantedBytes: number;
+  /** The address space that the process has left; Infinity if that is unknown. */
+  readonly freeAddressBytes: number;
+};
+
+/** A map that a backend within this quota never fills. */
 export function mapSizeForQuota(quotaBytes: number): number {
-  return Math.min(MAX_MAP_BYTES, Math.max(MIN_MAP_BYTES, MAP_PER_QUOTA * quotaBytes));
+  return Math.min(MAX_MAP_BYTES, Math.max(GIB, MAP_PER_DATA * quotaBytes));
+}
+
+/** The smallest map with which a file can be used: deletes and compactions need new pages too. */
+export function minMapBytes(dataBytes: number): number {
+  return 1.5 * dataBytes + 64 * MIB;
+}
+
+/** The size that a file may reach with what snapshots retain. Data above the quota counts in the quota's place. */
+export function mapBudget({ wantedBytes, freeAddressBytes }: MapPlan, dataBytes: number): number {
+  const share = Math.max(minMapBytes(dataBytes), (freeAddressBytes - THREADS_ADDRESS_BYTES) / OPEN_FILES);
+  return Math.min(share, Math.max(wantedBytes, MAP_PER_DATA * dataBytes));
+}
+
+/** What is mapped when a file is opened, in whole MiB. */
+export function firstMapBytes(plan: MapPlan, dataBytes: number): number {
+  const bytes = Math.min(mapBudget(plan, dataBytes), Math.max(MAX_ADVANCE_BYTES, minMapBytes(dataBytes)));
+  return Math.ceil(bytes / MIB) * MIB;
 }

@@ -20,7 +20,7 @@ import { mapSizeForQuota } from "./map-size.ts";
 import { importImage } from "./node-image-import.ts";
 import { inspectLmdbFile, lmdbFailure } from "./node-lmdb-file.ts";
 
-/** The address space of a backend without a quota. */
+/** How far snapshots may let a backend without a quota grow. */
 const UNLIMITED_MAP_BYTES = 2 ** 40;
 const FILE_NAME = "db.lmdb";
 const NAME_DIGITS = 16;

@@ -12,7 +12,7 @@ import { PageRun, TreeFill } from "./lmdb-fill.ts";
 import { TREE_BYTES } from "./lmdb-layout.ts";
 import type { LmdbPages } from "./lmdb-pages.ts";
 import { BackendWriter } from "./node-backend-writer.ts";
-import { createLmdbFile, MAX_KEY_BYTES, mapFull, readRecords, removeLmdbFile } from "./node-lmdb-file.ts";
+import { createLmdbFile, MAX_KEY_BYTES, readRecords, removeLmdbFile } from "./node-lmdb-file.ts";
 import { rowChecksum, rowHash } from "./node-row-checksum.ts";
 import { BUCKET_NUMBER } from "./row-layout.ts";
 
@@ -145,7 +145,6 @@ export class BackendFiller {
   }
 
   #write(offset: number, bytes: Uint8Array): void {
-    if (offset + bytes.length > this.#mapSizeBytes) throw mapFull(this.#file);
     writeAll(this.#descriptor, bytes, offset);
     this.#unsynced += bytes.length;
   }

@@ -7,14 +7,16 @@ import { BUCKETS, compareBytes, EMPTY_BYTES } from "@quorate/base";
 import type { BackendStats } from "./backend-protocol.ts";
 import type { Digest } from "./bucket-digest.ts";
 import { type Chunk, readChanges } from "./change-log.ts";
+import { type MapPlan, mapBudget } from "./map-size.ts";
+import { checkAddressSpace, freeAddressBytes } from "./node-address-space.ts";
 import type { LmdbTable, PageCounts } from "./node-lmdb.ts";
 import {
   createLmdbFile,
   inspectLmdbFile,
   type LmdbFile,
-  mapFull,
   openLmdbFile,
   putDigests,
+  readHeader,
   storedRows,
   unusable,
 } from "./node-lmdb-file.ts";
@@ -37,7 +39,11 @@ const APPEND = { append: true } as const;
 
 export class BackendWriter {
   #file: string;
-  readonly #mapSizeBytes: number;
+  readonly #mapPlan: MapPlan;
+  /** What LMDB has mapped. */
+  #mappedBytes = 0;
+  /** The size at the opening, or the most that rows have taken since. */
+  #peakBytes: number;
   readonly #lmdb: LmdbFile;
   readonly #tables: readonly LmdbTable[];
   /** The last key of each bucket: keys above it are appended, which is faster and fills pages whole. */
@@ -50,11 +56,12 @@ export class BackendWriter {
   #stats: BackendStats;
   #fileBytes: number;
 
-  private constructor(file: string, mapSizeBytes: number, lmdb: LmdbFile, { digests, rest }: Verified) {
+  private constructor(file: string, mapPlan: MapPlan, lmdb: LmdbFile, { digests, rest }: Verified) {
     this.#digests = digests;
     this.#scan = rest;
     this.#file = file;
-    this.#mapSizeBytes = mapSizeBytes;
+    this.#mapPlan = mapPlan;
+    this.#peakBytes = readHeader(file).usedBytes;
     this.#lmdb = lmdb;
     this.#tables = BUCKETS.map((bucket) => lmdb.tables[bucket]);
     this.#lastKeys = this.#tables.map(lastKeyOf);
@@ -66,9 +73,10 @@ export class BackendWriter {
   static async open(file: string, mapSizeBytes: number): Promise<BackendWriter> {
     if (!inspectLmdbFile(file)) await createLmdbFile(file, mapSizeBytes);
     const verified = verifyAtOpen(file);
+    const mapPlan = { wantedBytes: mapSizeBytes, freeAddressBytes: freeAddressBytes() };
     const lmdb = openLmdbFile({ file, mapSizeBytes, readOnly: false, rows: storedRows });
     lmdb.root.readerCheck();
-    return new BackendWriter(file, mapSizeBytes, lmdb, verified);
+    return new BackendWriter(file, mapPlan, lmdb, verified);
   }
 
   get stats(): BackendStats {
@@ -156,9 +164,10 @@ export class BackendWriter {
     if (bucket === KEY_BUCKET) this.#scan?.changed(key, hash, sign);
   }
 
-  /** The library silently enlarges a full map, so the bound is enforced here, before anything is written. */
+  /** The library doubles a full map, and crashes if there is no address space for that. */
   #checkRoom(batchBytes: number): void {
-    if (this.#stats.sizeInUseBytes + 2 * batchBytes > this.#mapSizeBytes) throw mapFull(this.#file);
+    const neededBytes = this.#stats.sizeInUseBytes + 2 * batchBytes + SLACK_BYTES;
+    if (neededBytes > this.#mappedBytes) checkAddressSpace(this.#file, 2 * neededBytes);
   }
 
   #keepSlack(batchBytes: number): void {
@@ -180,7 +189,10 @@ export class BackendWriter {
     if (pages > filePages) throw unusable(this.#file, "it counts more pages in use than it has");
     root.resetReadTxn();
     const sizeBytes = Math.max(pages, filePages - SPARE_PAGES) * stats.pageSize;
-    return { sizeBytes, sizeInUseBytes: pages * stats.pageSize, mapSizeBytes: this.#mapSizeBytes };
+    const sizeInUseBytes = pages * stats.pageSize;
+    this.#mappedBytes = stats.mapSize;
+    this.#peakBytes = Math.max(this.#peakBytes, sizeInUseBytes);
+    return { sizeBytes, sizeInUseBytes, mapSizeBytes: mapBudget(this.#mapPlan, this.#peakBytes) };
   }
 }
 

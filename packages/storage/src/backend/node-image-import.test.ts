@@ -213,14 +213,11 @@ function describeImport(): void {
       }
     });
 
-    it("says when there is no image, or no room for it", async () => {
+    it("says when there is no image", async () => {
       const dir = tempFolder();
       const none = importImage({ image: join(dir, "none"), file: join(dir, "db"), mapSizeBytes: MAP_BYTES });
       await assert.rejects(none, { code: "IoFailed", message: /ENOENT/ });
-      const image = write(dir, await imageBytes((memory) => fill(memory, 1), 1));
-      const small = importImage({ image, file: join(dir, "db"), mapSizeBytes: 256 * 1024 });
-      await assert.rejects(small, { code: "NoSpace" });
-      assert.deepEqual(readdirSync(dir), ["image"]);
+      assert.deepEqual(readdirSync(dir), []);
     });
 
     it("takes the place of an open backend, whatever that was doing", async () => {

@@ -26,7 +26,9 @@ import { ChangeBuffer } from "./change-buffer.ts";
 import type { Chunk } from "./change-log.ts";
 import type { ImageExport, ImageJobInit, PinnedImage } from "./image-protocol.ts";
 import { nativeFormatOf } from "./lmdb-header.ts";
+import { minMapBytes } from "./map-size.ts";
 import { appliedOf } from "./meta-rows.ts";
+import { checkAddressSpace, fileBytesOf } from "./node-address-space.ts";
 import {
   Defragmentation,
   type DefragmentHost,
@@ -36,7 +38,6 @@ import {
 } from "./node-defragment.ts";
 import { ImageJob } from "./node-image-job.ts";
 import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./node-lmdb-file.ts";
-import { checkAddressSpace } from "./node-lmdb-preflight.ts";
 import { LmdbReader, overlaid, visitRows } from "./node-lmdb-reader.ts";
 import { SnapshotPins } from "./node-snapshot-pins.ts";
 import { type Committed, type WriterEvents, WriterThread } from "./node-writer-thread.ts";
@@ -53,7 +54,7 @@ const REST_FACTOR = { afterStop: 9, afterCrash: 1 } as const;
 export type LmdbBackendOptions = {
   /** Path of the file; its directory exists and belongs to this backend. */
   readonly file: string;
-  /** Size of the address space, from `mapSizeForQuota`. Fixed while the file is open. */
+  /** From `mapSizeForQuota`. More is mapped for more data, and less if address space is short. */
   readonly mapSizeBytes: number;
   /** Called after each finished commit. */
   readonly onCommitted?: (position: AppliedPosition) => void;
@@ -64,7 +65,7 @@ export type LmdbBackendOptions = {
 
 /** Opens the backend, and makes it where there is none. @throws StorageError `Locked`, `Corrupt`, `IoFailed` */
 export async function openLmdbBackend(options: LmdbBackendOptions): Promise<LmdbBackend> {
-  checkAddressSpace(options.file, options.mapSizeBytes);
+  checkAddressSpace(options.file, minMapBytes(fileBytesOf(options.file)));
   // Closing a backend removes its lock.
   const hasCrashed = existsSync(join(dirname(options.file), LOCK_NAME));
   const lock = await lockDataDir(dirname(options.file));

@@ -226,24 +226,6 @@ function describeFaults(): void {
       assert.ok(before.equals(readFileSync(foreign)));
     });
 
-    it("ends with one clear failure when the map is full, and holds the last commit", async () => {
-      const file = newFile();
-      const { backend, commit, failures } = await openAt(file, 1024 * 1024);
-      putRows(backend, 0, 100);
-      await commit(1);
-      putRows(backend, 100, 20_000);
-      await assert.rejects(commit(2), { code: "NoSpace", message: /its map is full/ });
-      assert.throws(() => backend.get("key", rowKey(1)), { code: "NoSpace" });
-      assert.throws(() => backend.put("key", rowKey(1), NOTHING), { code: "NoSpace" });
-      assert.throws(() => backend.startCommit({ index: 3, term: 1 }), { code: "NoSpace" });
-      await backend.close();
-      assert.equal(failures.length, 1);
-      const again = await openAt(file);
-      assert.equal(again.backend.committed.index, 1);
-      assert.equal(countRows(again.backend), 100);
-      await again.backend.close();
-    });
-
     it("gives up the oldest snapshot before the map is full of what it keeps", async () => {
       const { backend, commit } = await openAt(newFile(), 4 * 1024 * 1024);
       putRows(backend, 0, 1_000);

@@ -9,8 +9,11 @@ import { openFileSource } from "../bbolt/node-file-source.ts";
 import { StorageError } from "../errors.ts";
 import { syncPathNow } from "../node-files.ts";
 import { Digest, digestKey, encodeDigest } from "./bucket-digest.ts";
+import { REMEDY } from "./damage-errors.ts";
 import { HEADER_AREA_BYTES, type LmdbHeader, parseLmdbHeader } from "./lmdb-header.ts";
 import { LmdbPages } from "./lmdb-pages.ts";
+import { firstMapBytes } from "./map-size.ts";
+import { freeAddressBytes } from "./node-address-space.ts";
 import { type LmdbRoot, type LmdbTable, openLmdb } from "./node-lmdb.ts";
 import { attempt, checkCanOpen } from "./node-lmdb-preflight.ts";
 
@@ -19,8 +22,6 @@ export const MAX_KEY_BYTES = 1978;
 const FILE_MODE = 0o600;
 const MAX_DBS = 16;
 const MAX_READERS = 1024;
-/** How liblmdb names it in its messages. */
-const MAP_FULL = "MDB_MAP_FULL";
 const DIGEST_KEYS = BUCKETS.map(digestKey);
 const DAMAGED = /MDB_(CORRUPTED|INVALID|PAGE_NOTFOUND|VERSION_MISMATCH|INCOMPATIBLE)/;
 
@@ -118,7 +119,6 @@ export function readRecords(file: string): LmdbPages {
 /** Any failure while opening or committing, as a sentence for an operator. */
 export function lmdbFailure(file: string, doing: string, error: unknown): StorageError {
   if (error instanceof StorageError) return error;
-  if (messageOf(error).includes(MAP_FULL)) return mapFull(file);
   if (DAMAGED.test(messageOf(error))) return unusable(file, messageOf(error));
   // A full disk is a short write for LMDB, which it reports as an input/output error.
   return new StorageError(
@@ -129,28 +129,25 @@ export function lmdbFailure(file: string, doing: string, error: unknown): Storag
   );
 }
 
-/** The map is full, which the quota should have prevented. */
-export function mapFull(file: string): StorageError {
-  return new StorageError("NoSpace", `a commit to ${file} failed: its map is full; raise the quota`, { path: file });
-}
-
 /** The file cannot be trusted. */
 export function unusable(file: string, problem: string): StorageError {
   return new StorageError(
     "Corrupt",
-    `${file} cannot be used: ${problem}; remove it only if the write-ahead log holds the whole history, else replace this member`,
+    `${file} cannot be used: ${problem}; move it aside if the write-ahead log holds the whole history, else ${REMEDY}`,
     { path: file },
   );
 }
 
 function openTables({ file, mapSizeBytes, readOnly, rows }: OpenOptions, create: boolean): LmdbFile {
-  // Readers join the environment that the writer has opened.
-  if (!readOnly) checkCanOpen(file, mapSizeBytes, FILE_MODE);
+  // Readers join the environment that the writer has opened, and with it its map.
+  const plan = { wantedBytes: mapSizeBytes, freeAddressBytes: readOnly ? 0 : freeAddressBytes() };
+  const mapSize = firstMapBytes(plan, create || readOnly ? 0 : readHeader(file).usedBytes);
+  if (!readOnly) checkCanOpen(file, mapSize, FILE_MODE);
   const root = openLmdb({
     path: file,
     noSubdir: true,
     readOnly,
-    mapSize: mapSizeBytes,
+    mapSize,
     maxDbs: MAX_DBS,
     maxReaders: MAX_READERS,
     permissionsMode: FILE_MODE,

@@ -1,10 +1,10 @@
 /** Checks what LMDB needs from the system to open a file, because lmdb 3.5 crashes when an open fails. */
-import { accessSync, closeSync, constants, existsSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { accessSync, closeSync, constants, existsSync, openSync, writeFileSync } from "node:fs";
 import { hasCode, messageOf } from "@quorate/base";
 import { StorageError } from "../errors.ts";
+import { checkAddressSpace } from "./node-address-space.ts";
 
 const KIB = 1024;
-const MIB: number = KIB * KIB;
 /** The lock file, and the data file twice. */
 const DESCRIPTORS = 3;
 /** LMDB maps its lock file, which is SIGBUS on a full disk unless the blocks exist. This size fits 125 readers. */
@@ -28,19 +28,6 @@ export function checkCanOpen(file: string, mapSizeBytes: number, mode: number): 
   }
 }
 
-/** Only Linux reports the limit. @throws StorageError `IoFailed` */
-export function checkAddressSpace(file: string, neededBytes: number): void {
-  const limit = numberIn("/proc/self/limits", /^Max address space +(\d+)/m);
-  const used = limit === undefined ? undefined : numberIn("/proc/self/status", /^VmSize:\s+(\d+) kB/m);
-  if (limit === undefined || used === undefined || used * KIB + neededBytes <= limit) return;
-  throw new StorageError(
-    "IoFailed",
-    `${file} cannot be opened: the process needs ${Math.ceil((used * KIB + neededBytes) / MIB)} MiB of address space to map it, and is limited to ` +
-      `${Math.floor(limit / MIB)} MiB; raise the limit (ulimit -v, or LimitAS of systemd), or lower --quota-backend-bytes`,
-    { path: file },
-  );
-}
-
 /** Runs a file operation, and adds the remedy to its error. @throws StorageError `IoFailed` */
 export function attempt<T>(path: string, operation: () => T): T {
   try {
@@ -56,13 +43,4 @@ function remedyFor(error: unknown): string {
     return "give the member's user permission to read and write it (chown or chmod)";
   if (hasCode(error, "EMFILE") || hasCode(error, "ENFILE")) return "raise the limit of open files (ulimit -n)";
   return "check that its disk is writable, has free space and is not failing";
-}
-
-function numberIn(path: string, pattern: RegExp): number | undefined {
-  try {
-    const digits = pattern.exec(readFileSync(path, "latin1"))?.[1];
-    return digits === undefined ? undefined : Number(digits);
-  } catch {
-    return undefined;
-  }
 }

@@ -67,6 +67,7 @@ export type PageCounts = {
 export type LmdbStats = PageCounts & {
   readonly pageSize: number;
   readonly lastPageNumber: number;
+  readonly mapSize: number;
   readonly root: PageCounts;
   readonly free: PageCounts;
 };
