@@ -63,9 +63,13 @@ function blockSink(file: SnapDbSink): StateSink {
   };
 }
 
+const REMEDY =
+  "put it back from a copy, or remove this replica, move its folder aside, and add it again under a new id; " +
+  "keep the old folder until the new replica has caught up";
+
 async function* readBlocks(path: string): AsyncGenerator<Uint8Array> {
   const damaged = (problem: string, cause?: unknown): StorageError =>
-    new StorageError("Corrupt", `the snapshot ${path} cannot be used: ${problem}`, { path }, cause);
+    new StorageError("Corrupt", `the snapshot ${path} cannot be used: ${problem}; ${REMEDY}`, { path }, cause);
   const file = await open(path).catch((error: unknown) => Promise.reject(damaged(messageOf(error), error)));
   try {
     for (let at = 0; ; ) {

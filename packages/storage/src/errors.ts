@@ -45,7 +45,8 @@ export class StorageError extends CodedError<{
 
 /** What to do about a log that cannot be trusted, in one clause. */
 const REPLACE_MEMBER =
-  "restore this member from a healthy cluster: remove it, delete its data directory, and add it again under a new id";
+  "restore this member from a healthy cluster: remove it, move its data directory aside, and add it again under a new id; " +
+  "without one, restore a snapshot; keep the old directory until the member is healthy";
 
 /** A log whose beginning was released, without the snapshot that replaces it. */
 export function noSnapshot({ wal, snap }: { readonly wal: string; readonly snap: string }): StorageError {

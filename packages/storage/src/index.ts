@@ -6,11 +6,13 @@ export {
   StoppedError,
 } from "./backend/backend-maintenance.ts";
 export type { BackendStats } from "./backend/backend-protocol.ts";
+export { locateDamage, locateLoadFailure } from "./backend/damage-errors.ts";
 export type { HashIgnores } from "./backend/image-content.ts";
 export type { ImageExport, PinnedImage } from "./backend/image-protocol.ts";
 export type { Imported, ImportOptions, ImportProgress, ImportRow } from "./backend/import-protocol.ts";
 export { mapSizeForQuota } from "./backend/map-size.ts";
 export { appliedOf } from "./backend/meta-rows.ts";
+export { checkAddressSpaceForMember } from "./backend/node-address-space.ts";
 export {
   type BackendOrigin,
   discardBackend,
@@ -36,7 +38,6 @@ export {
   type LmdbBackendOptions,
   openLmdbBackend,
 } from "./backend/node-lmdb-backend.ts";
-export { checkAddressSpace } from "./backend/node-lmdb-preflight.ts";
 export { PinnedPages } from "./backend/node-pinned-pages.ts";
 export { BboltError, type BboltErrorCode } from "./bbolt/errors.ts";
 export { type FileSource, openFileSource, prefetch } from "./bbolt/node-file-source.ts";
@@ -56,7 +57,7 @@ export { MemberStorage, type MemberStorageOptions, type Restored } from "./membe
 export { crc32 } from "./node-crc32.ts";
 export { newSha256, sha1 } from "./node-digests.ts";
 export { createNodeDisk } from "./node-disk.ts";
-export { checkRoomFor, freeBytes } from "./node-disk-room.ts";
+export { checkRoomFor, freeBytes, freeBytesNow } from "./node-disk-room.ts";
 export { renameDurably, syncPath } from "./node-files.ts";
 export { type DataDirLock, lockDataDir } from "./node-lock.ts";
 export { type StorageThreadOptions, startStorageThread } from "./node-storage-thread.ts";

@@ -73,6 +73,8 @@ export interface HandledServer {
   /** Calls back when the election after the loss of a leader is over or overdue; at once if there is none. */
   afterElection?(done: () => void): void;
   isLearner(): boolean;
+  /** True until a member that was added has applied its addition, which says whether it is a learner. */
+  isJoining?(): boolean;
   alarms(): readonly Alarm[];
   /** The directory whose disk is low on space, if any. */
   shortDisk?(): string | undefined;

@@ -31,7 +31,10 @@ const DATA_CORRUPTION: Check = {
 };
 const NON_LEARNER: Check = {
   name: "non_learner",
-  run: (server, done) => done(server.isLearner() ? "not supported for learner" : undefined),
+  run: (server, done) => {
+    if (server.isJoining?.() === true) done("this member has not applied its addition to the cluster yet");
+    else done(server.isLearner() ? "not supported for learner" : undefined);
+  },
 };
 
 const LIVEZ: readonly Check[] = [SERIALIZABLE_READ];

@@ -10,6 +10,7 @@ import {
   type ImageExport,
   importSnapshot,
   type LmdbBackend,
+  locateDamage,
   type PinnedImage,
   removeImages,
 } from "@quorate/storage";
@@ -35,6 +36,11 @@ export class NodeBackends implements Backends<LmdbBackend, PinnedImage> {
   }
 
   readonly sizeBytes = (): number => this.maintenance.backend.stats.sizeBytes;
+
+  /** Adds the file in use, and the remedy, to a report of damage that lacks them. */
+  locate(error: unknown): unknown {
+    return locateDamage(this.maintenance.backend.file, error);
+  }
 
   takeImage(use: (image: Image<PinnedImage>) => void, failed: (error: unknown) => void): void {
     this.#takeImage(use).catch(failed);

@@ -47,8 +47,8 @@ export function handledMember(
     storageVersion: () => (reportsStorageVersion ? (storageVersionOf(cluster().version) ?? "unknown") : undefined),
     hasLeader: () => server.raft.lead !== NONE,
     afterElection: (done) => services.afterElection(done),
-    // A member that has joined is not ready before it has applied its own addition.
-    isLearner: () => server.machine.parts.cluster.members.get(server.memberId)?.isLearner ?? true,
+    isLearner: () => isLearner(server),
+    isJoining: () => !server.isFirstMember && !cluster().members.has(server.memberId),
     alarms: () => alarmsOf(server),
     shortDisk: () => server.disk.shortDir,
     isRoomShort: () => server.isDiskLow || server.isAway,
@@ -141,6 +141,7 @@ function metricsSourcesOf(
     slowWatchers: () => server.watchable.counts.unsynced,
     pendingEvents: () => server.watchable.counts.victims,
     peers: () => peerFiguresOf(server),
+    removedIds: () => server.machine.parts.cluster.removed,
   };
 }
 

@@ -98,6 +98,8 @@ type Parts = { readonly host: Host; readonly links: PeerLinks; readonly backends
 
 export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implements EtcdServer {
   readonly clusterId: bigint;
+  /** This start bootstraps the cluster, so the member is a voter before its log says so. */
+  readonly isFirstMember: boolean;
   readonly version: string;
   readonly limits: ServiceLimits;
   readonly signedTokens: SignedTokens | undefined;
@@ -129,6 +131,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.#links = links;
     this.#backends = backends;
     this.clusterId = opened.clusterId;
+    this.isFirstMember = opened.isNew;
     this.version = options.version;
     this.limits = options.limits;
     this.signedTokens = options.signedTokens;
@@ -227,8 +230,8 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       leadChanged: onLeadChanged,
       askVersions: () => this.#guard.poll((versions) => this.host.push({ kind: "versions", versions })),
       removed: () => void setTimeout(onRemoved, LINGER_AFTER_REMOVAL_MS),
-      damaged: (error, isFatal) => this.repairMonitor.damaged(error, isFatal),
-      failed: onFatal,
+      damaged: (error, isFatal) => this.repairMonitor.damaged(this.#backends.locate(error), isFatal),
+      failed: (error) => onFatal(this.#backends.locate(error)),
     });
     if (this.#options.initialElectionTickAdvance) void this.#advanceTicks(peers.map(([id]) => id));
     this.#guard.start();

@@ -20,6 +20,7 @@ import {
   importSnapshot,
   type LmdbBackend,
   type LogObserver,
+  locateLoadFailure,
   mapBytes,
   newBackendFile,
   openLmdbBackend,
@@ -57,7 +58,7 @@ export type BackendOptions = MachineOptions & {
 /** The replicated state: the backend and the state machine on it. */
 export type OpenedState = { readonly backend: LmdbBackend; readonly machine: Machine };
 
-/** Opens the backend and loads or builds the key index, in slices. @throws StorageError, MvccError. */
+/** Opens the backend and loads or builds the key index, in slices. @throws StorageError */
 export async function openState(file: string, options: BackendOptions): Promise<OpenedState> {
   const { onCommitted, onFailure, observer } = options;
   const mapSizeBytes = mapBytes(options.quotaBytes);
@@ -66,7 +67,7 @@ export async function openState(file: string, options: BackendOptions): Promise<
     return { backend, machine: await restoreMachine(backend, options) };
   } catch (error) {
     await backend.close();
-    throw error;
+    throw locateLoadFailure(file, error);
   }
 }
 

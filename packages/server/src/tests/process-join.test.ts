@@ -91,7 +91,9 @@ describe("server/process-join", { concurrency: true }, () => {
     await first.kill();
     await joiner.start(flags);
     await logs(joiner, "starting local member");
-    assert.equal((await request(joiner.place.clientPort, "GET", "/readyz/non_learner")).status, 503);
+    const { status, body } = await request(joiner.place.clientPort, "GET", "/readyz/non_learner");
+    assert.equal(status, 503);
+    assert.match(body, /has not applied its addition/);
     await cluster.boot(first);
     await logs(joiner, JOINED);
     assert.doesNotMatch(joiner.process.output(), /as a learner/);

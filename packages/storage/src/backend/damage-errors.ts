@@ -1,9 +1,11 @@
 /** The errors for a damaged backend. Each names the file and the remedy. */
-import type { BucketName } from "@quorate/base";
+import { type BucketName, hasCode, InvariantViolation, messageOf } from "@quorate/base";
+import { ProtoError } from "@quorate/proto";
 import { StorageError } from "../errors.ts";
 
-const REMEDY =
-  "replace this member from a healthy one (remove it, delete its data directory, and add it again), or restore a snapshot if there is none";
+export const REMEDY: string =
+  "replace this member from a healthy one (remove it, move its data directory aside, and add it again), " +
+  "or restore a snapshot if there is none; keep the old directory until the member is healthy";
 
 export function damagedFile(file: string, problem: string, cause?: unknown): StorageError {
   return new StorageError("Corrupt", `${file} is damaged: ${problem}; ${REMEDY}`, { path: file }, cause);
@@ -12,4 +14,22 @@ export function damagedFile(file: string, problem: string, cause?: unknown): Sto
 export function damagedRow(file: string, bucket: BucketName, key: Uint8Array): StorageError {
   const name = Array.from(key, (byte) => byte.toString(16).padStart(2, "0")).join("");
   return damagedFile(file, `the row ${name} of bucket "${bucket}" does not match its checksum`);
+}
+
+/** Adds file and remedy to damage that was found by code which knows rows but no files. Returns other errors as they are. */
+export function locateDamage(file: string, error: unknown): unknown {
+  const causes = causesOf(error);
+  const lacksFile =
+    causes.some((cause) => hasCode(cause, "Corrupt")) && !causes.some((cause) => cause instanceof StorageError);
+  return lacksFile ? damagedFile(file, messageOf(error), error) : error;
+}
+
+/** Like `locateDamage`, for an error while the state is loaded: then the rows are the only input. */
+export function locateLoadFailure(file: string, error: unknown): unknown {
+  const isBadRow = error instanceof ProtoError || error instanceof InvariantViolation;
+  return isBadRow ? damagedFile(file, `a row cannot be loaded: ${error.message}`, error) : locateDamage(file, error);
+}
+
+function causesOf(error: unknown): unknown[] {
+  return error instanceof Error ? [error, ...causesOf(error.cause)] : [];
 }

@@ -183,7 +183,12 @@ async function checkImage(path: string, check: ImageCheck): Promise<void> {
   try {
     await check(path);
   } catch (error) {
-    throw new StorageError("Corrupt", `the received ${path} is not an image: ${messageOf(error)}`, { path }, error);
+    throw new StorageError(
+      "Corrupt",
+      `the received ${path} is not an image: ${messageOf(error)}; it is discarded, and if the next one fails too, check this disk and the sender's log`,
+      { path },
+      error,
+    );
   }
 }
 

@@ -121,13 +121,15 @@ function writeWatchSendLoop(out: Exposition, { server }: Metrics): void {
     );
 }
 
-/** Peer families have one series per peer, and none in a single-member cluster. */
+/** Peer families have one series per peer. In a single-member cluster only `known_peers` has one. */
 export function writePeerFamilies(out: Exposition, { network }: Metrics, sources: MetricsSources): void {
   const local = idToHex(sources.memberId);
   const samples = sources.peers().map((peer) => ({ ...peer, hex: idToHex(peer.id) }));
   const between = (hex: string): Labels => ["Local", local, "Remote", hex];
-  out.family("etcd_network_known_peers", "gauge", "1 for each peer.");
-  for (const { hex } of samples) out.sample(1, between(hex));
+  out.family("etcd_network_known_peers", "gauge", "1 for each member, this one included; 0 for a removed one.");
+  const known = new Map([sources.memberId, ...samples.map(({ id }) => id)].map((id) => [id, 1]));
+  for (const id of sources.removedIds?.() ?? []) known.set(id, 0);
+  for (const [id, value] of known) out.sample(value, between(idToHex(id)));
   out.family("etcd_network_active_peers", "gauge", "1 for a peer whose connection is up.");
   for (const { hex, isActive } of samples) out.sample(Number(isActive), between(hex));
   out.family("etcd_network_peer_sent_bytes_total", "counter", "Bytes sent to a peer.");

@@ -56,6 +56,8 @@ export interface MetricsSources {
 
   /** Every member but this one. */
   peers(): readonly PeerSample[];
+  /** The members that have left the cluster. */
+  removedIds?(): Iterable<bigint>;
 }
 
 /** The resource usage of this process. Values that the operating system does not report are undefined. */
