@@ -53,8 +53,8 @@ export function checkRoomFor(fileBytes: number, dir: string): void {
 }
 
 /**
- * Where Node lacks `frsize`, the command `stat` is asked once. Without that, `bsize` gives an upper bound, which refuses
- * nothing that would fit.
+ * Where Node lacks `frsize`, the command `stat` is asked once. Without that, `bsize` gives an upper bound, which
+ * refuses nothing that would fit.
  */
 function withFragmentSize(stats: StatsFs & DiskFigures, dir: string): DiskFigures {
   if (stats.frsize !== undefined || stats.bsize <= PLAIN_BLOCK_BYTES || process.platform !== "linux") return stats;

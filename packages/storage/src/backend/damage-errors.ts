@@ -16,7 +16,7 @@ export function damagedRow(file: string, bucket: BucketName, key: Uint8Array): S
   return damagedFile(file, `the row ${name} of bucket "${bucket}" does not match its checksum`);
 }
 
-/** Adds file and remedy to damage that was found by code which knows rows but no files. Returns other errors as they are. */
+/** Adds file and remedy to damage found by code that knows no files. Returns other errors as they are. */
 export function locateDamage(file: string, error: unknown): unknown {
   const causes = causesOf(error);
   const lacksFile =

@@ -14,7 +14,7 @@ const MAX_ADVANCE_BYTES: number = 32 * GIB;
 /** The file in use, its defragmented copy and a received snapshot. */
 const OPEN_FILES = 3;
 
-/** For the threads of the log, the backend and one image. V8 aborts the process if it cannot reserve a thread's share. */
+/** For the threads of the log, the backend and one image. V8 aborts if it cannot reserve a thread's share. */
 export const THREADS_ADDRESS_BYTES: number = 2 * GIB;
 
 export type MapPlan = {

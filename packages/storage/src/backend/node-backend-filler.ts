@@ -6,7 +6,6 @@
 import { closeSync, fdatasync, fsyncSync, openSync, writeSync } from "node:fs";
 import { promisify } from "node:util";
 import { assert, type BucketName, compareBytes, EMPTY_BYTES } from "@quorate/base";
-import { StorageError } from "../errors.ts";
 import { Digest, encodeDigest } from "./bucket-digest.ts";
 import { PageRun, TreeFill } from "./lmdb-fill.ts";
 import { TREE_BYTES } from "./lmdb-layout.ts";
@@ -61,15 +60,10 @@ export class BackendFiller {
 
   /**
    * The next row. The rows of a bucket follow one another in the order of their keys.
-   * @throws StorageError `Corrupt` for a key that no backend holds, and what writing throws.
+   * @throws what writing throws.
    */
   put(bucket: BucketName, key: Uint8Array, value: Uint8Array): void {
-    if (key.length === 0 || key.length > MAX_KEY_BYTES)
-      throw new StorageError(
-        "Corrupt",
-        `a key of bucket "${bucket}" has ${key.length} bytes; 1 to ${MAX_KEY_BYTES} are possible`,
-        { path: this.#file },
-      );
+    assert(key.length > 0 && key.length <= MAX_KEY_BYTES, "a key has a length that LMDB accepts");
     const open = this.#open?.name === bucket ? this.#open : this.#startBucket(bucket);
     assert(compareBytes(open.last, key) < 0, "rows come in the order of their keys");
     const number = BUCKET_NUMBER[bucket];

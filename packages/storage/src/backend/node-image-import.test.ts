@@ -199,7 +199,10 @@ function describeImport(): void {
         [good.subarray(0, good.length - 4096), /cannot be imported: .*pages of 4096 bytes/],
         [flipped, /cannot be imported: page 3/],
         [rawImage({ key: [["a", "1"]], later: [] }), /a bucket "later", which this version does not know/],
-        [rawImage({ key: [["k".repeat(1_979), "1"]] }), /1979 bytes/],
+        [
+          rawImage({ key: [["k".repeat(1_979), "1"]] }),
+          /image cannot be imported: .*1979 bytes.*take another snapshot/,
+        ],
         [rawImage({ meta: [["consistent_index", "short"]] }), /applied position is not a number/],
       ];
       for (const [bytes, message] of cases) {

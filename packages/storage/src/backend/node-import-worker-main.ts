@@ -12,7 +12,7 @@ import { ChangeLog, type Chunk } from "./change-log.ts";
 import type { Imported, ImportOptions, ImportProgress, ImportReply, ImportRow } from "./import-protocol.ts";
 import { appliedOf } from "./meta-rows.ts";
 import { BackendFiller } from "./node-backend-filler.ts";
-import { lmdbFailure, putInPlace } from "./node-lmdb-file.ts";
+import { lmdbFailure, MAX_KEY_BYTES, putInPlace } from "./node-lmdb-file.ts";
 import { BUCKET_NUMBER } from "./row-layout.ts";
 
 /** A bucket of etcd's own tests, which some versions make. */
@@ -86,6 +86,8 @@ async function copyRows(
     const isLeftOut = without.includes(name);
     for (const { key, value } of bucket.pairs()) {
       if (isLeftOut) continue;
+      if (key.length === 0 || key.length > MAX_KEY_BYTES)
+        throw unfit(path, `a key of bucket "${name}" has ${key.length} bytes; 1 to ${MAX_KEY_BYTES} are possible`);
       filler.put(name, key, value);
       readBytes += key.length + value.length;
       if (name === "meta") meta.set(latin1FromBytes(key), value.slice());
