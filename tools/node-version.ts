@@ -30,6 +30,10 @@ export const END_TO_END: Readonly<Record<string, readonly string[]>> = {
   "packages/cli/src/tests/process-admin.test.ts": ["packages/cli/src/ctl/admin/node-certificates.ts"],
   "packages/cli/src/tests/process-backup.test.ts": ["packages/cli/src/backup/node-run.ts"],
   "packages/cli/src/tests/process-ctl-data.test.ts": ["packages/cli/src/node-cached-program.ts"],
+  "packages/cli/src/tests/process-launcher.test.ts": [
+    "packages/cli/src/node-relaunch.ts",
+    "packages/cli/src/relaunch.ts",
+  ],
   "packages/cli/src/tests/process-proxy.test.ts": ["packages/proxy/src/grpc-proxy/node-member-metrics.ts"],
   "packages/client/src/tests/process-keys.test.ts": [],
   "packages/server/src/node-server.test.ts": [],

@@ -28,7 +28,7 @@ export function relaunchWith(wanted: readonly string[]): void {
   }
 }
 
-/** Node marks the descriptors that it inherits, such as the 3 of `--config-file /dev/fd/3`, to be closed by `execve`. */
+/** Node marks inherited descriptors, such as the 3 of `--config-file /dev/fd/3`, to be closed by `execve`. */
 function descriptors(): string[] {
   if (process.platform === "linux") return readdirSync("/proc/self/fd").flatMap(targetIfClosed);
   // Other systems do not tell them from Node's own, so only those count that the configuration names.

@@ -1,4 +1,4 @@
-/** Decides whether the installed command replaces its process to get Node's flags for a member, and with which flags. */
+/** Decides whether the installed command replaces its process, and with which of Node's flags. */
 
 export type Launched = {
   readonly execArgv: readonly string[];
