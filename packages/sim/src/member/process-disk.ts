@@ -72,7 +72,7 @@ export class ProcessDisk {
         done(fields && { server: fields.etcdserver, isDiskLow: fields.disk === "low" });
       };
       const cancel = timers.after(POLL_TIMEOUT_MS, () => finish(undefined));
-      askPeer(id, VERSION_REQUEST, (response) => finish(response?.body));
+      askPeer(id, VERSION_REQUEST, (response) => finish(response?.status === 200 ? response.body : undefined));
     };
   }
 }
