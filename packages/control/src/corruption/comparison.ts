@@ -28,10 +28,10 @@ export type Mismatch = Pick<Comparison, "revision" | "hashes"> & {
 
 const REPLACE =
   "stop the corrupt member, remove it from the cluster, disarm the alarm, and add the member again with an empty " +
-  "data directory";
+  "data directory; keep the old one until the cluster is healthy";
 const CHOOSE =
   "no majority of members has the same data: find out which data is right, remove the members with other data, " +
-  "disarm the alarm, and add them again with empty data directories";
+  "disarm the alarm, and add them again with empty data directories; keep the old ones, which may be the only copies";
 
 /** Asks one peer at a time, because etcd serves no requests while it reads all its data. `own` must be comparable. */
 export function compareHashes(

@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { StartError } from "@quorate/base";
+import { REPLACE_MEMBER, StartError } from "@quorate/base";
 import { OWN_CERTIFICATES } from "@quorate/flags";
 import {
   createNodeDisk,
@@ -48,8 +48,7 @@ export async function checkDataDir(dir: DataDir): Promise<FoundData> {
       "BadData",
       `${dir.root} holds a ${hasBackend ? "backend" : "snapshot"}, but there is no log in ${dir.wal}; ` +
         "if the log is elsewhere, set --wal-dir; " +
-        "if it is lost, remove this member from the cluster, move its data directory aside, and add it again; " +
-        "keep the old directory until the member is healthy",
+        `if it is lost, ${REPLACE_MEMBER}`,
     );
   }
   const needed = hasLog ? OLD_MEMBER_BYTES : NEW_MEMBER_BYTES;

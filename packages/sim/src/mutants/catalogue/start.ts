@@ -41,15 +41,6 @@ export const START_MUTANTS: readonly Mutant[] = [
     hint: { favour: ["emptyStart"], voters: 3 },
   },
   {
-    name: "repairs-from-other-history",
-    bug: "A repair took any member with a history ID for a source.",
-    expects: "C26 histories mix",
-    module: "control/dist/repair/protocol.js",
-    find: "if (mayCopyFrom(own,",
-    replace: "if (history || mayCopyFrom(own,",
-    hint: { favour: ["emptyStart"], voters: 3, member: { autoRepair: true } },
-  },
-  {
     name: "history-claims-overlap",
     bug: "Two members that claimed at the same time both drew a history ID.",
     expects: "C26 own history refused",

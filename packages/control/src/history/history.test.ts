@@ -1,0 +1,92 @@
+// @ts-nocheck: a test needs no annotations.
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { newMember } from "@quorate/machine";
+import { encodeUtf8 } from "@quorate/proto";
+import { conflicts, formatLabel, mayCopyFrom, parseLabel } from "./label.ts";
+import { formatHistoryFile, LEARNING, parseHistoryFile, UNMARKED } from "./record.ts";
+import { checkHistory, formatReport } from "./survey.ts";
+
+const since = "2026-01-02T03:04:05.678Z";
+const begun = { origin: "bootstrap", since, revision: undefined };
+const known = (id, more = {}) => ({ kind: "known", id, ...begun, holders: [], ...more });
+const restored = (revision) => ({ kind: "new", origin: "restore", since, revision });
+const label = (memberId, history) => ({ clusterId: 9n, memberId, history });
+
+describe("control/history/record", () => {
+  const record = known(0xffff_ffff_ffff_fffen, { origin: "restore", revision: 7, holders: [2n, 3n] });
+
+  it("reads what it wrote, in a file and in a label", () => {
+    for (const history of [record, restored(5), LEARNING]) {
+      assert.deepEqual(parseHistoryFile(formatHistoryFile(history)), history);
+      assert.deepEqual(parseLabel(formatLabel(label(1n, history))), label(1n, history));
+    }
+  });
+
+  it("notices every changed character, and every cut", () => {
+    const text = formatHistoryFile(record).trimEnd();
+    for (let at = 0; at < text.length; at++) {
+      const flipped = String.fromCharCode(text.charCodeAt(at) ^ 1);
+      assert.equal(parseHistoryFile(text.slice(0, at) + flipped + text.slice(at + 1)), undefined, `at ${at}`);
+      assert.equal(parseHistoryFile(text.slice(0, at)), undefined);
+    }
+  });
+});
+
+describe("control/history/label", () => {
+  for (const [what, own, peer, isConflict, mayCopy] of [
+    ["one ID", known(1n), known(1n), false, true],
+    ["two IDs", known(1n), known(2n), true, false],
+    ["a peer without the ID yet", known(1n), UNMARKED, false, false],
+    ["no ID on either side", UNMARKED, UNMARKED, false, true],
+    ["the end of an upgrade", UNMARKED, known(1n, { origin: "upgrade" }), false, true],
+    ["an old directory beside a new bootstrap", UNMARKED, known(1n), false, false],
+    ["a directory without the ID that its member stored", UNMARKED, known(1n, { holders: [1n] }), true, false],
+    ["a damaged record", LEARNING, known(1n, { holders: [1n] }), false, true],
+    ["restores of one revision", restored(5), restored(5), false, true],
+    ["restores of two revisions", restored(5), restored(6), true, false],
+    ["a restore beside a bootstrap", restored(5), known(1n), true, false],
+  ]) {
+    it(`${isConflict ? "refuses" : "accepts"} ${what}, and ${mayCopy ? "copies" : "does not copy"}`, () => {
+      const [a, b] = [label(1n, own), label(2n, peer)];
+      assert.deepEqual([conflicts(a, b), conflicts(b, a), mayCopyFrom(a, b)], [isConflict, isConflict, mayCopy]);
+    });
+  }
+
+  it("copies from an earlier release only without an ID", () => {
+    assert.equal(mayCopyFrom(label(1n, UNMARKED), undefined), true);
+    assert.equal(mayCopyFrom(label(1n, known(1n)), undefined), false);
+  });
+});
+
+describe("control/history/survey", () => {
+  /** The message for member 1 of history 1, or undefined. A peer without a record is down. */
+  function check(peers, dataDir = "/theirs") {
+    const members = [UNMARKED, ...peers].map((_, i) => newMember({ id: BigInt(i + 1), peerUrls: [`${i + 1}`] }));
+    const get = ({ url }, done) => {
+      const history = peers[Number(url) - 2];
+      done(history && { status: 200, body: encodeUtf8(formatReport({ label: label(BigInt(url), history), dataDir })) });
+    };
+    const verdicts = [];
+    const own = { label: label(1n, known(1n, { holders: [2n, 3n] })), dataDir: "/own", members, isBlank: false };
+    checkHistory(own, get, (refusal) => verdicts.push(refusal?.message));
+    assert.equal(verdicts.length, 1);
+    return verdicts[0];
+  }
+
+  it("exits only if its own history cannot have a quorum", () => {
+    assert.equal(check([known(2n), undefined]), undefined);
+    assert.equal(check([known(2n), known(2n), undefined, undefined]), undefined);
+    assert.match(check([known(2n), known(2n)]), /^\/own holds history 1 .* but \/theirs .* holds history 2 /);
+    assert.match(check([known(2n)]), /holds history 2/);
+  });
+
+  it("stays beside peers that have lost their disks", () => {
+    const empty = { kind: "new", ...begun };
+    assert.equal(check([empty, empty]), undefined);
+  });
+
+  it("keeps a peer's control characters off the terminal", () => {
+    assert.match(check([known(2n)], "/a\u001b[2J\nb"), /but \/a\?\[2J\?b of member/);
+  });
+});
