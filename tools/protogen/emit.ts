@@ -187,7 +187,9 @@ function emitType(message: MessageDecl, { members, shaped }: Layout): string {
   const lines = members.map((member) => {
     if (member.kind === "oneof") return `  ${member.name}: ${member.type} | undefined;`;
     const { field, shape } = member.shaped;
-    return `${emitDoc(field.doc, "  ")}  ${field.name}: ${fieldType(field, shape)};`;
+    // Callers that write etcd's messages as literals need not know our additions.
+    const mark = shape.kind === "message" && field.hasPresence ? "?" : "";
+    return `${emitDoc(field.doc, "  ")}  ${field.name}${mark}: ${fieldType(field, shape)};`;
   });
   if (shaped.some(({ hasBit }) => hasBit)) {
     lines.push("  /** Scalars that are written although they hold their default: bits of the Zeros constant. */");

@@ -21,7 +21,10 @@ export type Field = {
   readonly isNumber: boolean;
   /** `@saturate` on its message: values beyond the safe integers are clamped. */
   readonly saturates: boolean;
-  /** `@presence` on the field: bytes that were on the wire and empty read as empty, absent ones as undefined. */
+  /**
+   * `@presence` on the field: bytes that were on the wire and empty read as empty, absent ones as undefined. A message
+   * is an optional property.
+   */
   readonly hasPresence: boolean;
   /** The oneof that the field belongs to. */
   readonly oneof: string | undefined;

@@ -32,6 +32,8 @@ export type Permission = "anybody" | "guest" | "user" | "keys" | "root";
 
 export type Needs<Req> = {
   readonly permission: Permission;
+  /** Which requests anybody may send, whatever `permission` says; without it none. */
+  readonly isPublic?: (request: Req) => boolean;
   /** Which requests a learner serves too; without it none. */
   readonly onLearner?: (request: Req) => boolean;
   /** The bytes that a request adds to the database, which must fit into the quota. */
@@ -95,7 +97,7 @@ export const METHODS: {
     memberRemove: { permission: "root" },
     memberUpdate: { permission: "root" },
     memberPromote: { permission: "root" },
-    memberList: { permission: "user" },
+    memberList: { permission: "user", isPublic: ({ history }) => history !== undefined },
   },
   maintenance: {
     alarm: { permission: "user" },

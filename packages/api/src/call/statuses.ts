@@ -37,6 +37,7 @@ const SERVICE_ERROR_TEXTS = {
   DashboardReadOnly: "quorate: the dashboard is read-only on this member",
   LoginPossible: "quorate: this member has a leader: log in instead of sending the password",
   LearnerNotDefragmented: "quorate: a learner refuses to defragment",
+  HistoryPending: "quorate: the member does not know its history ID yet",
 } as const;
 
 /** Every error that a service may return. */
@@ -125,6 +126,7 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   DashboardReadOnly: FailedPrecondition,
   LoginPossible: FailedPrecondition,
   LearnerNotDefragmented: FailedPrecondition,
+  HistoryPending: Unavailable,
 };
 
 const TEXTS: Readonly<Record<ServiceErrorCode, string>> = {

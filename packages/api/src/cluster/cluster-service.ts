@@ -4,17 +4,20 @@ import { addedMemberId, type ClusterMember, checkPeerUrls, failureCode, newMembe
 import type { FailureCode } from "@quorate/member";
 import {
   ClusterService as ClusterMethods,
+  type HistoryQuery,
   type MemberAddRequest,
   type MemberAddResponse,
   type MemberListRequest,
   type MemberListResponse,
   type MemberPromoteRequest,
   type MemberPromoteResponse,
+  newMemberListResponse,
   type ResponseHeader,
   type Member as WireMember,
 } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
 import { newHeader } from "../call/header.ts";
+import { historyIdFor, mustAwaitHistory } from "../call/history.ts";
 import { failCall } from "../call/statuses.ts";
 import type { Confirmed, EtcdServer } from "../etcd-server.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
@@ -82,9 +85,21 @@ export class ClusterService {
     });
   }
 
-  #list({ linearizable }: MemberListRequest, call: Call<MemberListRequest, MemberListResponse>): void {
-    if (!linearizable) return call.respond(this.#members());
-    this.#server.confirmRead((failure) => this.#respond(call, failure));
+  #list({ linearizable, history }: MemberListRequest, call: Call<MemberListRequest, MemberListResponse>): void {
+    if (history !== undefined) return this.#identify(history, call);
+    const respond = (failure?: FailureCode): void => {
+      if (failure !== undefined) failCall(call, failure);
+      else call.respond(newMemberListResponse(this.#members()));
+    };
+    if (linearizable) this.#server.confirmRead(respond);
+    else respond();
+  }
+
+  #identify(query: HistoryQuery, call: Call<MemberListRequest, MemberListResponse>): void {
+    const server = this.#server;
+    if (mustAwaitHistory(server, query)) return failCall(call, "HistoryPending");
+    const history = { historyId: historyIdFor(server, query), isHistoryPending: server.history?.isPending === true };
+    call.respond(newMemberListResponse({ header: newHeader(server, 0), ...history }));
   }
 
   #respond<Req>(call: Call<Req, MembersResponse>, failure: FailureCode | undefined): void {

@@ -75,7 +75,7 @@ export class MethodRegistry {
 
   /** A method with one request, and one response (`call.respond`) or a stream of them (`call.write`, `call.end`). */
   unary<Req, Res>(definition: MethodDefinition<Req, Res>, needs: Needs<Req>, handle: RequestHandler<Req, Res>): this {
-    const { onLearner, growth, needsMemory, permission } = needs;
+    const { onLearner, growth, needsMemory, permission, isPublic } = needs;
     const isStream = definition.isServerStreaming;
     const serve: RequestHandler<Req, Res> = (request, call) => {
       if (this.#server.isMemoryLow && needsMemory?.(request)) failCall(call, "NoMemory");
@@ -83,7 +83,7 @@ export class MethodRegistry {
       else this.#quota.raise(() => failCall(call, "NoSpace"));
     };
     const authorize: RequestHandler<Req, Res> = (request, call) => {
-      if (permission === "anybody" || !this.identities.areAsked) serve(request, call);
+      if (permission === "anybody" || !this.identities.areAsked || isPublic?.(request)) serve(request, call);
       else this.identities.admit(call, permission, () => serve(request, call));
     };
     const onRequest: RequestHandler<Req, Res> = (request, call) => {

@@ -105,6 +105,7 @@ describe("api/maintenance-service", () => {
       storageVersion: "",
       dbSizeQuota: -1,
       downgradeInfo: undefined,
+      historyId: 0n,
     });
   });
 

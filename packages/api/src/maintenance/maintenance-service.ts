@@ -31,6 +31,7 @@ import {
 import type { Call } from "../call/call.ts";
 import { passes } from "../call/checks.ts";
 import { newHeader } from "../call/header.ts";
+import { historyIdFor, mustAwaitHistory } from "../call/history.ts";
 import { failCall, failCallAs, statusOf } from "../call/statuses.ts";
 import type { EtcdServer, Failed } from "../etcd-server.ts";
 import { isLearner, type MethodRegistry } from "../gates/method-registry.ts";
@@ -66,7 +67,10 @@ export class MaintenanceService {
   register(registry: MethodRegistry): void {
     registry
       .unary(MaintenanceMethods.alarm, METHODS.maintenance.alarm, (request, call) => this.#alarm(request, call))
-      .unary(MaintenanceMethods.status, METHODS.maintenance.status, (_request, call) => call.respond(this.#status()))
+      .unary(MaintenanceMethods.status, METHODS.maintenance.status, ({ history }, call) => {
+        if (mustAwaitHistory(this.#server, history)) failCall(call, "HistoryPending");
+        else call.respond({ ...this.#status(), historyId: historyIdFor(this.#server, history) });
+      })
       .unary(MaintenanceMethods.defragment, METHODS.maintenance.defragment, (_request, call) => this.#defragment(call))
       .unary(MaintenanceMethods.hash, METHODS.maintenance.hash, (_request, call) => this.#hash(call))
       .unary(MaintenanceMethods.hashKV, METHODS.maintenance.hashKV, (request, call) => this.#hashKv(request, call))

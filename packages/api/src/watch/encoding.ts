@@ -3,8 +3,9 @@
  * only the watch ID differs between the watchers of one change.
  */
 import type { WatchReply } from "@quorate/mvcc";
-import { encodeWatchResponse, newWatchResponse, Writer } from "@quorate/proto";
+import { encodeWatchResponse, type HistoryQuery, newWatchResponse, Writer } from "@quorate/proto";
 import { HeaderEncoder, newHeader } from "../call/header.ts";
+import { historyIdFor } from "../call/history.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 
 /** Enough for a header, a watch ID and a flag. */
@@ -55,10 +56,13 @@ export class WatchEncoder {
     return w.pos;
   }
 
-  /** A response without events. */
-  control(reply: WatchReply): Uint8Array {
+  /** A response without events. @param query the stream's latest. */
+  control(reply: WatchReply, query?: HistoryQuery): Uint8Array {
     const { watchId, created, canceled, compactRevision, cancelReason } = reply;
     const header = newHeader(this.#server, reply.revision);
-    return encodeWatchResponse(newWatchResponse({ header, watchId, created, canceled, compactRevision, cancelReason }));
+    const historyId = created ? historyIdFor(this.#server, query) : 0n;
+    return encodeWatchResponse(
+      newWatchResponse({ header, watchId, created, canceled, compactRevision, cancelReason, historyId }),
+    );
   }
 }

@@ -8,6 +8,7 @@ import { checkMayRead } from "@quorate/machine";
 import { DEFAULT_WATCH_STREAM_OPTIONS, type WatchCreate, type WatchStream, watchedRange } from "@quorate/mvcc";
 import {
   FilterType,
+  type HistoryQuery,
   type WatchCreateRequest,
   WatchService as WatchMethods,
   type WatchRequest,
@@ -15,6 +16,7 @@ import {
 } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
 import { faultOf } from "../call/checks.ts";
+import { mustAwaitHistory } from "../call/history.ts";
 import { failCall, renderStatus } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { Identities } from "../gates/identities.ts";
@@ -69,6 +71,7 @@ class ServedStream implements PumpedStream {
   readonly #server: EtcdServer;
   readonly #identities: Identities;
   #stopTicking: Cancel | undefined = undefined;
+  #historyQuery: HistoryQuery | undefined = undefined;
   /** The call's buffers are full: nothing is sent until it drains. */
   #isBlocked = false;
   /** No requests are read, because too many of their responses are queued. */
@@ -134,7 +137,7 @@ class ServedStream implements PumpedStream {
       const reply = stream.take()!;
       const { batch } = reply;
       if (batch === undefined) {
-        const bytes = this.#encoder.control(reply);
+        const bytes = this.#encoder.control(reply, this.#historyQuery);
         pump.sent(bytes.length, 0);
         this.#isBlocked = !call.writeBytes(bytes);
       } else {
@@ -155,8 +158,11 @@ class ServedStream implements PumpedStream {
   #onRequest({ requestUnion }: WatchRequest): void {
     switch (requestUnion?.kind) {
       case "createRequest":
-        if (this.#identities.areAsked) return this.#authorizeCreate(requestUnion.value);
-        this.#create(watchOf(requestUnion.value));
+        this.#historyQuery = requestUnion.value.history ?? this.#historyQuery;
+        if (mustAwaitHistory(this.#server, requestUnion.value.history))
+          this.#stream.refuse(renderStatus("HistoryPending"));
+        else if (this.#identities.areAsked) return this.#authorizeCreate(requestUnion.value);
+        else this.#create(watchOf(requestUnion.value));
         break;
       case "cancelRequest":
         this.#stream.cancel(requestUnion.value.watchId);

@@ -2,7 +2,7 @@
  * The Cluster service: membership. Field-compatible with etcdserverpb.
  * Generated from proto/cluster.proto by `npm run protogen`; do not edit.
  */
-import { type ResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from "./header.ts";
+import { type ResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader, type HistoryQuery, readHistoryQuery, sizeHistoryQuery, writeHistoryQuery } from "./header.ts";
 import type { Method } from "../wire/method.ts";
 import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
@@ -495,12 +495,15 @@ export const decodeMemberUpdateResponse: typeof decodeMemberRemoveResponse = dec
 
 export type MemberListRequest = {
   linearizable: boolean;
+  /** Ours: asks only who the member is. The response lists no members and needs neither a login nor a quorum. Without `linearizable`, a gRPC proxy responds with what it knows. */
+  history?: HistoryQuery | undefined;
 };
 
 /** A MemberListRequest with defaults for what `init` leaves out. */
 export function newMemberListRequest(init: Partial<MemberListRequest> = {}): MemberListRequest {
   return {
     linearizable: init.linearizable ?? false,
+    history: init.history,
   };
 }
 
@@ -508,6 +511,10 @@ export function newMemberListRequest(init: Partial<MemberListRequest> = {}): Mem
 export function sizeMemberListRequest(x: MemberListRequest): number {
   let size = 0;
   if (x.linearizable) size += 2;
+  if (x.history !== undefined) {
+    const length = sizeHistoryQuery(x.history);
+    size += 2 + sizeNumber(length) + length;
+  }
   return size;
 }
 
@@ -517,22 +524,37 @@ export function writeMemberListRequest(w: Writer, x: MemberListRequest): void {
     w.number(8);
     w.bool(x.linearizable);
   }
+  if (x.history !== undefined) {
+    w.number(8002);
+    w.number(sizeHistoryQuery(x.history));
+    writeHistoryQuery(w, x.history);
+  }
 }
+
+const memberListRequestNumbers: readonly number[] = [1, 1000];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readMemberListRequest(r: Reader): MemberListRequest {
   let linearizable = false;
+  let history: HistoryQuery | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
         linearizable = r.bool();
         break;
+      case 8002: {
+        const outer = r.enter();
+        history = readHistoryQuery(r);
+        r.leave(outer);
+        break;
+      }
       default:
-        r.skip(tag, 1);
+        r.skip(tag, memberListRequestNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
   }
   return {
     linearizable,
+    history,
   };
 }
 
@@ -551,14 +573,111 @@ export function decodeMemberListRequest(bytes: Uint8Array): MemberListRequest {
 export type MemberListResponse = {
   header: ResponseHeader | undefined;
   members: Member[];
+  /** Ours: only if the request has `history`. */
+  historyId: bigint;
+  /** Ours: `history_id` is 0, but the member is about to get one. */
+  isHistoryPending: boolean;
 };
 
-export const newMemberListResponse: typeof newMemberRemoveResponse = newMemberRemoveResponse;
-export const sizeMemberListResponse: typeof sizeMemberRemoveResponse = sizeMemberRemoveResponse;
-export const writeMemberListResponse: typeof writeMemberRemoveResponse = writeMemberRemoveResponse;
-export const readMemberListResponse: typeof readMemberRemoveResponse = readMemberRemoveResponse;
-export const encodeMemberListResponse: typeof encodeMemberRemoveResponse = encodeMemberRemoveResponse;
-export const decodeMemberListResponse: typeof decodeMemberRemoveResponse = decodeMemberRemoveResponse;
+/** A MemberListResponse with defaults for what `init` leaves out. */
+export function newMemberListResponse(init: Partial<MemberListResponse> = {}): MemberListResponse {
+  return {
+    header: init.header,
+    members: init.members ?? [],
+    historyId: init.historyId ?? 0n,
+    isHistoryPending: init.isHistoryPending ?? false,
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeMemberListResponse(x: MemberListResponse): number {
+  let size = 0;
+  if (x.header !== undefined) {
+    const length = sizeResponseHeader(x.header);
+    size += 1 + sizeNumber(length) + length;
+  }
+  for (let i = 0; i < x.members.length; i++) {
+    const length = sizeMember(x.members[i]!);
+    size += 1 + sizeNumber(length) + length;
+  }
+  if (x.historyId !== 0n) size += 2 + sizeId(x.historyId);
+  if (x.isHistoryPending) size += 3;
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeMemberListResponse` bytes. */
+export function writeMemberListResponse(w: Writer, x: MemberListResponse): void {
+  if (x.header !== undefined) {
+    w.number(10);
+    w.number(sizeResponseHeader(x.header));
+    writeResponseHeader(w, x.header);
+  }
+  for (let i = 0; i < x.members.length; i++) {
+    w.number(18);
+    w.number(sizeMember(x.members[i]!));
+    writeMember(w, x.members[i]!);
+  }
+  if (x.historyId !== 0n) {
+    w.number(8000);
+    w.id(x.historyId);
+  }
+  if (x.isHistoryPending) {
+    w.number(8008);
+    w.bool(x.isHistoryPending);
+  }
+}
+
+const memberListResponseNumbers: readonly number[] = [1, 2, 1000, 1001];
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readMemberListResponse(r: Reader): MemberListResponse {
+  let header: ResponseHeader | undefined;
+  const members: Member[] = [];
+  let historyId = 0n;
+  let isHistoryPending = false;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10: {
+        const outer = r.enter();
+        header = readResponseHeader(r);
+        r.leave(outer);
+        break;
+      }
+      case 18: {
+        const outer = r.enter();
+        members.push(readMember(r));
+        r.leave(outer);
+        break;
+      }
+      case 8000:
+        historyId = r.id();
+        break;
+      case 8008:
+        isHistoryPending = r.bool();
+        break;
+      default:
+        r.skip(tag, memberListResponseNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
+    }
+  }
+  return {
+    header,
+    members,
+    historyId,
+    isHistoryPending,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeMemberListResponse(x: MemberListResponse): Uint8Array {
+  const bytes = new Uint8Array(sizeMemberListResponse(x));
+  writeMemberListResponse(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeMemberListResponse(bytes: Uint8Array): MemberListResponse {
+  return readMemberListResponse(new Reader(bytes));
+}
 
 export type MemberPromoteRequest = {
   ID: bigint;

@@ -96,3 +96,60 @@ export function encodeResponseHeader(x: ResponseHeader): Uint8Array {
 export function decodeResponseHeader(bytes: Uint8Array): ResponseHeader {
   return readResponseHeader(new Reader(bytes));
 }
+
+/** Ours: asks for the ID of the cluster's history, which every bootstrap, restore and forced cluster changes. etcd ignores it. The response's `history_id` is 0 if the cluster has no ID, as with members of etcd or an earlier release. */
+export type HistoryQuery = {
+  /** The ID that the caller saw last, if any. A member that is about to get its ID then fails with Unavailable. */
+  knownId: bigint;
+};
+
+/** A HistoryQuery with defaults for what `init` leaves out. */
+export function newHistoryQuery(init: Partial<HistoryQuery> = {}): HistoryQuery {
+  return {
+    knownId: init.knownId ?? 0n,
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeHistoryQuery(x: HistoryQuery): number {
+  let size = 0;
+  if (x.knownId !== 0n) size += 1 + sizeId(x.knownId);
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeHistoryQuery` bytes. */
+export function writeHistoryQuery(w: Writer, x: HistoryQuery): void {
+  if (x.knownId !== 0n) {
+    w.number(8);
+    w.id(x.knownId);
+  }
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readHistoryQuery(r: Reader): HistoryQuery {
+  let knownId = 0n;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        knownId = r.id();
+        break;
+      default:
+        r.skip(tag, 1);
+    }
+  }
+  return {
+    knownId,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeHistoryQuery(x: HistoryQuery): Uint8Array {
+  const bytes = new Uint8Array(sizeHistoryQuery(x));
+  writeHistoryQuery(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeHistoryQuery(bytes: Uint8Array): HistoryQuery {
+  return readHistoryQuery(new Reader(bytes));
+}

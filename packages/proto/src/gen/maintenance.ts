@@ -3,7 +3,7 @@
  * Generated from proto/maintenance.proto by `npm run protogen`; do not edit.
  */
 import { EMPTY_BYTES } from "@quorate/base";
-import { type ResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from "./header.ts";
+import { type ResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader, type HistoryQuery, readHistoryQuery, sizeHistoryQuery, writeHistoryQuery } from "./header.ts";
 import type { Method } from "../wire/method.ts";
 import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeInt, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
@@ -556,28 +556,56 @@ export function decodeDowngradeInfo(bytes: Uint8Array): DowngradeInfo {
   return readDowngradeInfo(new Reader(bytes));
 }
 
-export type StatusRequest = Record<never, never>;
+export type StatusRequest = {
+  history?: HistoryQuery | undefined;
+};
 
-/** The StatusRequest. */
-export function newStatusRequest(): StatusRequest {
-  return {};
+/** A StatusRequest with defaults for what `init` leaves out. */
+export function newStatusRequest(init: Partial<StatusRequest> = {}): StatusRequest {
+  return {
+    history: init.history,
+  };
 }
 
 /** Encoded length in bytes. */
-export function sizeStatusRequest(_x: StatusRequest): number {
-  return 0;
+export function sizeStatusRequest(x: StatusRequest): number {
+  let size = 0;
+  if (x.history !== undefined) {
+    const length = sizeHistoryQuery(x.history);
+    size += 2 + sizeNumber(length) + length;
+  }
+  return size;
 }
 
 /** Writes the fields; the writer's array must have space for `sizeStatusRequest` bytes. */
-export function writeStatusRequest(_w: Writer, _x: StatusRequest): void {
+export function writeStatusRequest(w: Writer, x: StatusRequest): void {
+  if (x.history !== undefined) {
+    w.number(8002);
+    w.number(sizeHistoryQuery(x.history));
+    writeHistoryQuery(w, x.history);
+  }
 }
+
+const statusRequestNumbers: readonly number[] = [1000];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readStatusRequest(r: Reader): StatusRequest {
+  let history: HistoryQuery | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
-    r.skip(tag, 0);
+    switch (tag) {
+      case 8002: {
+        const outer = r.enter();
+        history = readHistoryQuery(r);
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, statusRequestNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
+    }
   }
-  return {};
+  return {
+    history,
+  };
 }
 
 /** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
@@ -607,6 +635,8 @@ export type StatusResponse = {
   storageVersion: string;
   dbSizeQuota: number;
   downgradeInfo: DowngradeInfo | undefined;
+  /** Ours: only if the request has `history`. */
+  historyId: bigint;
 };
 
 /** A StatusResponse with defaults for what `init` leaves out. */
@@ -625,6 +655,7 @@ export function newStatusResponse(init: Partial<StatusResponse> = {}): StatusRes
     storageVersion: init.storageVersion ?? "",
     dbSizeQuota: init.dbSizeQuota ?? 0,
     downgradeInfo: init.downgradeInfo,
+    historyId: init.historyId ?? 0n,
   };
 }
 
@@ -650,6 +681,7 @@ export function sizeStatusResponse(x: StatusResponse): number {
     const length = sizeDowngradeInfo(x.downgradeInfo);
     size += 1 + sizeNumber(length) + length;
   }
+  if (x.historyId !== 0n) size += 2 + sizeId(x.historyId);
   return size;
 }
 
@@ -709,7 +741,13 @@ export function writeStatusResponse(w: Writer, x: StatusResponse): void {
     w.number(sizeDowngradeInfo(x.downgradeInfo));
     writeDowngradeInfo(w, x.downgradeInfo);
   }
+  if (x.historyId !== 0n) {
+    w.number(8000);
+    w.id(x.historyId);
+  }
 }
+
+const statusResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 1000];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readStatusResponse(r: Reader): StatusResponse {
@@ -726,6 +764,7 @@ export function readStatusResponse(r: Reader): StatusResponse {
   let storageVersion = "";
   let dbSizeQuota = 0;
   let downgradeInfo: DowngradeInfo | undefined;
+  let historyId = 0n;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10: {
@@ -773,8 +812,11 @@ export function readStatusResponse(r: Reader): StatusResponse {
         r.leave(outer);
         break;
       }
+      case 8000:
+        historyId = r.id();
+        break;
       default:
-        r.skip(tag, 13);
+        r.skip(tag, statusResponseNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
   }
   return {
@@ -791,6 +833,7 @@ export function readStatusResponse(r: Reader): StatusResponse {
     storageVersion,
     dbSizeQuota,
     downgradeInfo,
+    historyId,
   };
 }
 
@@ -808,12 +851,39 @@ export function decodeStatusResponse(bytes: Uint8Array): StatusResponse {
 
 export type DefragmentRequest = Record<never, never>;
 
-export const newDefragmentRequest: typeof newStatusRequest = newStatusRequest;
-export const sizeDefragmentRequest: typeof sizeStatusRequest = sizeStatusRequest;
-export const writeDefragmentRequest: typeof writeStatusRequest = writeStatusRequest;
-export const readDefragmentRequest: typeof readStatusRequest = readStatusRequest;
-export const encodeDefragmentRequest: typeof encodeStatusRequest = encodeStatusRequest;
-export const decodeDefragmentRequest: typeof decodeStatusRequest = decodeStatusRequest;
+/** The DefragmentRequest. */
+export function newDefragmentRequest(): DefragmentRequest {
+  return {};
+}
+
+/** Encoded length in bytes. */
+export function sizeDefragmentRequest(_x: DefragmentRequest): number {
+  return 0;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeDefragmentRequest` bytes. */
+export function writeDefragmentRequest(_w: Writer, _x: DefragmentRequest): void {
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readDefragmentRequest(r: Reader): DefragmentRequest {
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    r.skip(tag, 0);
+  }
+  return {};
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeDefragmentRequest(x: DefragmentRequest): Uint8Array {
+  const bytes = new Uint8Array(sizeDefragmentRequest(x));
+  writeDefragmentRequest(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeDefragmentRequest(bytes: Uint8Array): DefragmentRequest {
+  return readDefragmentRequest(new Reader(bytes));
+}
 
 export type DefragmentResponse = {
   header: ResponseHeader | undefined;
@@ -945,12 +1015,12 @@ export const decodeMoveLeaderResponse: typeof decodeDefragmentResponse = decodeD
 
 export type HashRequest = Record<never, never>;
 
-export const newHashRequest: typeof newStatusRequest = newStatusRequest;
-export const sizeHashRequest: typeof sizeStatusRequest = sizeStatusRequest;
-export const writeHashRequest: typeof writeStatusRequest = writeStatusRequest;
-export const readHashRequest: typeof readStatusRequest = readStatusRequest;
-export const encodeHashRequest: typeof encodeStatusRequest = encodeStatusRequest;
-export const decodeHashRequest: typeof decodeStatusRequest = decodeStatusRequest;
+export const newHashRequest: typeof newDefragmentRequest = newDefragmentRequest;
+export const sizeHashRequest: typeof sizeDefragmentRequest = sizeDefragmentRequest;
+export const writeHashRequest: typeof writeDefragmentRequest = writeDefragmentRequest;
+export const readHashRequest: typeof readDefragmentRequest = readDefragmentRequest;
+export const encodeHashRequest: typeof encodeDefragmentRequest = encodeDefragmentRequest;
+export const decodeHashRequest: typeof decodeDefragmentRequest = decodeDefragmentRequest;
 
 export type HashResponse = {
   header: ResponseHeader | undefined;
@@ -1182,12 +1252,12 @@ export function decodeHashKVResponse(bytes: Uint8Array): HashKVResponse {
 
 export type SnapshotRequest = Record<never, never>;
 
-export const newSnapshotRequest: typeof newStatusRequest = newStatusRequest;
-export const sizeSnapshotRequest: typeof sizeStatusRequest = sizeStatusRequest;
-export const writeSnapshotRequest: typeof writeStatusRequest = writeStatusRequest;
-export const readSnapshotRequest: typeof readStatusRequest = readStatusRequest;
-export const encodeSnapshotRequest: typeof encodeStatusRequest = encodeStatusRequest;
-export const decodeSnapshotRequest: typeof decodeStatusRequest = decodeStatusRequest;
+export const newSnapshotRequest: typeof newDefragmentRequest = newDefragmentRequest;
+export const sizeSnapshotRequest: typeof sizeDefragmentRequest = sizeDefragmentRequest;
+export const writeSnapshotRequest: typeof writeDefragmentRequest = writeDefragmentRequest;
+export const readSnapshotRequest: typeof readDefragmentRequest = readDefragmentRequest;
+export const encodeSnapshotRequest: typeof encodeDefragmentRequest = encodeDefragmentRequest;
+export const decodeSnapshotRequest: typeof decodeDefragmentRequest = decodeDefragmentRequest;
 
 export type SnapshotResponse = {
   header: ResponseHeader | undefined;

@@ -3,11 +3,11 @@
  * Generated from proto/watch.proto by `npm run protogen`; do not edit.
  */
 import { EMPTY_BYTES } from "@quorate/base";
-import { type ResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from "./header.ts";
+import { type ResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader, type HistoryQuery, readHistoryQuery, sizeHistoryQuery, writeHistoryQuery } from "./header.ts";
 import { type Event, readEvent, sizeEvent, writeEvent } from "./mvccpb.ts";
 import type { Method } from "../wire/method.ts";
 import { Reader } from "../wire/reader.ts";
-import { sizeInt, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
+import { sizeId, sizeInt, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
 
 /** Which field of `WatchRequest.requestUnion` is set. */
 export type WatchRequestRequestUnion =
@@ -155,6 +155,7 @@ export type WatchCreateRequest = {
   watchId: number;
   /** Split large responses. */
   fragment: boolean;
+  history?: HistoryQuery | undefined;
 };
 
 /** A WatchCreateRequest with defaults for what `init` leaves out. */
@@ -168,6 +169,7 @@ export function newWatchCreateRequest(init: Partial<WatchCreateRequest> = {}): W
     prevKv: init.prevKv ?? false,
     watchId: init.watchId ?? 0,
     fragment: init.fragment ?? false,
+    history: init.history,
   };
 }
 
@@ -186,6 +188,10 @@ export function sizeWatchCreateRequest(x: WatchCreateRequest): number {
   if (x.prevKv) size += 2;
   if (x.watchId !== 0) size += 1 + sizeInt(x.watchId);
   if (x.fragment) size += 2;
+  if (x.history !== undefined) {
+    const length = sizeHistoryQuery(x.history);
+    size += 2 + sizeNumber(length) + length;
+  }
   return size;
 }
 
@@ -226,7 +232,14 @@ export function writeWatchCreateRequest(w: Writer, x: WatchCreateRequest): void 
     w.number(64);
     w.bool(x.fragment);
   }
+  if (x.history !== undefined) {
+    w.number(8002);
+    w.number(sizeHistoryQuery(x.history));
+    writeHistoryQuery(w, x.history);
+  }
 }
+
+const watchCreateRequestNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 1000];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readWatchCreateRequest(r: Reader): WatchCreateRequest {
@@ -238,6 +251,7 @@ export function readWatchCreateRequest(r: Reader): WatchCreateRequest {
   let prevKv = false;
   let watchId = 0;
   let fragment = false;
+  let history: HistoryQuery | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -270,8 +284,14 @@ export function readWatchCreateRequest(r: Reader): WatchCreateRequest {
       case 64:
         fragment = r.bool();
         break;
+      case 8002: {
+        const outer = r.enter();
+        history = readHistoryQuery(r);
+        r.leave(outer);
+        break;
+      }
       default:
-        r.skip(tag, 8);
+        r.skip(tag, watchCreateRequestNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
   }
   return {
@@ -283,6 +303,7 @@ export function readWatchCreateRequest(r: Reader): WatchCreateRequest {
     prevKv,
     watchId,
     fragment,
+    history,
   };
 }
 
@@ -401,6 +422,8 @@ export type WatchResponse = {
   /** More of this response follows. */
   fragment: boolean;
   events: Event[];
+  /** Ours: in `created` responses, once a request of the stream has had `history`. */
+  historyId: bigint;
 };
 
 /** A WatchResponse with defaults for what `init` leaves out. */
@@ -414,6 +437,7 @@ export function newWatchResponse(init: Partial<WatchResponse> = {}): WatchRespon
     cancelReason: init.cancelReason ?? "",
     fragment: init.fragment ?? false,
     events: init.events ?? [],
+    historyId: init.historyId ?? 0n,
   };
 }
 
@@ -434,6 +458,7 @@ export function sizeWatchResponse(x: WatchResponse): number {
     const length = sizeEvent(x.events[i]!);
     size += 1 + sizeNumber(length) + length;
   }
+  if (x.historyId !== 0n) size += 2 + sizeId(x.historyId);
   return size;
 }
 
@@ -473,9 +498,13 @@ export function writeWatchResponse(w: Writer, x: WatchResponse): void {
     w.number(sizeEvent(x.events[i]!));
     writeEvent(w, x.events[i]!);
   }
+  if (x.historyId !== 0n) {
+    w.number(8000);
+    w.id(x.historyId);
+  }
 }
 
-const watchResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 11];
+const watchResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 11, 1000];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readWatchResponse(r: Reader): WatchResponse {
@@ -487,6 +516,7 @@ export function readWatchResponse(r: Reader): WatchResponse {
   let cancelReason = "";
   let fragment = false;
   const events: Event[] = [];
+  let historyId = 0n;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10: {
@@ -519,6 +549,9 @@ export function readWatchResponse(r: Reader): WatchResponse {
         r.leave(outer);
         break;
       }
+      case 8000:
+        historyId = r.id();
+        break;
       default:
         r.skip(tag, watchResponseNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
@@ -532,6 +565,7 @@ export function readWatchResponse(r: Reader): WatchResponse {
     cancelReason,
     fragment,
     events,
+    historyId,
   };
 }
 
