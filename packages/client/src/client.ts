@@ -59,6 +59,11 @@ export class Client extends Keyspace {
     return this.#core.pool.statuses;
   }
 
+  /** @internal Another object after a restore that the client has noticed. */
+  get history(): object {
+    return this.#core.history.current;
+  }
+
   /** Replaces the configured endpoints. Watches and sessions continue at the new ones. */
   setEndpoints(endpoints: string | readonly string[]): void {
     this.#core.setEndpoints(endpointsOf(endpoints, this.#isTls));

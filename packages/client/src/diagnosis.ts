@@ -56,7 +56,8 @@ export type Observations = {
   readonly alarms: readonly Alarm[] | undefined;
   /** Why members refused the observer's login or calls. */
   readonly authError: string | undefined;
-  /** Given endpoints that belong to another cluster. */
+  readonly historyId?: bigint | undefined;
+  /** Given endpoints that belong to another cluster, or to another history of this one. */
   readonly foreignEndpoints: readonly string[];
   readonly clientCertificate: ObservedCertificate | undefined;
 };

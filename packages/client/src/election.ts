@@ -62,11 +62,13 @@ export class Election {
     view.onChange(() => wake());
     onAbort(view.signal, () => wake());
     try {
-      for (let last: number | undefined = -1; !view.signal.aborted; ) {
+      for (let last: string | undefined; !view.signal.aborted; ) {
         const [leader] = [...view].sort((a, b) => a.createRevision - b.createRevision);
-        if (leader?.modRevision === last) await changed();
+        // A restored cluster uses its revisions again.
+        const state = leader === undefined ? "" : `${leader.modRevision} ${leader.lease} ${leader.text()}`;
+        if (state === last) await changed();
         else yield leader;
-        last = leader?.modRevision;
+        last = state;
       }
       if ((view.signal.reason as ClientError).code !== "Closed") throw view.signal.reason;
     } finally {

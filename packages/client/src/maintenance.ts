@@ -15,6 +15,8 @@ export type MemberOptions = CallOptions & {
 
 export type MemberStatus = {
   readonly clusterId: bigint;
+  /** Changes with every bootstrap, restore and forced cluster. Undefined beside etcd or an earlier release. */
+  readonly historyId: bigint | undefined;
   readonly memberId: bigint;
   /** Undefined if the member knows no leader. */
   readonly leader: bigint | undefined;
@@ -65,16 +67,19 @@ export class Maintenance {
 
   async status(options: MemberOptions = {}): Promise<MemberStatus> {
     checkOptions(options, MEMBER_OPTIONS);
+    const knownId = options.endpoint === undefined ? this.#deps.core.history.current.historyId : 0n;
     const {
       header,
+      historyId,
       leader,
       dbSizeQuota,
       downgradeInfo: _,
       ...rest
-    } = await this.#ask(MaintenanceService.status, {}, options);
+    } = await this.#ask(MaintenanceService.status, { history: { knownId } }, options);
     return {
       ...rest,
       clusterId: header?.clusterId ?? 0n,
+      historyId: historyId || undefined,
       memberId: header?.memberId ?? 0n,
       revision: header?.revision ?? 0,
       leader: leader || undefined,

@@ -63,6 +63,10 @@ export class GrpcChannel implements Channel {
     return this.client.isClosing;
   }
 
+  get isEstablished(): boolean {
+    return this.#hasConnected;
+  }
+
   unary<Req, Res>(
     method: RpcMethod<Req, Res>,
     request: Req,

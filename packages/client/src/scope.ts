@@ -34,8 +34,10 @@ export class Scope {
     return new Scope(rpc, this.#open);
   }
 
-  call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, { signal, timeoutMs }: CallOptions = {}): Promise<Res> {
-    const operation = this.rpc.call(method, request, { timeoutMs: checkTimeout(timeoutMs) });
+  /** @param doubts see `RequestOptions`. */
+  call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: CallOptions = {}, doubts?: number): Promise<Res> {
+    const { signal, timeoutMs } = options;
+    const operation = this.rpc.call(method, request, { timeoutMs: checkTimeout(timeoutMs), doubts });
     return promiseOf(operation, signal, signal !== undefined && kindOf(method.path, request) === "write");
   }
 

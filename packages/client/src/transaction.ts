@@ -1,12 +1,13 @@
 /** An optimistic read-modify-write transaction, as etcd's STM: the user's function runs again after each conflict. */
-import { KVService } from "@quorate/proto";
+import { KVService, type TxnRequest, type TxnResponse } from "@quorate/proto";
 import { type Bytes, checkOptions, keyOf } from "./bytes.ts";
 import { AccessSet, type Isolation } from "./core/access-set.ts";
 import { ClientError, invalidArgument } from "./core/errors.ts";
-import { backoffMs, delay, perform } from "./core/task.ts";
+import { refreshHistory } from "./core/rpc.ts";
+import { backoffMs, delay, operationOf, perform } from "./core/task.ts";
 import { type Entry, entryOf } from "./entry.ts";
 import { type Comparison, comparesOf, type LeaseRef, op } from "./op.ts";
-import { CALL_OPTIONS, type CallOptions, type Scope } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, promiseOf, type Scope } from "./scope.ts";
 
 /** `timeoutMs` is for each request. Conflicts are retried until `signal` fires. */
 export type TransactOptions = CallOptions & {
@@ -25,7 +26,10 @@ export class Transaction {
   readonly #options: CallOptions;
   /** The first read fixes the revision, so concurrent ones wait for it. */
   #firstRead: Promise<void> | undefined;
-  #compacted: ClientError | undefined;
+  /** When the first read returned, and `history.doubts` then. */
+  #begun: { readonly atMs: number; readonly doubts: number } | undefined;
+  /** The error of a read whose revision the cluster no longer has. */
+  #outdated: ClientError | undefined;
   #isOver = false;
 
   private constructor(scope: Scope, accesses: AccessSet, options: CallOptions) {
@@ -81,27 +85,51 @@ export class Transaction {
     try {
       value = await work(this);
     } catch (error) {
-      // The revision of the first read was compacted: a new attempt has a new one.
-      if (error !== undefined && error === this.#compacted) return undefined;
+      // A new attempt has a new revision.
+      if (error !== undefined && error === this.#outdated) return undefined;
       throw error;
     } finally {
       this.#isOver = true;
     }
+    if (await this.#mayBeRestored()) return undefined;
     const request = this.#accesses.commitRequest();
     if (request === undefined) return { value };
-    const outcome = this.#accesses.outcomeOf(await this.#scope.call(KVService.txn, request, this.#options));
+    const response = await this.#commit(request);
+    const outcome = response && this.#accesses.outcomeOf(response);
     if (outcome === "guardFailed") throw new ClientError("GuardFailed", "the guard of the transaction does not hold");
     return outcome === "committed" ? { value } : undefined;
+  }
+
+  /** The revisions that were read say nothing in another history, so that counts as a conflict. */
+  async #mayBeRestored(): Promise<boolean> {
+    if (this.#begun === undefined) return false;
+    const { rpc } = this.#scope;
+    const { signal, timeoutMs } = this.#options;
+    await promiseOf(operationOf(refreshHistory(rpc, timeoutMs, this.#begun.atMs)), signal);
+    return rpc.history.doubts !== this.#begun.doubts;
+  }
+
+  /** Undefined if it was not sent, because the cluster may have been restored while it waited for a member. */
+  async #commit(request: TxnRequest): Promise<TxnResponse | undefined> {
+    try {
+      return await this.#scope.call(KVService.txn, request, this.#options, this.#begun?.doubts);
+    } catch (error) {
+      if (error instanceof ClientError && error.code === "ClusterChanged") return undefined;
+      throw error;
+    }
   }
 
   async #read(key: Uint8Array): Promise<void> {
     try {
       const request = this.#accesses.readRequest(key);
       this.#accesses.addRead(key, await this.#scope.call(KVService.range, request, this.#options));
+      const { host, history } = this.#scope.rpc;
+      this.#begun ??= { atMs: host.now(), doubts: history.doubts };
     } catch (error) {
-      if (!(error instanceof ClientError && error.code === "Compacted")) throw error;
-      this.#compacted ??= error;
-      throw this.#compacted;
+      if (!(error instanceof ClientError && (error.code === "Compacted" || error.code === "FutureRevision")))
+        throw error;
+      this.#outdated ??= error;
+      throw this.#outdated;
     }
   }
 

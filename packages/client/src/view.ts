@@ -11,7 +11,7 @@ import { type CallOptions, checkTimeout, onAbort, type Scope } from "./scope.ts"
 
 /**
  * Reads are synchronous, and always show the range as it was at one revision. The view follows the cluster through
- * failovers and compactions, and keeps its last state during an outage.
+ * failovers, compactions and restores, and keeps its last state during an outage.
  */
 export class View implements Iterable<Entry> {
   readonly #mirror: Mirror;
@@ -60,8 +60,8 @@ export class View implements Iterable<Entry> {
   }
 
   /**
-   * Calls `listener` after changes. After a compaction they are the differences between two states, not each step.
-   * Returns a function that removes the listener.
+   * Calls `listener` after changes. After a compaction or a restore they are the differences between two states, not
+   * each step. Returns a function that removes the listener.
    */
   onChange(listener: (events: readonly WatchEvent[]) => void): () => void {
     this.#listeners.add(listener);

@@ -42,6 +42,8 @@ const ADVICE: { readonly [Code in ClientErrorCode]?: string } = {
   NoSpace: "`quorate status` says how to free space.",
   Corrupt: "`quorate status` names the damaged member.",
   LeaseNotFound: "The lease has expired or was revoked. `quorate lease list` shows the others.",
+  ClusterChanged: "Revisions from before say nothing about the data now. Read it again.",
+  ClusterMismatch: "Check --endpoints or ETCDCTL_ENDPOINTS. After a restore, stop the old members.",
   AuthFailed: "Check --user and the password, or ETCDCTL_USER and ETCDCTL_PASSWORD.",
   Unauthenticated: "Auth is enabled: log in with --user NAME, or set ETCDCTL_USER.",
   PermissionDenied: "Log in with --user as a user whose roles allow this.",

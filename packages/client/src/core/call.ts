@@ -22,6 +22,8 @@ export type RequestOptions = {
   readonly attemptMs?: number | undefined;
   /** Applying this write twice is the same as applying it once, so it may be repeated like a read. */
   readonly isIdempotent?: boolean | undefined;
+  /** The request depends on earlier reads, when `history.doubts` was this. Otherwise it fails with `ClusterChanged`. */
+  readonly doubts?: number | undefined;
 };
 
 export type CallDeps = RetryDeps & {
@@ -36,7 +38,7 @@ export function* call<Req, Res>(
   deps: CallDeps,
   method: RpcMethod<Req, Res>,
   request: Req,
-  { timeoutMs = deps.timeoutMs, attemptMs = Number.POSITIVE_INFINITY, isIdempotent = false }: RequestOptions,
+  { timeoutMs = deps.timeoutMs, attemptMs = Number.POSITIVE_INFINITY, isIdempotent = false, doubts }: RequestOptions,
 ): Task<Res> {
   const { path } = method;
   const kind = kindOf(path, request);
@@ -58,6 +60,8 @@ export function* call<Req, Res>(
     isInWindow = !isUrgent;
     for (;;) {
       const route = yield* retries.route();
+      if (doubts !== undefined && doubts !== deps.pool.history.doubts)
+        throw new ClientError("ClusterChanged", "the cluster may have been restored or replaced");
       // A request that is sent at its deadline could only end with an unknown outcome.
       if (retries.remainingMs === 0) throw timedOut(timeoutMs);
       const options = { timeoutMs: Math.min(limitMs, retries.remainingMs), isRepeatable, onStuck: leaveWindow };

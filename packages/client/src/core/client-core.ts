@@ -6,13 +6,14 @@ import { CallWindow } from "./call-window.ts";
 import { type DownloadListener, download } from "./download.ts";
 import type { EndpointStatus } from "./endpoint.ts";
 import { ClientError } from "./errors.ts";
+import type { HistoryTracker } from "./history-tracker.ts";
 import { type Credentials, Login } from "./login.ts";
 import { EndpointPool } from "./pool.ts";
 import type { Channel, Dial, Host, RpcMethod } from "./ports.ts";
 import { Retries } from "./retries.ts";
 import type { Rpc } from "./rpc.ts";
 import { type SyncOptions, syncEndpoints } from "./sync.ts";
-import { DONE, ignore, type Operation, operationOf, type Task, Waiters } from "./task.ts";
+import { attempt, DONE, delay, ignore, type Operation, operationOf, race, type Task, Waiters } from "./task.ts";
 import { ResumingWatch, type StreamControl, type WatchControl, type WatchListener } from "./watch.ts";
 import { WatchBarrier } from "./watch-barrier.ts";
 
@@ -34,11 +35,14 @@ export type CoreOptions = {
 export type Caller = Pick<ClientCore, "call" | "watch">;
 
 const MAX_PENDING_CALLS = 100_000;
+/** How long `connected` waits for other members that have accepted their connections. */
+const IDENTIFY_MS = 200;
 const NO_OPTIONS: RequestOptions = {};
 
 export class ClientCore<C extends Channel = Channel> implements Rpc {
   readonly host: Host;
   readonly pool: EndpointPool<C>;
+  readonly history: HistoryTracker;
   readonly login: Login;
   readonly #deps: CallDeps;
   readonly #sync: SyncOptions | undefined;
@@ -50,7 +54,9 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
     const { endpoints, timeoutMs, sync, dialTimeoutMs, failsFast, onEndpointChange: onChange = ignore } = options;
     this.host = host;
     this.pool = new EndpointPool(endpoints, { host, dial, onChange, dialTimeoutMs });
+    this.history = this.pool.history;
     this.login = this.#loginWith(options.credentials);
+    this.#doubtLogin();
     this.#deps = {
       host,
       pool: this.pool,
@@ -72,9 +78,13 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
     this.#stopSync = operationOf(syncEndpoints(this, this.pool, endpoints, this.#sync))(ignore);
   }
 
-  /** Waits until an endpoint is ready and the client is logged in. */
+  /** Waits until an endpoint is ready and the client is logged in. Never waits for an endpoint that is down. */
   *connected(timeoutMs: number): Task<void> {
     yield* new Retries(this.#deps, { isLocal: true, isAnonymous: true, timeoutMs }).route();
+    const { host, pool } = this;
+    const untilMs = host.now() + IDENTIFY_MS;
+    while (pool.isIdentifying && host.now() < untilMs)
+      yield* attempt(race(pool.changed, pool.lost, delay(host, untilMs - host.now())));
     yield* new Retries(this.#deps, { isLocal: true, isAnonymous: false, timeoutMs: this.#deps.timeoutMs }).route();
   }
 
@@ -108,6 +118,14 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
     } finally {
       this.pool.close();
     }
+  }
+
+  /** First among the waiters, so that the others' requests get a new token. */
+  #doubtLogin(): void {
+    this.history.doubted(() => {
+      this.#doubtLogin();
+      this.login.doubt();
+    });
   }
 
   #loginWith(credentials: Credentials): Login {

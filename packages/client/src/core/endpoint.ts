@@ -5,13 +5,14 @@
  *         ^  `--failed--> down <--connection lost, or probe timed out--'
  *         `----backoff----'
  *
- * The probe is a MemberList without a token. A learner refuses it before auth is checked, and any other answer, even an
- * auth error, shows that the member is alive. HTTP/2 pings cannot do this: etcd drops clients that ping every second.
+ * A probe shows that the member is alive, whether it is a learner, and which cluster it belongs to. HTTP/2 pings cannot
+ * even do the first: etcd drops clients that ping every second.
  */
 import { type Cancel, messageOf } from "@quorate/base";
 import { ClusterService } from "@quorate/proto";
 import { classify } from "./failures.ts";
-import type { CallHeaders, Channel, Dial, Host, UnaryEnd } from "./ports.ts";
+import { type Identified, type Identity, identityOf, probe, UNKNOWN } from "./identity.ts";
+import type { Channel, Dial, Host, UnaryEnd } from "./ports.ts";
 import { backoffMs, ignore } from "./task.ts";
 
 export type EndpointState = "connecting" | "ready" | "unresponsive" | "down";
@@ -31,11 +32,22 @@ export type EndpointDeps<C extends Channel> = {
   readonly dialTimeoutMs?: number | undefined;
 };
 
+/** What an endpoint shares with the others of its pool. */
+export type HistoryLink = {
+  /** The history ID that the client saw last. */
+  readonly knownId: () => bigint;
+  readonly isDisputed: () => boolean;
+  /** The state or the identity of the endpoint has changed. */
+  readonly update: () => void;
+};
+
 /** The interval of `tick`. */
 export const TICK_MS = 500;
 /** Silent ticks before a probe: with pending calls or at a learner, and otherwise. */
 const BUSY_PROBE_TICKS = 1;
 const IDLE_PROBE_TICKS = 10;
+/** Ticks between the probes of a busy endpoint, whose identity can change behind a proxy. */
+const IDENTIFY_TICKS = 20;
 /** Silent ticks after a probe until the endpoint is unresponsive. */
 const OVERDUE_TICKS = 2;
 const DIAL_TIMEOUT_MS = 5_000;
@@ -43,13 +55,16 @@ const PROBE_TIMEOUT_MS = 10_000;
 const MAX_REDIAL_MS = 2_000;
 /** How long other endpoints are preferred after this one has failed a request. */
 const AVOID_MS = 2_000;
-const ANONYMOUS: CallHeaders = { token: undefined, requiresLeader: false };
 /** Answers to a probe that do not come from a working member. */
 const NOT_A_MEMBER: readonly string[] = ["Unavailable", "Timeout", "Internal", "Unimplemented"];
 
 export class Endpoint<C extends Channel = Channel> {
   readonly url: string;
   readonly #deps: EndpointDeps<C>;
+  readonly #history: HistoryLink;
+  #identity: Identity = UNKNOWN;
+  #identifiedAtMs = Number.NEGATIVE_INFINITY;
+  #ticksUntilIdentify = IDENTIFY_TICKS;
   #state: EndpointState = "connecting";
   #problem = "connecting";
   #isLearner = false;
@@ -65,8 +80,9 @@ export class Endpoint<C extends Channel = Channel> {
   #failures = 0;
   #cancelRedial: Cancel = ignore;
 
-  constructor(url: string, deps: EndpointDeps<C>) {
+  constructor(url: string, deps: EndpointDeps<C>, history: HistoryLink) {
     this.url = url;
+    this.#history = history;
     this.#deps = deps;
   }
 
@@ -76,6 +92,21 @@ export class Endpoint<C extends Channel = Channel> {
 
   get isLearner(): boolean {
     return this.#isLearner;
+  }
+
+  /** According to the last probe on this connection; `UNKNOWN` if that did not tell. */
+  get identity(): Identity {
+    return this.#identity;
+  }
+
+  /** When that probe was sent. */
+  get identifiedAtMs(): number {
+    return this.#identifiedAtMs;
+  }
+
+  /** The member is up, and has yet to respond to the first probe. */
+  get isAboutToRespond(): boolean {
+    return this.#state === "connecting" && this.#channel?.isEstablished === true;
   }
 
   get hasConnections(): boolean {
@@ -101,6 +132,17 @@ export class Endpoint<C extends Channel = Channel> {
     } catch (error) {
       this.#lose(messageOf(error));
     }
+  }
+
+  /** Probes now, or after the probe that is under way. */
+  identify(): void {
+    this.#ticksUntilIdentify = 0;
+    if (this.#channel !== undefined && !this.#isProbing) this.#probe(this.#channel, PROBE_TIMEOUT_MS);
+  }
+
+  forgetIdentity(): void {
+    this.#identity = UNKNOWN;
+    this.identify();
   }
 
   /** Counts a pending call, so that silence is noticed sooner. Call the result when the call ends. */
@@ -140,7 +182,8 @@ export class Endpoint<C extends Channel = Channel> {
     if (channel === undefined || this.#state === "connecting" || this.#state === "down") return;
     this.#silentTicks++;
     if (!this.#isProbing) {
-      if (this.#isLearner || this.#silentTicks >= (this.#calls > 0 ? BUSY_PROBE_TICKS : IDLE_PROBE_TICKS))
+      const isDue = --this.#ticksUntilIdentify <= 0 || this.#isLearner || this.#history.isDisputed();
+      if (isDue || this.#silentTicks >= (this.#calls > 0 ? BUSY_PROBE_TICKS : IDLE_PROBE_TICKS))
         this.#probe(channel, PROBE_TIMEOUT_MS);
     } else if (this.#silentTicks >= OVERDUE_TICKS) {
       if (this.#state === "ready") this.#change("unresponsive", "it does not respond");
@@ -162,11 +205,21 @@ export class Endpoint<C extends Channel = Channel> {
   #probe(channel: C, timeoutMs: number): void {
     this.#isProbing = true;
     this.#silentTicks = 0;
-    channel.unary(ClusterService.memberList, { linearizable: false }, { headers: ANONYMOUS, timeoutMs }, (end) => {
+    this.#ticksUntilIdentify = IDENTIFY_TICKS;
+    const sentMs = this.#deps.host.now();
+    const needsIdentity = this.#identity === UNKNOWN || this.#history.isDisputed();
+    probe(channel, { knownId: this.#history.knownId(), timeoutMs, needsIdentity }, (end) => {
       if (channel !== this.#channel) return;
       this.#isProbing = false;
+      if (end.kind === "ok") this.#identified(end.response, sentMs);
       this.#probed(channel, end, timeoutMs);
     });
+  }
+
+  #identified(response: Identified, sentMs: number): void {
+    this.#identity = identityOf(response);
+    this.#identifiedAtMs = sentMs;
+    if (response.isHistoryPending === true) this.#ticksUntilIdentify = 0;
   }
 
   #probed(channel: C, end: UnaryEnd<unknown>, timeoutMs: number): void {
@@ -178,6 +231,7 @@ export class Endpoint<C extends Channel = Channel> {
       this.#failures = 0;
       this.#silentTicks = -1;
       if (isNews) this.#change("ready", "");
+      else this.#history.update();
     } else if (failure?.code !== "Timeout") this.#lose(end.status.message);
     // A member that is still answering other calls is only slow.
     else if (this.#state !== "ready") {
@@ -199,6 +253,7 @@ export class Endpoint<C extends Channel = Channel> {
     const channel = this.#channel;
     this.#channel = undefined;
     this.#state = "down";
+    this.#identity = UNKNOWN;
     this.#cancelRedial();
     return channel;
   }
@@ -210,6 +265,7 @@ export class Endpoint<C extends Channel = Channel> {
   #change(state: EndpointState, problem: string): void {
     this.#state = state;
     this.#problem = problem;
+    this.#history.update();
     this.#deps.onChange(this.status);
   }
 }

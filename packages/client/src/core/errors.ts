@@ -39,8 +39,10 @@ export type ClientErrorCode =
   | "NotLeader"
   | "LearnerNotReady"
   | "FailedPrecondition"
-  /** A watch was resumed at a cluster with another id, whose revisions are unrelated. */
+  /** The cluster was restored or replaced during a watch or a list, so its revisions now mean something else. */
   | "ClusterChanged"
+  /** The endpoints belong to two clusters, or to two histories of one. */
+  | "ClusterMismatch"
   | "Unimplemented"
   | "Internal";
 
@@ -80,6 +82,13 @@ export function underlying(error: unknown): unknown {
 
 export function invalidArgument(message: string): ClientError {
   return new ClientError("InvalidArgument", message);
+}
+
+/** Starts the message of `ClusterChanged`, by which a client behind the gRPC proxy recognizes it. */
+export const CLUSTER_CHANGED = "the cluster was restored or replaced";
+
+export function clusterChanged(evidence: string): ClientError {
+  return new ClientError("ClusterChanged", `${CLUSTER_CHANGED}: ${evidence}`);
 }
 
 export function clientClosed(): ClientError {

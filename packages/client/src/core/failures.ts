@@ -3,7 +3,7 @@
  * status codes are too coarse and vary between versions, so known messages come first, as in etcd's own client.
  */
 import { StatusCode } from "@quorate/base";
-import type { ClientErrorCode } from "./errors.ts";
+import { CLUSTER_CHANGED, type ClientErrorCode } from "./errors.ts";
 import type { Status } from "./ports.ts";
 
 export type Remedy =
@@ -44,6 +44,8 @@ const BY_MESSAGE: readonly (readonly [start: string, failure: Failure])[] = [
   // A gRPC proxy without a member.
   ["there is no connection available", NOT_SERVED],
   ["there is no address available", NOT_SERVED],
+  [CLUSTER_CHANGED, refused("ClusterChanged")],
+  ["quorate: the member does not know its history ID yet", NOT_SERVED],
   ["raft proposal dropped", NOT_SERVED],
   ["etcdserver: unhealthy cluster", refused("Unavailable", "later")],
   ["etcdserver: too many requests", refused("Overloaded", "later")],

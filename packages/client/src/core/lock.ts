@@ -45,6 +45,8 @@ export type Hold = { readonly key: Uint8Array; readonly token: number; readonly 
 type Interval = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
 
 const SLASH = Uint8Array.of(0x2f);
+/** Errors of a watch after which a read tells what has happened. */
+const NEEDS_READ: readonly string[] = ["Compacted", "ClusterChanged", "ClusterMismatch"];
 
 /** The keys of all contenders. */
 export function queueOf(name: Uint8Array): Interval {
@@ -90,7 +92,7 @@ export function* resumeLock(rpc: Rpc, name: Uint8Array, lease: bigint, timeoutMs
   if (term.error?.code === "LeaseNotFound") return undefined;
   if (term.error !== undefined) throw term.error;
   const hold = { key, token: holder.createRevision, session: new LeaseSession(rpc, term.value) };
-  watchOwnKey(rpc, hold);
+  watchOwnKey(rpc, name, hold);
   return hold;
 }
 
@@ -114,7 +116,7 @@ function* contend(rpc: Rpc, request: LockRequest, waits: boolean): Task<Hold | u
     }
     if (!session.isAlive) return yield* perform(session.ended);
     hold = { key, token, session };
-    watchOwnKey(rpc, hold);
+    watchOwnKey(rpc, request.name, hold);
     return hold;
   } catch (error) {
     throw underlying(error);
@@ -161,37 +163,47 @@ function leased(row: KeyValue | undefined): KeyValue | undefined {
   );
 }
 
-/** Ends the session if somebody deletes the key or revokes the lease. */
-function watchOwnKey(rpc: Rpc, { key, token, session }: Hold): void {
-  function* untilDeleted(): Task<void> {
+/** Ends the session if somebody deletes the key or revokes the lease, or if a restore brings back an older key. */
+function watchOwnKey(rpc: Rpc, name: Uint8Array, { key, token, session }: Hold): void {
+  const check = { compare: [createdAt(key, token)], success: [rangeOp(holderRequest(name))], failure: [] };
+  function* untilLost(): Task<string> {
     for (let revision = token; ; ) {
       yield* perform(nextDeletion(rpc, key, revision));
-      const { kvs, header } = yield* persistentCall(rpc, KVService.range, newRangeRequest({ key, keysOnly: true }));
-      if (kvs[0]?.createRevision !== token) return;
-      revision = header?.revision ?? revision;
+      const read = yield* attempt(operationOf(persistentCall(rpc, KVService.txn, check)));
+      if (read.error?.code === "Closed") throw read.error;
+      if (read.error !== undefined) return `the key of the lock cannot be checked: ${read.error.message}`;
+      if (!read.value.succeeded) return "the key of the lock was deleted";
+      if (firstKey(read.value, 0)?.createRevision !== token) return "a restore has brought back an earlier holder";
+      revision = read.value.header?.revision ?? revision;
     }
   }
   function* run(): Task<void> {
-    const { error } = yield* attempt(race(session.ended, operationOf(untilDeleted())));
-    if (error === undefined) yield* session.close(new ClientError("LockLost", "the key of the lock was deleted"));
+    const result = yield* attempt(race(session.ended, operationOf(untilLost())));
+    if (result.error === undefined) yield* session.close(new ClientError("LockLost", result.value));
   }
   operationOf(run())(ignore);
 }
 
-/** Ends when `key` is deleted after `revision`, or may have been: the caller reads it again. */
+/**
+ * Ends when `key` is deleted after `revision`, or may have been: the caller reads it again. That includes every lost
+ * stream, because a restored cluster without IDs may already have passed the revision again.
+ */
 function nextDeletion(rpc: Rpc, key: Uint8Array, revision: number): Operation<undefined> {
-  return (done) => {
+  const watched: Operation<undefined> = (done) => {
+    let isInterrupted = false;
     const request = newWatchCreateRequest({ key, startRevision: revision + 1, filters: [FilterType.NOPUT] });
     const watch = rpc.watch(request, {
-      onEvents: (events) => {
-        if (events.length === 0) return;
-        watch.close();
-        done(DONE);
+      after: { history: rpc.history.current, revision },
+      onInterrupted: () => {
+        isInterrupted = true;
       },
-      onError: (error) => done(error.code === "Compacted" ? DONE : { error }),
+      onConnected: () => isInterrupted && done(DONE),
+      onEvents: (events) => events.length > 0 && done(DONE),
+      onError: (error) => done(NEEDS_READ.includes(error.code) ? DONE : { error }),
     });
     return () => watch.close();
   };
+  return race(watched, rpc.history.doubted);
 }
 
 function rangeOp(value: RangeRequest): RequestOp {

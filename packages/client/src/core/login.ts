@@ -13,6 +13,9 @@ export type Credentials =
 type HeaderPair = { readonly withLeader: CallHeaders; readonly local: CallHeaders };
 type Authenticate = (request: AuthenticateRequest) => Operation<AuthenticateResponse>;
 
+/** Ends with the raft index of the login. */
+const SIMPLE_TOKEN = /^[^.]+\.\d+$/;
+
 export const NO_TOKEN: HeaderPair = headersOf(undefined);
 
 export class Login {
@@ -45,6 +48,15 @@ export class Login {
     if (this.#credentials.kind !== "password") return false;
     if (headers === this.#headers?.withLeader || headers === this.#headers?.local) this.#headers = undefined;
     return true;
+  }
+
+  /**
+   * The token may be from another history. A restored member would hold each request with a simple token for seconds,
+   * waiting for its log to reach the token's index.
+   */
+  doubt(): void {
+    const headers = this.#headers?.local;
+    if (headers !== undefined && SIMPLE_TOKEN.test(headers.token ?? "")) this.reject(headers);
   }
 
   /** Logs in. Credentials for a cluster without auth are harmless. */

@@ -1,6 +1,6 @@
 /**
- * A local copy of a range of keys: a list, and a watch from its revision on. If the watch falls behind a compaction,
- * the range is listed again and the differences are reported as events.
+ * A local copy of a range of keys: a list, and a watch from its revision on. If the watch falls behind a compaction, or
+ * the cluster is restored, the range is listed again and the differences are reported as events.
  */
 import { equalBytes, latin1FromBytes } from "@quorate/base";
 import {
@@ -12,14 +12,18 @@ import {
   newWatchCreateRequest,
 } from "@quorate/proto";
 import { ClientError } from "./errors.ts";
+import type { History } from "./history-tracker.ts";
 import { Pages } from "./pages.ts";
 import { persist, type Rpc } from "./rpc.ts";
-import { attempt, type Operation, type Task } from "./task.ts";
+import { attempt, delay, type Operation, operationOf, perform, type Task } from "./task.ts";
 
 export type MirrorRange = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array | undefined };
 
 /** Receives changes after they were applied to the copy. */
 export type OnChanges = (events: readonly Event[], revision: number) => void;
+
+/** The pause between attempts while the endpoints are of two clusters, as in the middle of a restore. */
+const MISMATCH_PAUSE_MS = 500;
 
 export class Mirror {
   readonly #rpc: Rpc;
@@ -27,6 +31,7 @@ export class Mirror {
   /** By the key as a latin1 string. */
   #rows = new Map<string, KeyValue>();
   #revision = 0;
+  #history: History | undefined;
 
   constructor(rpc: Rpc, range: MirrorRange) {
     this.#rpc = rpc;
@@ -58,9 +63,10 @@ export class Mirror {
       const rows = new Map<string, KeyValue>();
       try {
         while (!pages.isDone) for (const row of yield* pages.next()) rows.set(latin1FromBytes(row.key), copyOf(row));
+        this.#history = pages.history;
         return this.#replace(rows, pages.revision);
       } catch (error) {
-        if (!(error instanceof ClientError && error.code === "Compacted")) throw error;
+        if (!(error instanceof ClientError && needsNewList(error))) throw error;
       }
     }
   }
@@ -69,9 +75,18 @@ export class Mirror {
   *follow(onChanges: OnChanges): Task<never> {
     for (;;) {
       const { error } = yield* attempt(this.#watch(onChanges));
-      if (error?.code !== "Compacted" && error?.code !== "ClusterChanged") throw error;
-      const events = yield* persist(this.#rpc.host, () => this.load());
-      onChanges(events, this.#revision);
+      if (error === undefined || !(needsNewList(error) || error.code === "ClusterMismatch")) throw error;
+      yield* this.#reload(onChanges);
+    }
+  }
+
+  *#reload(onChanges: OnChanges): Task<void> {
+    const { host } = this.#rpc;
+    for (;;) {
+      const result = yield* attempt(operationOf(persist(host, () => this.load())));
+      if (result.error === undefined) return onChanges(result.value, this.#revision);
+      if (result.error.code !== "ClusterMismatch") throw result.error;
+      yield* perform(delay(host, MISMATCH_PAUSE_MS));
     }
   }
 
@@ -79,6 +94,7 @@ export class Mirror {
     const { key, rangeEnd = new Uint8Array(0) } = this.#range;
     return (done) => {
       const watch = this.#rpc.watch(newWatchCreateRequest({ key, rangeEnd, startRevision: this.#revision + 1 }), {
+        after: this.#history && { history: this.#history, revision: this.#revision },
         onEvents: (events, revision) => {
           const applied = events.map((event) => this.#apply(event));
           this.#revision = revision;
@@ -114,6 +130,10 @@ export class Mirror {
     this.#revision = revision;
     return events;
   }
+}
+
+function needsNewList({ code }: ClientError): boolean {
+  return code === "Compacted" || code === "ClusterChanged";
 }
 
 /** A decoded row is a view of its response, which it would keep in memory. */

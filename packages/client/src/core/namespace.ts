@@ -42,6 +42,7 @@ export function inNamespace(rpc: Rpc, prefix: Uint8Array): Rpc {
   const translations = translationsInto(prefix);
   return {
     host: rpc.host,
+    history: rpc.history,
     call: <Req, Res>(method: RpcMethod<Req, Res>, request: Req, options?: RequestOptions): Operation<Res> => {
       const translation = translations.get(method.path) as Translation<Req, Res> | undefined;
       if (translation === undefined) return rpc.call(method, request, options);

@@ -1,8 +1,10 @@
-/** Reads a range of keys in pages, all at the revision of the first page. */
+/** Reads a range of keys in pages, all at the revision and from the history of the first page. */
 import { concatBytes } from "@quorate/base";
-import { type KeyValue, KVService, type RangeRequest, SortOrder, SortTarget } from "@quorate/proto";
-import type { Rpc } from "./rpc.ts";
-import { perform, type Task } from "./task.ts";
+import { type KeyValue, KVService, type RangeRequest, type RangeResponse, SortOrder, SortTarget } from "@quorate/proto";
+import { clusterChanged } from "./errors.ts";
+import type { History } from "./history-tracker.ts";
+import { type Rpc, refreshHistory } from "./rpc.ts";
+import { attempt, perform, type Task } from "./task.ts";
 
 /** etcd counts the rest of the range for every page, so pages grow as far as the size of the values allows. */
 const FIRST_PAGE_KEYS = 100;
@@ -20,6 +22,7 @@ export class Pages {
   #rest: RangeRequest | undefined;
   #pageKeys: number;
   #revision: number;
+  #history: History | undefined;
 
   constructor(rpc: Rpc, request: RangeRequest, options: PageOptions = {}) {
     this.#rpc = rpc;
@@ -40,21 +43,53 @@ export class Pages {
     return this.#revision;
   }
 
+  /** The history of all pages, once the first has been read. */
+  get history(): History | undefined {
+    return this.#history;
+  }
+
+  /** Throws `ClusterChanged` if the earlier pages are from another history. */
   *next(): Task<readonly KeyValue[]> {
     const rest = this.#rest;
     if (rest === undefined) return [];
     const isLast = this.#pageKeys >= (rest.limit || Number.POSITIVE_INFINITY);
     const request = { ...rest, revision: this.#revision, limit: isLast ? rest.limit : this.#pageKeys };
-    const { timeoutMs, pageSize } = this.#options;
-    const { kvs, more, header } = yield* perform(this.#rpc.call(KVService.range, request, { timeoutMs }));
+    const { kvs, more, header } = yield* this.#history === undefined ? this.#first(request) : this.#later(request);
     this.#revision ||= header?.revision ?? 0;
     const last = kvs.at(-1);
     if (isLast || !more || last === undefined) this.#rest = undefined;
     // A later page needs a member that has reached the revision, which a serializable read does not ensure.
     else
       this.#rest = { ...rest, key: after(last.key), limit: rest.limit && rest.limit - kvs.length, serializable: false };
-    this.#pageKeys = pageSize ?? nextPageKeys(kvs);
+    this.#pageKeys = this.#options.pageSize ?? nextPageKeys(kvs);
     return kvs;
+  }
+
+  /** Reads again if the client has learned only afterwards that the history is a new one. */
+  *#first(request: RangeRequest): Task<RangeResponse> {
+    const rpc = this.#rpc;
+    const { timeoutMs } = this.#options;
+    for (;;) {
+      const response = yield* perform(rpc.call(KVService.range, request, { timeoutMs }));
+      const history = rpc.history.current;
+      if (response.more) yield* refreshHistory(rpc, timeoutMs);
+      if (history !== rpc.history.current) continue;
+      this.#history = history;
+      return response;
+    }
+  }
+
+  *#later(request: RangeRequest): Task<RangeResponse> {
+    const rpc = this.#rpc;
+    const { timeoutMs } = this.#options;
+    const result = yield* attempt(rpc.call(KVService.range, request, { timeoutMs }));
+    const { error } = result;
+    // The read is linearizable, so no member is merely behind.
+    if (error?.code === "FutureRevision") throw clusterChanged(`it no longer has revision ${request.revision}`);
+    if (error === undefined || error.code === "Compacted") yield* refreshHistory(rpc, timeoutMs);
+    if (this.#history !== rpc.history.current) throw clusterChanged("the earlier pages are from another history");
+    if (error !== undefined) throw error;
+    return result.value;
   }
 }
 

@@ -1,13 +1,16 @@
-/** The client's endpoints. It gives requests to the ready ones in turn. */
+/** The client's endpoints. It gives requests to the ready ones in turn, and to none while they are of two clusters. */
 import { assert, type Cancel } from "@quorate/base";
-import { Endpoint, type EndpointDeps, type EndpointStatus, TICK_MS } from "./endpoint.ts";
+import { Endpoint, type EndpointDeps, type EndpointStatus, type HistoryLink, TICK_MS } from "./endpoint.ts";
+import { HistoryTracker } from "./history-tracker.ts";
 import type { Channel } from "./ports.ts";
 import { DONE, ignore, type Operation, Waiters } from "./task.ts";
 
 export type Picked<C extends Channel = Channel> = { readonly endpoint: Endpoint<C>; readonly channel: C };
 
 export class EndpointPool<C extends Channel = Channel> {
+  readonly history: HistoryTracker;
   readonly #deps: EndpointDeps<C>;
+  readonly #link: HistoryLink;
   readonly #changes = new Waiters();
   readonly #losses = new Waiters();
   #endpoints: readonly Endpoint<C>[] = [];
@@ -29,6 +32,17 @@ export class EndpointPool<C extends Channel = Channel> {
       if (status.state === "down") this.#losses.wake(DONE);
     };
     this.#deps = { ...deps, onChange };
+    const history = new HistoryTracker(
+      deps.host,
+      () => this.#endpoints,
+      () => this.#changes.wake(DONE),
+    );
+    this.history = history;
+    this.#link = {
+      knownId: () => history.current.historyId,
+      isDisputed: () => history.isDisputed,
+      update: () => history.update(),
+    };
     this.#turn = deps.host.random.below(urls.length);
     this.use(urls);
     this.#scheduleTick();
@@ -42,13 +56,18 @@ export class EndpointPool<C extends Channel = Channel> {
     return this.#isClosed;
   }
 
+  /** Whether a member that is up has yet to say which cluster it belongs to. */
+  get isIdentifying(): boolean {
+    return this.#endpoints.some(({ isAboutToRespond }) => isAboutToRespond);
+  }
+
   /** Replaces the endpoints. */
   use(urls: readonly string[]): void {
     assert(urls.length > 0, "there is an endpoint");
     if (this.#isClosed) return;
     const old = this.#endpoints;
     this.#endpoints = [...new Set(urls)].map(
-      (url) => old.find((endpoint) => endpoint.url === url) ?? new Endpoint(url, this.#deps),
+      (url) => old.find((endpoint) => endpoint.url === url) ?? new Endpoint(url, this.#deps, this.#link),
     );
     for (const endpoint of this.#endpoints) if (!old.includes(endpoint)) endpoint.connect();
     for (const endpoint of old) {
@@ -56,6 +75,7 @@ export class EndpointPool<C extends Channel = Channel> {
       this.#retired.push(endpoint);
       endpoint.retire();
     }
+    this.history.update();
   }
 
   /**
@@ -63,6 +83,7 @@ export class EndpointPool<C extends Channel = Channel> {
    * `accepts` can rule out connections.
    */
   pick(acceptsLearner: boolean, accepts?: (channel: C) => boolean): Picked<C> | undefined {
+    if (this.history.isDisputed) return undefined;
     const endpoints = this.#endpoints;
     const nowMs = this.#deps.host.now();
     let lastResort: Picked<C> | undefined;
@@ -83,6 +104,8 @@ export class EndpointPool<C extends Channel = Channel> {
 
   /** Why `pick` finds nothing, for an error message. */
   describe(): string {
+    if (this.history.isDisputed)
+      return this.history.mismatch?.message ?? "the endpoints have reported different clusters, and are asked again";
     const problems = this.statuses.map(({ url, problem }) => `${url}: ${problem || "it is a learner"}`);
     return `no endpoint is available (${problems.join("; ")})`;
   }

@@ -41,6 +41,8 @@ export interface Stream<Req> {
 export interface Channel {
   /** The member accepts no more calls on this connection. */
   readonly isClosing: boolean;
+  /** The other end has completed the transport's handshake. Absent if the transport cannot tell. */
+  readonly isEstablished?: boolean;
   /**
    * Sends one request and expects one response, also for the streaming method LeaseKeepAlive. Ends with
    * DeadlineExceeded after `timeoutMs`, which may be infinite.

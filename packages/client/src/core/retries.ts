@@ -58,6 +58,8 @@ export class Retries {
     const { isLocal, isAnonymous } = this.#needs;
     for (;;) {
       if (pool.isClosed) throw clientClosed();
+      const { mismatch } = pool.history;
+      if (mismatch !== undefined) throw mismatch;
       const headers = isAnonymous ? NO_TOKEN : login.headers;
       const picked = headers === undefined ? undefined : pool.pick(isLocal);
       if (headers !== undefined && picked !== undefined)
@@ -128,7 +130,7 @@ export class Retries {
   /** What to wait for while no endpoint can be picked. Throws if the request fails fast and none is worth the wait. */
   #endpointChange(): Operation<undefined> {
     const { pool } = this.#deps;
-    if (!this.#failsFast) return pool.changed;
+    if (!this.#failsFast || pool.history.isDisputed) return pool.changed;
     if (pool.statuses.every(({ state }) => state === "down" || state === "ready"))
       throw new ClientError("Unavailable", pool.describe());
     return race(pool.changed, pool.lost);

@@ -1,19 +1,40 @@
 /** What leases, locks, lists and views are built on: calls and watches, of a whole cluster or of a namespace. */
-import type { WatchCreateRequest } from "@quorate/proto";
+import { ClusterService, type WatchCreateRequest } from "@quorate/proto";
 import type { RequestOptions } from "./call.ts";
 import { ClientError, isTransient } from "./errors.ts";
+import type { HistoryTracker } from "./history-tracker.ts";
+import { identityOf } from "./identity.ts";
 import type { Host, RpcMethod } from "./ports.ts";
 import { attempt, backoffMs, delay, type Operation, perform, type Task } from "./task.ts";
 import type { StreamControl, WatchListener } from "./watch.ts";
 
 export interface Rpc {
   readonly host: Host;
+  readonly history: HistoryTracker;
   call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options?: RequestOptions): Operation<Res>;
   watch(request: WatchCreateRequest, listener: WatchListener): StreamControl;
 }
 
 /** For small writes that may be repeated. etcd waits 7 s for a proposal that was lost with its leader. */
 export const IDEMPOTENT: RequestOptions = { isIdempotent: true, attemptMs: 2_000 };
+
+/** No cluster is stopped, restored and started again in less time. */
+const MIN_RESTORE_MS = 250;
+
+/**
+ * Brings `rpc.history` up to date: through a proxy or `fetch`, nothing else shows a restore between two requests.
+ * @param sinceMs changes before this time are of no interest.
+ */
+export function* refreshHistory(rpc: Rpc, timeoutMs?: number, sinceMs: number = Number.NEGATIVE_INFINITY): Task<void> {
+  const { host, history } = rpc;
+  const { historyId } = history.current;
+  const sentMs = host.now();
+  if (historyId === 0n || sentMs - Math.max(sinceMs, history.confirmedAtMs) < MIN_RESTORE_MS) return;
+  // Linearizable, so that a proxy asks a member.
+  const request = { linearizable: true, history: { knownId: historyId } };
+  const response = yield* perform(rpc.call(ClusterService.memberList, request, { timeoutMs }));
+  history.learn(identityOf(response), sentMs);
+}
 
 /** Repeats a task for as long as the cluster is unavailable. */
 export function* persist<T>(host: Host, task: () => Task<T>): Task<T> {

@@ -6,7 +6,18 @@ import type { Cancel } from "@quorate/base";
 import { LeaseService } from "@quorate/proto";
 import { ClientError, isTransient, underlying } from "./errors.ts";
 import { IDEMPOTENT, type Rpc } from "./rpc.ts";
-import { attempt, backoffMs, delay, ignore, type Operation, operationOf, perform, type Task, Waiters } from "./task.ts";
+import {
+  attempt,
+  backoffMs,
+  delay,
+  ignore,
+  type Operation,
+  operationOf,
+  perform,
+  race,
+  type Task,
+  Waiters,
+} from "./task.ts";
 
 /** A lease that was granted or renewed by a request sent at `sentMs`. */
 export type LeaseTerm = { readonly id: bigint; readonly ttl: number; readonly sentMs: number };
@@ -98,11 +109,14 @@ export class LeaseSession {
   }
 
   *#renew(firstSentMs: number): Task<never> {
-    const { host } = this.#rpc;
+    const { host, history } = this.#rpc;
     const ttlMs = this.ttl * MS;
     let dueMs = firstSentMs + ttlMs * RENEW_PART;
-    for (let failures = 0; ; ) {
-      yield* perform(delay(host, Math.max(0, dueMs - host.now())));
+    for (let failures = 0, doubts = history.doubts; ; ) {
+      // A restored cluster may lack the lease.
+      if (doubts === history.doubts)
+        yield* perform(race(delay(host, Math.max(0, dueMs - host.now())), history.doubted));
+      doubts = history.doubts;
       const options = { timeoutMs: ttlMs * RENEW_PART, attemptMs: ttlMs * ATTEMPT_PART };
       const result = yield* attempt(operationOf(renewLease(this.#rpc, this.id, options)));
       const { error } = result;

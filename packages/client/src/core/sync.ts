@@ -3,7 +3,7 @@ import { ClusterService, type Member } from "@quorate/proto";
 import type { ClientError } from "./errors.ts";
 import type { EndpointPool } from "./pool.ts";
 import type { Rpc } from "./rpc.ts";
-import { attempt, delay, perform, type Task } from "./task.ts";
+import { attempt, delay, operationOf, perform, race, type Task } from "./task.ts";
 import { isSameAddress, parseEndpoint, voterUrls } from "./urls.ts";
 
 export type SyncOptions = {
@@ -37,12 +37,16 @@ export function* syncEndpoints(
   for (;;) {
     const result = yield* attempt(rpc.call(ClusterService.memberList, { linearizable: true }));
     // If the members of the last list are all gone, a configured endpoint may lead to their successors.
-    const urls =
-      result.error === undefined
-        ? urlsOf(result.value.members)
-        : [...pool.statuses.map(({ url }) => url), ...configured];
+    // If the two are of different clusters, the configured one counts.
+    const kept = result.error?.code === "ClusterMismatch" ? [] : pool.statuses.map(({ url }) => url);
+    const urls = result.error === undefined ? urlsOf(result.value.members) : [...kept, ...configured];
     if (urls.length > 0) pool.use(urls);
     onSynced?.(result.error);
-    yield* perform(delay(rpc.host, intervalMs));
+    yield* perform(race(delay(rpc.host, intervalMs), operationOf(nextMismatch(rpc))));
   }
+}
+
+function* nextMismatch({ history }: Rpc): Task<undefined> {
+  do yield* perform(history.doubted);
+  while (history.mismatch === undefined);
 }

@@ -2,24 +2,33 @@
  * One watch, resumed on another member whenever its stream ends, without a gap or a duplicate. Each watch has its own
  * stream: a slow consumer then stalls only itself, and a new token or member needs no bookkeeping of watch ids. The
  * stream requires a leader, so a member that is cut off from the cluster ends it.
+ *
+ * It never continues in another history: it compares the IDs, and where those are absent or were copied with the data,
+ * it notices a revision that went back.
  */
 import { type Cancel, StatusCode } from "@quorate/base";
 import {
   type Event,
+  KVService,
+  newRangeRequest,
   type WatchCreateRequest,
   type WatchRequest,
   type WatchResponse,
   WatchService,
 } from "@quorate/proto";
-import type { CallDeps } from "./call.ts";
-import { ClientError } from "./errors.ts";
+import { type CallDeps, call } from "./call.ts";
+import { ClientError, clusterChanged } from "./errors.ts";
 import { classify, type Failure, statusOfReason } from "./failures.ts";
+import type { History } from "./history-tracker.ts";
+import { describeIdentity, differ, identityOf } from "./identity.ts";
 import type { Status } from "./ports.ts";
-import { Retries } from "./retries.ts";
+import { Retries, type Route } from "./retries.ts";
 import { StreamSlot } from "./stream.ts";
-import { ignore, type Operation, operationOf, perform, race, type Task } from "./task.ts";
+import { attempt, ignore, type Operation, operationOf, perform, race, type Task } from "./task.ts";
 
 export type WatchListener = {
+  /** The read that the watch continues. If the cluster has another history by now, the watch fails. */
+  readonly after?: { readonly history: History; readonly revision: number } | undefined;
   /** The watch is established, for the first time or again. `revision` is the last one before its next event. */
   readonly onConnected?: ((revision: number) => void) | undefined;
   /** The stream was lost, and the watch will be resumed. */
@@ -54,6 +63,8 @@ const ENDED: Status = { code: StatusCode.Unavailable, message: "the member ended
  */
 const FIRST_CREATE_LIMIT_MS = 5_000;
 const NOT_CREATED: Status = { code: StatusCode.Unavailable, message: "the member did not create the watch in time" };
+const BEHIND: Status = { code: StatusCode.Unavailable, message: "the member is behind the watch" };
+const LOWEST_KEY = new Uint8Array(1);
 const NEEDS = { isLocal: false, isAnonymous: false, timeoutMs: Number.POSITIVE_INFINITY } as const;
 
 export class ResumingWatch implements WatchControl {
@@ -67,7 +78,9 @@ export class ResumingWatch implements WatchControl {
   /** The revision of the latest progress response, if no event has followed it. */
   #progress = 0;
   #fragments: WatchResponse[] = [];
-  #clusterId: bigint | undefined;
+  #history: History | undefined;
+  /** The highest revision that this history is known to have had. A start revision may be in the future. */
+  #seenRevision: number;
   #createLimitMs = FIRST_CREATE_LIMIT_MS;
   #cancelCreateLimit: Cancel = ignore;
   #isIdle = false;
@@ -82,6 +95,8 @@ export class ResumingWatch implements WatchControl {
     this.#listener = listener;
     this.#retries = new Retries(deps, NEEDS);
     this.#nextRevision = request.startRevision;
+    this.#history = listener.after?.history;
+    this.#seenRevision = listener.after?.revision ?? 0;
   }
 
   start(): void {
@@ -114,23 +129,40 @@ export class ResumingWatch implements WatchControl {
   *#run(): Task<never> {
     for (;;) {
       const route = yield* this.#retries.route();
-      this.#fragments = [];
-      this.#progress = 0;
-      const value = { ...this.#request, startRevision: this.#nextRevision, progressNotify: true, fragment: true };
-      const stream = this.#slot.open(route, {
-        method: WatchService.watch,
-        request: { requestUnion: { kind: "createRequest", value } },
-        onMessage: (response) => this.#receive(response),
-        isMovable: true,
-      });
-      const status = yield* perform(race(this.#createLimit(), stream));
+      const status = yield* perform(race(this.#createLimit(), this.#stream(route)));
       if (this.#fatal !== undefined) throw this.#fatal;
+      if (status === BEHIND) yield* this.#checkRevision();
+      if (status === NOT_CREATED) this.#deps.login.doubt();
       const failure = failureOf(status);
       const error = new ClientError(failure.code, status.message || ENDED.message);
       if (!this.#retries.learn(route, failure)) throw error;
-      if (error.code !== "Unauthenticated") this.#listener.onInterrupted?.(error);
+      if (error.code !== "Unauthenticated" && status !== BEHIND) this.#listener.onInterrupted?.(error);
       yield* this.#retries.backOff(error);
     }
+  }
+
+  #stream(route: Route): Operation<Status> {
+    this.#fragments = [];
+    this.#progress = 0;
+    const knownId = (this.#history ?? this.#deps.pool.history.current).historyId || this.#request.history?.knownId;
+    const own = { progressNotify: true, fragment: true, history: { knownId: knownId ?? 0n } };
+    const value = { ...this.#request, startRevision: this.#nextRevision, ...own };
+    return this.#slot.open(route, {
+      method: WatchService.watch,
+      request: { requestUnion: { kind: "createRequest", value } },
+      onMessage: (response) => this.#receive(response),
+      isMovable: true,
+    });
+  }
+
+  /** Tells a member that lags from a cluster that went back. Whoever may watch a key may read it. */
+  *#checkRevision(): Task<void> {
+    const key = this.#request.key.length > 0 ? this.#request.key : LOWEST_KEY;
+    const read = call(this.#deps, KVService.range, newRangeRequest({ key, countOnly: true }), {});
+    const result = yield* attempt(operationOf(read));
+    const revision = result.error === undefined ? result.value.header?.revision : undefined;
+    if (revision !== undefined && revision < this.#seenRevision)
+      throw clusterChanged(`its revision went back from ${this.#seenRevision} to ${revision}`);
   }
 
   /** Ends the attempt unless the watch is created first. A paused stream may not have delivered the response yet. */
@@ -150,30 +182,42 @@ export class ResumingWatch implements WatchControl {
 
   #receive(response: WatchResponse): Status | undefined {
     const { header, compactRevision, cancelReason } = response;
+    const objection = response.created && !response.canceled ? this.#checkHistory(response) : undefined;
+    if (objection !== undefined) return objection;
     if (response.events.length === 0) this.#listener.onResponse?.(response);
     if (compactRevision > 0) {
       const message = `revision ${this.#nextRevision} has been compacted; the oldest one is ${compactRevision}`;
       return this.#fail(new ClientError("Compacted", message, { compactRevision }));
     }
     if (response.canceled) return cancelReason === "" ? ENDED : statusOfReason(cancelReason);
-    if (response.created) return this.#created(header?.clusterId, header?.revision ?? 0);
-    if (response.events.length > 0) this.#receiveEvents(response);
+    if (response.created) this.#created(header?.revision ?? 0);
+    else if (response.events.length > 0) this.#receiveEvents(response);
     else this.#receiveProgress(header?.revision ?? 0);
     return undefined;
   }
 
-  #created(clusterId: bigint | undefined, revision: number): Status | undefined {
-    // etcd's gRPC proxy leaves the id out of some responses.
-    this.#clusterId ||= clusterId;
-    if (clusterId && clusterId !== this.#clusterId)
-      return this.#fail(new ClientError("ClusterChanged", "the endpoints now belong to another cluster"));
+  #checkHistory(created: WatchResponse): Status | undefined {
+    const identity = identityOf(created);
+    // etcd's gRPC proxy makes up some responses: they have no ID, and the revision is the one that was asked for.
+    if (identity.clusterId === 0n) return undefined;
+    const history = this.#deps.pool.history.learn(identity);
+    const before = this.#history ?? history;
+    if (differ(before, history))
+      return this.#fail(clusterChanged(`${describeIdentity(before)} is now ${describeIdentity(history)}`));
+    this.#history = history;
+    const revision = created.header?.revision ?? 0;
+    if (revision < this.#seenRevision) return BEHIND;
+    this.#seenRevision = revision;
+    return undefined;
+  }
+
+  #created(revision: number): void {
     if (this.#nextRevision === 0) this.#nextRevision = revision + 1;
     this.#cancelCreateLimit();
     this.#createLimitMs = FIRST_CREATE_LIMIT_MS;
     this.#retries.reset();
     this.#releaseWrites();
     this.#listener.onConnected?.(this.#nextRevision - 1);
-    return undefined;
   }
 
   /** A revision may span fragments, and is delivered whole or not at all. */
@@ -202,6 +246,7 @@ export class ResumingWatch implements WatchControl {
   }
 
   #advance(events: readonly Event[], revision: number): void {
+    this.#seenRevision = Math.max(this.#seenRevision, revision);
     this.#nextRevision = revision + 1;
     this.#listener.onEvents(events, revision);
   }

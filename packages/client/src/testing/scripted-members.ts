@@ -3,6 +3,7 @@
  */
 import { Prng } from "@quorate/base";
 import { ClientCore, type CoreOptions } from "../core/client-core.ts";
+import type { Identified } from "../core/identity.ts";
 import type { CallHeaders, Channel, Host, Status, StreamListener, UnaryEnd } from "../core/ports.ts";
 import type { Operation, Result } from "../core/task.ts";
 
@@ -24,6 +25,8 @@ export type Condition = "up" | "down" | "frozen" | "learner";
 
 export class ScriptedMembers {
   readonly conditions: Map<string, Condition> = new Map();
+  /** What each member responds to probes. */
+  readonly identities: Map<string, Identified> = new Map();
   /** Everything except probes, in order. */
   readonly received: Received[] = [];
   readonly core: ClientCore;
@@ -139,6 +142,6 @@ export class ScriptedMembers {
     if (condition === "frozen") this.#after(100, () => this.#answerProbe(probe));
     else if (condition === "down") probe.fail(14, "connection refused");
     else if (condition === "learner") probe.fail(14, "etcdserver: rpc not supported for learner");
-    else probe.respond({ members: [] });
+    else probe.respond({ members: [], ...this.identities.get(probe.url) });
   }
 }

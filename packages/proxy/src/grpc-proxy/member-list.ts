@@ -13,31 +13,65 @@ import {
   encodeUtf8,
   KVService,
   type Member,
+  type MemberListRequest,
+  type MemberListResponse,
   newMember,
   newMemberListResponse,
   newRangeRequest,
+  newResponseHeader,
 } from "@quorate/proto";
-import { credentialsOf } from "./caller.ts";
+import { credentialsOf, statusOf } from "./caller.ts";
 import type { LocalHandler } from "./router.ts";
 
 export type MemberListDeps = {
   readonly self: RegisteredProxy;
   /** The key prefix of registered proxies; undefined without registration. */
   readonly prefix: string | undefined;
-  readonly client: Pick<ClientCore, "actAs">;
+  readonly client: Pick<ClientCore, "actAs" | "history" | "pool">;
 };
 
 const TIMEOUT_MS = 2_000;
 
 export function ownMemberList(deps: MemberListDeps): ReadonlyMap<string, LocalHandler> {
   const { path, encodeResponse } = ClusterService.memberList;
-  const handler: LocalHandler = (_request, call) => {
+  const handler: LocalHandler = (request, call) => {
+    const query = identityQueryIn(request);
+    if (query !== undefined) return identify(deps, query, call);
     void registeredProxies(deps, call.metadata).then((listed) => {
       const members = (listed.length > 0 ? listed : [deps.self]).map(memberOf);
       call.respond(encodeResponse(newMemberListResponse({ members })));
     });
   };
   return new Map([[path, handler]]);
+}
+
+function identityQueryIn(bytes: Uint8Array): MemberListRequest | undefined {
+  try {
+    const request = ClusterService.memberList.decodeRequest(bytes);
+    return request.history === undefined ? undefined : request;
+  } catch {
+    return undefined;
+  }
+}
+
+/** A probe must succeed also while the proxy has no member. */
+function identify(deps: MemberListDeps, query: MemberListRequest, call: Parameters<LocalHandler>[1]): void {
+  const { memberList } = ClusterService;
+  if (!query.linearizable) return call.respond(memberList.encodeResponse(knownIdentity(deps)));
+  const ask = deps.client.actAs(credentialsOf(call.metadata)).call(memberList, query, { timeoutMs: TIMEOUT_MS });
+  call.onCancel = ask((result) => {
+    if (result.error === undefined) return call.respond(memberList.encodeResponse({ ...result.value, members: [] }));
+    const { code, message } = statusOf(result.error);
+    call.fail(code, message);
+  });
+}
+
+/** The history that the proxy forwards to. Without a member it cannot say which one that will be. */
+function knownIdentity({ client: { history, pool } }: MemberListDeps): MemberListResponse {
+  const isKnown = !history.isDisputed && pool.statuses.some(({ state }) => state === "ready");
+  if (!isKnown) return newMemberListResponse({ isHistoryPending: true });
+  const { clusterId, historyId } = history.current;
+  return newMemberListResponse({ header: newResponseHeader({ clusterId }), historyId });
 }
 
 /** Empty if the read fails. Uses the caller's token, because the proxy has no credentials. */

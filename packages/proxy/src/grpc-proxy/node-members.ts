@@ -47,7 +47,17 @@ export function connectMembers(
     realHost,
     grpcDial({ tls: credentials, keepalive: pings, limits, maxReceiveBytes, turn }),
   );
+  logMismatches(core, logger);
   return core;
+}
+
+/** Callers only learn that no member is available. */
+function logMismatches(core: ClientCore<GrpcChannel>, logger: StructuredLogger): void {
+  core.history.doubted(() => {
+    logMismatches(core, logger);
+    const { mismatch } = core.history;
+    if (mismatch !== undefined) logger.error("refusing all calls", { error: mismatch.message });
+  });
 }
 
 export function memberCredentials(side: MemberSide, logger: StructuredLogger): MemberCredentials {

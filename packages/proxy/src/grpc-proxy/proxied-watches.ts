@@ -96,11 +96,19 @@ export class ProxiedWatches {
         onResponse: (response) => this.#onResponse(watch, response),
         onInterrupted: (error) => this.#onOutage(watch, error),
         onEvents: () => {},
-        // Typically the token has expired. Only the client can renew it, which it does when it opens a new stream.
-        onError: ({ message }) =>
-          this.#fail({ code: StatusCode.Unavailable, message: `cannot resume a watch: ${message}` }),
+        onError: (error) => this.#onError(watch, error),
       },
     );
+  }
+
+  #onError(watch: Watch, { code, message }: ClientError): void {
+    // Typically the token has expired. Only the client can renew it, which it does when it opens a new stream.
+    if (code !== "ClusterChanged" || watch.id === undefined)
+      return this.#fail({ code: StatusCode.Unavailable, message: `cannot resume a watch: ${message}` });
+    // After a failed stream, etcd's clients would resume the watch in the new history.
+    this.#sendOwn({ watchId: watch.id, canceled: true, cancelReason: message });
+    this.#header = newResponseHeader();
+    this.#remove(watch);
   }
 
   #cancel(watchId: number): void {
@@ -133,7 +141,8 @@ export class ProxiedWatches {
       this.#watches.set(watch.id, watch);
       if (watch.request.startRevision === 0) watch.revision = response.header?.revision ?? 0;
     }
-    this.#send({ ...response, watchId: watch.id ?? NO_WATCH_ID });
+    const historyId = watch.request.history === undefined ? 0n : response.historyId;
+    this.#send({ ...response, watchId: watch.id ?? NO_WATCH_ID, historyId });
     this.#call.resume();
   }
 

@@ -52,13 +52,14 @@ export async function observe(options: ConnectOptions): Promise<Observations> {
   const own = probes.filter(({ status }) => members?.some(({ id }) => id === status?.memberId) ?? status !== undefined);
   const statuses = own.map(({ status }) => status!).sort((a, b) => b.raftAppliedIndex - a.raftAppliedIndex);
   const [latest] = statuses;
-  const isForeign = ({ status }: Probe): boolean => Boolean(latest && status && status.clusterId !== latest.clusterId);
+  const isForeign = ({ status }: Probe): boolean => Boolean(latest && status && areOfTwoClusters(status, latest));
   return {
     nowMs: Date.now(),
     members:
       members?.map((member, i) => listed(member, advertisedUrls(db, member), probes, peerCertificates[i]!)) ??
       probes.map(unlisted),
     hasMemberList: members !== undefined,
+    historyId: statuses.find(({ historyId }) => historyId !== undefined)?.historyId,
     alarms: latest && alarmsIn(latest),
     authError: refusal === undefined ? undefined : messageOf(first.error ?? refusal),
     foreignEndpoints: probes.filter(isForeign).flatMap(({ url }) => (givenUrls(db).includes(url) ? [url] : [])),
@@ -76,11 +77,32 @@ async function listMembers(options: ConnectOptions): Promise<Listing> {
     },
   });
   try {
-    const members = await db.cluster.members({ serializable: true, signal: hopeless.signal });
+    const members = await membersOf(db, hopeless.signal);
     return { db, members: members.sort((a, b) => (a.name < b.name ? -1 : 1)), error: undefined };
   } catch (error) {
     return { db, members: undefined, error };
   }
+}
+
+/** Endpoints of two clusters are a problem to report, so the first one that responds says who the members are. */
+async function membersOf(db: Client, signal: AbortSignal): Promise<Member[]> {
+  const options = { serializable: true, signal };
+  try {
+    return await db.cluster.members(options);
+  } catch (error) {
+    const first = db.endpoints.find(({ state, isLearner }) => state === "ready" && !isLearner);
+    if (!hasCode(error, "ClusterMismatch") || first === undefined) throw error;
+    const one = db.at(first.url);
+    try {
+      return await one.cluster.members(options);
+    } finally {
+      await one.close({ force: true });
+    }
+  }
+}
+
+function areOfTwoClusters(a: MemberStatus, b: MemberStatus): boolean {
+  return a.clusterId !== b.clusterId || (a.historyId ?? b.historyId) !== (b.historyId ?? a.historyId);
 }
 
 function isConnected(db: Client): boolean {

@@ -46,8 +46,9 @@ function jsonOf(cluster: Observations, problems: readonly Problem[]): object {
     const { state, ...rest } = member;
     return { ...rest, ...state, lag: lagOf(member, cluster) };
   });
+  const { historyId, alarms } = cluster;
   const leader = cluster.members.find(({ state }) => state?.isLeader)?.id;
-  return { leader, revision: revisionOf(cluster), members, alarms: cluster.alarms, problems };
+  return { leader, revision: revisionOf(cluster), historyId, members, alarms, problems };
 }
 
 function printMembers(out: Output, cluster: Observations): void {
@@ -60,6 +61,8 @@ function printMembers(out: Output, cluster: Observations): void {
   const alarmText = alarms === undefined ? "unknown" : [...new Set(alarms.map(({ type }) => type))].join(", ");
   out.line("");
   out.line(`Revision: ${revisionOf(cluster) ?? "unknown"}. Alarms: ${alarmText || "none"}.`);
+  // Scripts get it with --json.
+  if (out.isTerminal && cluster.historyId !== undefined) out.line(`History: ${idToHex(cluster.historyId)}.`);
 }
 
 function rowOf(member: ObservedMember, cluster: Observations): Cell[] {
