@@ -42,6 +42,8 @@ export function KeyPanel({ path }: { readonly path: Key }) {
 function ReadableKey({ path }: { readonly path: Key }) {
   const live = useLive<KeyState>((reader, last) => readKey(reader, path, last), [path]);
   const [written, setWritten] = useState<KeyState>();
+  // Once a read has caught up, the write must not return: after a restore its revision is the higher one again.
+  if (written !== undefined && written.revision <= (live.value?.revision ?? 0)) setWritten(undefined);
   const onState = (state: KeyState): void => {
     setWritten(state);
     noteWrite();

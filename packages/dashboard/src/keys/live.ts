@@ -46,9 +46,13 @@ export function useReader(): (signal: AbortSignal) => Reader {
 
 export function useLive<T>(read: Read<T>, deps: readonly unknown[], options: LiveOptions = {}): Loaded<T> {
   const newReader = useReader();
-  const state = useMemo(() => ({ value: undefined as T | undefined, revision: -1, dueMs: 0, writes: -1 }), deps);
+  const { client } = useSession();
+  const unread = () => ({ value: undefined as T | undefined, revision: -1, dueMs: 0, history: client.history });
+  const state = useMemo(() => ({ ...unread(), writes: -1 }), deps);
   const load = async (signal: AbortSignal): Promise<T> => {
     await options.before?.(newReader(signal));
+    // A restored cluster uses its revisions again, for other values.
+    if (state.history !== client.history) Object.assign(state, unread());
     const seenWrites = writes.peek();
     if (state.writes === seenWrites && performance.now() < state.dueMs) return state.value as T;
     const reader = newReader(signal);
