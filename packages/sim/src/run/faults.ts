@@ -222,6 +222,12 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
     draw: ({ prng }) => ({ hasIds: prng.chance(0.7) }),
     says: (f) => `all members start empty, then copies of their disks return${f.hasIds ? "" : " without history IDs"}`,
   },
+  restore: {
+    needs: ANY,
+    fields: { bump: whole },
+    draw: ({ prng }) => ({ bump: prng.pick([0, 0, 1_000]) }),
+    says: (f) => `a cluster is restored under running clients${f.bump === 0 ? "" : `, ${f.bump} revisions ahead`}`,
+  },
   upgrade: {
     needs: ANY,
     fields: { target, version: text },

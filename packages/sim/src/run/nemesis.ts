@@ -9,6 +9,7 @@ import { tryEmptyStart } from "../start/empty-start.ts";
 import { tryForcedCluster } from "../start/forced-cluster.ts";
 import { restartGracefully } from "../start/graceful-restart.ts";
 import { replaceByJoin } from "../start/replacement.ts";
+import { tryRestore } from "../start/restored-cluster.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Operator } from "./operator.ts";
 import type { Fault, Target } from "./plan.ts";
@@ -112,14 +113,28 @@ export class Nemesis {
         const member = this.#find(fault.target);
         return member !== undefined && operator.remove(member);
       }
+      default:
+        return this.#happenAtStart(fault);
+    }
+  }
+
+  /** The faults that try how members start. */
+  #happenAtStart(fault: Of<"replace" | "restart" | "forceNewCluster" | "emptyStart" | "restore" | "upgrade">): boolean {
+    const cluster = this.#cluster;
+    switch (fault.kind) {
       case "replace":
-        return replaceByJoin(cluster, operator, this.#find(fault.target), fault);
+        return replaceByJoin(cluster, this.#operator, this.#find(fault.target), fault);
       case "restart":
         return this.#onRunning(fault.target, (member) => restartGracefully(cluster, member, fault));
       case "forceNewCluster":
         return tryForcedCluster(cluster, this.#find(fault.target));
       case "emptyStart":
         return tryEmptyStart(cluster, fault.hasIds);
+      case "restore":
+        // It does not depend on the state of the run, so a second one would add little.
+        if (this.hits.restore !== undefined) return false;
+        tryRestore(cluster, fault.bump);
+        return true;
       case "upgrade":
         return this.#upgrade(fault);
     }

@@ -81,6 +81,8 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: "forceNewCluster"; readonly target: Target }
   /** All members start empty, then copies of their disks return. `hasIds` false: disks from before history IDs. */
   | { readonly kind: "emptyStart"; readonly hasIds: boolean }
+  /** Another cluster with these options is restored under running clients, once in a run. `bump` raises its revision. */
+  | { readonly kind: "restore"; readonly bump: number }
   /** The member's next start has this version. */
   | { readonly kind: "upgrade"; readonly target: Target; readonly version: string }
 );

@@ -14,6 +14,7 @@ const LOCKS = {
   durationMs: 40_000,
   workload: { profile: "lock", clients: 8, rate: 100, keys: 12, watchers: 0 },
 } as const;
+const RESTORES = { only: ["restore"], favour: ["restore"], voters: 3, durationMs: 8_000 } as const;
 
 export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
@@ -58,7 +59,8 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     expects: "C4 reliable",
     module: "client/dist/core/watch.js",
     find: "startRevision: this.#nextRevision,",
-    replace: "startRevision: this.#nextRevision + (this.#clusterId ? 1 : 0),",
+    replace:
+      "startRevision: this.#nextRevision + (this.#seenRevision > (this.#listener.after?.revision ?? 0) ? 1 : 0),",
     hint: CRASHES,
   },
   {
@@ -114,5 +116,32 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     find: "if (firstKey(read, 0)?.createRevision !== token) return undefined;",
     replace: "",
     hint: LOCKS,
+  },
+  {
+    name: "client-ignores-history-id",
+    bug: "A watch compared only the cluster ID, which a restore with the same flags keeps.",
+    expects: "C27 restore",
+    module: "client/dist/core/identity.js",
+    find: "conflict(a.historyId, b.historyId)",
+    replace: "false",
+    hint: { ...RESTORES, member: { keepsHistory: true } },
+  },
+  {
+    name: "client-ignores-lower-revision",
+    bug: "A watch took a restored cluster without a history ID for a member that lags.",
+    expects: "C27 restore",
+    module: "client/dist/core/watch.js",
+    find: "if (status === BEHIND) yield* this.#checkRevision();",
+    replace: "",
+    hint: RESTORES,
+  },
+  {
+    name: "client-holder-checks-only-own-key",
+    bug: "A holder kept its lock although a restore had brought back the key of its predecessor.",
+    expects: "C27 restore",
+    module: "client/dist/core/lock.js",
+    find: "firstKey(read.value, 0)?.createRevision !== token",
+    replace: "false",
+    hint: RESTORES,
   },
 ];

@@ -1,0 +1,204 @@
+/**
+ * The fault `restore`: on a timeline of its own, a new cluster serves clients, loses the end of its history to a
+ * restore, and runs again at the same endpoints. Checks rule C27: no client carries the old history into the new one.
+ */
+import { equalBytes, messageOf, type Prng } from "@quorate/base";
+import { type ClientCore, ClientError, type Hold, operationOf, persistentCall, type RpcMethod } from "@quorate/client";
+import {
+  decodeKeyValue,
+  encodeUtf8,
+  type KeyValue,
+  KVService,
+  LeaseService,
+  newPutRequest,
+  newRangeRequest,
+  SortOrder,
+  SortTarget,
+} from "@quorate/proto";
+import { RuleBroken } from "../check/raft-rule-broken.ts";
+import { prefixed } from "../client/requests/keys.ts";
+import { DATA_PREFIX, LOCK_NAME, RestoreClients } from "../client/restore-clients.ts";
+import { run } from "../client/script.ts";
+import { ClientSide } from "../run/client-side.ts";
+import type { Cluster } from "../run/cluster.ts";
+import { CURRENT_VERSION } from "../run/plan.ts";
+import { Recorder } from "../run/recorder.ts";
+import { silentTraceSink } from "../trace/trace-event.ts";
+import { branchOf, MAX_WAIT_MS, runUntil } from "./branch.ts";
+import { type Backup, restoredDisk, withoutMembers } from "./restored-disk.ts";
+
+const MAX_STEPS = 5;
+const KEYS = 4;
+/** More than the contenders can write, so that the revision is still lower when a watch without an ID resumes. */
+const LOST_PUTS = 12;
+const QUEUE = newRangeRequest({
+  ...prefixed(`${LOCK_NAME}/`),
+  sortTarget: SortTarget.CREATE,
+  sortOrder: SortOrder.ASCEND,
+});
+const RELEASED = new ClientError("Closed", "the lock was released");
+
+/** @param bump as `--bump-revision`. @throws RuleBroken */
+export function tryRestore(cluster: Cluster, bump: number): void {
+  cluster.tell(cluster.current[0]!, "member", "a cluster like this one is restored under running clients");
+  new Restore(branchOf(cluster, "restore", ({ lane }, error) => broke(`${lane} fails: ${messageOf(error)}`))).run(bump);
+}
+
+class Restore {
+  readonly #random: Prng;
+  readonly #clients: RestoreClients;
+  readonly #hasIds: boolean;
+  #cluster: Cluster;
+  #side: ClientSide;
+  /** The operator's client, which reaches a restored cluster before the others. */
+  #operator: ClientCore;
+  #puts = 0;
+
+  constructor(cluster: Cluster) {
+    this.#random = cluster.randomOf("steps");
+    this.#hasIds = cluster.current[0]!.options.settings.keepsHistory === true;
+    this.#cluster = cluster;
+    this.#side = this.#start();
+    this.#clients = new RestoreClients(this.#side, cluster.randomOf("clients"));
+    this.#operator = this.#clients.connect();
+  }
+
+  run(bump: number): void {
+    const clients = this.#clients;
+    for (let i = 0; i < 2; i++) this.#contend();
+    this.#takeSteps();
+    const backup = this.#save();
+    this.#takeSteps();
+    const lostRevision = this.#put(LOST_PUTS);
+    this.#expect("a watch stalls or fails before any restore", () => clients.watchRevision >= lostRevision);
+    this.#restore(backup, bump);
+    // Then only the ID or the compaction shows the restore.
+    if ((this.#hasIds || bump > 0) && this.#random.chance(0.7)) this.#put(lostRevision - backup.revision);
+    clients.world = this.#side;
+    this.#expect("a watch continues in another history", () => clients.watchError !== undefined);
+    const code = clients.watchError?.code;
+    if (code !== (bump > 0 && !this.#hasIds ? "Compacted" : "ClusterChanged")) broke(`a watch fails with ${code}`);
+    this.#checkView();
+    this.#checkLock();
+  }
+
+  #start(): ClientSide {
+    const cluster = this.#cluster;
+    const { queue, current } = cluster;
+    for (const member of current) member.advertiseVersion = CURRENT_VERSION;
+    for (const member of current) cluster.start(member);
+    this.#expect("the cluster does not start", () =>
+      current.every(({ running }) => running?.host.member.isPublished && running.server.history?.isPending !== true),
+    );
+    const random = cluster.randomOf("client side");
+    return new ClientSide({ queue, random, trace: silentTraceSink, cluster, recorder: new Recorder(queue) });
+  }
+
+  #takeSteps(): void {
+    const random = this.#random;
+    for (let steps = random.below(MAX_STEPS); steps > 0; steps--) {
+      const [holder] = this.#clients.holders;
+      const dice = random.below(4);
+      if (dice === 0) this.#side.reset(random.pick(this.#cluster.current).id);
+      else if (dice === 1) this.#put(1);
+      else if (dice === 2 || holder === undefined) this.#contend();
+      else this.#release(holder);
+    }
+  }
+
+  #contend(): void {
+    const before = this.#queue().length;
+    this.#clients.contend();
+    this.#expect("a contender does not join the queue", () => this.#queue().length > before);
+  }
+
+  #release({ session }: Hold): void {
+    session.stop(RELEASED);
+    this.#revoke(session.id);
+  }
+
+  #revoke(lease: bigint): void {
+    // The lease may be gone already.
+    operationOf(persistentCall(this.#operator, LeaseService.leaseRevoke, { ID: lease }))(() => {});
+    this.#expect("a lease is not revoked", () => this.#queue().every((row) => row.lease !== lease));
+  }
+
+  /** Returns the last revision. */
+  #put(count: number): number {
+    let revision = 0;
+    let pending = count;
+    for (let i = 0; i < count; i++) {
+      const key = encodeUtf8(`${DATA_PREFIX}${this.#random.below(KEYS)}`);
+      const put = newPutRequest({ key, value: encodeUtf8(String(this.#puts++)) });
+      run(persistentCall(this.#operator, KVService.put, put), this.#side, ({ header }) => {
+        revision = Math.max(revision, header?.revision ?? 0);
+        pending--;
+      });
+    }
+    this.#expect("a put does not complete", () => pending === 0);
+    return revision;
+  }
+
+  #save(): Backup {
+    this.#expect("there is no leader", () => this.#cluster.leader !== undefined);
+    const { backend, machine } = this.#cluster.leader!.running!.host;
+    return { rows: withoutMembers(backend), revision: machine.parts.store.currentRev };
+  }
+
+  #restore(backup: Backup, bump: number): void {
+    const old = this.#cluster;
+    for (const member of old.current) {
+      old.crash(member, "kill");
+      this.#side.processEnded(member.id);
+    }
+    operationOf(this.#operator.close())(() => {});
+    this.#cluster = old.branch({ random: old.randomOf("restored") });
+    this.#cluster.isHealing = true;
+    this.#cluster.network.heal();
+    for (const member of this.#cluster.current) member.replaceDisk(restoredDisk(member, backup, bump));
+    this.#side = this.#start();
+    this.#operator = this.#clients.connect(() => this.#side);
+  }
+
+  #checkView(): void {
+    const { view } = this.#clients;
+    this.#put(1);
+    const rows = this.#call(KVService.range, newRangeRequest(prefixed(DATA_PREFIX))).kvs;
+    const isEqual = (row: KeyValue): boolean => equalBytes(row.value, view.get(row.key)?.value ?? row.key);
+    this.#expect("a view differs from the restored keys", () => view.size === rows.length && rows.every(isEqual));
+  }
+
+  /** Passes the lock on until nobody waits. Keys that the restore has brought back are revoked in their turn. */
+  #checkLock(): void {
+    const clients = this.#clients;
+    const isFirst = ({ key }: Hold): boolean => equalBytes(key, this.#queue()[0]?.key ?? new Uint8Array(0));
+    for (;;) {
+      this.#expect("a holder keeps a lock although its key is not the oldest", () => clients.holders.every(isFirst));
+      if (clients.waiters === 0) return;
+      this.#expect("a waiter does not get a free lock", () => clients.holds.some(isFirst));
+      this.#release(clients.holds.find(isFirst)!);
+    }
+  }
+
+  /** The lock's keys at the most advanced member, oldest first. */
+  #queue(): readonly KeyValue[] {
+    const stores = this.#cluster.current.flatMap(({ running }) => running?.host.machine.parts.store ?? []);
+    const store = stores.reduce((a, b) => (b.currentRev > a.currentRev ? b : a));
+    return store.range(QUEUE).rows.map(decodeKeyValue);
+  }
+
+  #call<Req, Res>(method: RpcMethod<Req, Res>, request: Req): Res {
+    const responses: Res[] = [];
+    run(persistentCall(this.#operator, method, request), this.#side, (response) => responses.push(response));
+    this.#expect(`${method.path} does not complete`, () => responses.length > 0);
+    return responses[0]!;
+  }
+
+  #expect(problem: string, isDone: () => boolean): void {
+    if (!runUntil(this.#cluster, isDone)) broke(`${problem}, after ${MAX_WAIT_MS / 1_000} s`);
+  }
+}
+
+function broke(sentence: string): never {
+  throw new RuleBroken({ rule: "C27 restore", sentence, at: undefined, operations: [] });
+}
