@@ -233,7 +233,7 @@ function checkCorruption({ alarms = [], members }: Observations): Problem[] {
     { text: "Remove it", command: ["member", "remove", idToHex(id)] },
     DISARM,
     {
-      text: "Add it again, and start it with an empty directory",
+      text: "Add it again, and start it with an empty directory; keep the old one until the cluster is healthy",
       command: ["member", "add", label, "--peer-urls", damaged.peerUrls.join(",")],
     },
   );

@@ -10,8 +10,13 @@ export const IDENTITY_NAME = "backup.json";
 /** The suffix of a file that is not complete yet. */
 export const PARTIAL = ".part";
 
-/** `history` is random, and is in every name: two backups cannot be confused if they are copied together. */
-export type Identity = { readonly history: string; readonly clusterId: bigint };
+export type Identity = {
+  /** Random, and in every name: two backups cannot be confused if they are copied together. */
+  readonly history: string;
+  readonly clusterId: bigint;
+  /** The cluster's history ID, once it has had one. */
+  readonly historyId?: bigint | undefined;
+};
 
 /** The revisions from `after + 1` to `last`. None if both are equal. */
 export type Span = { readonly after: number; readonly last: number };
@@ -83,13 +88,14 @@ export function parseName(name: string, bytes: number): NamedFile | undefined {
   }
 }
 
-export function encodeIdentity({ history, clusterId }: Identity): string {
-  return `${JSON.stringify({ format: FORMAT, history, clusterId: idToHex(clusterId) })}\n`;
+export function encodeIdentity({ history, clusterId, historyId }: Identity): string {
+  const ids = { clusterId: idToHex(clusterId), historyId: historyId === undefined ? undefined : idToHex(historyId) };
+  return `${JSON.stringify({ format: FORMAT, history, ...ids })}\n`;
 }
 
 /** @throws BackupError, which names `path`. */
 export function decodeIdentity(text: string, path: string): Identity {
-  const { format, history, clusterId: hex } = objectOf(text);
+  const { format, history, clusterId: hex, historyId } = objectOf(text);
   if (typeof format === "number" && format > FORMAT)
     throw new BackupError(
       "NotABackup",
@@ -98,7 +104,7 @@ export function decodeIdentity(text: string, path: string): Identity {
   const clusterId = typeof hex === "string" ? idFromHex(hex) : undefined;
   if (format !== FORMAT || typeof history !== "string" || !/^[\da-f]{8}$/.test(history) || clusterId === undefined)
     throw new BackupError("Damaged", `${path} is damaged: it must have a format, a history and a clusterId`);
-  return { history, clusterId };
+  return { history, clusterId, ...(typeof historyId === "string" ? { historyId: idFromHex(historyId) } : {}) };
 }
 
 function objectOf(text: string): Readonly<Record<string, unknown>> {

@@ -6,7 +6,7 @@ import type { Instant } from "./clock.ts";
 import { StallError } from "./failures.ts";
 import type { FolderWriter } from "./node-folder-writer.ts";
 import { now } from "./now.ts";
-import { checkProbe, probe } from "./probe.ts";
+import { checkHistoryId, checkProbe, probe } from "./probe.ts";
 import { spaceForSnapshot } from "./schedule.ts";
 import type { TakenSnapshot } from "./snapshot-schedule.ts";
 
@@ -34,6 +34,7 @@ export async function downloadSnapshot(
     const saved = { dir: folder.dir, clusterId: folder.clusterId, revision: folder.end?.revision ?? 0 };
     // After a linearizable read the member has all that the log has, so the log continues its snapshot.
     checkProbe(await probe(member, signal), saved);
+    await checkHistoryId(member, folder, signal);
     const at = await receive(member, folder, options);
     return { revision: revisionOfSnapshot(folder.downloadPath), auth: authOfSnapshot(folder.downloadPath), at };
   } finally {

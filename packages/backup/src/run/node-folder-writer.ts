@@ -47,6 +47,7 @@ export class FolderWriter {
   /** Of the finished files. Undefined until the cluster has been reached for the first time. */
   #finished: Catalog | undefined;
   #end: LogEnd | undefined;
+  #historyId: bigint | undefined;
   #recoveredMarkMs: number | undefined;
   #sequence = 1;
   #file: FileHandle | undefined;
@@ -87,6 +88,11 @@ export class FolderWriter {
     return this.#finished?.clusterId ?? 0n;
   }
 
+  /** Undefined until the cluster has had one. */
+  get historyId(): bigint | undefined {
+    return this.#historyId;
+  }
+
   /** Undefined while the folder is empty. */
   get end(): LogEnd | undefined {
     return this.#end;
@@ -116,6 +122,16 @@ export class FolderWriter {
         await this.#list(identity);
       }
       this.#end = { revision, fingerprint: NO_FINGERPRINT };
+    });
+  }
+
+  /** Records the ID of the history that the log continues. */
+  setHistoryId(historyId: bigint): Promise<void> {
+    return this.#inTurn(async () => {
+      const { history, clusterId } = this.#files;
+      await stat(join(this.dir, IDENTITY_NAME));
+      await this.#writeSmallFile(IDENTITY_NAME, encodeIdentity({ history, clusterId, historyId }));
+      this.#historyId = historyId;
     });
   }
 
@@ -259,6 +275,7 @@ export class FolderWriter {
     const identity = await readIdentity(this.dir);
     for (const name of await readdir(this.dir)) if (TEMPORARY.test(name)) await rm(join(this.dir, name));
     if (identity === undefined) return;
+    this.#historyId = identity.historyId;
     const listing = await listFiles(this.dir, identity);
     this.#finished = catalogOf(listing);
     this.#sequence = Math.max(this.#files.segments.at(-1)?.sequence ?? 0, ...listing.open) + 1;

@@ -13,7 +13,7 @@ import { StallError } from "./failures.ts";
 import { LeaseTtls } from "./lease-ttls.ts";
 import { MarkQueue } from "./marks.ts";
 import type { FolderWriter } from "./node-folder-writer.ts";
-import { checkProbe, grantedTtl, isCompacted, otherHistory, type Probe, probe } from "./probe.ts";
+import { checkHistoryId, checkProbe, grantedTtl, isCompacted, otherHistory, type Probe, probe } from "./probe.ts";
 
 export type FollowerDeps = {
   readonly client: Client;
@@ -29,6 +29,7 @@ export type FollowerDeps = {
 /** A change waits at most for this, for the TTLs of its leases, and for the disk. */
 const FLUSH_INTERVAL_MS = 200;
 const PROBE_INTERVAL_MS = 500;
+const HISTORY_ID_INTERVAL_MS = 10_000;
 /** A block ends with the revision that reaches this size. */
 const BLOCK_BYTES = 4 * 1024 * 1024;
 
@@ -46,7 +47,11 @@ export async function follow(deps: FollowerDeps, signal: AbortSignal): Promise<s
   const first = await probe(client, signal);
   const saved = folder.end?.revision;
   checkProbe(first, { dir: folder.dir, clusterId: folder.clusterId, revision: saved ?? 0 });
-  if (saved === undefined) await folder.begin(first.clusterId, first.revision);
+  const historyId = await checkHistoryId(client, folder, signal);
+  if (saved === undefined) {
+    await folder.begin(first.clusterId, first.revision);
+    if (historyId !== undefined) await folder.setHistoryId(historyId);
+  }
   // Also if the next revision is exactly the compacted one: etcd before 3.5.16 has lost its deletions.
   else if (await isCompacted(client, saved, signal)) return skipGap(deps, COMPACTED, signal);
   const { cause, isGap } = await new Follower(deps, first).run(signal);
@@ -66,6 +71,7 @@ async function skipGap(
     throw otherHistory(folder.dir, `its revision has jumped from ${after} to ${revision}`);
   const now = await probe(client, signal);
   checkProbe(now, { dir: folder.dir, clusterId: folder.clusterId, revision: after + 1 });
+  await checkHistoryId(client, folder, signal);
   const span = { after, last: now.revision };
   await folder.addGap(span, now.receivedMs, cause);
   onGap(span, cause);
@@ -105,7 +111,7 @@ class Follower {
     const stop = (): void => this.#stop.abort();
     signal.addEventListener("abort", stop);
     if (signal.aborted) stop();
-    const loops = [this.#receive(), this.#observe(), this.#flushRegularly()];
+    const loops = [this.#receive(), this.#observe(), this.#flushRegularly(), this.#learnHistoryId()];
     try {
       return await Promise.race(loops);
     } catch (error) {
@@ -227,6 +233,18 @@ class Follower {
       this.#checkStall(this.#position < previous || !this.#isCompared);
       [this.#historyEnd, previous] = [previous, mark.revision];
       if (!this.#isCompared) await this.#skipImpossibleComparison();
+    }
+  }
+
+  /** A cluster gets its ID at the end of an upgrade. The folder takes it only while the watch continues its log. */
+  async #learnHistoryId(): Promise<never> {
+    const { client, folder } = this.#deps;
+    const { signal } = this.#stop;
+    for (let waitMs = PROBE_INTERVAL_MS; ; waitMs = HISTORY_ID_INTERVAL_MS) {
+      await sleep(waitMs, undefined, { signal });
+      if (folder.historyId !== undefined || !this.#isCompared) continue;
+      const historyId = await checkHistoryId(client, folder, signal);
+      if (historyId !== undefined && this.#interruption === undefined) await folder.setHistoryId(historyId);
     }
   }
 

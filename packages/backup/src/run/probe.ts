@@ -1,7 +1,7 @@
 /** The reads with which a backup observes its cluster, and the checks that the cluster is still the same one. */
 import { hasCode, idToHex } from "@quorate/base";
 import type { Client } from "@quorate/client";
-import { KVService, LeaseService, newRangeRequest } from "@quorate/proto";
+import { KVService, LeaseService, MaintenanceService, newRangeRequest } from "@quorate/proto";
 import { BackupError } from "../errors.ts";
 import type { Mark } from "../folder/block.ts";
 import { now } from "./now.ts";
@@ -45,6 +45,21 @@ export function checkProbe({ clusterId, revision }: Probe, saved: Saved): void {
     throw otherHistory(saved.dir, `the cluster's id is ${idToHex(clusterId)}, not ${idToHex(saved.clusterId)}`);
   if (revision < saved.revision)
     throw otherHistory(saved.dir, `the cluster is at revision ${revision}, but ${saved.revision} has been saved`);
+}
+
+/**
+ * Resolves to the cluster's history ID; undefined beside etcd or an earlier release.
+ * @throws BackupError `OtherHistory`
+ */
+export async function checkHistoryId(
+  client: Client,
+  { dir, historyId: saved }: { readonly dir: string; readonly historyId: bigint | undefined },
+  signal: AbortSignal,
+): Promise<bigint | undefined> {
+  const { historyId } = await client.call(MaintenanceService.status, { history: { knownId: saved ?? 0n } }, { signal });
+  if (saved !== undefined && historyId && historyId !== saved)
+    throw otherHistory(dir, `the cluster's history ID is ${idToHex(historyId)}, not ${idToHex(saved)}`);
+  return historyId || undefined;
 }
 
 export function otherHistory(dir: string, evidence: string): BackupError {

@@ -155,6 +155,33 @@ for (const { name, lab, skip } of SERVERS)
 
     if (name !== "Quorate") return;
 
+    for (const hasId of [true, false]) {
+      const folder = hasId ? "a new folder" : "a folder from before history IDs";
+      it(`refuses another history for ${folder}, also if that has compacted the saved revisions`, async (t) => {
+        const [member] = cluster.members;
+        const dir = tempFolder();
+        await saveOnce(t, dir);
+        if (!hasId) {
+          const path = join(dir, "backup.json");
+          const identity = (): Record<string, unknown> => JSON.parse(readFileSync(path, "utf8"));
+          writeFileSync(path, JSON.stringify({ ...identity(), historyId: undefined }));
+          const running = await start(t, dir);
+          await cluster.wait("the folder has the ID", () => identity()["historyId"]);
+          await running.stop();
+        }
+        await member!.stop();
+        await cluster.boot(member!, ["--force-new-cluster"]);
+        await db.count();
+        await put("history");
+        await db.compact(await put("history"));
+        const names = readdirSync(dir);
+        const backup = await start(t, dir);
+        const outcome = Promise.race([backup.done, backup.saved(await put("history"))]);
+        await assert.rejects(outcome, { code: "OtherHistory", message: /history ID is \w+, not \w+/ });
+        assert.deepEqual(readdirSync(dir), names);
+      });
+    }
+
     it("applies the retention, but keeps older files in place of a damaged snapshot", async (t) => {
       const dir = tempFolder();
       const periodic = await start(t, dir, { snapshotIntervalMs: 1 });

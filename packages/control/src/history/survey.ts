@@ -12,7 +12,7 @@ import type { PeerGet } from "../ports.ts";
 import { fieldsOf } from "../repair/json-fields.ts";
 import { REPAIR_PATH, request } from "../repair/protocol.ts";
 import { conflicts, formatLabel, type HistoryLabel, lacksStoredId, parseLabel } from "./label.ts";
-import { describeHistory } from "./record.ts";
+import { describeHistory, type HistoryRecord } from "./record.ts";
 
 export const HISTORY_PATH = "/quorate/history";
 /** Of a peer's text in a message. */
@@ -98,17 +98,23 @@ export function refusalOf(own: Surveyor, foreign: readonly ForeignPeer[]): Start
   if (foreign.length === 0) return undefined;
   const { label, members, isBlank } = own;
   const { history } = label;
-  if (isBlank && history.kind === "new" && history.origin === "bootstrap") {
+  if (isBlank && isEmptyStart(history)) {
     const hasRun = foreign.some(({ report }) => lacksStoredId(label, report.label));
     return hasRun ? alreadyBootstrapped(label.memberId) : othersWereRestored();
   }
-  const voters = members.filter(({ isLearner }) => !isLearner).length;
   // A peer that has lost its disk exits by itself, and will be replaced.
-  const stays = ({ label }: HistoryReport): boolean => history.kind !== "known" || label.history.kind === "known";
-  const lost = foreign.filter(({ peer, report }) => !peer.isLearner && stays(report)).length;
-  const mayHaveQuorum = (lost === 0 || 2 * (voters - lost) > voters) && !foreign.some(({ report }) => report.isStranger);
-  if (mayHaveQuorum && !isBlank) return undefined;
+  const staying = foreign.filter(({ report: { label: theirs } }) =>
+    history.kind === "known" ? theirs.history.kind === "known" : !isEmptyStart(theirs.history),
+  );
+  const voters = members.filter(({ isLearner }) => !isLearner).length;
+  const lost = staying.filter(({ peer }) => !peer.isLearner).length;
+  const lacksQuorum = (lost > 0 && 2 * (voters - lost) <= voters) || staying.some(({ report }) => report.isStranger);
+  if (isBlank ? staying.length === 0 : !lacksQuorum) return undefined;
   return new StartError("OtherHistory", `${describeConflict(own, foreign)}; ${remedyFor(own)}`);
+}
+
+function isEmptyStart(history: HistoryRecord): boolean {
+  return history.kind === "new" && history.origin === "bootstrap";
 }
 
 /** Checks a member that has a log, before it starts. */
