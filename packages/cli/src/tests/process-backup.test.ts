@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { readdirSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { readCatalog } from "@quorate/backup";
@@ -163,6 +163,10 @@ describe("cli/process-backup", () => {
     );
     assert.equal(restored.code, 0, restored.err);
     await single.boot(member);
+    assert.match((await run().ended).err, /the cluster's history ID is \w+, not \w+/);
+    // As the folder of an etcd, which has no such ID.
+    const identity = join(dir, "backup.json");
+    writeFileSync(identity, readFileSync(identity, "utf8").replace(/,"historyId":"\w+"/, ""));
     const { code, err } = await run().ended;
     assert.equal(code, 4);
     assert.match(err, /its revision has jumped from 1 to 1000000/);
