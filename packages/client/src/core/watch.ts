@@ -4,13 +4,14 @@
  * stream requires a leader, so a member that is cut off from the cluster ends it.
  *
  * It never continues in another history: it compares the IDs, and where those are absent or were copied with the data,
- * it notices a revision that went back.
+ * it notices a revision or a term that went back.
  */
 import { type Cancel, StatusCode } from "@quorate/base";
 import {
   type Event,
   KVService,
   newRangeRequest,
+  type ResponseHeader,
   type WatchCreateRequest,
   type WatchRequest,
   type WatchResponse,
@@ -81,6 +82,8 @@ export class ResumingWatch implements WatchControl {
   #history: History | undefined;
   /** The highest revision that this history is known to have had. A start revision may be in the future. */
   #seenRevision: number;
+  /** A term that a quorum of this history has reached. Known only without a history ID. */
+  #seenTerm = 0;
   #createLimitMs = FIRST_CREATE_LIMIT_MS;
   #cancelCreateLimit: Cancel = ignore;
   #isIdle = false;
@@ -160,9 +163,15 @@ export class ResumingWatch implements WatchControl {
     const key = this.#request.key.length > 0 ? this.#request.key : LOWEST_KEY;
     const read = call(this.#deps, KVService.range, newRangeRequest({ key, countOnly: true }), {});
     const result = yield* attempt(operationOf(read));
-    const revision = result.error === undefined ? result.value.header?.revision : undefined;
-    if (revision !== undefined && revision < this.#seenRevision)
-      throw clusterChanged(`its revision went back from ${this.#seenRevision} to ${revision}`);
+    const header = result.error === undefined ? result.value.header : undefined;
+    const regression = header && this.#regressionIn(header);
+    if (regression !== undefined) throw clusterChanged(regression);
+  }
+
+  /** A restore begins again in term 1. A proxy may leave the term out. */
+  #regressionIn({ revision, raftTerm }: Pick<ResponseHeader, "revision" | "raftTerm">): string | undefined {
+    if (revision < this.#seenRevision) return `its revision went back from ${this.#seenRevision} to ${revision}`;
+    return raftTerm > 0 && raftTerm < this.#seenTerm ? `its raft term went back to ${raftTerm}` : undefined;
   }
 
   /** Ends the attempt unless the watch is created first. A paused stream may not have delivered the response yet. */
@@ -205,9 +214,11 @@ export class ResumingWatch implements WatchControl {
     if (differ(before, history))
       return this.#fail(clusterChanged(`${describeIdentity(before)} is now ${describeIdentity(history)}`));
     this.#history = history;
-    const revision = created.header?.revision ?? 0;
-    if (revision < this.#seenRevision) return BEHIND;
+    const { revision = 0, raftTerm = 0 } = created.header ?? {};
+    if (this.#regressionIn({ revision, raftTerm }) !== undefined) return BEHIND;
     this.#seenRevision = revision;
+    // The member had a leader when the stream began, but may just have started an election that it cannot win.
+    if (identity.historyId === 0n) this.#seenTerm = Math.max(this.#seenTerm, raftTerm - 1);
     return undefined;
   }
 

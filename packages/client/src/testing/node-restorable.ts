@@ -65,6 +65,11 @@ export class Restorable {
     await this.#boot();
   }
 
+  async restart(): Promise<void> {
+    await this.member.stop();
+    await this.#boot();
+  }
+
   /** Copies the directory of the stopped member, which includes its history ID. */
   async copyFiles(): Promise<void> {
     await this.member.stop();

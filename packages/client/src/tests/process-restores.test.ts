@@ -204,3 +204,21 @@ describe("client, across a restore: other clients of the gRPC proxy", () => {
     assert.deepEqual([canceled, cancelReason.split(":")[0]], [true, "the cluster was restored or replaced"]);
   });
 });
+
+for (const { minor, program, skip } of ETCD_RELEASES.filter((etcd) => etcd.minor !== "3.6")) {
+  describe(`client, across a restore that loses no revision: etcd ${minor}`, { skip }, () => {
+    it("fails a watch, because the term went back", async (t) => {
+      const cluster = await Restorable.start({ mode: "spawned", program });
+      t.after(() => cluster.stop());
+      await cluster.save();
+      // Every start is an election.
+      for (let i = 0; i < 2; i++) await cluster.restart();
+      await using db = await connect({ ...PATIENT, endpoints: [cluster.endpoint], sync: false });
+      const watch = db.watch({ prefix: "" });
+      await watch.ready;
+      await cluster.restore();
+      await db.put("k", "new");
+      await assert.rejects(watch[Symbol.asyncIterator]().next(), { code: "ClusterChanged", message: /term went back/ });
+    });
+  });
+}
