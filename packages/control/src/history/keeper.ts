@@ -102,8 +102,7 @@ export class HistoryKeeper implements HistoryView {
   }
 
   get isPending(): boolean {
-    const { kind } = this.#label.history;
-    return (kind === "new" || kind === "learning") && !this.#hasGivenUp;
+    return this.id === 0n && !this.#hasGivenUp;
   }
 
   /** False while it expects an ID, or is writing it. */
