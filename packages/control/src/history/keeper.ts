@@ -133,7 +133,10 @@ export class HistoryKeeper implements HistoryView {
     const label = parseLabel(header);
     if (label === undefined) return true;
     this.#note(label);
-    return !conflicts(this.#label, label);
+    if (!conflicts(this.#label, label)) return true;
+    // The peer may have been silent in the last survey.
+    this.#surveyLater();
+    return false;
   }
 
   /** Serves `HISTORY_PATH`. */
@@ -177,6 +180,10 @@ export class HistoryKeeper implements HistoryView {
     this.#heard.set(memberId, state);
     this.#hurry();
     this.#tick();
+  }
+
+  #surveyLater(): void {
+    this.#dueMs = Math.min(this.#dueMs, this.#deps.server.now() + this.#pauseMs);
   }
 
   #hurry(): void {
@@ -235,7 +242,7 @@ export class HistoryKeeper implements HistoryView {
     const isComplete = this.#noteHolders(own) && foreign.length === 0;
     this.#save();
     this.#round = undefined;
-    if (!isComplete) this.#dueMs = Math.min(this.#dueMs, this.#deps.server.now() + this.#pauseMs);
+    if (!isComplete) this.#surveyLater();
     this.#pauseMs = Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
     this.#tick();
   }
@@ -288,10 +295,7 @@ export class HistoryKeeper implements HistoryView {
     this.#deps.save(history, (isSaved) => {
       this.#isSaving = false;
       if (this.#cancel === undefined) return;
-      if (!isSaved) {
-        this.#dueMs = Math.min(this.#dueMs, this.#deps.server.now() + this.#pauseMs);
-        return;
-      }
+      if (!isSaved) return this.#surveyLater();
       // The survey tells the peers of the new ID.
       if (this.#stored.kind !== "known") this.#hurry();
       this.#stored = history;

@@ -164,11 +164,10 @@ describe("server/process-history", () => {
     const { length } = m3.log;
     await cluster.boot(m3);
     await m3.wait("it listens", () => m3.log.includes("serving peer traffic", length) || undefined);
-    mount(m1, "real");
-    await cluster.boot(m1);
-    await m1.logged("refusing members of another history");
-    mount(m2, "real");
-    await cluster.boot(m2);
+    // They ask it before they listen, so it first finds them silent.
+    for (const member of [m1, m2]) mount(member, "real");
+    await Promise.all([m1, m2].map((member) => cluster.boot(member)));
+    await m3.wait("it exits", () => m3.exitStatus);
     assert.equal((await m3.ended()).code, 1);
     assert.match(m3.log.slice(length), new RegExp(`holds history ${idOf(dirOf(m3))} .* but`));
     await cluster.leader();

@@ -77,6 +77,18 @@ function putBack(branch: Cluster, member: SimMember, copy: DiskCopy): void {
   if (isFirst && branch.current.length >= 3 && random.chance(0.3)) branch.repairs.damage(member, { found: "start" });
   for (const returned of branch.histories.returned) branch.start(returned);
   runUntil(branch, () => false, random.below(MAX_GAP_MS));
+  awaitStrays(branch);
+}
+
+/** Members of the new history exit once most members run on disks with the old ID. */
+function awaitStrays(branch: Cluster): void {
+  const { current, histories } = branch;
+  const isOld = (member: SimMember): boolean => histories.returned.has(member);
+  const oldRuns = (): boolean =>
+    2 * current.filter((member) => isOld(member) && member.isUp && member.history.kind === "known").length >
+    current.length;
+  if (!runUntil(branch, () => !oldRuns() || current.every((member) => isOld(member) || !member.isUp)))
+    broke("a member of the new history keeps running without a possible quorum");
 }
 
 function awaitOldHistory(branch: Cluster, revision: number): void {
