@@ -1,8 +1,10 @@
 // @ts-nocheck: a test needs no annotations.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { silentLogger } from "@quorate/base";
 import { newMember } from "@quorate/machine";
 import { encodeUtf8 } from "@quorate/proto";
+import { HistoryKeeper } from "./keeper.ts";
 import { conflicts, formatLabel, mayCopyFrom, parseLabel } from "./label.ts";
 import { formatHistoryFile, LEARNING, parseHistoryFile, UNMARKED } from "./record.ts";
 import { checkHistory, formatReport } from "./survey.ts";
@@ -88,5 +90,63 @@ describe("control/history/survey", () => {
 
   it("keeps a peer's control characters off the terminal", () => {
     assert.match(check([known(2n)], "/a\u001b[2J\nb"), /but \/a\?\[2J\?b of member/);
+  });
+});
+
+describe("control/history/keeper", () => {
+  /** Member 1 of history 1, whose peers respond with the records in `peers`. */
+  function running() {
+    const world = { peers: new Map(), nowMs: 0, requests: 0, refusals: [], tick: undefined };
+    const members = new Map([1n, 2n, 3n].map((id) => [id, newMember({ id, name: "m", peerUrls: [`${id}`] })]));
+    const machine = { parts: { cluster: { members } } };
+    const keeper = new HistoryKeeper(known(1n, { holders: [2n, 3n] }), {
+      server: {
+        clusterId: 9n,
+        memberId: 1n,
+        machine,
+        raft: { lead: 0n },
+        now: () => world.nowMs,
+        activeSince: () => {},
+      },
+      log: { lastIndex: () => 5, term: () => 2 },
+      logger: silentLogger,
+      timers: {
+        every: (_ms, tick) => {
+          world.tick = tick;
+          return () => {};
+        },
+      },
+      get: ({ url }, done) => {
+        world.requests++;
+        const history = world.peers.get(BigInt(url));
+        const report = { label: label(BigInt(url), history), isStored: true };
+        done(history && { status: 200, body: encodeUtf8(formatReport(report)) });
+      },
+      onRefused: ({ code }) => world.refusals.push(code),
+    });
+    keeper.start();
+    const advance = (ms) => {
+      for (const until = world.nowMs + ms; world.nowMs < until; world.nowMs += 100) world.tick();
+    };
+    return { world, keeper, advance };
+  }
+
+  it("asks its peers once if all have the ID", () => {
+    const { world, advance } = running();
+    for (const id of [2n, 3n]) world.peers.set(id, known(1n));
+    advance(3_600_000);
+    assert.equal(world.requests, 2);
+  });
+
+  it("exits for peers that were not listening yet when they first showed another history", () => {
+    const { world, keeper, advance } = running();
+    const knock = () => [2n, 3n].map((id) => keeper.admits(formatLabel(label(id, known(2n)))));
+    advance(1_000);
+    assert.deepEqual(knock(), [false, false]);
+    advance(10_000);
+    for (const id of [2n, 3n]) world.peers.set(id, known(2n));
+    knock();
+    advance(1_000);
+    assert.deepEqual(world.refusals, ["OtherHistory"]);
   });
 });

@@ -164,7 +164,6 @@ describe("server/process-history", () => {
     const { length } = m3.log;
     await cluster.boot(m3);
     await m3.wait("it listens", () => m3.log.includes("serving peer traffic", length) || undefined);
-    // They ask it before they listen, so it first finds them silent.
     for (const member of [m1, m2]) mount(member, "real");
     await Promise.all([m1, m2].map((member) => cluster.boot(member)));
     await m3.wait("it exits", () => m3.exitStatus);
