@@ -393,7 +393,7 @@ class QuorateServer implements RunningServer {
     // A member that has served before may be ready without a quorum.
     const awaitsHistory = !member.raft.isPublished;
     this.#readyTimer = setInterval(() => {
-      if (!member.raft.isPublished || (awaitsHistory && !member.history.isSettled)) return;
+      if (!member.raft.isPublished || (awaitsHistory && member.history.isPending)) return;
       clearInterval(this.#readyTimer);
       const { name, advertiseClientUrls } = this.#options;
       logger.info("published local member to cluster through raft", {

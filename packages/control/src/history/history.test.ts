@@ -95,11 +95,11 @@ describe("control/history/survey", () => {
 
 describe("control/history/keeper", () => {
   /** Member 1 of history 1, whose peers respond with the records in `peers`. */
-  function running() {
+  function running(holders = [2n, 3n]) {
     const world = { peers: new Map(), nowMs: 0, requests: 0, refusals: [], tick: undefined };
     const members = new Map([1n, 2n, 3n].map((id) => [id, newMember({ id, name: "m", peerUrls: [`${id}`] })]));
     const machine = { parts: { cluster: { members } } };
-    const keeper = new HistoryKeeper(known(1n, { holders: [2n, 3n] }), {
+    const keeper = new HistoryKeeper(known(1n, { holders }), {
       server: {
         clusterId: 9n,
         memberId: 1n,
@@ -110,6 +110,7 @@ describe("control/history/keeper", () => {
       },
       log: { lastIndex: () => 5, term: () => 2 },
       logger: silentLogger,
+      save: (_record, done) => done(true),
       timers: {
         every: (_ms, tick) => {
           world.tick = tick;
@@ -136,6 +137,15 @@ describe("control/history/keeper", () => {
     for (const id of [2n, 3n]) world.peers.set(id, known(1n));
     advance(3_600_000);
     assert.equal(world.requests, 2);
+  });
+
+  it("shows its ID to clients only once most voters have stored it", () => {
+    const { world, keeper, advance } = running([]);
+    advance(200);
+    assert.deepEqual([keeper.id, keeper.isPending], [0n, true]);
+    world.peers.set(2n, known(1n));
+    advance(1_000);
+    assert.deepEqual([keeper.id, keeper.isPending], [1n, false]);
   });
 
   it("exits for peers that were not listening yet when they first showed another history", () => {

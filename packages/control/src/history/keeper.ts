@@ -67,7 +67,8 @@ export class HistoryKeeper implements HistoryView {
   #stored: HistoryRecord;
   #isSaving = false;
   #round: Round | undefined;
-  /** A claim has ended without an ID, and not because it yielded. */
+  #isConfirmed = false;
+  /** It cannot show an ID soon: a claim has failed, a peer cannot store one, or its own disk cannot. */
   #hasGivenUp = false;
   #dueMs = 0;
   #pauseMs = TICK_MS;
@@ -96,18 +97,24 @@ export class HistoryKeeper implements HistoryView {
     return this.#header;
   }
 
+  /** Clients see an ID only once most voters have stored it. Until then it could be lost, and another one drawn. */
   get id(): bigint {
-    const { history } = this.#label;
-    return history.kind === "known" ? history.id : 0n;
+    const { history, memberId } = this.#label;
+    if (history.kind !== "known" || this.#stored.kind !== "known") return 0n;
+    if (!this.#isConfirmed) {
+      const voters = this.#members.filter(({ isLearner }) => !isLearner);
+      const holders = voters.filter(({ id }) => id === memberId || history.holders.includes(id));
+      this.#isConfirmed = 2 * holders.length > voters.length;
+    }
+    return this.#isConfirmed ? history.id : 0n;
   }
 
   get isPending(): boolean {
     return this.id === 0n && !this.#hasGivenUp;
   }
 
-  /** False while it expects an ID, or is writing it. */
-  get isSettled(): boolean {
-    return !this.isPending && !this.#isSaving;
+  get #lacksId(): boolean {
+    return this.#label.history.kind !== "known";
   }
 
   start(): void {
@@ -204,7 +211,7 @@ export class HistoryKeeper implements HistoryView {
   #tick(): void {
     if (this.#round !== undefined || this.#cancel === undefined) return;
     const { server } = this.#deps;
-    let situation = this.id === 0n && server.raft.lead !== 0n ? 1 : 0;
+    let situation = this.#lacksId && server.raft.lead !== 0n ? 1 : 0;
     for (const member of server.machine.parts.cluster.members.values())
       if (isStarted(member)) situation += 2 + (server.activeSince(member.id) ?? 0);
     if (situation !== this.#situation) this.#hurry();
@@ -214,7 +221,7 @@ export class HistoryKeeper implements HistoryView {
 
   #beginRound(): void {
     const { server, get } = this.#deps;
-    const round = { isClaiming: this.id === 0n && server.raft.lead !== 0n && hasServed(this.#surveyor) };
+    const round = { isClaiming: this.#lacksId && server.raft.lead !== 0n && hasServed(this.#surveyor) };
     this.#round = round;
     this.#dueMs = Number.POSITIVE_INFINITY;
     const ask = (): void => {
@@ -239,6 +246,7 @@ export class HistoryKeeper implements HistoryView {
     this.#logConflict(foreign);
     const own = replies.map((reply) => (foreign.some(({ peer }) => peer === reply.peer) ? silenced(reply) : reply));
     if (isClaiming) this.#endClaim(own);
+    this.#hasGivenUp ||= own.some(({ report }) => report === "unsupported");
     const isComplete = this.#noteHolders(own) && foreign.length === 0;
     this.#save();
     this.#round = undefined;
@@ -295,6 +303,7 @@ export class HistoryKeeper implements HistoryView {
     this.#deps.save(history, (isSaved) => {
       this.#isSaving = false;
       if (this.#cancel === undefined) return;
+      this.#hasGivenUp ||= !isSaved;
       if (!isSaved) return this.#surveyLater();
       // The survey tells the peers of the new ID.
       if (this.#stored.kind !== "known") this.#hurry();
