@@ -28,10 +28,22 @@ export function emitFields(files: readonly ProtoFile[]): string {
  * Generated from proto/ by \`npm run protogen\`; do not edit.
  */
 
+type MethodMessages = Readonly<Record<string, readonly [request: string, response: string]>>;
+
 /** The request and the response of each method. */
-export const METHOD_MESSAGES: Readonly<Record<string, readonly [request: string, response: string]>> = {
-${rpcs.map(({ path, request, response }) => `  "${path}": ["${request}", "${response}"],`).join("\n")}
-};
+export const METHOD_MESSAGES: MethodMessages = /* @__PURE__ */ byPath({
+${[...new Set(rpcs.map(({ path }) => serviceOf(path)))].map((service) => tableOf(service, rpcs)).join("\n")}
+});
+
+/** The table is by service, with \`*\` for the method's name, which makes a bundle for browsers smaller. */
+function byPath(services: Readonly<Record<string, MethodMessages>>): MethodMessages {
+  const table: Record<string, readonly [string, string]> = {};
+  for (const [service, methods] of Object.entries(services)) {
+    for (const [name, [request, response]] of Object.entries(methods))
+      table[service + name] = [request.replace("*", name), response.replace("*", name)];
+  }
+  return table;
+}
 
 /** Each message's fields: number, type, name. \`*\` after a type means repeated, \`?\` a member of a oneof. */
 export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
@@ -69,4 +81,18 @@ function describe({ name, fields }: MessageDecl): string {
 function describeField({ number, type, protoName, label, oneof }: Field): string {
   if (label === "map") throw new Error(`field ${protoName}: a map has no place in the table of fields`);
   return `${number} ${type}${label === "repeated" ? "*" : oneof === undefined ? "" : "?"} ${protoName}`;
+}
+
+function serviceOf(path: string): string {
+  return path.slice(0, path.lastIndexOf("/") + 1);
+}
+
+function tableOf(service: string, rpcs: readonly Readonly<Record<"path" | "request" | "response", string>>[]): string {
+  const rows = rpcs
+    .filter(({ path }) => serviceOf(path) === service)
+    .map(({ path, request, response }) => {
+      const name = path.slice(service.length);
+      return `    ${name}: ["${request.replace(name, "*")}", "${response.replace(name, "*")}"],`;
+    });
+  return `  "${service}": {\n${rows.join("\n")}\n  },`;
 }

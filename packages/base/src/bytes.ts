@@ -55,7 +55,9 @@ type Detachable = { readonly transfer?: (length: number) => unknown };
 /** Below this size the call costs more than it saves. */
 const LEAST_FREED_BYTES = 16 * 1024;
 
-const HEX: readonly string[] = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+const HEX: readonly string[] = /* @__PURE__ */ Array.from({ length: 256 }, (_, byte) =>
+  byte.toString(16).padStart(2, "0"),
+);
 
 /** Lower-case hex, two digits a byte. */
 export function toHex(bytes: Uint8Array): string {

@@ -1,12 +1,10 @@
 /** The clock, timers and randomness of any JavaScript runtime. */
-import { Prng } from "@quorate/base";
 import type { Host } from "./core/ports.ts";
 
 /** A longer timer would fire at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 /** Pauses and turns need little randomness, and loading `crypto` takes milliseconds. Only ids are larger than this. */
 const MAX_JITTER = 2 ** 16;
-const jitter = new Prng(`${Date.now()} ${performance.now()}`);
 
 export const realHost: Host = {
   now: () => performance.now(),
@@ -18,7 +16,7 @@ export const realHost: Host = {
     wait(ms);
     return () => clearTimeout(timer);
   },
-  random: { below: (bound) => (bound <= MAX_JITTER ? jitter.below(bound) : secureBelow(bound)) },
+  random: { below: (bound) => (bound <= MAX_JITTER ? Math.floor(Math.random() * bound) : secureBelow(bound)) },
 };
 
 function secureBelow(bound: number): number {

@@ -2,10 +2,8 @@
 import {
   AuthService,
   ClusterService,
-  ElectionService,
   KVService,
   LeaseService,
-  LockService,
   MaintenanceService,
   type Method,
   WatchService,
@@ -58,22 +56,22 @@ export const JSON_PATHS: ReadonlyMap<string, JsonMethod> = new Map<string, JsonM
   ["/v3/auth/role/delete", AuthService.roleDelete],
   ["/v3/auth/role/grant", AuthService.roleGrantPermission],
   ["/v3/auth/role/revoke", AuthService.roleRevokePermission],
-  ["/v3/lock/lock", LockService.lock],
-  ["/v3/lock/unlock", LockService.unlock],
-  ["/v3/election/campaign", ElectionService.campaign],
-  ["/v3/election/proclaim", ElectionService.proclaim],
-  ["/v3/election/leader", ElectionService.leader],
-  ["/v3/election/observe", ElectionService.observe],
-  ["/v3/election/resign", ElectionService.resign],
+  ["/v3/lock/lock", byPath("/v3lockpb.Lock/Lock")],
+  ["/v3/lock/unlock", byPath("/v3lockpb.Lock/Unlock")],
+  ["/v3/election/campaign", byPath("/v3electionpb.Election/Campaign")],
+  ["/v3/election/proclaim", byPath("/v3electionpb.Election/Proclaim")],
+  ["/v3/election/leader", byPath("/v3electionpb.Election/Leader")],
+  ["/v3/election/observe", byPath("/v3electionpb.Election/Observe", true)],
+  ["/v3/election/resign", byPath("/v3electionpb.Election/Resign")],
   // Only Quorate has these.
-  ["/v3/dashboard/report", dashboard("Report")],
-  ["/v3/dashboard/report-by-password", dashboard("ReportByPassword")],
-  ["/v3/dashboard/trace-write", dashboard("TraceWrite")],
-  ["/v3/dashboard/move-leader", dashboard("MoveLeader")],
-  ["/v3/dashboard/defragment", dashboard("Defragment")],
+  ["/v3/dashboard/report", byPath("/quoratepb.Dashboard/Report")],
+  ["/v3/dashboard/report-by-password", byPath("/quoratepb.Dashboard/ReportByPassword")],
+  ["/v3/dashboard/trace-write", byPath("/quoratepb.Dashboard/TraceWrite")],
+  ["/v3/dashboard/move-leader", byPath("/quoratepb.Dashboard/MoveLeader")],
+  ["/v3/dashboard/defragment", byPath("/quoratepb.Dashboard/Defragment")],
 ]);
 
-/** By name, so that a bundle of the client does not get the codecs of the dashboard's messages. */
-function dashboard(name: string): JsonMethod {
-  return { path: `/quoratepb.Dashboard/${name}`, isClientStreaming: false, isServerStreaming: false };
+/** So that a bundle of the client does not get the codecs of methods that it never calls. */
+function byPath(path: string, isServerStreaming = false): JsonMethod {
+  return { path, isClientStreaming: false, isServerStreaming };
 }

@@ -5,13 +5,13 @@
 import { prefixEnd } from "@quorate/base";
 import {
   type Compare,
-  ElectionService,
+  type ElectionService,
   type Event,
   type KeyValue,
   KVService,
   type LeaderKey,
   LeaseService,
-  LockService,
+  type LockService,
   type RangeRequest,
   type RangeResponse,
   type RequestOp,
@@ -28,7 +28,6 @@ import type { Operation } from "./task.ts";
 
 /** Rewrites the messages of one method. */
 export type Translation<Req = unknown, Res = unknown> = {
-  readonly method: RpcMethod<Req, Res>;
   readonly request: (request: Req) => Req;
   readonly response: (response: Res) => Res;
 };
@@ -60,7 +59,9 @@ export function inNamespace(rpc: Rpc, prefix: Uint8Array): Rpc {
 
 /** The translations by method path. Methods without keys have none. */
 export function translationsInto(prefix: Uint8Array): ReadonlyMap<string, Translation> {
-  const [kv, lock, election] = [KVService, LockService, ElectionService];
+  const kv = KVService;
+  const lock = byName<typeof LockService>("/v3lockpb.Lock/");
+  const election = byName<typeof ElectionService>("/v3electionpb.Election/");
   const space = new Namespace(prefix);
   return new Map([
     translation(kv.range, space.interval, space.rangeOut),
@@ -82,17 +83,22 @@ export function translationsInto(prefix: Uint8Array): ReadonlyMap<string, Transl
       ...response,
       keys: response.keys.filter(space.holds).map(space.strip),
     })),
-    translation(lock.lock, space.nameIn, space.keyOut),
-    translation(lock.unlock, space.keyIn, same),
-    translation(election.campaign, space.nameIn, (response) => ({
+    translation(lock("lock"), space.nameIn, space.keyOut),
+    translation(lock("unlock"), space.keyIn, same),
+    translation(election("campaign"), space.nameIn, (response) => ({
       ...response,
       leader: response.leader && space.keyOut({ ...response.leader, name: space.strip(response.leader.name) }),
     })),
-    translation(election.proclaim, space.leaderIn, same),
-    translation(election.resign, space.leaderIn, same),
-    translation(election.leader, space.nameIn, space.leaderOut),
-    translation(election.observe, space.nameIn, space.leaderOut),
+    translation(election("proclaim"), space.leaderIn, same),
+    translation(election("resign"), space.leaderIn, same),
+    translation(election("leader"), space.nameIn, space.leaderOut),
+    translation(election("observe"), space.nameIn, space.leaderOut),
   ]);
+}
+
+/** For the proxy's services: only a method's path and types, so that a bundle of the client lacks their codecs. */
+function byName<Service>(prefix: string): <Name extends keyof Service & string>(name: Name) => Service[Name] {
+  return (name) => ({ path: prefix + name.charAt(0).toUpperCase() + name.slice(1) }) as Service[typeof name];
 }
 
 function same<T>(message: T): T {
@@ -104,7 +110,7 @@ function translation<Req, Res>(
   request: (request: Req) => Req,
   response: (response: Res) => Res,
 ): readonly [string, Translation] {
-  return [method.path, { method, request, response } as Translation];
+  return [method.path, { request, response } as Translation];
 }
 
 /** The lowest key. As a range end it means "all keys from here on". */

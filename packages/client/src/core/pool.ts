@@ -104,8 +104,7 @@ export class EndpointPool<C extends Channel = Channel> {
 
   /** Why `pick` finds nothing, for an error message. */
   describe(): string {
-    if (this.history.isDisputed)
-      return this.history.mismatch?.message ?? "the endpoints have reported different clusters, and are asked again";
+    if (this.history.isDisputed) return this.history.mismatch?.message ?? "the endpoints belong to different clusters";
     const problems = this.statuses.map(({ url, problem }) => `${url}: ${problem || "it is a learner"}`);
     return `no endpoint is available (${problems.join("; ")})`;
   }

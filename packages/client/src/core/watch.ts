@@ -171,7 +171,7 @@ export class ResumingWatch implements WatchControl {
   /** A restore begins again in term 1. A proxy may leave the term out. */
   #regressionIn({ revision, raftTerm }: Pick<ResponseHeader, "revision" | "raftTerm">): string | undefined {
     if (revision < this.#seenRevision) return `its revision went back from ${this.#seenRevision} to ${revision}`;
-    return raftTerm > 0 && raftTerm < this.#seenTerm ? `its raft term went back to ${raftTerm}` : undefined;
+    return raftTerm > 0 && raftTerm < this.#seenTerm ? `its term went back to ${raftTerm}` : undefined;
   }
 
   /** Ends the attempt unless the watch is created first. A paused stream may not have delivered the response yet. */

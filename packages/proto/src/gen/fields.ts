@@ -3,63 +3,93 @@
  * Generated from proto/ by `npm run protogen`; do not edit.
  */
 
+type MethodMessages = Readonly<Record<string, readonly [request: string, response: string]>>;
+
 /** The request and the response of each method. */
-export const METHOD_MESSAGES: Readonly<Record<string, readonly [request: string, response: string]>> = {
-  "/etcdserverpb.Auth/AuthEnable": ["AuthEnableRequest", "AuthEnableResponse"],
-  "/etcdserverpb.Auth/AuthDisable": ["AuthDisableRequest", "AuthDisableResponse"],
-  "/etcdserverpb.Auth/AuthStatus": ["AuthStatusRequest", "AuthStatusResponse"],
-  "/etcdserverpb.Auth/Authenticate": ["AuthenticateRequest", "AuthenticateResponse"],
-  "/etcdserverpb.Auth/UserAdd": ["AuthUserAddRequest", "AuthUserAddResponse"],
-  "/etcdserverpb.Auth/UserGet": ["AuthUserGetRequest", "AuthUserGetResponse"],
-  "/etcdserverpb.Auth/UserList": ["AuthUserListRequest", "AuthUserListResponse"],
-  "/etcdserverpb.Auth/UserDelete": ["AuthUserDeleteRequest", "AuthUserDeleteResponse"],
-  "/etcdserverpb.Auth/UserChangePassword": ["AuthUserChangePasswordRequest", "AuthUserChangePasswordResponse"],
-  "/etcdserverpb.Auth/UserGrantRole": ["AuthUserGrantRoleRequest", "AuthUserGrantRoleResponse"],
-  "/etcdserverpb.Auth/UserRevokeRole": ["AuthUserRevokeRoleRequest", "AuthUserRevokeRoleResponse"],
-  "/etcdserverpb.Auth/RoleAdd": ["AuthRoleAddRequest", "AuthRoleAddResponse"],
-  "/etcdserverpb.Auth/RoleGet": ["AuthRoleGetRequest", "AuthRoleGetResponse"],
-  "/etcdserverpb.Auth/RoleList": ["AuthRoleListRequest", "AuthRoleListResponse"],
-  "/etcdserverpb.Auth/RoleDelete": ["AuthRoleDeleteRequest", "AuthRoleDeleteResponse"],
-  "/etcdserverpb.Auth/RoleGrantPermission": ["AuthRoleGrantPermissionRequest", "AuthRoleGrantPermissionResponse"],
-  "/etcdserverpb.Auth/RoleRevokePermission": ["AuthRoleRevokePermissionRequest", "AuthRoleRevokePermissionResponse"],
-  "/etcdserverpb.Cluster/MemberAdd": ["MemberAddRequest", "MemberAddResponse"],
-  "/etcdserverpb.Cluster/MemberRemove": ["MemberRemoveRequest", "MemberRemoveResponse"],
-  "/etcdserverpb.Cluster/MemberUpdate": ["MemberUpdateRequest", "MemberUpdateResponse"],
-  "/etcdserverpb.Cluster/MemberList": ["MemberListRequest", "MemberListResponse"],
-  "/etcdserverpb.Cluster/MemberPromote": ["MemberPromoteRequest", "MemberPromoteResponse"],
-  "/quoratepb.Dashboard/Report": ["ReportRequest", "ClusterReport"],
-  "/quoratepb.Dashboard/ReportByPassword": ["ReportByPasswordRequest", "ClusterReport"],
-  "/quoratepb.Dashboard/TraceWrite": ["TraceWriteRequest", "WriteTrace"],
-  "/quoratepb.Dashboard/MoveLeader": ["MoveLeaderToRequest", "PassedOnResponse"],
-  "/quoratepb.Dashboard/Defragment": ["DefragmentMemberRequest", "PassedOnResponse"],
-  "/v3electionpb.Election/Campaign": ["CampaignRequest", "CampaignResponse"],
-  "/v3electionpb.Election/Proclaim": ["ProclaimRequest", "ProclaimResponse"],
-  "/v3electionpb.Election/Leader": ["LeaderRequest", "LeaderResponse"],
-  "/v3electionpb.Election/Observe": ["LeaderRequest", "LeaderResponse"],
-  "/v3electionpb.Election/Resign": ["ResignRequest", "ResignResponse"],
-  "/etcdserverpb.KV/Range": ["RangeRequest", "RangeResponse"],
-  "/etcdserverpb.KV/RangeStream": ["RangeRequest", "RangeStreamResponse"],
-  "/etcdserverpb.KV/Put": ["PutRequest", "PutResponse"],
-  "/etcdserverpb.KV/DeleteRange": ["DeleteRangeRequest", "DeleteRangeResponse"],
-  "/etcdserverpb.KV/Txn": ["TxnRequest", "TxnResponse"],
-  "/etcdserverpb.KV/Compact": ["CompactionRequest", "CompactionResponse"],
-  "/etcdserverpb.Lease/LeaseGrant": ["LeaseGrantRequest", "LeaseGrantResponse"],
-  "/etcdserverpb.Lease/LeaseRevoke": ["LeaseRevokeRequest", "LeaseRevokeResponse"],
-  "/etcdserverpb.Lease/LeaseKeepAlive": ["LeaseKeepAliveRequest", "LeaseKeepAliveResponse"],
-  "/etcdserverpb.Lease/LeaseTimeToLive": ["LeaseTimeToLiveRequest", "LeaseTimeToLiveResponse"],
-  "/etcdserverpb.Lease/LeaseLeases": ["LeaseLeasesRequest", "LeaseLeasesResponse"],
-  "/v3lockpb.Lock/Lock": ["LockRequest", "LockResponse"],
-  "/v3lockpb.Lock/Unlock": ["UnlockRequest", "UnlockResponse"],
-  "/etcdserverpb.Maintenance/Alarm": ["AlarmRequest", "AlarmResponse"],
-  "/etcdserverpb.Maintenance/Status": ["StatusRequest", "StatusResponse"],
-  "/etcdserverpb.Maintenance/Defragment": ["DefragmentRequest", "DefragmentResponse"],
-  "/etcdserverpb.Maintenance/Hash": ["HashRequest", "HashResponse"],
-  "/etcdserverpb.Maintenance/HashKV": ["HashKVRequest", "HashKVResponse"],
-  "/etcdserverpb.Maintenance/Snapshot": ["SnapshotRequest", "SnapshotResponse"],
-  "/etcdserverpb.Maintenance/MoveLeader": ["MoveLeaderRequest", "MoveLeaderResponse"],
-  "/etcdserverpb.Maintenance/Downgrade": ["DowngradeRequest", "DowngradeResponse"],
-  "/etcdserverpb.Watch/Watch": ["WatchRequest", "WatchResponse"],
-};
+export const METHOD_MESSAGES: MethodMessages = /* @__PURE__ */ byPath({
+  "/etcdserverpb.Auth/": {
+    AuthEnable: ["*Request", "*Response"],
+    AuthDisable: ["*Request", "*Response"],
+    AuthStatus: ["*Request", "*Response"],
+    Authenticate: ["*Request", "*Response"],
+    UserAdd: ["Auth*Request", "Auth*Response"],
+    UserGet: ["Auth*Request", "Auth*Response"],
+    UserList: ["Auth*Request", "Auth*Response"],
+    UserDelete: ["Auth*Request", "Auth*Response"],
+    UserChangePassword: ["Auth*Request", "Auth*Response"],
+    UserGrantRole: ["Auth*Request", "Auth*Response"],
+    UserRevokeRole: ["Auth*Request", "Auth*Response"],
+    RoleAdd: ["Auth*Request", "Auth*Response"],
+    RoleGet: ["Auth*Request", "Auth*Response"],
+    RoleList: ["Auth*Request", "Auth*Response"],
+    RoleDelete: ["Auth*Request", "Auth*Response"],
+    RoleGrantPermission: ["Auth*Request", "Auth*Response"],
+    RoleRevokePermission: ["Auth*Request", "Auth*Response"],
+  },
+  "/etcdserverpb.Cluster/": {
+    MemberAdd: ["*Request", "*Response"],
+    MemberRemove: ["*Request", "*Response"],
+    MemberUpdate: ["*Request", "*Response"],
+    MemberList: ["*Request", "*Response"],
+    MemberPromote: ["*Request", "*Response"],
+  },
+  "/quoratepb.Dashboard/": {
+    Report: ["*Request", "Cluster*"],
+    ReportByPassword: ["*Request", "ClusterReport"],
+    TraceWrite: ["*Request", "WriteTrace"],
+    MoveLeader: ["*ToRequest", "PassedOnResponse"],
+    Defragment: ["*MemberRequest", "PassedOnResponse"],
+  },
+  "/v3electionpb.Election/": {
+    Campaign: ["*Request", "*Response"],
+    Proclaim: ["*Request", "*Response"],
+    Leader: ["*Request", "*Response"],
+    Observe: ["LeaderRequest", "LeaderResponse"],
+    Resign: ["*Request", "*Response"],
+  },
+  "/etcdserverpb.KV/": {
+    Range: ["*Request", "*Response"],
+    RangeStream: ["RangeRequest", "*Response"],
+    Put: ["*Request", "*Response"],
+    DeleteRange: ["*Request", "*Response"],
+    Txn: ["*Request", "*Response"],
+    Compact: ["*ionRequest", "*ionResponse"],
+  },
+  "/etcdserverpb.Lease/": {
+    LeaseGrant: ["*Request", "*Response"],
+    LeaseRevoke: ["*Request", "*Response"],
+    LeaseKeepAlive: ["*Request", "*Response"],
+    LeaseTimeToLive: ["*Request", "*Response"],
+    LeaseLeases: ["*Request", "*Response"],
+  },
+  "/v3lockpb.Lock/": {
+    Lock: ["*Request", "*Response"],
+    Unlock: ["*Request", "*Response"],
+  },
+  "/etcdserverpb.Maintenance/": {
+    Alarm: ["*Request", "*Response"],
+    Status: ["*Request", "*Response"],
+    Defragment: ["*Request", "*Response"],
+    Hash: ["*Request", "*Response"],
+    HashKV: ["*Request", "*Response"],
+    Snapshot: ["*Request", "*Response"],
+    MoveLeader: ["*Request", "*Response"],
+    Downgrade: ["*Request", "*Response"],
+  },
+  "/etcdserverpb.Watch/": {
+    Watch: ["*Request", "*Response"],
+  },
+});
+
+/** The table is by service, with `*` for the method's name, which makes a bundle for browsers smaller. */
+function byPath(services: Readonly<Record<string, MethodMessages>>): MethodMessages {
+  const table: Record<string, readonly [string, string]> = {};
+  for (const [service, methods] of Object.entries(services)) {
+    for (const [name, [request, response]] of Object.entries(methods))
+      table[service + name] = [request.replace("*", name), response.replace("*", name)];
+  }
+  return table;
+}
 
 /** Each message's fields: number, type, name. `*` after a type means repeated, `?` a member of a oneof. */
 export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {

@@ -20,7 +20,7 @@ export type RouterDeps = ProxiedCallDeps & {
 };
 
 type Decoder = "decodeRequest" | "decodeResponse";
-type AnyMethod = Pick<Method<unknown, unknown>, "path" | "isClientStreaming" | "isServerStreaming" | "decodeRequest">;
+type AnyMethod = Method<unknown, unknown>;
 
 export function proxyRouter(deps: RouterDeps): Router {
   const router = new Router();
@@ -58,13 +58,16 @@ function addForwarded(router: Router, method: AnyMethod, deps: RouterDeps): void
   const plain = bytesMethod(path, method);
   const translation = deps.translations.get(path);
   // Translate in the decoders, where a malformed message fails only its own call.
-  const { decodeRequest, decodeResponse } = translation === undefined ? plain : decodersOf(translation);
+  const { decodeRequest, decodeResponse } = translation === undefined ? plain : decodersOf(method, translation);
   const forwarded = { upstream: { ...plain, decodeResponse }, decodeRequest: method.decodeRequest };
   const forward: LocalHandler = (request, call) => new ProxiedCall(forwarded, call, request, deps).begin();
   router.handle({ ...plain, decodeRequest }, deps.own.get(path) ?? forward, observerOf(path, deps.metrics));
 }
 
-function decodersOf({ method, request, response }: Translation): Record<Decoder, (bytes: Uint8Array) => Uint8Array> {
+function decodersOf(
+  method: AnyMethod,
+  { request, response }: Translation,
+): Record<Decoder, (bytes: Uint8Array) => Uint8Array> {
   return {
     decodeRequest: (bytes) => method.encodeRequest(request(method.decodeRequest(bytes))),
     decodeResponse: (bytes) => method.encodeResponse(response(method.decodeResponse(bytes))),
