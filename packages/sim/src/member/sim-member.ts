@@ -189,6 +189,11 @@ export class SimMember {
     this.#images.set(index, image);
   }
 
+  /** Whether a received snapshot is on disk and not in place yet. */
+  get hasNewerImage(): boolean {
+    return [...this.#images.keys()].some((index) => index > this.backend.committed.index);
+  }
+
   imageOf(index: number): SimBackend {
     return this.#images.get(index) ?? fail(`the image at index ${index} is on disk`);
   }

@@ -49,11 +49,7 @@ function isFit(cluster: Cluster, member: SimMember): boolean {
   const { running, history, version, disk, backend } = member;
   if (running === undefined || history.kind !== "known" || version === OLD_VERSION || !disk.hasPower) return false;
   if (cluster.atlas.isDamaged(member.id) || cluster.repairs.needsRepair(member)) return false;
-  return (
-    backend.alteredKey === undefined &&
-    backend.committed.index >= running.host.member.logBounds.first - 1 &&
-    isSettled(member)
-  );
+  return backend.alteredKey === undefined && !member.hasNewerImage && isSettled(member);
 }
 
 /** A directory without an ID is recognized because its member has stored the new one, so then all must start. */
