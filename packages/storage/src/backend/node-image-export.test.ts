@@ -261,8 +261,11 @@ describe("storage/node-image-export", () => {
     const at = bytes.indexOf(Buffer.alloc(300, 50));
     bytes[at + 7] = (bytes[at + 7] as number) ^ 1;
     writeFileSync(file, bytes, { flag: "r+" });
-    const image = await backend.exportImage();
-    await assert.rejects(collect(image), { code: "Corrupt", message: /does not match its checksum/ });
+    // The thread reads ahead, so it may find the damage before the first chunk is requested.
+    await assert.rejects(backend.exportImage().then(collect), {
+      code: "Corrupt",
+      message: /does not match its checksum/,
+    });
     await assert.rejects(backend.hash(), { code: "Corrupt" });
     await assert.rejects(exportImage(backend.snapshot()), { code: "Corrupt" });
     await backend.close();
