@@ -5,6 +5,10 @@ import type { Host } from "./core/ports.ts";
 const MAX_TIMER_MS = 2 ** 31 - 1;
 /** Pauses and turns need little randomness, and loading `crypto` takes milliseconds. Only ids are larger than this. */
 const MAX_JITTER = 2 ** 16;
+/** Of the MINSTD generator, which adds less to a bundle than `Prng`. */
+const MODULUS = 2 ** 31 - 1;
+const MULTIPLIER = 48_271;
+let jitter = 1 + (Math.floor((Date.now() + performance.now() * MULTIPLIER) * 1_000) % (MODULUS - 1));
 
 export const realHost: Host = {
   now: () => performance.now(),
@@ -16,8 +20,13 @@ export const realHost: Host = {
     wait(ms);
     return () => clearTimeout(timer);
   },
-  random: { below: (bound) => (bound <= MAX_JITTER ? Math.floor(Math.random() * bound) : secureBelow(bound)) },
+  random: { below: (bound) => (bound <= MAX_JITTER ? jitterBelow(bound) : secureBelow(bound)) },
 };
+
+function jitterBelow(bound: number): number {
+  jitter = (jitter * MULTIPLIER) % MODULUS;
+  return Math.floor((jitter / MODULUS) * bound);
+}
 
 function secureBelow(bound: number): number {
   return Math.floor((crypto.getRandomValues(new Uint32Array(1))[0]! / 2 ** 32) * bound);
