@@ -1,6 +1,6 @@
 /** The part of `quorate/client` that is the same in every runtime. */
 export type { Access, Auth, Permission, Roles, Users } from "./auth.ts";
-export type { Bytes, KeyRange } from "./bytes.ts";
+export type { Bytes, KeyRange, StoredBytes } from "./bytes.ts";
 export type { Client } from "./client.ts";
 export type { Cluster, Member } from "./cluster.ts";
 export type { Isolation } from "./core/access-set.ts";
@@ -8,7 +8,9 @@ export type { EndpointState, EndpointStatus } from "./core/endpoint.ts";
 export { ClientError, type ClientErrorCode } from "./core/errors.ts";
 export type { Election } from "./election.ts";
 export type { Entry, WatchEvent } from "./entry.ts";
-export type { Keyspace, ListOptions, SessionOptions, TtlOption } from "./keyspace.ts";
+export type { Schema } from "./json.ts";
+export type { JsonValues } from "./json-values.ts";
+export type { Keyspace, ListOptions, SessionOptions, UpdateOptions } from "./keyspace.ts";
 export type { Lease, LeaseInfo, Leases } from "./leases.ts";
 export type { LockOptions } from "./lock.ts";
 export type { Alarm, KeyspaceHash, Maintenance, MemberOptions, MemberStatus } from "./maintenance.ts";
@@ -17,6 +19,7 @@ export {
   compare,
   type DeleteOptions,
   type DeleteResult,
+  type GuardOption,
   type LeaseRef,
   type Op,
   type Operator,
@@ -26,11 +29,14 @@ export {
   type RangeOptions,
   type RangeResult,
   type ReadOptions,
+  type TtlOption,
   type Txn,
   type TxnResult,
 } from "./op.ts";
-export type { ClientOptions } from "./options.ts";
-export type { CallOptions } from "./scope.ts";
+export type { ClientOptions, SecretOption } from "./options.ts";
+export type { Job, Queue } from "./queue.ts";
+export type { RegisterOptions, Registration } from "./registration.ts";
+export type { CallOptions, StatusOption } from "./scope.ts";
 export type { Leadership, Lock, Session } from "./session.ts";
 export type { Transaction, TransactOptions } from "./transaction.ts";
 export type { View } from "./view.ts";

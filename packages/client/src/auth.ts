@@ -8,7 +8,7 @@ import {
   PermissionType,
   type Permission as WirePermission,
 } from "@quorate/proto";
-import { type Bytes, intervalOf, type KeyRange } from "./bytes.ts";
+import { type Bytes, checkText, intervalOf, type KeyRange } from "./bytes.ts";
 import { invalidArgument } from "./core/errors.ts";
 import { choose } from "./op.ts";
 import type { CallOptions, Scope } from "./scope.ts";
@@ -136,12 +136,12 @@ export class Roles {
 function nameOf(name: string): string {
   if (typeof name !== "string" || name === "")
     throw invalidArgument("the name of a user or role must be a non-empty string");
-  return name;
+  return checkText(name, "name");
 }
 
 function passwordOf(password: string): string {
   if (typeof password !== "string" || password === "") throw invalidArgument("the password must be a non-empty string");
-  return password;
+  return checkText(password, "password");
 }
 
 function wireRange(keys: Bytes | KeyRange): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {

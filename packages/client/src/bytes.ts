@@ -2,6 +2,7 @@
 import { prefixEnd } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
 import { invalidArgument } from "./core/errors.ts";
+import type { Interval } from "./core/requests.ts";
 
 /** A string is stored as UTF-8. */
 export type Bytes = string | Uint8Array;
@@ -14,7 +15,8 @@ export type KeyRange =
   | { readonly from: Bytes; readonly to?: Bytes | undefined; readonly prefix?: never; readonly key?: never }
   | { readonly key: Bytes; readonly prefix?: never; readonly from?: never; readonly to?: never };
 
-export type Interval = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array | undefined };
+/** `Uint8Array<ArrayBuffer>`, as `Response` and `Blob` need it, written so that TypeScript before 5.7 reads it too. */
+export type StoredBytes = ReturnType<Uint8Array["slice"]>;
 
 export const RANGE_OPTIONS: readonly string[] = ["prefix", "from", "to", "key"];
 
@@ -22,15 +24,26 @@ export const RANGE_OPTIONS: readonly string[] = ["prefix", "from", "to", "key"];
 const ZERO = new Uint8Array(1);
 /** `TextEncoder` is faster from this length on. */
 const LONG_TEXT = 200;
+const LONE_SURROGATE = /[\ud800-\udfff]/u;
 const encoder = new TextEncoder();
 /** Keeps a byte order mark, so that text comes back as it was stored. */
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
+/** Always a copy: a request may be sent later, or again, when the caller has reused its buffer. */
 export function bytesOf(given: Bytes, what: string): Uint8Array {
-  if (typeof given === "string") return given.length < LONG_TEXT ? encodeUtf8(given) : encoder.encode(given);
-  if (isBytes(given)) return given;
+  if (typeof given === "string") {
+    checkText(given, what);
+    return given.length < LONG_TEXT ? encodeUtf8(given) : encoder.encode(given);
+  }
+  if (isBytes(given)) return new Uint8Array(given);
   const hint = what === "value" && given !== undefined ? "; use JSON.stringify or String" : "";
   throw invalidArgument(`the ${what} must be a string or a Uint8Array, not ${describe(given)}${hint}`);
+}
+
+/** UTF-8 has no form for half a character, so two different keys would become the same one. */
+export function checkText(text: string, what: string): string {
+  if (!LONE_SURROGATE.test(text)) return text;
+  throw invalidArgument(`the ${what} has a lone surrogate, which UTF-8 cannot store; use toWellFormed() or bytes`);
 }
 
 export function keyOf(given: Bytes, what = "key"): Uint8Array {
@@ -89,7 +102,7 @@ export function isBytes(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && (value as Uint8Array)[Symbol.toStringTag] === "Uint8Array";
 }
 
-function describe(value: unknown): string {
+export function describe(value: unknown): string {
   if (typeof value === "number" || value === undefined || value === null) return String(value);
   return typeof value === "object" ? "an object" : `a ${typeof value}`;
 }

@@ -7,15 +7,14 @@ import { Cluster } from "./cluster.ts";
 import { ClientCore, type CoreOptions } from "./core/client-core.ts";
 import type { EndpointStatus } from "./core/endpoint.ts";
 import { clientClosed, invalidArgument } from "./core/errors.ts";
-import { inNamespace } from "./core/namespace.ts";
 import type { Dial, RpcMethod } from "./core/ports.ts";
 import { ignore, operationOf } from "./core/task.ts";
 import { endpointUrl, parseEndpoint } from "./core/urls.ts";
 import { realHost } from "./host.ts";
 import { Keyspace } from "./keyspace.ts";
 import { type BriefWork, Maintenance } from "./maintenance.ts";
-import { type ClientOptions, DEFAULT_CONNECT_TIMEOUT_MS, deferred, endpointsOf } from "./options.ts";
-import { CALL_OPTIONS, type CallOptions, promiseOf, Scope } from "./scope.ts";
+import { type ClientOptions, DEFAULT_CONNECT_TIMEOUT_MS, endpointsOf } from "./options.ts";
+import { CALL_OPTIONS, type CallOptions, deferred, promiseOf, Scope } from "./scope.ts";
 
 export type ClientSetup = { readonly core: CoreOptions; readonly dial: Dial; readonly namespace: Bytes | undefined };
 
@@ -33,9 +32,9 @@ export class Client extends Keyspace {
   constructor(setup: ClientSetup) {
     const prefix = bytesOf(setup.namespace ?? "", "namespace");
     const core = new ClientCore(setup.core, realHost, setup.dial);
-    const scope = new Scope(inNamespace(core, prefix));
+    const scope = new Scope(core).namespace(prefix);
     super(scope);
-    this.#setup = setup;
+    this.#setup = { ...setup, namespace: prefix };
     this.#core = core;
     this.#scope = scope;
     this.cluster = new Cluster(scope);
@@ -93,7 +92,7 @@ export class Client extends Keyspace {
       endpoints: [endpointUrl(endpoint, this.#isTls)],
       credentials: this.#core.login.credentials,
       sync: undefined,
-      onEndpointChange: deferred(options.onEndpointChange),
+      onEndpointChange: deferred(options.onEndpointChange, "onEndpointChange"),
     };
     return new Client({ ...this.#setup, core });
   }

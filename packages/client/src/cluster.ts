@@ -1,6 +1,7 @@
 /** The membership of the cluster. */
 import { ClusterService, newMember, type Member as WireMember } from "@quorate/proto";
 import { checkId, checkOptions } from "./bytes.ts";
+import { printable } from "./json.ts";
 import { CALL_OPTIONS, type CallOptions, type Scope } from "./scope.ts";
 
 export type Member = {
@@ -53,5 +54,5 @@ export class Cluster {
 }
 
 function memberOf({ ID, name, peerURLs, clientURLs, isLearner }: WireMember): Member {
-  return { id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner };
+  return printable({ id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner });
 }

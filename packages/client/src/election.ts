@@ -1,9 +1,10 @@
 /** Leader election among processes: a lock whose holder publishes a value. It works with etcd's own elections. */
 import { KVService } from "@quorate/proto";
-import { type Bytes, checkId, keyOf } from "./bytes.ts";
+import { type Bytes, bytesOf, checkId, keyOf } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
 import { holderRequest, queueOf, resumeLock } from "./core/lock.ts";
 import { type Entry, entryOf } from "./entry.ts";
+import { abortable } from "./iterators.ts";
 import { type LockOptions, lockRequest, waitForLock } from "./lock.ts";
 import { type CallOptions, checkTimeout, onAbort, type Scope } from "./scope.ts";
 import { Leadership } from "./session.ts";
@@ -38,11 +39,12 @@ export class Election {
    * or the campaign, and then `lead` resolves; so does closing the client.
    */
   async lead(value: Bytes, work: (leadership: Leadership) => unknown, options: LockOptions = {}): Promise<void> {
+    const [proposal, given] = [bytesOf(value, "value"), { ...options }];
     try {
-      while (await this.#leadOneTerm(await this.campaign(value, options), work, options.signal));
+      while (await this.#leadOneTerm(await this.campaign(proposal, given), work, given.signal));
     } catch (error) {
       const code = error instanceof ClientError ? error.code : undefined;
-      if (code !== "Closed" && !(code === "Aborted" && options.signal?.aborted === true)) throw error;
+      if (code !== "Closed" && !(code === "Aborted" && given.signal?.aborted === true)) throw error;
     }
   }
 
@@ -52,7 +54,11 @@ export class Election {
   }
 
   /** Yields the current leader, and again when it or its value changes. A slow consumer gets only the latest. */
-  async *observe(options: CallOptions = {}): AsyncGenerator<Entry | undefined, void> {
+  observe({ signal, timeoutMs }: CallOptions = {}): AsyncGenerator<Entry | undefined, void> {
+    return abortable(signal, (stop) => this.#observe({ signal: stop, timeoutMs }));
+  }
+
+  async *#observe(options: CallOptions): AsyncGenerator<Entry | undefined, void> {
     const view = await View.open(this.#scope, queueOf(this.#name), options);
     let wake = (): void => {};
     const changed = (): Promise<void> =>

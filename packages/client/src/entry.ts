@@ -1,12 +1,15 @@
 /** A key with its value, and a change of one, as the client returns them. */
-import { type Event, EventType, type KeyValue, newKeyValue } from "@quorate/proto";
-import { textOf } from "./bytes.ts";
+import { decodeUtf8, type Event, EventType, type KeyValue, newKeyValue } from "@quorate/proto";
+import { type StoredBytes, textOf } from "./bytes.ts";
+import { invalidArgument } from "./core/errors.ts";
+import { ignore } from "./core/task.ts";
+import { accepted, checkSchema, type Schema } from "./json.ts";
 
 export class Entry {
   /** The key as text. For a key that is not UTF-8, use `keyBytes`. */
   readonly key: string;
-  readonly keyBytes: Uint8Array;
-  readonly value: Uint8Array;
+  readonly keyBytes: StoredBytes;
+  readonly value: StoredBytes;
   /** The revision at which the key was created, after its last deletion. */
   readonly createRevision: number;
   /** The revision of its last change. */
@@ -19,8 +22,8 @@ export class Entry {
   /** @internal */
   constructor(row: KeyValue) {
     this.key = textOf(row.key);
-    this.keyBytes = row.key;
-    this.value = row.value;
+    this.keyBytes = row.key as StoredBytes;
+    this.value = row.value as StoredBytes;
     this.createRevision = row.createRevision;
     this.modRevision = row.modRevision;
     this.version = row.version;
@@ -32,18 +35,32 @@ export class Entry {
     return textOf(this.value);
   }
 
-  /** The value parsed as JSON. `T` is not checked. @throws SyntaxError */
-  json<T = unknown>(): T {
-    try {
-      return JSON.parse(this.text().replace(/^\uFEFF/, "")) as T;
-    } catch (cause) {
-      throw new SyntaxError(`the value of ${JSON.stringify(this.key)} is not JSON`, { cause });
-    }
+  /**
+   * The value parsed as JSON. Without a schema, `T` is not checked.
+   * @throws SyntaxError, or `FailedPrecondition` if the value does not fit the schema.
+   */
+  json<T = unknown>(schema?: Schema<unknown, T>): T {
+    const value = parse(this);
+    if (schema === undefined) return value as T;
+    const result = checkSchema(schema)["~standard"].validate(value);
+    if (!("then" in result)) return accepted(result, this.key, "FailedPrecondition");
+    result.catch(ignore);
+    throw invalidArgument("this schema is asynchronous: use await db.json(schema).parse(entry)");
   }
 
   /** For `JSON.stringify`: the value as text, and the lease in hexadecimal. */
   toJSON(): object {
     return { ...this, keyBytes: undefined, value: this.text(), lease: this.lease?.toString(16) };
+  }
+
+  // For `console.log`: the key and the value as text, unless they are binary.
+  static {
+    const value = function (this: Entry): object {
+      const { key: _, keyBytes, value, lease, ...rest } = this;
+      const leased = lease === undefined ? {} : { lease };
+      return { key: decodeUtf8(keyBytes) ?? keyBytes, value: decodeUtf8(value) ?? value, ...rest, ...leased };
+    };
+    Object.defineProperty(Entry.prototype, Symbol.for("nodejs.util.inspect.custom"), { value });
   }
 }
 
@@ -63,4 +80,12 @@ export class WatchEvent extends Entry {
 
 export function entryOf(row: KeyValue | undefined): Entry | undefined {
   return row === undefined ? undefined : new Entry(row);
+}
+
+function parse(entry: Entry): unknown {
+  try {
+    return JSON.parse(entry.text().replace(/^\uFEFF/, ""));
+  } catch (cause) {
+    throw new SyntaxError(`the value of ${JSON.stringify(entry.key)} is not JSON`, { cause });
+  }
 }

@@ -39,6 +39,10 @@ export class Feed<T> {
     this.#wake?.();
   }
 
+  get hasEnded(): boolean {
+    return this.#end !== undefined;
+  }
+
   get isDiscarded(): boolean {
     return this.#isDiscarded;
   }

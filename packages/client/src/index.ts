@@ -1,7 +1,12 @@
 /** Public surface of client: the API of `quorate/client`, and the core for the proxy and the simulator. */
 export { observationsOf } from "./cluster-report.ts";
+export { Batches } from "./core/batches.ts";
 export { type Caller, ClientCore } from "./core/client-core.ts";
+export { incrementStep } from "./core/counter.ts";
+export { sendTxn } from "./core/expiring-puts.ts";
 export { classify } from "./core/failures.ts";
+export { getMany } from "./core/get-many.ts";
+export { watchFromList } from "./core/initial-watch.ts";
 export { acquireLock, type Hold, tryLock } from "./core/lock.ts";
 export type { Credentials } from "./core/login.ts";
 export { kindOf } from "./core/methods.ts";
@@ -20,8 +25,10 @@ export type {
   StreamListener,
   UnaryEnd,
 } from "./core/ports.ts";
+export { type Claim, JobQueue } from "./core/queue.ts";
+export { type KeptKey, register } from "./core/registration.ts";
 export { persist, persistentCall, type Rpc } from "./core/rpc.ts";
-export { grantLease, LeaseSession } from "./core/session.ts";
+export { grantLease, LeaseSession, openSession } from "./core/session.ts";
 export {
   attempt,
   DONE,

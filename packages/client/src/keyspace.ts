@@ -6,18 +6,23 @@ import {
   checkId,
   checkOptions,
   checkWhole,
+  describe,
   intervalOf,
   type KeyRange,
+  keyOf,
   RANGE_OPTIONS,
 } from "./bytes.ts";
-import { ClientError, invalidArgument } from "./core/errors.ts";
+import { countOf, incrementStep, sumOf } from "./core/counter.ts";
+import { guardFailed, invalidArgument } from "./core/errors.ts";
+import { getMany } from "./core/get-many.ts";
 import { tryLock } from "./core/lock.ts";
-import { inNamespace } from "./core/namespace.ts";
 import { Pages } from "./core/pages.ts";
-import { grantLease, LeaseSession, renewLease } from "./core/session.ts";
-import { ignore, operationOf } from "./core/task.ts";
+import { openSession, resumeSession } from "./core/session.ts";
+import { operationOf } from "./core/task.ts";
 import { Election } from "./election.ts";
 import { Entry, entryOf } from "./entry.ts";
+import type { Schema } from "./json.ts";
+import { JsonValues } from "./json-values.ts";
 import { Leases } from "./leases.ts";
 import { DEFAULT_TTL, type LockOptions, lockRequest, waitForLock, withinTimeout } from "./lock.ts";
 import {
@@ -27,6 +32,7 @@ import {
   type DeleteResult,
   deleteRequest,
   deleteResult,
+  type GuardOption,
   getRequest,
   LIST_OPTIONS,
   type Op,
@@ -42,21 +48,21 @@ import {
   type ReadOptions,
   rangeRequest,
   rangeResult,
+  type TtlOption,
   type Txn,
   type TxnResult,
+  txnDecoder,
   txnRequest,
-  txnResult,
 } from "./op.ts";
-import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
+import { Queue } from "./queue.ts";
+import { type RegisterOptions, Registration } from "./registration.ts";
+import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope, type StatusOption } from "./scope.ts";
 import { Lock, Session } from "./session.ts";
 import { Transaction, type TransactOptions } from "./transaction.ts";
 import { View } from "./view.ts";
 import { Watch, type WatchOptions } from "./watch.ts";
 
-export type TtlOption = {
-  /** Deletes the key after this many seconds, through a new lease. */
-  readonly ttl?: number | undefined;
-};
+export type UpdateOptions = TtlOption & GuardOption & CallOptions;
 
 /** `timeoutMs` is for each page. */
 export type ListOptions = KeyRange &
@@ -74,7 +80,7 @@ export type SessionOptions = CallOptions & {
 };
 
 const ALL_KEYS = { prefix: "" } as const;
-const TTL_OPTION = ["ttl"];
+const GUARD_OPTION = ["guard"];
 
 export class Keyspace {
   readonly leases: Leases;
@@ -92,36 +98,50 @@ export class Keyspace {
     return entryOf((await this.#scope.call(KVService.range, getRequest(key, options), options)).kvs[0]);
   }
 
-  async put(key: Bytes, value: Bytes, options: PutOptions & TtlOption & CallOptions = {}): Promise<PutResult> {
-    checkOptions(options, PUT_OPTIONS, TTL_OPTION, CALL_OPTIONS);
-    const request = putRequest(key, value, options);
-    if (options.ttl === undefined) return putResult(await this.#scope.call(KVService.put, request, options));
-    if (options.lease !== undefined || options.keepLease === true)
-      throw invalidArgument('"ttl" makes a new lease, so it does not go with "lease" or "keepLease"');
-    const { lease } = await this.leases.grant(options.ttl, options);
-    try {
-      return putResult(await this.#scope.call(KVService.put, { ...request, lease }, options));
-    } catch (error) {
-      if (error instanceof ClientError && error.code !== "OutcomeUnknown") this.leases.revoke(lease).catch(ignore);
-      throw error;
-    }
+  /** The entries in the order of `keys`, all at one revision. `timeoutMs` is for each request of 128 keys. */
+  async getMany(keys: readonly Bytes[], options: ReadOptions & CallOptions = {}): Promise<(Entry | undefined)[]> {
+    checkOptions(options, READ_OPTIONS, CALL_OPTIONS);
+    if (!Array.isArray(keys)) throw invalidArgument(`the keys must be an array, not ${describe(keys)}`);
+    const task = getMany(
+      this.#scope.rpc,
+      Array.from(keys, (key: Bytes) => keyOf(key)),
+      {
+        revision: checkWhole(options.revision, "revision", 0) ?? 0,
+        serializable: options.serializable === true,
+        timeoutMs: checkTimeout(options.timeoutMs),
+      },
+    );
+    return (await promiseOf(operationOf(task), options.signal)).map(entryOf);
+  }
+
+  async put(key: Bytes, value: Bytes, options: PutOptions & GuardOption & CallOptions = {}): Promise<PutResult> {
+    checkOptions(options, PUT_OPTIONS, GUARD_OPTION, CALL_OPTIONS);
+    if (options.ttl === undefined && options.guard === undefined)
+      return putResult(await this.#scope.call(KVService.put, putRequest(key, value, options), options));
+    const { guard, signal, timeoutMs, ...put } = options;
+    return this.#guarded(op.put(key, value, put), { guard, signal, timeoutMs });
   }
 
   /** Deletes a key, or a range of keys such as `{ prefix: "tmp/" }`. */
-  async delete(keys: Bytes | KeyRange, options: DeleteOptions & CallOptions = {}): Promise<DeleteResult> {
-    checkOptions(options, DELETE_OPTIONS, CALL_OPTIONS);
+  async delete(keys: Bytes | KeyRange, options: DeleteOptions & GuardOption & CallOptions = {}): Promise<DeleteResult> {
+    checkOptions(options, DELETE_OPTIONS, GUARD_OPTION, CALL_OPTIONS);
+    if (options.guard !== undefined) return this.#guarded(op.delete(keys, { previous: options.previous }), options);
     return deleteResult(await this.#scope.call(KVService.deleteRange, deleteRequest(keys, options), options));
   }
 
   /** Reads a range of any size in pages, all at one revision. Any order but ascending keys takes a single request. */
-  async *list(options: ListOptions = ALL_KEYS): AsyncGenerator<Entry, void> {
-    checkOptions(options, RANGE_OPTIONS, LIST_OPTIONS, ["pageSize"], CALL_OPTIONS);
-    const pages = new Pages(this.#scope.rpc, rangeRequest(options), {
-      pageSize: checkWhole(options.pageSize, "pageSize", 1),
-      timeoutMs: checkTimeout(options.timeoutMs),
-    });
-    while (!pages.isDone)
-      for (const row of await promiseOf(operationOf(pages.next()), options.signal)) yield new Entry(row);
+  list(options: ListOptions = ALL_KEYS): AsyncGenerator<Entry, void> {
+    // The options are read now, since the caller may reuse them, but it is the loop that reports a wrong one.
+    try {
+      checkOptions(options, RANGE_OPTIONS, LIST_OPTIONS, ["pageSize"], CALL_OPTIONS);
+      const pages = new Pages(this.#scope.rpc, rangeRequest(options), {
+        pageSize: checkWhole(options.pageSize, "pageSize", 1),
+        timeoutMs: checkTimeout(options.timeoutMs),
+      });
+      return entriesOf(pages, options.signal);
+    } catch (error) {
+      return entriesOf(error as Error, undefined);
+    }
   }
 
   /** Reads a range in one request, together with the revision from which a watch can continue. */
@@ -141,8 +161,8 @@ export class Keyspace {
   }
 
   /** Resolves when the range is loaded. `signal` also closes the view later. */
-  async view(options: KeyRange & CallOptions): Promise<View> {
-    checkOptions(options, RANGE_OPTIONS, CALL_OPTIONS);
+  async view(options: KeyRange & StatusOption & CallOptions): Promise<View> {
+    checkOptions(options, RANGE_OPTIONS, ["onStatus"], CALL_OPTIONS);
     return View.open(this.#scope, intervalOf(options), options);
   }
 
@@ -152,7 +172,8 @@ export class Keyspace {
     options: CallOptions = {},
   ): Promise<TxnResult<S, F>> {
     checkOptions(options, CALL_OPTIONS);
-    return txnResult(txn, await this.#scope.call(KVService.txn, txnRequest(txn), options));
+    const [request, decode] = [txnRequest(txn), txnDecoder(txn)];
+    return decode(await this.#scope.txn(request, options));
   }
 
   /**
@@ -163,7 +184,7 @@ export class Keyspace {
     key: Bytes,
     expected: Pick<Entry, "modRevision"> | Bytes | undefined,
     value: Bytes,
-    options: Pick<PutOptions, "lease" | "keepLease"> & CallOptions = {},
+    options: Pick<PutOptions, "ttl" | "lease" | "keepLease"> & CallOptions = {},
   ): Promise<boolean> {
     const { signal, timeoutMs, ...put } = options;
     const isValue = typeof expected === "string" || ArrayBuffer.isView(expected);
@@ -175,19 +196,36 @@ export class Keyspace {
 
   /**
    * Replaces a value with what `change` returns, and calls it again if the key was changed meanwhile. `undefined`
-   * leaves the key as it is. The key keeps its lease. Resolves to the last result of `change`.
+   * leaves the key as it is. Without `ttl` the key keeps its lease. Resolves to the last result of `change`.
    */
-  update<T extends Bytes | undefined>(
+  async update<T extends Bytes | undefined>(
     key: Bytes,
     change: (current: Entry | undefined) => T | Promise<T>,
-    options: Omit<TransactOptions, "isolation"> = {},
+    options: UpdateOptions = {},
   ): Promise<T> {
-    return this.transact(async (tx) => {
-      const current = await tx.get(key);
+    checkOptions(options, ["ttl", "isolation"], GUARD_OPTION, CALL_OPTIONS);
+    const { ttl, ...others } = options;
+    const name = keyOf(key);
+    checkWhole(ttl, "ttl", 1);
+    const work = async (tx: Transaction): Promise<T> => {
+      const current = await tx.get(name);
       const value = await change(current);
-      if (value !== undefined) tx.put(key, value, { lease: current?.lease });
+      if (value !== undefined) tx.put(name, value, ttl === undefined ? { lease: current?.lease } : { ttl });
       return value;
-    }, options);
+    };
+    return Transaction.run(this.#scope, work, others, name);
+  }
+
+  /** Adds `by` to a whole number that is stored as text, and resolves to the sum. A missing key counts as 0. */
+  async increment(key: Bytes, by = 1, options: UpdateOptions = {}): Promise<number> {
+    checkOptions(options, ["ttl"], GUARD_OPTION, CALL_OPTIONS);
+    if (!Number.isSafeInteger(by)) throw invalidArgument(`the increment must be a whole number, not ${describe(by)}`);
+    const [scope, name] = [this.#scope, keyOf(key)];
+    if (options.ttl !== undefined || options.guard !== undefined)
+      return Number(await this.update(name, (entry) => String(sumOf(countOf(name, entry?.value), by)), options));
+    const call = { input: by, timeoutMs: checkTimeout(options.timeoutMs) ?? scope.rpc.timeoutMs };
+    const sum = scope.shared.increments.submit(scope.nameOf(name), call, () => incrementStep(scope.rpc, name));
+    return promiseOf(sum, options.signal, true);
   }
 
   /** Runs `work`, and commits its writes if nothing that it read has changed. Otherwise runs it again. */
@@ -202,9 +240,14 @@ export class Keyspace {
     const timeoutMs = checkTimeout(options.timeoutMs);
     const first =
       options.lease === undefined
-        ? grantLease(rpc, checkWhole(options.ttl, "ttl", 1) ?? DEFAULT_TTL, timeoutMs)
-        : renewLease(rpc, checkId(options.lease, "lease"), { timeoutMs });
-    return new Session(this.#scope, new LeaseSession(rpc, await this.#scope.run(first, options.signal)));
+        ? openSession(rpc, checkWhole(options.ttl, "ttl", 1) ?? DEFAULT_TTL, timeoutMs)
+        : resumeSession(rpc, checkId(options.lease, "lease"), timeoutMs);
+    return new Session(this.#scope, await this.#scope.run(first, options.signal));
+  }
+
+  /** Puts a key that exists until the registration or the client is closed, or `ttl` seconds after this process dies. */
+  register(key: Bytes, value: Bytes, options: RegisterOptions = {}): Promise<Registration> {
+    return Registration.open(this.#scope, key, value, options);
   }
 
   /** Waits for a lock. Waiters get it in order. Its keys are under `name/`, which must hold no others. */
@@ -219,12 +262,42 @@ export class Keyspace {
     return hold === undefined ? undefined : new Lock(this.#scope, hold);
   }
 
+  /** Like `lock`, for `limit` holders at once. */
+  async semaphore(name: Bytes, limit: number, options: LockOptions = {}): Promise<Lock> {
+    const request = { ...lockRequest(name, "", options), limit: checkWhole(limit ?? Number.NaN, "limit", 1) };
+    return new Lock(this.#scope, await waitForLock(this.#scope, request, options));
+  }
+
+  /** Its keys are under `name/`, which must hold no others. */
+  queue(name: Bytes): Queue {
+    return new Queue(this.#scope, name);
+  }
+
+  /** The keys as JSON values that `schema` checks. */
+  json<Input, Output = Input>(schema: Schema<Input, Output>): JsonValues<Input, Output> {
+    return new JsonValues(this, schema);
+  }
+
   election(name: Bytes): Election {
     return new Election(this.#scope, name);
   }
 
   /** The keys under `prefix`, seen without it. The namespace shares this client's connections. */
   namespace(prefix: Bytes): Keyspace {
-    return new Keyspace(this.#scope.withRpc(inNamespace(this.#scope.rpc, bytesOf(prefix, "prefix"))));
+    return new Keyspace(this.#scope.namespace(bytesOf(prefix, "prefix")));
   }
+
+  async #guarded<T extends { readonly revision: number }>(
+    write: Op<T>,
+    { guard = [], signal, timeoutMs }: GuardOption & CallOptions,
+  ): Promise<T> {
+    const result = await this.txn({ compare: guard, success: [write] }, { signal, timeoutMs });
+    if (!result.succeeded) throw guardFailed();
+    return { ...result.results[0], revision: result.revision };
+  }
+}
+
+async function* entriesOf(pages: Pages | Error, signal: AbortSignal | undefined): AsyncGenerator<Entry, void> {
+  if (!(pages instanceof Pages)) throw pages;
+  while (!pages.isDone) for (const row of await promiseOf(operationOf(pages.next()), signal)) yield new Entry(row);
 }

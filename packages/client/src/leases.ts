@@ -1,8 +1,9 @@
 /** Leases that the caller renews. `session` gives one that renews itself. */
 import { LeaseService } from "@quorate/proto";
-import { checkId, checkWhole, textOf } from "./bytes.ts";
+import { checkId, checkWhole, type StoredBytes, textOf } from "./bytes.ts";
 import { grantLease, renewLease, revokeLease } from "./core/session.ts";
 import { operationOf } from "./core/task.ts";
+import { printable } from "./json.ts";
 import { type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
 
 /** `ttl` is in seconds. */
@@ -12,7 +13,7 @@ export type Lease = { readonly lease: bigint; readonly ttl: number };
 export type LeaseInfo = Lease & {
   readonly grantedTtl: number;
   readonly keys: string[];
-  readonly keyBytes: Uint8Array[];
+  readonly keyBytes: StoredBytes[];
 };
 
 export class Leases {
@@ -27,13 +28,13 @@ export class Leases {
   async grant(ttl: number, { signal, timeoutMs }: CallOptions = {}): Promise<Lease> {
     const seconds = checkWhole(ttl ?? Number.NaN, "ttl", 1);
     const term = await promiseOf(operationOf(grantLease(this.#scope.rpc, seconds, checkTimeout(timeoutMs))), signal);
-    return { lease: term.id, ttl: term.ttl };
+    return printable({ lease: term.id, ttl: term.ttl });
   }
 
   /** Renews the lease once. Rejects with `LeaseNotFound` if it has ended. */
   async renew(lease: bigint, { signal, timeoutMs }: CallOptions = {}): Promise<Lease> {
     const task = renewLease(this.#scope.rpc, checkId(lease, "lease"), { timeoutMs: checkTimeout(timeoutMs) });
-    return { lease, ttl: (await promiseOf(operationOf(task), signal)).ttl };
+    return printable({ lease, ttl: (await promiseOf(operationOf(task), signal)).ttl });
   }
 
   /** Deletes the lease and its keys. Resolves to false if there was no such lease. */
@@ -46,11 +47,18 @@ export class Leases {
   async get(lease: bigint, options: CallOptions & { readonly keys?: boolean } = {}): Promise<LeaseInfo | undefined> {
     const request = { ID: checkId(lease, "lease"), keys: options.keys === true };
     const { TTL, grantedTTL, keys } = await this.#scope.call(LeaseService.leaseTimeToLive, request, options);
-    return TTL < 0 ? undefined : { lease, ttl: TTL, grantedTtl: grantedTTL, keys: keys.map(textOf), keyBytes: keys };
+    if (TTL < 0) return undefined;
+    return printable({
+      lease,
+      ttl: TTL,
+      grantedTtl: grantedTTL,
+      keys: keys.map(textOf),
+      keyBytes: keys as StoredBytes[],
+    });
   }
 
   /** The ids of all leases of the cluster. */
   async list(options?: CallOptions): Promise<bigint[]> {
-    return (await this.#scope.call(LeaseService.leaseLeases, {}, options)).leases.map(({ ID }) => ID);
+    return printable((await this.#scope.call(LeaseService.leaseLeases, {}, options)).leases.map(({ ID }) => ID));
   }
 }

@@ -1,9 +1,9 @@
-/** The options of a lock or a campaign, and the wait for it. */
+/** The options of what is held with a lease, such as a lock, and the wait for it. */
 import { type Bytes, bytesOf, checkOptions, checkWhole, keyOf } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
 import { acquireLock, type Hold, type LockRequest } from "./core/lock.ts";
 import { delay, type Operation, operationOf, perform, race } from "./core/task.ts";
-import { CALL_OPTIONS, checkTimeout, type Scope } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, checkTimeout, type Scope } from "./scope.ts";
 
 export type LockOptions = {
   /** The seconds after which the lock of a holder that has died is free again. Default: 10. */
@@ -16,9 +16,14 @@ export type LockOptions = {
 
 export const DEFAULT_TTL = 10;
 
+/** Checks the options. */
+export function ttlOf(options: LockOptions, others: readonly string[] = []): number {
+  checkOptions(options, ["ttl"], others, CALL_OPTIONS);
+  return checkWhole(options.ttl, "ttl", 1) ?? DEFAULT_TTL;
+}
+
 export function lockRequest(name: Bytes, value: Bytes, options: LockOptions): LockRequest {
-  checkOptions(options, ["ttl"], CALL_OPTIONS);
-  const ttl = checkWhole(options.ttl, "ttl", 1) ?? DEFAULT_TTL;
+  const ttl = ttlOf(options);
   return { name: keyOf(name, "name"), value: bytesOf(value, "value"), ttl };
 }
 
@@ -26,10 +31,15 @@ export function waitForLock(scope: Scope, request: LockRequest, options: LockOpt
   return withinTimeout(scope, operationOf(acquireLock(scope.rpc, request)), options);
 }
 
-export function withinTimeout<T>(scope: Scope, operation: Operation<T>, options: LockOptions): Promise<T> {
+export function withinTimeout<T>(
+  scope: Scope,
+  operation: Operation<T>,
+  options: CallOptions,
+  failure = "the lock was not taken",
+): Promise<T> {
   const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
   const limit = delay(scope.rpc.host, checkTimeout(timeoutMs));
   const timeout: Operation<T> = (done) =>
-    limit(() => done({ error: new ClientError("Timeout", `the lock was not taken within ${timeoutMs} ms`) }));
+    limit(() => done({ error: new ClientError("Timeout", `${failure} within ${timeoutMs} ms`) }));
   return scope.run(perform(race(operation, timeout)), signal);
 }

@@ -1,12 +1,14 @@
 /** Calls for operators. Those that concern one member take its endpoint. */
 import { AlarmAction, AlarmType, DowngradeAction, MaintenanceService } from "@quorate/proto";
-import { checkId, checkOptions, checkWhole } from "./bytes.ts";
+import { checkId, checkOptions, checkWhole, type StoredBytes } from "./bytes.ts";
 import type { ClientCore } from "./core/client-core.ts";
 import { ClientError, clientClosed } from "./core/errors.ts";
 import type { RpcMethod } from "./core/ports.ts";
 import { Feed } from "./feed.ts";
+import { abortable } from "./iterators.ts";
+import { printable } from "./json.ts";
 import { choose } from "./op.ts";
-import { CALL_OPTIONS, type CallOptions, checkSignal, onAbort, type Scope } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, onAbort, type Scope } from "./scope.ts";
 
 export type MemberOptions = CallOptions & {
   /** The member to ask, which need not be one of the client's endpoints. Default: any of those. */
@@ -37,6 +39,11 @@ export type MemberStatus = {
 
 export type Alarm = { readonly memberId: bigint; readonly type: "NOSPACE" | "CORRUPT" };
 export type KeyspaceHash = { readonly hash: number; readonly revision: number; readonly compactRevision: number };
+
+type SnapshotOptions = {
+  readonly signal?: AbortSignal | undefined;
+  readonly onProgress?: ((receivedBytes: number, totalBytes: number) => void) | undefined;
+};
 
 /** What `Maintenance` needs of its client. */
 export type MaintenanceDeps = {
@@ -76,7 +83,7 @@ export class Maintenance {
       downgradeInfo: _,
       ...rest
     } = await this.#ask(MaintenanceService.status, { history: { knownId } }, options);
-    return {
+    return printable({
       ...rest,
       clusterId: header?.clusterId ?? 0n,
       historyId: historyId || undefined,
@@ -84,7 +91,7 @@ export class Maintenance {
       revision: header?.revision ?? 0,
       leader: leader || undefined,
       dbSizeQuota: dbSizeQuota || undefined,
-    };
+    });
   }
 
   /** Returns the free pages of one member's backend to the file system. By default it waits as long as that takes. */
@@ -116,10 +123,12 @@ export class Maintenance {
     const { alarms } = await this.#deps.scope.call(MaintenanceService.alarm, request, options);
     return alarms
       .filter(({ alarm }) => alarm !== AlarmType.NONE)
-      .map(({ memberID, alarm }) => ({
-        memberId: memberID,
-        type: alarm === AlarmType.CORRUPT ? "CORRUPT" : "NOSPACE",
-      }));
+      .map(({ memberID, alarm }) =>
+        printable({
+          memberId: memberID,
+          type: alarm === AlarmType.CORRUPT ? "CORRUPT" : "NOSPACE",
+        }),
+      );
   }
 
   async disarm({ memberId, type }: Alarm, options?: CallOptions): Promise<void> {
@@ -150,15 +159,20 @@ export class Maintenance {
    * The bytes of a snapshot file from any endpoint; use `at` to choose one. The last 32 bytes are the SHA-256 of the
    * others. The loop throws if the transfer is incomplete.
    */
-  async *snapshot(
-    options: {
-      readonly signal?: AbortSignal | undefined;
-      readonly onProgress?: ((receivedBytes: number, totalBytes: number) => void) | undefined;
-    } = {},
-  ): AsyncGenerator<Uint8Array, void> {
+  snapshot(options: SnapshotOptions = {}): AsyncGenerator<StoredBytes, void> {
+    return abortable(options?.signal, (signal) => this.#snapshot({ ...options, signal }));
+  }
+
+  /** Resolves to the cluster's version. */
+  async downgrade(action: "validate" | "enable" | "cancel", version = "", options?: CallOptions): Promise<string> {
+    const request = { action: choose(DOWNGRADES, action, "action"), version };
+    return (await this.#deps.scope.call(MaintenanceService.downgrade, request, options)).version;
+  }
+
+  async *#snapshot(options: SnapshotOptions): AsyncGenerator<StoredBytes, void> {
     checkOptions(options, ["signal", "onProgress"]);
     const { onProgress } = options;
-    const signal = checkSignal(options.signal);
+    const signal = options.signal;
     if (signal?.aborted === true) throw new ClientError("Aborted", "the call was aborted", { cause: signal.reason });
     const feed = new Feed<{ readonly blob: Uint8Array; readonly remainingBytes: number }>();
     const control = this.#deps.core.download(
@@ -180,18 +194,12 @@ export class Maintenance {
       for await (const { blob, remainingBytes } of feed.read()) {
         received += blob.length;
         onProgress?.(received, received + remainingBytes);
-        yield blob;
+        yield blob as StoredBytes;
       }
     } finally {
       control.close();
       for (const cleanup of cleanups) cleanup?.();
     }
-  }
-
-  /** Resolves to the cluster's version. */
-  async downgrade(action: "validate" | "enable" | "cancel", version = "", options?: CallOptions): Promise<string> {
-    const request = { action: choose(DOWNGRADES, action, "action"), version };
-    return (await this.#deps.scope.call(MaintenanceService.downgrade, request, options)).version;
   }
 
   #ask<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: MemberOptions): Promise<Res> {

@@ -7,7 +7,6 @@ import {
   type DeleteRangeRequest,
   type DeleteRangeResponse,
   newRangeRequest,
-  type PutRequest,
   type PutResponse,
   type RangeRequest,
   type RangeResponse,
@@ -30,6 +29,7 @@ import {
   RANGE_OPTIONS,
 } from "./bytes.ts";
 import { invalidArgument } from "./core/errors.ts";
+import type { ExpiringPut } from "./core/expiring-puts.ts";
 import { Entry, entryOf } from "./entry.ts";
 
 export type ReadOptions = {
@@ -54,7 +54,17 @@ export type RangeOptions = ReadOptions & {
 /** A lease, session or lock, or the id of a lease. */
 export type LeaseRef = bigint | { readonly lease: bigint };
 
-export type PutOptions = {
+export type TtlOption = {
+  /** Deletes the key after this many seconds, through a new lease. */
+  readonly ttl?: number | undefined;
+};
+
+export type GuardOption = {
+  /** Must hold when the write is applied, or the call rejects with `GuardFailed`: `[lock.guard]`. */
+  readonly guard?: readonly Comparison[] | undefined;
+};
+
+export type PutOptions = TtlOption & {
   /** The key is deleted when this lease ends. */
   readonly lease?: LeaseRef | undefined;
   /** Keeps the lease of the existing key. A put otherwise detaches it. */
@@ -110,7 +120,7 @@ export const LIST_OPTIONS: readonly string[] = [
   "descending",
   ...FILTERS,
 ];
-export const PUT_OPTIONS: readonly string[] = ["lease", "keepLease", "keepValue", "previous"];
+export const PUT_OPTIONS: readonly string[] = ["ttl", "lease", "keepLease", "keepValue", "previous"];
 export const DELETE_OPTIONS: readonly string[] = ["previous"];
 
 const SORT_TARGETS: { readonly [Name in "key" | "version" | "createRevision" | "modRevision" | "value"]: SortTarget } =
@@ -161,8 +171,7 @@ export const op: OpBuilders = {
     checkOptions(options, DELETE_OPTIONS);
     return opOf({ kind: "requestDeleteRange", value: deleteRequest(keys, options) }, deleteResult);
   },
-  txn: (txn) =>
-    opOf({ kind: "requestTxn", value: txnRequest(txn) }, (response: TxnResponse) => txnResult(txn, response)),
+  txn: (txn) => opOf({ kind: "requestTxn", value: txnRequest(txn) }, txnDecoder(txn)),
 };
 
 /** Given a range, a comparison must hold for all its keys. The version and the revisions of a missing key are 0. */
@@ -240,9 +249,9 @@ export function rangeRequest(options: KeyRange & RangeOptions): RangeRequest {
   return request;
 }
 
-export function putRequest(key: Bytes, value: Bytes, options: PutOptions): PutRequest {
-  const { lease, keepValue } = options;
-  return {
+export function putRequest(key: Bytes, value: Bytes, options: PutOptions): ExpiringPut {
+  const { ttl, lease, keepValue } = options;
+  const request = {
     key: keyOf(key),
     value: keepValue === true ? NO_VALUE : bytesOf(value, "value"),
     lease: lease === undefined ? 0n : leaseIdOf(lease),
@@ -250,6 +259,10 @@ export function putRequest(key: Bytes, value: Bytes, options: PutOptions): PutRe
     ignoreValue: keepValue === true,
     ignoreLease: options.keepLease === true,
   };
+  if (ttl === undefined) return request;
+  if (lease !== undefined || request.ignoreLease)
+    throw invalidArgument('"ttl" makes a new lease, so it does not go with "lease" or "keepLease"');
+  return { ...request, ttl: checkWhole(ttl, "ttl", 1) };
 }
 
 export function deleteRequest(keys: Bytes | KeyRange, { previous }: DeleteOptions): DeleteRangeRequest {
@@ -286,11 +299,13 @@ export function deleteResult({ header, deleted, prevKvs }: DeleteRangeResponse):
   return { revision: header?.revision ?? 0, deleted, previous: prevKvs.map((row) => new Entry(row)) };
 }
 
-export function txnResult<S extends readonly Op[], F extends readonly Op[]>(
+/** Keeps its own lists of the operations: the caller may reuse its arrays before the response is there. */
+export function txnDecoder<S extends readonly Op[], F extends readonly Op[]>(
   txn: Txn<S, F>,
-  { succeeded, header, responses }: TxnResponse,
-): TxnResult<S, F> {
-  const ops: readonly Op[] = (succeeded ? txn.success : txn.failure) ?? [];
-  const results = ops.map(({ decode }, i) => decode(responses[i]!));
-  return { succeeded, revision: header?.revision ?? 0, results } as TxnResult<S, F>;
+): (response: TxnResponse) => TxnResult<S, F> {
+  const [success, failure] = [txn.success?.slice() ?? [], txn.failure?.slice() ?? []];
+  return ({ succeeded, header, responses }) => {
+    const results = (succeeded ? success : failure).map(({ decode }, i) => decode(responses[i]!));
+    return { succeeded, revision: header?.revision ?? 0, results } as TxnResult<S, F>;
+  };
 }

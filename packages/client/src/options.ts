@@ -1,12 +1,18 @@
 /** The options of `connect` that every runtime has, checked and turned into those of the core. */
-import { type Bytes, checkOptions } from "./bytes.ts";
+import { messageOf } from "@quorate/base";
+import { type Bytes, checkOptions, checkText } from "./bytes.ts";
 import type { CoreOptions } from "./core/client-core.ts";
 import type { EndpointStatus } from "./core/endpoint.ts";
-import { invalidArgument } from "./core/errors.ts";
-import type { Credentials } from "./core/login.ts";
+import { ClientError, invalidArgument } from "./core/errors.ts";
+import type { Credentials, Secret } from "./core/login.ts";
 import type { SyncOptions } from "./core/sync.ts";
+import { delay, ignore, type Operation, type Result, race } from "./core/task.ts";
 import { endpointUrl } from "./core/urls.ts";
-import { checkTimeout } from "./scope.ts";
+import { realHost } from "./host.ts";
+import { checkTimeout, deferred } from "./scope.ts";
+
+/** A function is called for each login, so that the secret can rotate. */
+export type SecretOption = string | (() => string | Promise<string>);
 
 export type ClientOptions = {
   /**
@@ -15,9 +21,9 @@ export type ClientOptions = {
   readonly endpoints?: string | readonly string[] | undefined;
   /** With `password`. The client logs in, and again whenever its token expires. */
   readonly user?: string | undefined;
-  readonly password?: string | undefined;
-  /** A token to send instead, such as a JWT. It is not renewed. */
-  readonly token?: string | undefined;
+  readonly password?: SecretOption | undefined;
+  /** A token to send instead, such as a JWT. A function is called again when its token is rejected. */
+  readonly token?: SecretOption | undefined;
   /** A prefix for all keys. */
   readonly namespace?: Bytes | undefined;
   /** For a call with all its retries. Default: 10 s. */
@@ -68,14 +74,15 @@ export const DEFAULT_CONNECT_TIMEOUT_MS = 5_000;
 export function coreOptionsOf(options: ClientOptions, isTls: boolean, more: readonly string[]): CoreOptions {
   checkOptions(options, OPTIONS, more);
   const { endpoints = DEFAULT_ENDPOINT, onEndpointChange } = options;
+  const timeoutMs = checkTimeout(options.timeoutMs) ?? DEFAULT_TIMEOUT_MS;
   return {
     endpoints: endpointsOf(endpoints, isTls),
-    credentials: credentialsOf(options),
-    timeoutMs: checkTimeout(options.timeoutMs) ?? DEFAULT_TIMEOUT_MS,
+    credentials: credentialsOf(options, timeoutMs),
+    timeoutMs,
     sync: syncOf(options),
     dialTimeoutMs: checkTimeout(options.connectTimeoutMs, "connectTimeoutMs"),
     failsFast: options.failFast === true,
-    onEndpointChange: deferred(onEndpointChange),
+    onEndpointChange: deferred(onEndpointChange, "onEndpointChange"),
   };
 }
 
@@ -86,21 +93,37 @@ export function endpointsOf(endpoints: string | readonly string[], isTls: boolea
   return texts.map((text: string) => endpointUrl(text, isTls));
 }
 
-/** Calls the listener in a microtask, so that an exception of the user's code cannot reach the connection. */
-export function deferred(listener: ClientOptions["onEndpointChange"]): CoreOptions["onEndpointChange"] {
-  return listener && ((status) => queueMicrotask(() => listener(status)));
+function credentialsOf({ user, password, token }: ClientOptions, timeoutMs: number): Credentials {
+  if (user === undefined && password === undefined)
+    return token === undefined ? { kind: "none" } : { kind: "token", token: secretOf(token, "token", timeoutMs) };
+  if (token !== undefined) throw invalidArgument("give either a user and a password, or a token");
+  if (typeof user !== "string" || user === "" || password === undefined)
+    throw invalidArgument("a user needs a name and a password");
+  return { kind: "password", user: checkText(user, "user"), password: secretOf(password, "password", timeoutMs) };
 }
 
-function credentialsOf({ user, password, token }: ClientOptions): Credentials {
-  if (user === undefined && password === undefined) {
-    if (token === undefined) return { kind: "none" };
-    if (typeof token !== "string" || !/^[\x21-\x7e]+$/.test(token)) throw invalidArgument("the token is malformed");
-    return { kind: "token", token };
-  }
-  if (token !== undefined) throw invalidArgument("give either a user and a password, or a token");
-  if (typeof user !== "string" || user === "" || typeof password !== "string")
-    throw invalidArgument("a user needs a name and a password");
-  return { kind: "password", user, password };
+function secretOf(given: SecretOption, what: "password" | "token", timeoutMs: number): Secret {
+  if (typeof given !== "function") return checkSecret(given, what);
+  const failed = (why: string, cause?: unknown): Result<string> => ({
+    error: new ClientError("Unauthenticated", `the function for the ${what} has failed: ${why}`, { cause }),
+  });
+  const asked: Operation<string> = (done) => {
+    Promise.resolve()
+      .then(async () => checkSecret(await given(), what))
+      .then(
+        (value) => done({ value }),
+        (cause: unknown) => done(failed(messageOf(cause), cause)),
+      );
+    // `race` ignores a late result.
+    return ignore;
+  };
+  return race(asked, (done) => delay(realHost, timeoutMs)(() => done(failed(`no result within ${timeoutMs} ms`))));
+}
+
+function checkSecret(secret: string, what: "password" | "token"): string {
+  if (typeof secret !== "string") throw invalidArgument(`the ${what} must be a string`);
+  if (what === "token" && !/^[\x21-\x7e]+$/.test(secret)) throw invalidArgument("the token is malformed");
+  return checkText(secret, what);
 }
 
 function syncOf({ sync, syncIntervalMs }: ClientOptions): SyncOptions | undefined {

@@ -2,12 +2,17 @@
  * Connects the pure core to promises and AbortSignals, and owns what a client has open: watches, sessions, locks and
  * the waits for them. Closing the scope closes those.
  */
-import type { Cancel } from "@quorate/base";
+import { type Cancel, latin1FromBytes } from "@quorate/base";
+import { KVService, type TxnRequest, type TxnResponse } from "@quorate/proto";
+import { Batches } from "./core/batches.ts";
 import { ClientError, clientClosed, invalidArgument, outcomeUnknown } from "./core/errors.ts";
+import { sendTxn } from "./core/expiring-puts.ts";
 import { kindOf } from "./core/methods.ts";
-import type { RpcMethod } from "./core/ports.ts";
+import { inNamespace } from "./core/namespace.ts";
+import type { Host, RpcMethod } from "./core/ports.ts";
 import type { Rpc } from "./core/rpc.ts";
 import { type Operation, operationOf, type Result, type Task } from "./core/task.ts";
+import { Turns } from "./core/turns.ts";
 
 export type CallOptions = {
   /** Cancels the call. It rejects with `Aborted`, or with `OutcomeUnknown` if it is a write. */
@@ -16,30 +21,61 @@ export type CallOptions = {
   readonly timeoutMs?: number | undefined;
 };
 
+export type StatusOption = {
+  /** Called with the cause of an interruption, and without one when all is up to date again. */
+  readonly onStatus?: ((interruption: ClientError | undefined) => void) | undefined;
+};
+
 type Close = () => void | Promise<void>;
+
+/** What all namespaces of a client have in common. The names in it are those of `nameOf`. */
+type Shared = {
+  readonly open: Set<Close>;
+  readonly updates: Turns;
+  readonly increments: Batches<number, number>;
+  readonly pushes: Batches<Uint8Array, string>;
+};
 
 export const CALL_OPTIONS: readonly string[] = ["signal", "timeoutMs"];
 
 export class Scope {
   readonly rpc: Rpc;
-  readonly #open: Set<Close>;
+  readonly shared: Shared;
+  readonly #prefix: string;
 
-  constructor(rpc: Rpc, open: Set<Close> = new Set()) {
+  constructor(rpc: Rpc, shared: Shared = newShared(rpc.host), prefix = "") {
     this.rpc = rpc;
-    this.#open = open;
+    this.shared = shared;
+    this.#prefix = prefix;
   }
 
-  /** The same scope for other calls, such as those of a namespace. */
-  withRpc(rpc: Rpc): Scope {
-    return new Scope(rpc, this.#open);
+  /** The same scope for the keys under a prefix. */
+  namespace(prefix: Uint8Array): Scope {
+    return new Scope(inNamespace(this.rpc, prefix), this.shared, this.nameOf(prefix));
   }
 
-  /** @param doubts see `RequestOptions`. */
-  call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: CallOptions = {}, doubts?: number): Promise<Res> {
+  /** The same for one key, through whichever namespace it is reached. */
+  nameOf(key: Uint8Array): string {
+    return this.#prefix + latin1FromBytes(key);
+  }
+
+  call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: CallOptions = {}): Promise<Res> {
     const { signal, timeoutMs } = options;
-    const operation = this.rpc.call(method, request, { timeoutMs: checkTimeout(timeoutMs), doubts });
+    const operation = this.rpc.call(method, request, { timeoutMs: checkTimeout(timeoutMs) });
     return promiseOf(operation, signal, signal !== undefined && kindOf(method.path, request) === "write");
   }
+
+  /** A transaction whose puts may have a `ttl`. @param doubts see `RequestOptions`. */
+  txn(request: TxnRequest, { signal, timeoutMs }: CallOptions, doubts?: number): Promise<TxnResponse> {
+    const operation = sendTxn(this.rpc, request, { timeoutMs: checkTimeout(timeoutMs), doubts }, this.#background);
+    return promiseOf(operation, signal, signal !== undefined && kindOf(KVService.txn.path, request) === "write");
+  }
+
+  /** Closing the scope waits for the task. */
+  readonly #background = (task: Task<void>): void => {
+    const ended = promiseOf(operationOf(task));
+    void ended.then(this.add(() => ended));
+  };
 
   /** Runs a task that cleans up when it is cancelled. Closing the scope cancels it. */
   async run<T>(task: Task<T>, signal: AbortSignal | undefined): Promise<T> {
@@ -61,18 +97,22 @@ export class Scope {
 
   /** Registers something to close with the client. Returns a function that removes it. */
   add(close: Close): Cancel {
-    this.#open.add(close);
-    return () => void this.#open.delete(close);
+    this.shared.open.add(close);
+    return () => void this.shared.open.delete(close);
   }
 
   /** What a close lets through, such as a lock that was just granted, is closed in the next round. */
   async close(): Promise<void> {
-    while (this.#open.size > 0) {
-      const open = [...this.#open];
-      this.#open.clear();
+    while (this.shared.open.size > 0) {
+      const open = [...this.shared.open];
+      this.shared.open.clear();
       await Promise.all(open.map(async (close) => close()));
     }
   }
+}
+
+function newShared(host: Host): Shared {
+  return { open: new Set(), updates: new Turns(host), increments: new Batches(host), pushes: new Batches(host) };
 }
 
 export async function promiseOf<T>(operation: Operation<T>, signal?: AbortSignal, isWrite = false): Promise<T> {
@@ -92,25 +132,42 @@ export async function promiseOf<T>(operation: Operation<T>, signal?: AbortSignal
   throw result.error;
 }
 
-/** The listeners of each signal. Node warns about more than ten on one, and removes them in linear time. */
-const abortListeners = new WeakMap<AbortSignal, Set<(error: ClientError) => void>>();
+type AbortListeners = { readonly listeners: Set<(error: ClientError) => void>; readonly notify: () => void };
+
+/** One listener on each signal serves all. Node warns about more than ten, and removes them in linear time. */
+const abortListeners = new WeakMap<AbortSignal, AbortListeners>();
 
 /** Calls `listener` when `signal` fires. Returns a function that removes it. */
 export function onAbort(signal: AbortSignal | undefined, listener: (error: ClientError) => void): Cancel | undefined {
   if (signal === undefined) return undefined;
-  const listeners = abortListeners.get(signal) ?? listenTo(signal);
+  const { listeners, notify } = abortListeners.get(signal) ?? listenTo(signal);
   listeners.add(listener);
-  return () => void listeners.delete(listener);
+  return () => {
+    if (!listeners.delete(listener) || listeners.size > 0) return;
+    // Node keeps a signal from `AbortSignal.any` or `AbortSignal.timeout` in memory while it has a listener.
+    signal.removeEventListener("abort", notify);
+    abortListeners.delete(signal);
+  };
 }
 
-function listenTo(signal: AbortSignal): Set<(error: ClientError) => void> {
+function listenTo(signal: AbortSignal): AbortListeners {
   const listeners = new Set<(error: ClientError) => void>();
-  abortListeners.set(signal, listeners);
   const notify = (): void => {
     for (const listener of [...listeners]) listener(aborted(signal));
   };
+  const entry = { listeners, notify };
+  abortListeners.set(signal, entry);
   signal.addEventListener("abort", notify, { once: true });
-  return listeners;
+  return entry;
+}
+
+/** Calls the listener in a microtask, so that an exception of the user's code cannot reach the connection. */
+export function deferred<T>(
+  listener: ((value: T) => void) | undefined,
+  name: string,
+): ((value: T) => void) | undefined {
+  if (listener !== undefined && typeof listener !== "function") throw invalidArgument(`${name} must be a function`);
+  return listener && ((value) => queueMicrotask(() => listener(value)));
 }
 
 function aborted(signal: AbortSignal): ClientError {

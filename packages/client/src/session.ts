@@ -1,19 +1,20 @@
 /** A lease that the client keeps alive, and the locks and leaderships that depend on one. */
 /// <reference lib="esnext.disposable" preserve="true" />
-import { KVService, newPutRequest } from "@quorate/proto";
+import { KVService } from "@quorate/proto";
 import { type Bytes, bytesOf, textOf } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
-import { createdAt, type Hold } from "./core/lock.ts";
+import type { Hold } from "./core/lock.ts";
+import { createdAt, putOp } from "./core/requests.ts";
 import type { LeaseSession } from "./core/session.ts";
 import { ignore, operationOf } from "./core/task.ts";
 import type { Comparison } from "./op.ts";
 import { type CallOptions, promiseOf, type Scope } from "./scope.ts";
 
 /** A lease that cannot be revoked by then is left to expire. */
-const REVOKE_TIMEOUT_MS = 5_000;
+export const REVOKE_TIMEOUT_MS = 5_000;
 
 /** What is held for as long as its lease is renewed. */
-class Leased {
+export class Leased {
   /** The id of the lease. The object itself can be given as the `lease` of a put. */
   readonly lease: bigint;
   /** In seconds. */
@@ -47,6 +48,11 @@ class Leased {
   detach(): void {
     this.#closing ??= Promise.resolve();
     this.#session.stop(new ClientError("Closed", "the lease is detached"));
+  }
+
+  /** For `JSON.stringify`: the lease in hexadecimal. */
+  toJSON(): object {
+    return { ...this, lease: this.lease.toString(16), guard: undefined };
   }
 
   protected revoke(why: string): Promise<void> {
@@ -108,8 +114,7 @@ export class Leadership extends Lock {
 
   /** Changes the leader's value. Rejects with `LockLost` if the term is over. */
   async proclaim(value: Bytes, options?: CallOptions): Promise<void> {
-    const put = newPutRequest({ key: this.#hold.key, value: bytesOf(value, "value"), lease: this.lease });
-    const success = [{ request: { kind: "requestPut", value: put } } as const];
+    const success = [putOp({ key: this.#hold.key, value: bytesOf(value, "value"), lease: this.lease })];
     const request = { compare: [this.guard.compare], success, failure: [] };
     if ((await this.#scope.call(KVService.txn, request, options)).succeeded) return;
     const error = new ClientError("LockLost", "this is no longer the leader");

@@ -2,23 +2,21 @@
 import { KVService, type TxnRequest, type TxnResponse } from "@quorate/proto";
 import { type Bytes, checkOptions, keyOf } from "./bytes.ts";
 import { AccessSet, type Isolation } from "./core/access-set.ts";
-import { ClientError, invalidArgument } from "./core/errors.ts";
+import { ClientError, guardFailed, invalidArgument } from "./core/errors.ts";
 import { refreshHistory } from "./core/rpc.ts";
-import { backoffMs, delay, operationOf, perform } from "./core/task.ts";
+import { operationOf, pauseAfterConflicts, perform } from "./core/task.ts";
 import { type Entry, entryOf } from "./entry.ts";
-import { type Comparison, comparesOf, type LeaseRef, op } from "./op.ts";
+import { comparesOf, type GuardOption, op, type PutOptions } from "./op.ts";
 import { CALL_OPTIONS, type CallOptions, promiseOf, type Scope } from "./scope.ts";
 
 /** `timeoutMs` is for each request. Conflicts are retried until `signal` fires. */
-export type TransactOptions = CallOptions & {
-  /** Default: `serializable-snapshot`. */
-  readonly isolation?: Isolation | undefined;
-  /** Must hold at the commit, or the call rejects with `GuardFailed`: `[lock.guard]`. */
-  readonly guard?: readonly Comparison[] | undefined;
-};
+export type TransactOptions = CallOptions &
+  GuardOption & {
+    /** Default: `serializable-snapshot`. */
+    readonly isolation?: Isolation | undefined;
+  };
 
 const ISOLATIONS: readonly string[] = ["serializable-snapshot", "serializable", "repeatable-read", "read-committed"];
-const MAX_CONFLICT_PAUSE_MS = 200;
 
 export class Transaction {
   readonly #scope: Scope;
@@ -38,19 +36,27 @@ export class Transaction {
     this.#options = options;
   }
 
-  /** @internal */
-  static async run<T>(scope: Scope, work: (tx: Transaction) => T | Promise<T>, options: TransactOptions): Promise<T> {
+  /** @internal @param key if it is the only one, attempts of this client for it take turns. */
+  static async run<T>(
+    scope: Scope,
+    work: (tx: Transaction) => T | Promise<T>,
+    options: TransactOptions,
+    key?: Uint8Array,
+  ): Promise<T> {
     checkOptions(options, ["isolation", "guard"], CALL_OPTIONS);
-    const { isolation = "serializable-snapshot", guard = [], signal } = options;
+    const { isolation = "serializable-snapshot", guard = [], signal, timeoutMs } = options;
     if (!ISOLATIONS.includes(isolation)) throw invalidArgument(`the isolation must be one of ${ISOLATIONS.join(", ")}`);
-    const { host } = scope.rpc;
+    const guards = comparesOf(guard);
     for (let conflicts = 0; ; conflicts++) {
-      const committed = await new Transaction(scope, new AccessSet(isolation, comparesOf(guard)), options).#attempt(
-        work,
-      );
-      if (committed !== undefined) return committed.value;
-      if (conflicts > 0)
-        await scope.run(perform(delay(host, backoffMs(host, conflicts - 1, MAX_CONFLICT_PAUSE_MS))), signal);
+      const endTurn = key && (await promiseOf(scope.shared.updates.take(scope.nameOf(key)), signal));
+      try {
+        const tx = new Transaction(scope, new AccessSet(isolation, guards), { signal, timeoutMs });
+        const committed = await tx.#attempt(work);
+        if (committed !== undefined) return committed.value;
+      } finally {
+        endTurn?.();
+      }
+      if (conflicts > 0) await scope.run(perform(pauseAfterConflicts(scope.rpc.host, conflicts)), signal);
     }
   }
 
@@ -67,9 +73,9 @@ export class Transaction {
   }
 
   /** Buffered until the commit. */
-  put(key: Bytes, value: Bytes, options: { readonly lease?: LeaseRef | undefined } = {}): void {
+  put(key: Bytes, value: Bytes, options: Pick<PutOptions, "lease" | "ttl"> = {}): void {
     this.#checkOpen();
-    checkOptions(options, ["lease"]);
+    checkOptions(options, ["lease", "ttl"]);
     this.#accesses.addWrite(keyOf(key), op.put(key, value, options).request);
   }
 
@@ -96,7 +102,7 @@ export class Transaction {
     if (request === undefined) return { value };
     const response = await this.#commit(request);
     const outcome = response && this.#accesses.outcomeOf(response);
-    if (outcome === "guardFailed") throw new ClientError("GuardFailed", "the guard of the transaction does not hold");
+    if (outcome === "guardFailed") throw guardFailed();
     return outcome === "committed" ? { value } : undefined;
   }
 
@@ -112,7 +118,7 @@ export class Transaction {
   /** Undefined if it was not sent, because the cluster may have been restored while it waited for a member. */
   async #commit(request: TxnRequest): Promise<TxnResponse | undefined> {
     try {
-      return await this.#scope.call(KVService.txn, request, this.#options, this.#begun?.doubts);
+      return await this.#scope.txn(request, this.#options, this.#begun?.doubts);
     } catch (error) {
       if (error instanceof ClientError && error.code === "ClusterChanged") return undefined;
       throw error;

@@ -2,35 +2,50 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Cancel } from "@quorate/base";
 import type { Event } from "@quorate/proto";
-import { type Bytes, bytesOf, type Interval } from "./bytes.ts";
+import { type Bytes, bytesOf, checkOptions, checkWhole } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
 import { Mirror } from "./core/mirror.ts";
-import { operationOf } from "./core/task.ts";
+import type { Interval } from "./core/requests.ts";
+import type { OnStatus } from "./core/rpc.ts";
+import { ignore, type Operation, operationOf, race } from "./core/task.ts";
 import { Entry, entryOf, WatchEvent } from "./entry.ts";
-import { type CallOptions, checkTimeout, onAbort, type Scope } from "./scope.ts";
+import { withinTimeout } from "./lock.ts";
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  checkTimeout,
+  deferred,
+  onAbort,
+  type Scope,
+  type StatusOption,
+} from "./scope.ts";
 
 /**
  * Reads are synchronous, and always show the range as it was at one revision. The view follows the cluster through
  * failovers, compactions and restores, and keeps its last state during an outage.
  */
 export class View implements Iterable<Entry> {
+  readonly #scope: Scope;
   readonly #mirror: Mirror;
   readonly #controller = new AbortController();
   readonly #listeners = new Set<(events: readonly WatchEvent[]) => void>();
   readonly #cleanups: (Cancel | undefined)[];
 
   /** @internal */
-  static async open(scope: Scope, range: Interval, { signal, timeoutMs }: CallOptions): Promise<View> {
+  static async open(scope: Scope, range: Interval, options: CallOptions & StatusOption): Promise<View> {
+    const { signal, timeoutMs } = options;
+    const onStatus = deferred(options.onStatus, "onStatus");
     const mirror = new Mirror(scope.rpc, range);
     await scope.run(mirror.load(checkTimeout(timeoutMs)), signal);
-    return new View(scope, mirror, signal);
+    return new View(scope, mirror, signal, onStatus);
   }
 
-  private constructor(scope: Scope, mirror: Mirror, signal: AbortSignal | undefined) {
+  private constructor(scope: Scope, mirror: Mirror, signal: AbortSignal | undefined, onStatus: OnStatus | undefined) {
+    this.#scope = scope;
     this.#mirror = mirror;
     const close = (): void => this.close();
     this.#cleanups = [scope.add(close), onAbort(signal, close)];
-    const follow = operationOf(mirror.follow((events) => this.#notify(events)));
+    const follow = operationOf(mirror.follow((events) => this.#notify(events), onStatus));
     this.#cleanups.push(follow(({ error }) => this.#end(error)));
     if (signal?.aborted === true) close();
   }
@@ -40,6 +55,11 @@ export class View implements Iterable<Entry> {
    */
   get signal(): AbortSignal {
     return this.#controller.signal;
+  }
+
+  /** False while the view may lack changes: from an interruption until it has caught up, and after its end. */
+  get isCurrent(): boolean {
+    return this.#mirror.isCurrent && !this.signal.aborted;
   }
 
   get revision(): number {
@@ -66,6 +86,25 @@ export class View implements Iterable<Entry> {
   onChange(listener: (events: readonly WatchEvent[]) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
+  }
+
+  /** Resolves when the view shows all changes up to `revision`, such as that of a put. */
+  async waitFor(revision: number, options: CallOptions = {}): Promise<void> {
+    checkOptions(options, CALL_OPTIONS);
+    const { signal, timeoutMs = this.#scope.rpc.timeoutMs } = options;
+    const reached = operationOf(this.#mirror.reach(checkWhole(revision ?? Number.NaN, "revision", 0)));
+    const ended: Operation<void> = (done) => {
+      const fail = (): void => done({ error: this.signal.reason as ClientError });
+      if (!this.signal.aborted) return onAbort(this.signal, fail) ?? ignore;
+      fail();
+      return ignore;
+    };
+    await withinTimeout(
+      this.#scope,
+      race(reached, ended),
+      { signal, timeoutMs },
+      `the view did not reach revision ${revision}`,
+    );
   }
 
   close(): void {

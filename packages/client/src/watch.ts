@@ -3,16 +3,21 @@
 import type { Cancel } from "@quorate/base";
 import { type Event, FilterType, newWatchCreateRequest } from "@quorate/proto";
 import { checkOptions, checkWhole, intervalOf, type KeyRange, RANGE_OPTIONS } from "./bytes.ts";
-import { type ClientError, clientClosed } from "./core/errors.ts";
+import { type ClientError, clientClosed, invalidArgument } from "./core/errors.ts";
+import { watchFromList } from "./core/initial-watch.ts";
 import { ignore } from "./core/task.ts";
+import type { WatchListener } from "./core/watch.ts";
 import { WatchEvent } from "./entry.ts";
 import { Feed } from "./feed.ts";
+import { interruptible } from "./iterators.ts";
 import { choose } from "./op.ts";
-import { checkSignal, checkTimeout, onAbort, type Scope } from "./scope.ts";
+import { checkSignal, checkTimeout, deferred, onAbort, type Scope } from "./scope.ts";
 
 export type WatchOptions = KeyRange & {
   /** The first revision to report. Default: from now on, including every write that this client starts later. */
   readonly fromRevision?: number | undefined;
+  /** Begins with a put event for each key that exists, all in the first batch. */
+  readonly initial?: boolean | undefined;
   readonly only?: "put" | "delete" | undefined;
   /** Adds to each event the entry that it replaces. */
   readonly previous?: boolean | undefined;
@@ -27,7 +32,7 @@ export type WatchOptions = KeyRange & {
 /** All further events up to `revision`. The events of one transaction are in one batch. */
 export type WatchBatch = { readonly events: readonly WatchEvent[]; readonly revision: number };
 
-const OPTIONS = ["fromRevision", "only", "previous", "signal", "onStatus", "progressIntervalMs"];
+const OPTIONS = ["fromRevision", "initial", "only", "previous", "signal", "onStatus", "progressIntervalMs"];
 const FILTERS = { put: FilterType.NODELETE, delete: FilterType.NOPUT };
 /** The memory of a queued event besides its key and value. */
 const EVENT_BYTES = 200;
@@ -42,7 +47,11 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** @internal */
   constructor(scope: Scope, options: WatchOptions) {
     checkOptions(options, RANGE_OPTIONS, OPTIONS);
-    const { fromRevision, only, onStatus } = options;
+    const { fromRevision, initial, only } = options;
+    if (initial === true && (fromRevision !== undefined || only === "delete"))
+      throw invalidArgument(
+        '"initial" begins with the current values, so it does not go with "fromRevision" or only: "delete"',
+      );
     const signal = checkSignal(options.signal);
     const { key, rangeEnd = new Uint8Array(0) } = intervalOf(options);
     const request = newWatchCreateRequest({
@@ -53,24 +62,28 @@ export class Watch implements AsyncIterable<WatchEvent> {
       prevKv: options.previous === true,
     });
     const progressIntervalMs = checkTimeout(options.progressIntervalMs, "progressIntervalMs");
-    // In a microtask, so that an exception of the user's code cannot reach the connection.
-    const report = (interruption?: ClientError): void =>
-      void (onStatus && queueMicrotask(() => onStatus(interruption)));
+    const report = deferred(options.onStatus, "onStatus");
     this.ready = new Promise((resolve, reject) => {
-      const control = scope.rpc.watch(request, {
+      const listener: WatchListener = {
         progressIntervalMs,
         onConnected: (revision) => {
           resolve(revision);
-          report();
+          report?.(undefined);
         },
         onInterrupted: report,
-        onEvents: (events, revision) => this.#feed.push({ events, revision }, events.reduce(addSize, EVENT_BYTES)),
+        onEvents: (events, revision) => {
+          // A large first batch pauses the stream until the loop has begun.
+          if (initial === true) resolve(revision);
+          this.#feed.push({ events, revision }, events.reduce(addSize, EVENT_BYTES));
+        },
         onError: (error) => {
           reject(error);
           this.#feed.end(error);
           this.#cleanUp();
         },
-      });
+      };
+      const control =
+        initial === true ? watchFromList(scope.rpc, request, listener) : scope.rpc.watch(request, listener);
       this.#feed.attach(control);
       const close = (): void => this.close();
       this.#cleanups.push(
@@ -80,23 +93,20 @@ export class Watch implements AsyncIterable<WatchEvent> {
         onAbort(signal, close),
       );
     });
+    // The watch may have failed before there was anything to clean up.
+    if (this.#feed.hasEnded) this.#cleanUp();
     // Most callers see the error in their loop, and never look here.
     this.ready.catch(ignore);
     if (signal?.aborted === true) this.close();
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void> {
-    for await (const { events } of this.batches()) for (const event of events) if (!this.#feed.isDiscarded) yield event;
+  [Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void> {
+    return interruptible(this.#events(), () => this.close());
   }
 
   /** Iterates by batches instead of events. A batch without events tells how far the watch has advanced. */
-  async *batches(): AsyncGenerator<WatchBatch, void> {
-    try {
-      for await (const { events, revision } of this.#feed.read())
-        yield { events: events.map((event) => new WatchEvent(event)), revision };
-    } finally {
-      this.close();
-    }
+  batches(): AsyncGenerator<WatchBatch, void> {
+    return interruptible(this.#batches(), () => this.close());
   }
 
   close(): void {
@@ -106,6 +116,20 @@ export class Watch implements AsyncIterable<WatchEvent> {
 
   [Symbol.dispose](): void {
     this.close();
+  }
+
+  async *#events(): AsyncGenerator<WatchEvent, void> {
+    for await (const { events } of this.#batches())
+      for (const event of events) if (!this.#feed.isDiscarded) yield event;
+  }
+
+  async *#batches(): AsyncGenerator<WatchBatch, void> {
+    try {
+      for await (const { events, revision } of this.#feed.read())
+        yield { events: events.map((event) => new WatchEvent(event)), revision };
+    } finally {
+      this.close();
+    }
   }
 
   #cleanUp(): void {

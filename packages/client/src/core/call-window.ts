@@ -2,10 +2,17 @@
  * Limits the calls that a client has in flight; further ones wait in order. A burst of writes then does not bury probes
  * and lease renewals in the members' queues, and those that run out of time were never sent, so their outcome is known.
  */
+import { ClientError } from "./errors.ts";
 import { DONE, type Operation, type Result } from "./task.ts";
 
 /** More concurrent calls do not make a member faster. */
 export const MAX_CALLS_IN_FLIGHT = 1_000;
+
+export const MAX_PENDING_CALLS = 100_000;
+
+export function overloaded(): ClientError {
+  return new ClientError("Overloaded", `${MAX_PENDING_CALLS} calls of this client are pending already`);
+}
 
 export class CallWindow {
   readonly #waiting = new Set<(result: Result<undefined>) => void>();

@@ -69,9 +69,7 @@ export function* call<Req, Res>(
       if (end.kind === "ok") return end.response;
       const failure = classify(path, end.status);
       const isTimeout = end.status.code === StatusCode.DeadlineExceeded;
-      const error = isTimeout
-        ? timedOut(timeoutMs)
-        : new ClientError(failure.code, end.status.message, { cause: end.status });
+      const error = isTimeout ? timedOut(timeoutMs) : retries.errorOf(failure, end.status.message, end.status);
       mayHaveApplied ||= kind === "write" && failure.mayHaveApplied && !end.isUnsent;
       if (!retries.learn(route, failure) || (mayHaveApplied && !isRepeatable)) throw error;
       if (isTimeout) limitMs *= 2;

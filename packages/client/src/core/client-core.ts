@@ -2,10 +2,9 @@
 import type { Cancel } from "@quorate/base";
 import { AuthService, type WatchCreateRequest } from "@quorate/proto";
 import { type CallDeps, call, type RequestOptions } from "./call.ts";
-import { CallWindow } from "./call-window.ts";
+import { CallWindow, MAX_PENDING_CALLS, overloaded } from "./call-window.ts";
 import { type DownloadListener, download } from "./download.ts";
 import type { EndpointStatus } from "./endpoint.ts";
-import { ClientError } from "./errors.ts";
 import type { HistoryTracker } from "./history-tracker.ts";
 import { type Credentials, Login } from "./login.ts";
 import { EndpointPool } from "./pool.ts";
@@ -34,7 +33,6 @@ export type CoreOptions = {
 /** The calls and watches of one user. */
 export type Caller = Pick<ClientCore, "call" | "watch">;
 
-const MAX_PENDING_CALLS = 100_000;
 /** How long `connected` waits for other members that have accepted their connections. */
 const IDENTIFY_MS = 200;
 const NO_OPTIONS: RequestOptions = {};
@@ -44,6 +42,8 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
   readonly pool: EndpointPool<C>;
   readonly history: HistoryTracker;
   readonly login: Login;
+  readonly timeoutMs: number;
+  readonly root: Rpc = this;
   readonly #deps: CallDeps;
   readonly #sync: SyncOptions | undefined;
   readonly #idle = new Waiters();
@@ -53,6 +53,7 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
   constructor(options: CoreOptions, host: Host, dial: Dial<C>) {
     const { endpoints, timeoutMs, sync, dialTimeoutMs, failsFast, onEndpointChange: onChange = ignore } = options;
     this.host = host;
+    this.timeoutMs = timeoutMs;
     this.pool = new EndpointPool(endpoints, { host, dial, onChange, dialTimeoutMs });
     this.history = this.pool.history;
     this.login = this.#loginWith(options.credentials);
@@ -135,8 +136,7 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
   }
 
   *#counted<T>(task: Task<T>): Task<T> {
-    if (this.#pendingCalls >= MAX_PENDING_CALLS)
-      throw new ClientError("Overloaded", `${MAX_PENDING_CALLS} calls of this client are pending already`);
+    if (this.#pendingCalls >= MAX_PENDING_CALLS) throw overloaded();
     this.#pendingCalls++;
     try {
       return yield* task;

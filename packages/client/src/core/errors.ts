@@ -91,6 +91,10 @@ export function clusterChanged(evidence: string): ClientError {
   return new ClientError("ClusterChanged", `${CLUSTER_CHANGED}: ${evidence}`);
 }
 
+export function guardFailed(): ClientError {
+  return new ClientError("GuardFailed", "the guard of the write does not hold");
+}
+
 export function clientClosed(): ClientError {
   return new ClientError("Closed", "the client is closed");
 }
@@ -98,4 +102,12 @@ export function clientClosed(): ClientError {
 /** Whether the same request may succeed later. */
 export function isTransient({ reason }: ClientError): boolean {
   return reason === "Unavailable" || reason === "Timeout" || reason === "Overloaded";
+}
+
+/** There is no valid token now, but a later login may get one: the user has given nothing that is certainly wrong. */
+export class LoginError extends ClientError {}
+
+/** Whether what is meant to last, such as the wait for a lock, tries again after this error. */
+export function isRecoverable(error: ClientError): boolean {
+  return isTransient(error) || underlying(error) instanceof LoginError;
 }

@@ -3,33 +3,30 @@
  * services. Each contender puts the key `NAME/LEASE` with a lease of its own. The oldest key holds the lock, and each
  * other one waits for the deletion of its predecessor. The create revision of the key is the fencing token.
  *
+ * A semaphore is the same queue with `limit` holders. A waiter's turn cannot come before one of its `limit` nearest
+ * predecessors has left, so it waits for those.
+ *
  * Revoking the lease leaves the queue. That also stops a delayed duplicate of the put, which would otherwise join the
  * queue again with nobody behind it: this is why contenders do not share a session.
  */
 import { concatBytes, equalBytes, hasCode, prefixEnd } from "@quorate/base";
 import {
-  type Compare,
-  CompareResult,
-  CompareTarget,
   decodeUtf8,
   encodeUtf8,
   FilterType,
   type KeyValue,
   KVService,
-  newCompare,
-  newPutRequest,
   newRangeRequest,
-  newWatchCreateRequest,
   type RangeRequest,
-  type RequestOp,
   SortOrder,
   SortTarget,
-  type TxnResponse,
 } from "@quorate/proto";
 import { ClientError, underlying } from "./errors.ts";
+import { nextChange } from "./next-change.ts";
+import { createdAt, firstKey, putOp, rangeOp, rowsAt, together } from "./requests.ts";
 import { IDEMPOTENT, persist, persistentCall, type Rpc } from "./rpc.ts";
-import { grantLease, LeaseSession, renewLease } from "./session.ts";
-import { attempt, DONE, ignore, type Operation, operationOf, perform, race, type Task } from "./task.ts";
+import { type LeaseSession, openSession, resumeSession } from "./session.ts";
+import { attempt, ignore, type Operation, operationOf, perform, race, type Task } from "./task.ts";
 
 export type LockRequest = {
   readonly name: Uint8Array;
@@ -37,6 +34,8 @@ export type LockRequest = {
   readonly value: Uint8Array;
   /** Seconds. */
   readonly ttl: number;
+  /** How many may hold it at once. Default: 1. */
+  readonly limit?: number;
 };
 
 /** A held lock. It is lost when its session ends, and released by closing that. */
@@ -45,8 +44,6 @@ export type Hold = { readonly key: Uint8Array; readonly token: number; readonly 
 type Interval = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
 
 const SLASH = Uint8Array.of(0x2f);
-/** Errors of a watch after which a read tells what has happened. */
-const NEEDS_READ: readonly string[] = ["Compacted", "ClusterChanged", "ClusterMismatch"];
 
 /** The keys of all contenders. */
 export function queueOf(name: Uint8Array): Interval {
@@ -54,15 +51,9 @@ export function queueOf(name: Uint8Array): Interval {
   return { key, rangeEnd: prefixEnd(key) };
 }
 
-/** Reads the key of the holder. */
-export function holderRequest(name: Uint8Array): RangeRequest {
-  return newRangeRequest({ ...queueOf(name), sortTarget: SortTarget.CREATE, sortOrder: SortOrder.ASCEND, limit: 1 });
-}
-
-/** True in a transaction while `key` is the one that was created at `token`, or does not exist if that is 0. */
-export function createdAt(key: Uint8Array, token: number): Compare {
-  const targetUnion = { kind: "createRevision", value: token } as const;
-  return newCompare({ key, target: CompareTarget.CREATE, result: CompareResult.EQUAL, targetUnion });
+/** Reads the keys of the holders. */
+export function holderRequest(name: Uint8Array, limit = 1): RangeRequest {
+  return newRangeRequest({ ...queueOf(name), sortTarget: SortTarget.CREATE, sortOrder: SortOrder.ASCEND, limit });
 }
 
 /** Waits for the lock, through outages. A contender that loses its lease meanwhile joins the queue again. */
@@ -88,11 +79,11 @@ export function* resumeLock(rpc: Rpc, name: Uint8Array, lease: bigint, timeoutMs
   // Read first, so that a lease which holds nothing is not extended. An oldest key stays the oldest.
   const [holder] = (yield* perform(rpc.call(KVService.range, holderRequest(name), { timeoutMs }))).kvs;
   if (holder === undefined || !equalBytes(holder.key, key)) return undefined;
-  const term = yield* attempt(operationOf(renewLease(rpc, lease, { timeoutMs })));
-  if (term.error?.code === "LeaseNotFound") return undefined;
-  if (term.error !== undefined) throw term.error;
-  const hold = { key, token: holder.createRevision, session: new LeaseSession(rpc, term.value) };
-  watchOwnKey(rpc, name, hold);
+  const session = yield* attempt(operationOf(resumeSession(rpc, lease, timeoutMs)));
+  if (session.error?.code === "LeaseNotFound") return undefined;
+  if (session.error !== undefined) throw session.error;
+  const hold = { key, token: holder.createRevision, session: session.value };
+  watchOwnKey(rpc, { name }, hold);
   return hold;
 }
 
@@ -101,7 +92,7 @@ function keyOf(name: Uint8Array, lease: bigint): Uint8Array {
 }
 
 function* contend(rpc: Rpc, request: LockRequest, waits: boolean): Task<Hold | undefined> {
-  const session = new LeaseSession(rpc, yield* grantLease(rpc, request.ttl));
+  const session = yield* openSession(rpc, request.ttl);
   let hold: Hold | undefined;
   let hasLeft = false;
   try {
@@ -116,7 +107,7 @@ function* contend(rpc: Rpc, request: LockRequest, waits: boolean): Task<Hold | u
     }
     if (!session.isAlive) return yield* perform(session.ended);
     hold = { key, token, session };
-    watchOwnKey(rpc, request.name, hold);
+    watchOwnKey(rpc, request, hold);
     return hold;
   } catch (error) {
     throw underlying(error);
@@ -129,34 +120,39 @@ function notTaken(): ClientError {
   return new ClientError("Closed", "the lock was not taken");
 }
 
-/** Returns the token once the key is the oldest. Undefined if the key was deleted, or the contender does not wait. */
+/** Returns the token once it is the key's turn. Undefined if the key was deleted, or the contender does not wait. */
 function* queueUp(
   rpc: Rpc,
-  { name, value }: LockRequest,
+  { name, value, limit = 1 }: LockRequest,
   { key, lease, waits }: { readonly key: Uint8Array; readonly lease: bigint; readonly waits: boolean },
 ): Task<number | undefined> {
-  const own = rangeOp(newRangeRequest({ key, keysOnly: true }));
-  const holder = rangeOp(holderRequest(name));
-  const put: RequestOp = { request: { kind: "requestPut", value: newPutRequest({ key, value, lease }) } };
-  const join = { compare: [createdAt(key, 0)], success: [put, holder], failure: [own, holder] };
+  const own = rangeOp({ key, keysOnly: true });
+  const holders = rangeOp(holderRequest(name, limit));
+  const put = putOp({ key, value, lease });
+  const join = { compare: [createdAt(key, 0)], success: [put, holders], failure: [own, holders] };
   const joined = yield* perform(rpc.call(KVService.txn, join, IDEMPOTENT));
   const token = (joined.succeeded ? joined.header?.revision : firstKey(joined, 0)?.createRevision) ?? 0;
-  if (leased(firstKey(joined, 1))?.createRevision === token) return token;
+  if (includes(leased(rowsAt(joined, 1)), token)) return token;
   if (!waits) return undefined;
-  const predecessor = rangeOp({ ...holderRequest(name), sortOrder: SortOrder.DESCEND, maxCreateRevision: token - 1 });
+  const nearest = { ...holderRequest(name, limit), sortOrder: SortOrder.DESCEND, maxCreateRevision: token - 1 };
   for (;;) {
-    const read = yield* persistentCall(rpc, KVService.txn, { compare: [], success: [own, predecessor], failure: [] });
+    const read = yield* persistentCall(rpc, KVService.txn, together([own, rangeOp(nearest)]));
     if (firstKey(read, 0)?.createRevision !== token) return undefined;
-    const ahead = leased(firstKey(read, 1));
-    if (ahead === undefined) return token;
-    yield* perform(nextDeletion(rpc, ahead.key, read.header?.revision ?? 0));
+    const ahead = leased(rowsAt(read, 1)).map((row) => row.key);
+    if (ahead.length < limit) return token;
+    yield* perform(nextDeletion(rpc, name, ahead, read.header?.revision ?? 0));
   }
 }
 
+function includes(holders: readonly KeyValue[], token: number): boolean {
+  return holders.some(({ createRevision }) => createRevision === token);
+}
+
 /** A key without a lease is not a contender's, and would block the queue forever. */
-function leased(row: KeyValue | undefined): KeyValue | undefined {
-  if (row === undefined || row.lease !== 0n) return row;
-  const key = JSON.stringify(decodeUtf8(row.key) ?? "(binary)");
+function leased(rows: readonly KeyValue[]): readonly KeyValue[] {
+  const stray = rows.find(({ lease }) => lease === 0n);
+  if (stray === undefined) return rows;
+  const key = JSON.stringify(decodeUtf8(stray.key) ?? "(binary)");
   throw new ClientError(
     "FailedPrecondition",
     `the key ${key} is under the lock's name and has no lease: use another name`,
@@ -164,16 +160,17 @@ function leased(row: KeyValue | undefined): KeyValue | undefined {
 }
 
 /** Ends the session if somebody deletes the key or revokes the lease, or if a restore brings back an older key. */
-function watchOwnKey(rpc: Rpc, name: Uint8Array, { key, token, session }: Hold): void {
-  const check = { compare: [createdAt(key, token)], success: [rangeOp(holderRequest(name))], failure: [] };
+function watchOwnKey(rpc: Rpc, { name, limit }: Pick<LockRequest, "name" | "limit">, hold: Hold): void {
+  const { key, token, session } = hold;
+  const check = { compare: [createdAt(key, token)], success: [rangeOp(holderRequest(name, limit))], failure: [] };
   function* untilLost(): Task<string> {
     for (let revision = token; ; ) {
-      yield* perform(nextDeletion(rpc, key, revision));
+      yield* perform(nextDeletion(rpc, name, [key], revision));
       const read = yield* attempt(operationOf(persistentCall(rpc, KVService.txn, check)));
       if (read.error?.code === "Closed") throw read.error;
       if (read.error !== undefined) return `the key of the lock cannot be checked: ${read.error.message}`;
       if (!read.value.succeeded) return "the key of the lock was deleted";
-      if (firstKey(read.value, 0)?.createRevision !== token) return "a restore has brought back an earlier holder";
+      if (!includes(rowsAt(read.value, 0), token)) return "a restore has brought back an earlier holder";
       revision = read.value.header?.revision ?? revision;
     }
   }
@@ -184,33 +181,10 @@ function watchOwnKey(rpc: Rpc, name: Uint8Array, { key, token, session }: Hold):
   operationOf(run())(ignore);
 }
 
-/**
- * Ends when `key` is deleted after `revision`, or may have been: the caller reads it again. That includes every lost
- * stream, because a restored cluster without IDs may already have passed the revision again.
- */
-function nextDeletion(rpc: Rpc, key: Uint8Array, revision: number): Operation<undefined> {
-  const watched: Operation<undefined> = (done) => {
-    let isInterrupted = false;
-    const request = newWatchCreateRequest({ key, startRevision: revision + 1, filters: [FilterType.NOPUT] });
-    const watch = rpc.watch(request, {
-      after: { history: rpc.history.current, revision },
-      onInterrupted: () => {
-        isInterrupted = true;
-      },
-      onConnected: () => isInterrupted && done(DONE),
-      onEvents: (events) => events.length > 0 && done(DONE),
-      onError: (error) => done(NEEDS_READ.includes(error.code) ? DONE : { error }),
-    });
-    return () => watch.close();
-  };
-  return race(watched, rpc.history.doubted);
-}
-
-function rangeOp(value: RangeRequest): RequestOp {
-  return { request: { kind: "requestRange", value } };
-}
-
-function firstKey({ responses }: TxnResponse, index: number): KeyValue | undefined {
-  const response = responses[index]?.response;
-  return response?.kind === "responseRange" ? response.value.kvs[0] : undefined;
+/** Ends when one of these keys of the queue is deleted after `revision`, or may have been. */
+function nextDeletion(rpc: Rpc, name: Uint8Array, keys: readonly Uint8Array[], revision: number): Operation<undefined> {
+  const range = keys.length === 1 ? { key: keys[0]! } : queueOf(name);
+  return nextChange(rpc, { ...range, filters: [FilterType.NOPUT] }, revision, (events) =>
+    events.some(({ kv }) => keys.some((key) => kv !== undefined && equalBytes(kv.key, key))),
+  );
 }

@@ -1,14 +1,18 @@
 /** The client's auth token. One Authenticate call serves all requests that need a new token. */
 import type { AuthenticateRequest, AuthenticateResponse } from "@quorate/proto";
+import { LoginError } from "./errors.ts";
 import type { CallHeaders } from "./ports.ts";
-import { DONE, type Operation, Waiters } from "./task.ts";
+import { attempt, DONE, type Operation, operationOf, type Task, Waiters } from "./task.ts";
+
+/** A fixed password or token, or where to get the current one for each login. */
+export type Secret = string | Operation<string>;
 
 export type Credentials =
   | { readonly kind: "none" }
   /** `token` is tried first, if the user has one already. */
-  | { readonly kind: "password"; readonly user: string; readonly password: string; readonly token?: string | undefined }
-  /** Cannot be renewed. */
-  | { readonly kind: "token"; readonly token: string };
+  | { readonly kind: "password"; readonly user: string; readonly password: Secret; readonly token?: string | undefined }
+  /** A fixed token cannot be renewed. */
+  | { readonly kind: "token"; readonly token: Secret };
 
 type HeaderPair = { readonly withLeader: CallHeaders; readonly local: CallHeaders };
 type Authenticate = (request: AuthenticateRequest) => Operation<AuthenticateResponse>;
@@ -30,7 +34,7 @@ export class Login {
     this.#credentials = credentials;
     this.#authenticate = authenticate;
     if (credentials.kind === "none") this.#headers = NO_TOKEN;
-    else if (credentials.token !== undefined) this.#headers = headersOf(credentials.token);
+    else if (typeof credentials.token === "string") this.#headers = headersOf(credentials.token);
   }
 
   get headers(): HeaderPair | undefined {
@@ -43,9 +47,14 @@ export class Login {
     return credentials.kind === "password" ? { ...credentials, token: this.#headers?.local.token } : credentials;
   }
 
+  get canRenew(): boolean {
+    const credentials = this.#credentials;
+    return credentials.kind === "password" || (credentials.kind === "token" && typeof credentials.token !== "string");
+  }
+
   /** A member has rejected these headers. Returns whether new ones can be had. */
   reject(headers: CallHeaders): boolean {
-    if (this.#credentials.kind !== "password") return false;
+    if (!this.canRenew) return false;
     if (headers === this.#headers?.withLeader || headers === this.#headers?.local) this.#headers = undefined;
     return true;
   }
@@ -59,20 +68,41 @@ export class Login {
     if (headers !== undefined && SIMPLE_TOKEN.test(headers.token ?? "")) this.reject(headers);
   }
 
-  /** Logs in. Credentials for a cluster without auth are harmless. */
+  /** Logs in. */
   readonly renew: Operation<undefined> = (done) => {
     const cancel = this.#waiters.next(done);
-    const credentials = this.#credentials;
-    if (this.#isRenewing || credentials.kind !== "password") return cancel;
+    if (this.#isRenewing) return cancel;
     this.#isRenewing = true;
-    this.#authenticate({ name: credentials.user, password: credentials.password })((result) => {
+    operationOf(this.#newToken())((result) => {
       this.#isRenewing = false;
-      if (result.error !== undefined && result.error.code !== "AuthNotEnabled") return this.#waiters.wake(result);
-      this.#headers = headersOf(result.error === undefined ? result.value.token : undefined);
+      if (result.error !== undefined) return this.#waiters.wake(result);
+      this.#headers = headersOf(result.value);
       this.#waiters.wake(DONE);
     });
     return cancel;
   };
+
+  /** Credentials for a cluster without auth are harmless. */
+  *#newToken(): Task<string | undefined> {
+    const credentials = this.#credentials;
+    if (credentials.kind === "none") return undefined;
+    if (credentials.kind === "token") return yield* current(credentials.token);
+    const password = yield* current(credentials.password);
+    const result = yield* attempt(this.#authenticate({ name: credentials.user, password }));
+    const { error } = result;
+    if (error === undefined) return result.value.token;
+    if (error.code === "AuthNotEnabled") return undefined;
+    // During a rotation the cluster and the source of the password differ for a moment.
+    const isRotating = error.code === "AuthFailed" && typeof credentials.password !== "string";
+    throw isRotating || error.code === "Internal" ? new LoginError(error.code, error.message, { cause: error }) : error;
+  }
+}
+
+function* current(secret: Secret): Task<string> {
+  if (typeof secret === "string") return secret;
+  const result = yield* attempt(secret);
+  if (result.error === undefined) return result.value;
+  throw new LoginError("Unauthenticated", result.error.message, { cause: result.error.cause });
 }
 
 function headersOf(token: string | undefined): HeaderPair {

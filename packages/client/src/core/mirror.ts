@@ -2,38 +2,63 @@
  * A local copy of a range of keys: a list, and a watch from its revision on. If the watch falls behind a compaction, or
  * the cluster is restored, the range is listed again and the differences are reported as events.
  */
-import { equalBytes, latin1FromBytes } from "@quorate/base";
+import { type Cancel, equalBytes, latin1FromBytes } from "@quorate/base";
 import {
   type Event,
   EventType,
   type KeyValue,
+  KVService,
   newKeyValue,
   newRangeRequest,
   newWatchCreateRequest,
 } from "@quorate/proto";
-import { ClientError } from "./errors.ts";
+import { ClientError, isRecoverable } from "./errors.ts";
 import type { History } from "./history-tracker.ts";
-import { Pages } from "./pages.ts";
-import { persist, type Rpc } from "./rpc.ts";
-import { attempt, delay, type Operation, operationOf, perform, type Task } from "./task.ts";
-
-export type MirrorRange = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array | undefined };
+import { copyOf, listAll, needsNewList } from "./pages.ts";
+import type { Interval } from "./requests.ts";
+import type { OnStatus, Rpc } from "./rpc.ts";
+import {
+  attempt,
+  backoffMs,
+  DONE,
+  delay,
+  ignore,
+  type Operation,
+  operationOf,
+  pauseAfter,
+  perform,
+  type Task,
+  Waiters,
+} from "./task.ts";
 
 /** Receives changes after they were applied to the copy. */
 export type OnChanges = (events: readonly Event[], revision: number) => void;
 
-/** The pause between attempts while the endpoints are of two clusters, as in the middle of a restore. */
-const MISMATCH_PAUSE_MS = 500;
+/** Besides an outage. The endpoints are of two clusters in the middle of a restore, and a password can be set again. */
+const RETRIED: readonly string[] = ["ClusterMismatch", "AuthFailed", "Internal"];
+/** A list counts as current for this long without its watch. */
+const CONNECT_MS = 1_000;
+/** How often to ask for progress before reading the range, which costs a member more. */
+const PROGRESS_ROUNDS = 3;
 
 export class Mirror {
   readonly #rpc: Rpc;
-  readonly #range: MirrorRange;
+  readonly #range: Interval;
   /** By the key as a latin1 string. */
   #rows = new Map<string, KeyValue>();
   #revision = 0;
   #history: History | undefined;
+  #isCurrent = true;
+  /** Another object each time that the watch is established. */
+  #connection: { readonly requestProgress: () => void } | undefined;
+  #onChanges: OnChanges = ignore;
+  #onStatus: OnStatus = ignore;
+  readonly #advanced = new Waiters();
+  /** How many wait in `reach`. */
+  #pursuers = 0;
+  #cancelPursuit: Cancel = ignore;
 
-  constructor(rpc: Rpc, range: MirrorRange) {
+  constructor(rpc: Rpc, range: Interval) {
     this.#rpc = rpc;
     this.#range = range;
   }
@@ -41,6 +66,11 @@ export class Mirror {
   /** The copy equals the range at this revision. */
   get revision(): number {
     return this.#revision;
+  }
+
+  /** False from when the watch is interrupted until it has caught up again. */
+  get isCurrent(): boolean {
+    return this.#isCurrent;
   }
 
   get size(): number {
@@ -58,52 +88,133 @@ export class Mirror {
 
   /** Replaces the copy with the current state. Returns the changes. */
   *load(timeoutMs?: number): Task<Event[]> {
-    for (;;) {
-      const pages = new Pages(this.#rpc, newRangeRequest(this.#range), { timeoutMs });
-      const rows = new Map<string, KeyValue>();
+    const { rows, revision, history } = yield* listAll(this.#rpc, this.#range, timeoutMs);
+    this.#history = history;
+    return this.#replace(new Map(rows.map((row) => [latin1FromBytes(row.key), row])), revision);
+  }
+
+  /** Keeps a loaded copy up to date. Ends only with an error that neither a new list nor a new login can fix. */
+  *follow(onChanges: OnChanges, onStatus: OnStatus = ignore): Task<never> {
+    this.#onChanges = onChanges;
+    this.#onStatus = onStatus;
+    for (let needsList = false, failures = 0; ; ) {
       try {
-        while (!pages.isDone) for (const row of yield* pages.next()) rows.set(latin1FromBytes(row.key), copyOf(row));
-        this.#history = pages.history;
-        return this.#replace(rows, pages.revision);
+        if (needsList) yield* this.#reload();
+        needsList = false;
+        yield* perform(this.#watch(() => (failures = 0)));
       } catch (error) {
-        if (!(error instanceof ClientError && needsNewList(error))) throw error;
+        if (!(error instanceof ClientError)) throw error;
+        this.#report(error);
+        needsList ||= needsNewList(error) || error.code === "ClusterMismatch";
+        if (needsNewList(error)) continue;
+        if (!isRecoverable(error) && !RETRIED.includes(error.code)) throw error;
+        yield* perform(pauseAfter(this.#rpc.host, error, failures++));
       }
     }
   }
 
-  /** Keeps a loaded copy up to date. Ends only with an error that a new list cannot fix. */
-  *follow(onChanges: OnChanges): Task<never> {
-    for (;;) {
-      const { error } = yield* attempt(this.#watch(onChanges));
-      if (error === undefined || !(needsNewList(error) || error.code === "ClusterMismatch")) throw error;
-      yield* this.#reload(onChanges);
+  /** Waits until the copy has all changes up to `revision`. It must be following. */
+  *reach(revision: number): Task<void> {
+    if (this.#revision >= revision) return;
+    if (this.#pursuers++ === 0) this.#cancelPursuit = operationOf(this.#pursue())(ignore);
+    try {
+      while (this.#revision < revision) yield* perform(this.#advanced.next);
+    } finally {
+      if (--this.#pursuers === 0) this.#cancelPursuit();
     }
   }
 
-  *#reload(onChanges: OnChanges): Task<void> {
-    const { host } = this.#rpc;
-    for (;;) {
-      const result = yield* attempt(operationOf(persist(host, () => this.load())));
-      if (result.error === undefined) return onChanges(result.value, this.#revision);
-      if (result.error.code !== "ClusterMismatch") throw result.error;
-      yield* perform(delay(host, MISMATCH_PAUSE_MS));
-    }
+  *#reload(): Task<void> {
+    const changes = yield* this.load();
+    this.#advance(changes, this.#revision);
+    this.#report(undefined);
   }
 
-  #watch(onChanges: OnChanges): Operation<never> {
+  #watch(onConnected: () => void): Operation<never> {
     const { key, rangeEnd = new Uint8Array(0) } = this.#range;
     return (done) => {
+      const late = (): void => this.#report(new ClientError("Timeout", "the watch is not established"));
+      /** Of the wait for the watch, or for it to catch up. */
+      let cancelWait = this.#rpc.host.after(CONNECT_MS, () => this.isCurrent && late());
+      const disconnect = (): void => {
+        cancelWait();
+        this.#connection = undefined;
+      };
       const watch = this.#rpc.watch(newWatchCreateRequest({ key, rangeEnd, startRevision: this.#revision + 1 }), {
         after: this.#history && { history: this.#history, revision: this.#revision },
-        onEvents: (events, revision) => {
-          const applied = events.map((event) => this.#apply(event));
-          this.#revision = revision;
-          onChanges(applied, revision);
+        onConnected: (_, memberRevision) => {
+          cancelWait();
+          onConnected();
+          this.#connection = { requestProgress: () => watch.requestProgress() };
+          if (!this.isCurrent) cancelWait = operationOf(this.reach(memberRevision))(() => this.#report(undefined));
         },
-        onError: (error) => done({ error }),
+        onInterrupted: (error) => {
+          disconnect();
+          this.#report(error);
+        },
+        onEvents: (events, revision) => this.#receive(events, revision),
+        onError: (error) => {
+          disconnect();
+          done({ error });
+        },
       });
-      return () => watch.close();
+      return () => {
+        disconnect();
+        watch.close();
+      };
     };
+  }
+
+  /** A read may have taken the copy past some events, which then cancel each other out. */
+  #receive(events: readonly Event[], revision: number): void {
+    const reached = this.#revision;
+    if (revision <= reached) return;
+    const news = events.filter(({ kv }) => (kv?.modRevision ?? 0) > reached);
+    this.#advance(
+      news.map((event) => this.#apply(event)),
+      revision,
+    );
+  }
+
+  #advance(changes: readonly Event[], revision: number): void {
+    this.#revision = revision;
+    this.#onChanges(changes, revision);
+    this.#advanced.wake(DONE);
+  }
+
+  #report(interruption: ClientError | undefined): void {
+    if (interruption === undefined && this.#isCurrent) return;
+    this.#isCurrent = interruption === undefined;
+    this.#onStatus(interruption);
+  }
+
+  /** No event comes if only other keys have changed. */
+  *#pursue(): Task<never> {
+    const { host } = this.#rpc;
+    for (let rounds = 0; ; rounds++) {
+      const before = this.#revision;
+      yield* perform(delay(host, backoffMs(host, rounds)));
+      if (this.#revision !== before) continue;
+      // Twice, because a watch believes a response only when the next one follows.
+      this.#connection?.requestProgress();
+      this.#connection?.requestProgress();
+      if (rounds >= PROGRESS_ROUNDS) yield* attempt(operationOf(this.#confirmByRead()));
+    }
+  }
+
+  /** For a transport that cannot ask for progress. Without a later put, the same number of keys means the same keys. */
+  *#confirmByRead(): Task<void> {
+    const rpc = this.#rpc;
+    const [connection, revision, doubts] = [this.#connection, this.#revision, rpc.history.doubts];
+    if (connection === undefined) return;
+    const latest = yield* perform(
+      rpc.call(KVService.range, newRangeRequest({ key: this.#range.key, countOnly: true })),
+    );
+    if ((latest.header?.revision ?? 0) <= revision) return;
+    const request = newRangeRequest({ ...this.#range, minModRevision: revision + 1, keysOnly: true, limit: 1 });
+    const { kvs, count, header } = yield* perform(rpc.call(KVService.range, request));
+    const isSame = connection === this.#connection && revision === this.#revision && doubts === rpc.history.doubts;
+    if (isSame && kvs.length === 0 && count === this.size) this.#receive([], header?.revision ?? 0);
   }
 
   #apply({ type, kv = newKeyValue() }: Event): Event {
@@ -130,13 +241,4 @@ export class Mirror {
     this.#revision = revision;
     return events;
   }
-}
-
-function needsNewList({ code }: ClientError): boolean {
-  return code === "Compacted" || code === "ClusterChanged";
-}
-
-/** A decoded row is a view of its response, which it would keep in memory. */
-function copyOf(row: KeyValue): KeyValue {
-  return { ...row, key: row.key.slice(), value: row.value.slice() };
 }

@@ -23,6 +23,7 @@ import {
 } from "@quorate/proto";
 import type { RequestOptions } from "./call.ts";
 import type { RpcMethod } from "./ports.ts";
+import type { Interval } from "./requests.ts";
 import type { Rpc } from "./rpc.ts";
 import type { Operation } from "./task.ts";
 
@@ -32,8 +33,6 @@ export type Translation<Req = unknown, Res = unknown> = {
   readonly response: (response: Res) => Res;
 };
 
-type Interval = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array | undefined };
-
 /** The calls and watches of `rpc` within a namespace. */
 export function inNamespace(rpc: Rpc, prefix: Uint8Array): Rpc {
   if (prefix.length === 0) return rpc;
@@ -42,6 +41,8 @@ export function inNamespace(rpc: Rpc, prefix: Uint8Array): Rpc {
   return {
     host: rpc.host,
     history: rpc.history,
+    timeoutMs: rpc.timeoutMs,
+    root: rpc.root,
     call: <Req, Res>(method: RpcMethod<Req, Res>, request: Req, options?: RequestOptions): Operation<Res> => {
       const translation = translations.get(method.path) as Translation<Req, Res> | undefined;
       if (translation === undefined) return rpc.call(method, request, options);

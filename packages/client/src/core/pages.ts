@@ -1,8 +1,17 @@
 /** Reads a range of keys in pages, all at the revision and from the history of the first page. */
 import { concatBytes } from "@quorate/base";
-import { type KeyValue, KVService, type RangeRequest, type RangeResponse, SortOrder, SortTarget } from "@quorate/proto";
-import { clusterChanged } from "./errors.ts";
+import {
+  type KeyValue,
+  KVService,
+  newRangeRequest,
+  type RangeRequest,
+  type RangeResponse,
+  SortOrder,
+  SortTarget,
+} from "@quorate/proto";
+import { ClientError, clusterChanged } from "./errors.ts";
 import type { History } from "./history-tracker.ts";
+import type { Interval } from "./requests.ts";
 import { type Rpc, refreshHistory } from "./rpc.ts";
 import { attempt, perform, type Task } from "./task.ts";
 
@@ -91,6 +100,32 @@ export class Pages {
     if (error !== undefined) throw error;
     return result.value;
   }
+}
+
+/** All keys of a range at one revision. */
+export type Listing = { readonly rows: KeyValue[]; readonly revision: number; readonly history: History };
+
+/** Reads a whole range. Starts again if a compaction or a restore comes between two pages. */
+export function* listAll(rpc: Rpc, range: Interval, timeoutMs?: number): Task<Listing> {
+  for (;;) {
+    const pages = new Pages(rpc, newRangeRequest(range), { timeoutMs });
+    const rows: KeyValue[] = [];
+    try {
+      while (!pages.isDone) for (const row of yield* pages.next()) rows.push(copyOf(row));
+      return { rows, revision: pages.revision, history: pages.history! };
+    } catch (error) {
+      if (!(error instanceof ClientError && needsNewList(error))) throw error;
+    }
+  }
+}
+
+export function needsNewList({ code }: ClientError): boolean {
+  return code === "Compacted" || code === "ClusterChanged";
+}
+
+/** A decoded row is a view of its response, which it would keep in memory. */
+export function copyOf(row: KeyValue): KeyValue {
+  return { ...row, key: new Uint8Array(row.key), value: new Uint8Array(row.value) };
 }
 
 function after(key: Uint8Array): Uint8Array {

@@ -1,5 +1,5 @@
 /** The attempts of one request or stream: where each goes, and whether another follows a failure. */
-import { ClientError, clientClosed, isTransient } from "./errors.ts";
+import { ClientError, clientClosed, isTransient, LoginError } from "./errors.ts";
 import type { Failure } from "./failures.ts";
 import { type Login, NO_TOKEN } from "./login.ts";
 import type { EndpointPool, Picked } from "./pool.ts";
@@ -33,6 +33,7 @@ export class Retries {
   #failedUrls: Set<string> | undefined;
   #hasWaited = false;
   #hasTriedFirstToken = false;
+  #hasReplacedToken = false;
   /** The latest reason for a retry: it explains a timeout better than the timeout itself. */
   #lastError: ClientError | undefined;
 
@@ -85,8 +86,15 @@ export class Retries {
     return result;
   }
 
+  errorOf({ code }: Failure, message: string, cause?: unknown): ClientError {
+    const isRenewable = code === "Unauthenticated" && this.#deps.login.canRenew;
+    return new (isRenewable ? LoginError : ClientError)(code, message, { cause });
+  }
+
   /** Applies what a failure says about the endpoint or the token. Returns whether another attempt may succeed. */
   learn({ endpoint, headers }: Route, { code, remedy }: Failure): boolean {
+    // The token may expire once more during an outage.
+    if (remedy !== "firstToken") this.#hasTriedFirstToken = false;
     if (remedy === "otherMember") endpoint.avoid();
     else if (remedy === "voter") {
       endpoint.markLearner();
@@ -105,8 +113,12 @@ export class Retries {
     return remedy !== "none" && (!this.#failsFast || this.#hasUntriedAfter(endpoint.url));
   }
 
-  /** Waits before the next attempt, except before the second. Throws `error` if the time is up. */
-  *backOff(error: ClientError): Task<void> {
+  /** Waits before the next attempt, except before the second. Throws if the time is up. */
+  *backOff(cause: ClientError): Task<void> {
+    // Tokens expire, so only the rejection of a new one explains why a request has failed.
+    const isExpiry = cause instanceof LoginError && !this.#hasReplacedToken;
+    const error = isExpiry ? timedOut(this.#needs.timeoutMs) : cause;
+    this.#hasReplacedToken = cause instanceof LoginError;
     this.#hasWaited = true;
     if (this.remainingMs < 1) throw error;
     if (this.#failures > 0) return yield* this.#pause(error);

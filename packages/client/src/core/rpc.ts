@@ -1,19 +1,29 @@
 /** What leases, locks, lists and views are built on: calls and watches, of a whole cluster or of a namespace. */
 import { ClusterService, type WatchCreateRequest } from "@quorate/proto";
 import type { RequestOptions } from "./call.ts";
-import { ClientError, isTransient } from "./errors.ts";
+import { ClientError, isRecoverable } from "./errors.ts";
 import type { HistoryTracker } from "./history-tracker.ts";
 import { identityOf } from "./identity.ts";
 import type { Host, RpcMethod } from "./ports.ts";
-import { attempt, backoffMs, delay, type Operation, perform, type Task } from "./task.ts";
-import type { StreamControl, WatchListener } from "./watch.ts";
+import { type Operation, pauseAfter, perform, type Task } from "./task.ts";
+import type { WatchControl, WatchListener } from "./watch.ts";
 
 export interface Rpc {
   readonly host: Host;
   readonly history: HistoryTracker;
+  /** The default for a call. */
+  readonly timeoutMs: number;
+  /** The same client outside any namespace. */
+  readonly root: Rpc;
   call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options?: RequestOptions): Operation<Res>;
-  watch(request: WatchCreateRequest, listener: WatchListener): StreamControl;
+  watch(request: WatchCreateRequest, listener: WatchListener): WatchControl;
 }
+
+/**
+ * Notifies of an interruption with its cause, and without one when all is up to date again. It must not call back into
+ * the core.
+ */
+export type OnStatus = (interruption: ClientError | undefined) => void;
 
 /** For small writes that may be repeated. etcd waits 7 s for a proposal that was lost with its leader. */
 export const IDEMPOTENT: RequestOptions = { isIdempotent: true, attemptMs: 2_000 };
@@ -36,15 +46,15 @@ export function* refreshHistory(rpc: Rpc, timeoutMs?: number, sinceMs: number = 
   history.learn(identityOf(response), sentMs);
 }
 
-/** Repeats a task for as long as the cluster is unavailable. */
+/** Repeats a task for as long as the cluster is unavailable, or a later login may help. */
 export function* persist<T>(host: Host, task: () => Task<T>): Task<T> {
   for (let failures = 0; ; failures++) {
     try {
       return yield* task();
     } catch (error) {
-      if (!(error instanceof ClientError && isTransient(error))) throw error;
+      if (!(error instanceof ClientError && isRecoverable(error))) throw error;
+      yield* perform(pauseAfter(host, error, failures));
     }
-    yield* attempt(delay(host, backoffMs(host, failures)));
   }
 }
 

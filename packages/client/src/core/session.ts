@@ -2,9 +2,11 @@
  * Leases, and a session: a lease that is renewed until it is closed or lost. A session counts its TTL from when a
  * confirmed request was sent, and gives up a little early. So it is over here before the cluster lets the lease expire.
  */
-import type { Cancel } from "@quorate/base";
+import { type Cancel, hasCode } from "@quorate/base";
 import { LeaseService } from "@quorate/proto";
-import { ClientError, isTransient, underlying } from "./errors.ts";
+import { ClientError, isRecoverable, underlying } from "./errors.ts";
+import type { Host } from "./ports.ts";
+import { timedOut } from "./retries.ts";
 import { IDEMPOTENT, type Rpc } from "./rpc.ts";
 import {
   attempt,
@@ -28,12 +30,24 @@ const TRUSTED_PART = 0.9;
 const RENEW_PART = 1 / 3;
 /** A renewal tries another member after this part of the TTL. */
 const ATTEMPT_PART = 1 / 8;
+/** A lease that took longer than this part of its TTL to confirm is renewed before a session relies on it. */
+const FRESH_PART = 1 / 2;
+/** Besides an outage. The lease may still be there, so a session tries for as long as it has time. */
+const RETRIED: readonly string[] = ["Internal", "AuthFailed"];
+
+/** A positive number of 63 bits. */
+export function randomId({ random }: Host): bigint {
+  return (BigInt(1 + random.below(2 ** 31 - 1)) << 32n) | BigInt(random.below(2 ** 32));
+}
 
 /** The client chooses the id, so that a repeated request cannot create a second lease. */
-export function* grantLease(rpc: Rpc, ttl: number, timeoutMs?: number): Task<LeaseTerm> {
-  const { random, now } = rpc.host;
-  const id = (BigInt(1 + random.below(2 ** 31 - 1)) << 32n) | BigInt(random.below(2 ** 32));
-  const sentMs = now();
+export function* grantLease(
+  rpc: Rpc,
+  ttl: number,
+  timeoutMs?: number,
+  id: bigint = randomId(rpc.host),
+): Task<LeaseTerm> {
+  const sentMs = rpc.host.now();
   const result = yield* attempt(rpc.call(LeaseService.leaseGrant, { ID: id, TTL: ttl }, { ...IDEMPOTENT, timeoutMs }));
   if (result.error === undefined) return { id, ttl: result.value.TTL, sentMs };
   // An earlier attempt was applied.
@@ -58,6 +72,41 @@ export function* renewLease(
   const { TTL } = yield* perform(rpc.call(LeaseService.leaseKeepAlive, { ID: id }, options));
   if (TTL <= 0) throw new ClientError("LeaseNotFound", `lease ${id.toString(16)} has expired or was revoked`);
   return { id, ttl: TTL, sentMs };
+}
+
+/** A session on a new lease. It has at least half of its TTL left, also after a stall. */
+export function* openSession(rpc: Rpc, ttl: number, timeoutMs: number = rpc.timeoutMs): Task<LeaseSession> {
+  const remainingMs = countdown(rpc.host, timeoutMs);
+  for (let leftMs = timeoutMs; ; leftMs = remainingMs()) {
+    try {
+      return yield* freshSession(rpc, yield* grantLease(rpc, ttl, leftMs), remainingMs);
+    } catch (error) {
+      if (!hasCode(error, "LeaseNotFound")) throw error;
+    }
+  }
+}
+
+/** A session on an existing lease. Throws `LeaseNotFound` if that has ended. */
+export function* resumeSession(rpc: Rpc, id: bigint, timeoutMs: number = rpc.timeoutMs): Task<LeaseSession> {
+  const remainingMs = countdown(rpc.host, timeoutMs);
+  return yield* freshSession(rpc, yield* renewLease(rpc, id, { timeoutMs }), remainingMs);
+}
+
+function* freshSession(rpc: Rpc, first: LeaseTerm, remainingMs: () => number): Task<LeaseSession> {
+  let term = first;
+  while (rpc.host.now() - term.sentMs > term.ttl * MS * FRESH_PART)
+    term = yield* renewLease(rpc, term.id, { timeoutMs: remainingMs(), attemptMs: term.ttl * MS * ATTEMPT_PART });
+  return new LeaseSession(rpc, term);
+}
+
+/** Returns a function that tells the time left, and throws when there is none. */
+function countdown(host: Host, timeoutMs: number): () => number {
+  const deadlineMs = host.now() + timeoutMs;
+  return () => {
+    const leftMs = deadlineMs - host.now();
+    if (leftMs < 1) throw timedOut(timeoutMs);
+    return leftMs;
+  };
 }
 
 export class LeaseSession {
@@ -124,7 +173,7 @@ export class LeaseSession {
         if (this.isAlive) this.#trust(result.value);
         failures = 0;
         dueMs = result.value.sentMs + ttlMs * RENEW_PART;
-      } else if (isTransient(error) || error.code === "Internal") dueMs = host.now() + backoffMs(host, failures++);
+      } else if (RETRIED.includes(error.code) || isRecoverable(error)) dueMs = host.now() + backoffMs(host, failures++);
       else throw error.code === "Closed" ? error : new ClientError("LeaseLost", error.message, { cause: error });
     }
   }

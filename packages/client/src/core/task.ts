@@ -7,7 +7,7 @@
  * Cancelling a task runs its `finally` blocks, which must not yield.
  */
 import { type Cancel, messageOf } from "@quorate/base";
-import { ClientError } from "./errors.ts";
+import { ClientError, isTransient } from "./errors.ts";
 import type { Host } from "./ports.ts";
 
 export type Result<T> = { readonly value: T; readonly error?: undefined } | { readonly error: ClientError };
@@ -21,6 +21,8 @@ export const DONE: Result<undefined> = { value: undefined };
 
 const FIRST_BACKOFF_MS = 20;
 const MAX_BACKOFF_MS = 500;
+const MAX_REFUSAL_BACKOFF_MS = 5_000;
+const MAX_CONFLICT_BACKOFF_MS = 200;
 
 export function ignore(): void {}
 
@@ -112,13 +114,14 @@ export function race<T>(...operations: readonly Operation<T>[]): Operation<T> {
     };
     for (const operation of operations) {
       if (isOver) break;
-      cancels.push(
-        operation((result) => {
-          if (isOver) return;
-          cancel();
-          done(result);
-        }),
-      );
+      const cancelOne = operation((result) => {
+        if (isOver) return;
+        cancel();
+        done(result);
+      });
+      // Starting it may have ended an earlier one.
+      if (isOver) cancelOne();
+      else cancels.push(cancelOne);
     }
     return cancel;
   };
@@ -133,6 +136,16 @@ export function delay(host: Host, ms: number): Operation<undefined> {
 export function backoffMs(host: Host, failures: number, maxMs: number = MAX_BACKOFF_MS): number {
   const ms = Math.min(maxMs, FIRST_BACKOFF_MS * 2 ** failures);
   return ms / 2 + host.random.below(ms / 2);
+}
+
+/** The pause before another attempt. It grows further after a refusal: each wrong password costs a member a hash. */
+export function pauseAfter(host: Host, error: ClientError, failures: number): Operation<undefined> {
+  return delay(host, backoffMs(host, failures, isTransient(error) ? MAX_BACKOFF_MS : MAX_REFUSAL_BACKOFF_MS));
+}
+
+/** The pause after repeated conflicts with other clients. */
+export function pauseAfterConflicts(host: Host, conflicts: number): Operation<undefined> {
+  return delay(host, backoffMs(host, conflicts - 1, MAX_CONFLICT_BACKOFF_MS));
 }
 
 /** Operations that wait for the same event. */

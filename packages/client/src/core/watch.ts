@@ -18,20 +18,23 @@ import {
   WatchService,
 } from "@quorate/proto";
 import { type CallDeps, call } from "./call.ts";
-import { ClientError, clusterChanged } from "./errors.ts";
+import { ClientError, clusterChanged, isRecoverable } from "./errors.ts";
 import { classify, type Failure, statusOfReason } from "./failures.ts";
 import type { History } from "./history-tracker.ts";
 import { describeIdentity, differ, identityOf } from "./identity.ts";
 import type { Status } from "./ports.ts";
 import { Retries, type Route } from "./retries.ts";
 import { StreamSlot } from "./stream.ts";
-import { attempt, ignore, type Operation, operationOf, perform, race, type Task } from "./task.ts";
+import { attempt, ignore, type Operation, operationOf, pauseAfter, perform, race, type Task } from "./task.ts";
 
 export type WatchListener = {
   /** The read that the watch continues. If the cluster has another history by now, the watch fails. */
   readonly after?: { readonly history: History; readonly revision: number } | undefined;
-  /** The watch is established, for the first time or again. `revision` is the last one before its next event. */
-  readonly onConnected?: ((revision: number) => void) | undefined;
+  /**
+   * The watch is established, for the first time or again. `revision` is the last one before its next event, and
+   * `memberRevision` the one that it has to catch up with.
+   */
+  readonly onConnected?: ((revision: number, memberRevision: number) => void) | undefined;
   /** The stream was lost, and the watch will be resumed. */
   readonly onInterrupted?: ((error: ClientError) => void) | undefined;
   /** All further events up to `revision`. There may be none, if only other keys have changed. */
@@ -131,16 +134,28 @@ export class ResumingWatch implements WatchControl {
 
   *#run(): Task<never> {
     for (;;) {
-      const route = yield* this.#retries.route();
+      const route = yield* this.#route();
       const status = yield* perform(race(this.#createLimit(), this.#stream(route)));
       if (this.#fatal !== undefined) throw this.#fatal;
       if (status === BEHIND) yield* this.#checkRevision();
       if (status === NOT_CREATED) this.#deps.login.doubt();
       const failure = failureOf(status);
-      const error = new ClientError(failure.code, status.message || ENDED.message);
-      if (!this.#retries.learn(route, failure)) throw error;
+      const error = this.#retries.errorOf(failure, status.message || ENDED.message);
+      if (!this.#retries.learn(route, failure) && !isRecoverable(error)) throw error;
       if (error.code !== "Unauthenticated" && status !== BEHIND) this.#listener.onInterrupted?.(error);
       yield* this.#retries.backOff(error);
+    }
+  }
+
+  *#route(): Task<Route> {
+    for (let failures = 0; ; failures++) {
+      try {
+        return yield* this.#retries.route();
+      } catch (error) {
+        if (!(error instanceof ClientError && isRecoverable(error))) throw error;
+        this.#listener.onInterrupted?.(error);
+        yield* perform(pauseAfter(this.#deps.host, error, failures));
+      }
     }
   }
 
@@ -228,7 +243,7 @@ export class ResumingWatch implements WatchControl {
     this.#createLimitMs = FIRST_CREATE_LIMIT_MS;
     this.#retries.reset();
     this.#releaseWrites();
-    this.#listener.onConnected?.(this.#nextRevision - 1);
+    this.#listener.onConnected?.(this.#nextRevision - 1, revision);
   }
 
   /** A revision may span fragments, and is delivered whole or not at all. */

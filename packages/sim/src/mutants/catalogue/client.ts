@@ -140,7 +140,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     bug: "A holder kept its lock although a restore had brought back the key of its predecessor.",
     expects: "C27 restore",
     module: "client/dist/core/lock.js",
-    find: "firstKey(read.value, 0)?.createRevision !== token",
+    find: "!includes(rowsAt(read.value, 0), token)",
     replace: "false",
     hint: RESTORES,
   },

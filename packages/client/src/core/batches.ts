@@ -1,0 +1,125 @@
+/**
+ * Combines one client's concurrent calls for the same key or queue into one request at a time, in the order of the
+ * calls. A lone call is not delayed.
+ */
+import type { Cancel } from "@quorate/base";
+import { MAX_PENDING_CALLS, overloaded } from "./call-window.ts";
+import { type ClientError, outcomeUnknown } from "./errors.ts";
+import type { Host } from "./ports.ts";
+import { timedOut } from "./retries.ts";
+import { attempt, delay, ignore, type Operation, operationOf, type Result, type Task } from "./task.ts";
+
+export type BatchedCall<In, Out> = { readonly input: In; readonly end: (result: Result<Out>) => void };
+
+/** Makes progress with a batch. Calls that it does not end are in the next one. If it throws, they all fail. */
+export type Step<In, Out> = (batch: Batch<In, Out>) => Task<void>;
+
+type Pending<In, Out> = BatchedCall<In, Out> & {
+  readonly deadlineMs: number;
+  readonly expire: () => void;
+  isSent: boolean;
+  isOver: boolean;
+};
+
+const MAX_BATCH_CALLS = 1_000;
+/** Lets a request fail before the last of its calls: its error is the more precise one. */
+const GRACE_MS = 50;
+
+export class Batches<In, Out> {
+  readonly #host: Host;
+  /** Only names with a running step. */
+  readonly #waiting = new Map<string, Set<Pending<In, Out>>>();
+
+  constructor(host: Host) {
+    this.#host = host;
+  }
+
+  /** @param newStep called if no calls for `name` are pending. Its step serves them until none is left. */
+  submit(
+    name: string,
+    { input, timeoutMs }: { readonly input: In; readonly timeoutMs: number },
+    newStep: () => Step<In, Out>,
+  ): Operation<Out> {
+    return (done) => {
+      const running = this.#waiting.get(name);
+      const waiting = running ?? new Set();
+      if (waiting.size >= MAX_PENDING_CALLS) {
+        done({ error: overloaded() });
+        return ignore;
+      }
+      const cancel = this.#add(waiting, { input, end: done }, timeoutMs);
+      if (running === undefined) operationOf(this.#run(name, waiting, newStep()))(ignore);
+      return cancel;
+    };
+  }
+
+  #add(waiting: Set<Pending<In, Out>>, { input, end }: BatchedCall<In, Out>, timeoutMs: number): Cancel {
+    const remove = (): boolean => {
+      call.isOver = true;
+      cancelTimer();
+      return waiting.delete(call);
+    };
+    const call: Pending<In, Out> = {
+      input,
+      end: (result) => void (remove() && end(result)),
+      deadlineMs: this.#host.now() + timeoutMs,
+      expire: () => call.end({ error: call.isSent ? outcomeUnknown(timedOut(timeoutMs)) : timedOut(timeoutMs) }),
+      isSent: false,
+      isOver: false,
+    };
+    const cancelTimer = delay(this.#host, timeoutMs + GRACE_MS)(call.expire);
+    waiting.add(call);
+    return remove;
+  }
+
+  *#run(name: string, waiting: Set<Pending<In, Out>>, step: Step<In, Out>): Task<void> {
+    this.#waiting.set(name, waiting);
+    while (waiting.size > 0) {
+      const calls: Pending<In, Out>[] = [];
+      for (const call of waiting) if (calls.push(call) === MAX_BATCH_CALLS) break;
+      const batch = new Batch(this.#host, calls);
+      const { error } = yield* attempt(operationOf(step(batch)));
+      if (error !== undefined) batch.fail(error);
+    }
+    this.#waiting.delete(name);
+  }
+}
+
+/** The oldest calls that were waiting when a step began. */
+export class Batch<In, Out> {
+  readonly #host: Host;
+  #calls: readonly Pending<In, Out>[];
+
+  constructor(host: Host, calls: readonly Pending<In, Out>[]) {
+    this.#host = host;
+    this.#calls = calls;
+  }
+
+  /** Those that still wait and have time left. */
+  calls(): readonly BatchedCall<In, Out>[] {
+    const nowMs = this.#host.now();
+    for (const call of this.#calls) if (call.deadlineMs - nowMs < 1) call.expire();
+    this.#calls = this.#calls.filter(({ isOver }) => !isOver);
+    return this.#calls;
+  }
+
+  /** For a request on behalf of the calls. */
+  get timeoutMs(): number {
+    const deadlineMs = this.#calls.reduce((latest, call) => Math.max(latest, call.deadlineMs), 0);
+    return Math.max(1, Math.ceil(deadlineMs - this.#host.now()));
+  }
+
+  /** Sends a write for `calls`, and leaves the others to the next batch. */
+  *write<T>(calls: readonly BatchedCall<In, Out>[], send: (timeoutMs: number) => Operation<T>): Task<Result<T>> {
+    const chosen = new Set(calls);
+    this.#calls = this.#calls.filter((call) => chosen.has(call));
+    for (const call of this.#calls) call.isSent = true;
+    const result = yield* attempt(send(this.timeoutMs));
+    for (const call of this.#calls) call.isSent = false;
+    return result;
+  }
+
+  fail(error: ClientError): void {
+    for (const call of this.#calls) call.end({ error });
+  }
+}

@@ -1,0 +1,28 @@
+/** A watch that begins with the current values: a list as its first events, and the changes from its revision on. */
+import { EventType, type WatchCreateRequest } from "@quorate/proto";
+import { listAll } from "./pages.ts";
+import { persist, type Rpc } from "./rpc.ts";
+import { operationOf } from "./task.ts";
+import type { StreamControl, WatchListener } from "./watch.ts";
+
+export function watchFromList(rpc: Rpc, request: WatchCreateRequest, listener: WatchListener): StreamControl {
+  const range = { key: request.key, rangeEnd: request.rangeEnd.length === 0 ? undefined : request.rangeEnd };
+  let watch: StreamControl | undefined;
+  const cancelList = operationOf(persist(rpc.host, () => listAll(rpc, range)))((result) => {
+    if (result.error !== undefined) return listener.onError(result.error);
+    const { rows, ...after } = result.value;
+    watch = rpc.watch({ ...request, startRevision: after.revision + 1 }, { ...listener, after });
+    listener.onEvents(
+      rows.map((kv) => ({ type: EventType.PUT, kv, prevKv: undefined })),
+      after.revision,
+    );
+  });
+  return {
+    pause: () => watch?.pause(),
+    resume: () => watch?.resume(),
+    close: () => {
+      cancelList();
+      watch?.close();
+    },
+  };
+}

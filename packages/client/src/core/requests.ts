@@ -1,0 +1,60 @@
+/** The parts of the transactions that locks, queues and the others send, and of their responses. */
+import {
+  type Compare,
+  CompareResult,
+  CompareTarget,
+  type KeyValue,
+  newCompare,
+  newPutRequest,
+  newRangeRequest,
+  type PutRequest,
+  type RangeRequest,
+  type RangeResponse,
+  type RequestOp,
+  type TxnRequest,
+  type TxnResponse,
+} from "@quorate/proto";
+
+/** One key if there is no end. */
+export type Interval = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array | undefined };
+
+export function rangeOp(request: Partial<RangeRequest>): RequestOp {
+  return { request: { kind: "requestRange", value: newRangeRequest(request) } };
+}
+
+export function putOp(request: Partial<PutRequest>): RequestOp {
+  return { request: { kind: "requestPut", value: newPutRequest(request) } };
+}
+
+export function deleteOp(key: Uint8Array): RequestOp {
+  return { request: { kind: "requestDeleteRange", value: { key, rangeEnd: undefined, prevKv: false } } };
+}
+
+export function txnOp(value: TxnRequest): RequestOp {
+  return { request: { kind: "requestTxn", value } };
+}
+
+/** A transaction without a condition. */
+export function together(success: RequestOp[]): TxnRequest {
+  return { compare: [], success, failure: [] };
+}
+
+/** True in a transaction while `key` is the one that was created at `token`, or does not exist if that is 0. */
+export function createdAt(key: Uint8Array, token: number): Compare {
+  const targetUnion = { kind: "createRevision", value: token } as const;
+  return newCompare({ key, target: CompareTarget.CREATE, result: CompareResult.EQUAL, targetUnion });
+}
+
+/** The response to the range at `index` of the branch that was applied. */
+export function rangeAt({ responses }: TxnResponse, index: number): RangeResponse | undefined {
+  const response = responses[index]?.response;
+  return response?.kind === "responseRange" ? response.value : undefined;
+}
+
+export function rowsAt(response: TxnResponse, index: number): readonly KeyValue[] {
+  return rangeAt(response, index)?.kvs ?? [];
+}
+
+export function firstKey(response: TxnResponse, index: number): KeyValue | undefined {
+  return rowsAt(response, index)[0];
+}

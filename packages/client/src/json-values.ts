@@ -1,0 +1,77 @@
+/** The keys of a keyspace as JSON values of one type. A schema checks each one that is read or written. */
+import { messageOf } from "@quorate/base";
+import { type Bytes, describe, keyOf, textOf } from "./bytes.ts";
+import { invalidArgument } from "./core/errors.ts";
+import type { Entry } from "./entry.ts";
+import { accepted, checkSchema, type Schema } from "./json.ts";
+import type { Keyspace, UpdateOptions } from "./keyspace.ts";
+import type { GuardOption, PutOptions, PutResult, ReadOptions } from "./op.ts";
+import type { CallOptions } from "./scope.ts";
+
+/** A stored value that does not fit fails with `FailedPrecondition`, and a given one with `InvalidArgument`. */
+export class JsonValues<Input, Output = Input> {
+  readonly #keys: Keyspace;
+  readonly #schema: Schema<Input, Output>;
+
+  /** @internal */
+  constructor(keys: Keyspace, schema: Schema<Input, Output>) {
+    this.#keys = keys;
+    this.#schema = checkSchema(schema);
+  }
+
+  /** Undefined if the key does not exist. */
+  async get(key: Bytes, options?: ReadOptions & CallOptions): Promise<Output | undefined> {
+    const entry = await this.#keys.get(key, options);
+    return entry && this.parse(entry);
+  }
+
+  async put(key: Bytes, value: Input, options: PutOptions & GuardOption & CallOptions = {}): Promise<PutResult> {
+    const [name, given] = [keyOf(key), { ...options }];
+    const text = this.#checked(name, value);
+    // Without a pause if the schema needs none, so that a later call cannot overtake this one.
+    return this.#keys.put(name, typeof text === "string" ? text : await text, given);
+  }
+
+  /** As `db.update`. Resolves to the last result of `change`. */
+  async update<T extends Input | undefined>(
+    key: Bytes,
+    change: (current: Output | undefined) => T | Promise<T>,
+    options?: UpdateOptions,
+  ): Promise<T> {
+    const name = keyOf(key);
+    let value!: T;
+    const changeText = async (entry: Entry | undefined): Promise<string | undefined> => {
+      value = await change(entry && (await this.parse(entry)));
+      return value === undefined ? undefined : this.#checked(name, value);
+    };
+    await this.#keys.update(name, changeText, options);
+    return value;
+  }
+
+  /** The value of an entry from a list, watch, view or queue. */
+  async parse(entry: Pick<Entry, "key" | "json">): Promise<Output> {
+    return accepted(await this.#schema["~standard"].validate(entry.json()), entry.key, "FailedPrecondition");
+  }
+
+  /** Checks what a reader will see, which lacks what JSON cannot hold. */
+  #checked(key: Uint8Array, value: unknown): string | Promise<string> {
+    const text = stringify(value);
+    const result = this.#schema["~standard"].validate(JSON.parse(text));
+    const pass = (ready: Awaited<typeof result>): string => {
+      accepted(ready, textOf(key), "InvalidArgument");
+      return text;
+    };
+    return "then" in result ? result.then(pass) : pass(result);
+  }
+}
+
+function stringify(value: unknown): string {
+  let text: string | undefined;
+  try {
+    text = JSON.stringify(value);
+  } catch (cause) {
+    throw invalidArgument(`the value cannot be written as JSON: ${messageOf(cause)}`);
+  }
+  if (text === undefined) throw invalidArgument(`the value cannot be written as JSON: it is ${describe(value)}`);
+  return text;
+}

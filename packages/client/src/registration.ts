@@ -1,0 +1,48 @@
+/** A key that exists for as long as this process does. */
+/// <reference lib="esnext.disposable" preserve="true" />
+import type { Cancel } from "@quorate/base";
+import { type Bytes, bytesOf, keyOf, textOf } from "./bytes.ts";
+import { type KeptKey, register } from "./core/registration.ts";
+import { operationOf } from "./core/task.ts";
+import { type LockOptions, ttlOf, withinTimeout } from "./lock.ts";
+import { deferred, promiseOf, type Scope, type StatusOption } from "./scope.ts";
+import { REVOKE_TIMEOUT_MS } from "./session.ts";
+
+export type RegisterOptions = LockOptions & StatusOption;
+
+/** The key is put again after a lost lease, a deletion or a restore. */
+export class Registration {
+  readonly key: string;
+  readonly #kept: KeptKey;
+  readonly #forget: Cancel;
+  #closing: Promise<void> | undefined;
+
+  /** @internal */
+  static async open(scope: Scope, key: Bytes, value: Bytes, options: RegisterOptions): Promise<Registration> {
+    const request = { key: keyOf(key), value: bytesOf(value, "value"), ttl: ttlOf(options, ["onStatus"]) };
+    const start = operationOf(register(scope.rpc, request, deferred(options.onStatus, "onStatus")));
+    const kept = await withinTimeout(scope, start, options, "the key was not registered");
+    return new Registration(scope, textOf(request.key), kept);
+  }
+
+  private constructor(scope: Scope, key: string, kept: KeptKey) {
+    this.key = key;
+    this.#kept = kept;
+    this.#forget = scope.add(() => this.close());
+  }
+
+  /** Whether the key is known to exist with this registration's lease. */
+  get isCurrent(): boolean {
+    return this.#kept.isCurrent;
+  }
+
+  /** Removes the key. It never fails: if the cluster is unreachable, the key expires. */
+  close(): Promise<void> {
+    this.#closing ??= promiseOf(operationOf(this.#kept.close(REVOKE_TIMEOUT_MS))).finally(this.#forget);
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
