@@ -1,12 +1,17 @@
 /** The `Timers` port on Node's timers. */
-import type { Timers } from "@quorate/base";
+import type { Cancel, Timers } from "@quorate/base";
+
+/** About 25 days. Node would fire a longer timer after one millisecond. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export const nodeTimers: Timers = {
   after(ms, wake) {
+    if (ms > MAX_TIMER_MS) return inEqualParts(ms, wake, false);
     const timer = setTimeout(wake, ms).unref();
     return () => clearTimeout(timer);
   },
   every(ms, wake) {
+    if (ms > MAX_TIMER_MS) return inEqualParts(ms, wake, true);
     const timer = setInterval(wake, ms).unref();
     return () => clearInterval(timer);
   },
@@ -15,3 +20,16 @@ export const nodeTimers: Timers = {
     return () => clearImmediate(immediate);
   },
 };
+
+function inEqualParts(ms: number, wake: () => void, repeats: boolean): Cancel {
+  const parts = Math.ceil(ms / MAX_TIMER_MS);
+  let passed = 0;
+  const onPart = (): void => {
+    if (++passed !== parts) return;
+    if (repeats) passed = 0;
+    else clearInterval(timer);
+    wake();
+  };
+  const timer = setInterval(onPart, Number.isFinite(ms) ? Math.ceil(ms / parts) : MAX_TIMER_MS).unref();
+  return () => clearInterval(timer);
+}

@@ -43,6 +43,8 @@ describe("backup/failures", () => {
     const task = new TaskFailures(1_000);
     for (const error of [new StallError(), new Error("no"), new StallError()]) task.failed(error, 0);
     assert.equal(task.stallTimeoutMs(30), 120);
+    for (let i = 0; i < 40; i++) task.failed(new StallError(), 0);
+    assert.equal(task.stallTimeoutMs(30), 86_400_000);
     task.worked();
     assert.equal(task.stallTimeoutMs(30), 30);
   });

@@ -8,6 +8,8 @@ const REPORT_INTERVAL_MS = 60_000;
 const MAX_CAUSES = 5;
 /** A task that fails again within this time has not recovered, even if it did some work in between. */
 const RECOVERY_MS = 5_000;
+/** A day. Doubling without end would exceed what a timer can hold, which then fires at once. */
+const MAX_STALL_MS = 86_400_000;
 
 /** A stream is open, and delivers nothing. */
 export class StallError extends Error {}
@@ -44,7 +46,7 @@ export class TaskFailures {
 
   /** Doubles with each stall, in case the member is only slow: it must be able to finish. */
   stallTimeoutMs(firstMs: number): number {
-    return firstMs * 2 ** this.#stalls;
+    return Math.min(firstMs * 2 ** this.#stalls, MAX_STALL_MS);
   }
 
   failed(error: unknown, nowMs: number): { readonly retryMs: number; readonly shouldReport: boolean } {
