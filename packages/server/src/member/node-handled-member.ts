@@ -105,6 +105,8 @@ function metricsSourcesOf(
   { quotaBytes, features }: HandledOptions,
 ): MetricsSources {
   const { raft: member } = server;
+  /** As in etcd, those whose queue is full count too. */
+  const slowWatchers = (): number => server.watchable.counts.unsynced + server.watchable.counts.victims;
   return {
     memberId: server.memberId,
     serverVersion: server.version,
@@ -137,8 +139,8 @@ function metricsSourcesOf(
     compactRevision: () => server.machine.parts.store.compactRev,
     keyCount: () => server.machine.parts.store.index.living,
     watchStreams: () => services.pump.size,
-    watchers: () => server.watchable.counts.synced + server.watchable.counts.unsynced,
-    slowWatchers: () => server.watchable.counts.unsynced,
+    watchers: () => server.watchable.counts.synced + slowWatchers(),
+    slowWatchers,
     pendingEvents: () => server.watchable.counts.victims,
     peers: () => peerFiguresOf(server),
     removedIds: () => server.machine.parts.cluster.removed,
