@@ -1,18 +1,24 @@
 /** The client's transport on Node: gRPC over TCP, TLS or a unix socket. */
 import type { ConnectionOptions } from "node:tls";
 import type { Cancel } from "@quorate/base";
-import { GrpcClient, type GrpcClientOptions, Metadata, Turn } from "@quorate/grpc";
+import { type ConnectionGroup, connectGroup, type GrpcGroupOptions, type Lane, Metadata, Turn } from "@quorate/grpc";
+import type { TxnRequest } from "@quorate/proto";
 import { invalidArgument } from "./core/errors.ts";
 import type { CallHeaders, Channel, Dial, RpcMethod, Stream, StreamListener, UnaryEnd } from "./core/ports.ts";
 import { parseEndpoint, splitPath } from "./core/urls.ts";
 
-export type GrpcDialOptions = Pick<GrpcClientOptions, "keepalive" | "limits" | "maxReceiveBytes" | "turn"> & {
+export type GrpcDialOptions = Pick<
+  GrpcGroupOptions,
+  "keepalive" | "limits" | "maxReceiveBytes" | "turn" | "firstStreamId"
+> & {
   /** Called for each TLS connection, so that it can return renewed certificates. */
   readonly tls?: (() => ConnectionOptions) | undefined;
 };
 
-/** The client bounds its pending calls itself. */
-const MAX_WAITING_CALLS = 200_000;
+/** Calls that keep their stream until something else happens, or for a whole download. */
+const LONG = /\/(Watch|Observe|Lock|Campaign|Snapshot|RangeStream|Defragment)$/;
+/** Renewals, probes and logins. */
+const URGENT = /\/(LeaseKeepAlive|MemberList|Authenticate)$/;
 const CAUSES: readonly (readonly [pattern: RegExp, explanation: string])[] = [
   [/^frame of /, "not an etcd endpoint: it does not speak gRPC"],
   [/wrong version number|packet length too long/, "it does not use TLS: use http"],
@@ -31,7 +37,7 @@ export function grpcDial({ tls, turn = new Turn(), ...options }: GrpcDialOptions
       socket === undefined
         ? { host, port, authority: `${host.includes(":") ? `[${host.replace(/%.*/, "")}]` : host}:${port}` }
         : { host: "localhost", port: 0, path: socket, authority: "localhost" };
-    const security = secure ? { tls: tls?.() ?? {} } : {};
+    const security = secure ? { tls: tls ?? (() => ({})) } : {};
     return new GrpcChannel({ ...options, ...address, ...security, turn }, onClosed);
   };
 }
@@ -41,17 +47,18 @@ export function checkNoPath(url: string): void {
     throw invalidArgument(`invalid endpoint: URL must not contain a path: ${url} (quorate/client/fetch accepts one)`);
 }
 
+/** One connection, and more if that has too few streams. */
 export class GrpcChannel implements Channel {
   /** For the proxy, which forwards calls as they are. */
-  readonly client: GrpcClient;
+  readonly client: ConnectionGroup;
   readonly #isTls: boolean;
   #hasConnected = false;
 
-  constructor(options: GrpcClientOptions, onClosed: (why: string) => void) {
+  constructor(options: Omit<GrpcGroupOptions, "laneOf">, onClosed: (why: string) => void) {
     this.#isTls = options.tls !== undefined;
-    this.client = new GrpcClient({
+    this.client = connectGroup({
       ...options,
-      maxWaitingCalls: MAX_WAITING_CALLS,
+      laneOf,
       onReady: () => {
         this.#hasConnected = true;
       },
@@ -113,6 +120,19 @@ export class GrpcChannel implements Channel {
       return `${bare} (${this.#isTls ? "does it use TLS?" : "does it need https?"})`;
     return CAUSES.find(([pattern]) => pattern.test(bare))?.[1] ?? bare;
   }
+}
+
+/** @param request of a unary call, unless the proxy forwards it. */
+function laneOf(path: string, request: unknown): Lane {
+  if (LONG.test(path)) return "long";
+  return URGENT.test(path) || (path.endsWith("/Txn") && isEmpty(request as TxnRequest | undefined))
+    ? "urgent"
+    : "short";
+}
+
+/** The second request of a probe. */
+function isEmpty(txn: TxnRequest | undefined): boolean {
+  return txn !== undefined && txn.compare.length + txn.success.length + txn.failure.length === 0;
 }
 
 function metadataOf(headers: CallHeaders): Metadata {

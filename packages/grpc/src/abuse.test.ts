@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { withSeed } from "@quorate/testkit";
 import { HeaderField } from "./hpack/header-field.ts";
-import { ErrorCode, Flag, FrameType, PREFACE } from "./http2/frame.ts";
+import { ErrorCode, Flag, FrameType, MAX_STREAM_ID, PREFACE } from "./http2/frame.ts";
 import { DEFAULT_LIMITS } from "./http2/limits.ts";
 import type { ServerCall } from "./server-call.ts";
 import { CLIENT, frame, RawClient, resets, SERVER, UNARY, uint32 } from "./testing/raw-client.ts";
@@ -10,6 +10,17 @@ import { CLIENT, frame, RawClient, resets, SERVER, UNARY, uint32 } from "./testi
 const CALM = ErrorCode.EnhanceYourCalm;
 
 describe("grpc/abuse", () => {
+  it("serves the last stream ID, and can drain the connection afterwards", () => {
+    const client = new RawClient();
+    client.call(MAX_STREAM_ID);
+    client.core.connection.drain();
+    const ping = client.frames().find(({ type }) => type === FrameType.Ping);
+    client.send(frame(FrameType.Ping, Flag.Ack, 0, ping?.payload));
+    client.calls[0]?.respond(new Uint8Array(1));
+    assert.equal(client.frames().find(({ type }) => type === FrameType.Data)?.id, MAX_STREAM_ID);
+    assert.equal(client.core.connection.isDone, true);
+  });
+
   // The cost of a rapid reset (CVE-2023-44487, CVE-2025-8671) is bounded: the handlers that may run at once, plus
   // reading its frames.
   for (const { how, end } of [

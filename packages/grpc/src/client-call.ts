@@ -41,7 +41,7 @@ const MAX_EARLY_MESSAGES = 1_000;
 export class ClientCall<Req = unknown, Res = unknown> {
   readonly #descriptor: MethodDescriptor<Req, Res>;
   readonly #listener: CallListener<Res>;
-  readonly #context: ClientCallContext;
+  #context: ClientCallContext;
   readonly #fields: readonly HeaderField[];
   #stream: Stream<ClientCall<never, unknown>> | undefined;
   #deadline: Deadline | undefined;
@@ -138,10 +138,11 @@ export class ClientCall<Req = unknown, Res = unknown> {
     end?.();
   }
 
-  /** @internal Starts the call, now that the connection has a free stream. */
-  open(stream: Stream<ClientCall<never, unknown>>): void {
+  /** @internal Starts the call, now that a connection has a free stream. Another one may have created the call. */
+  open(stream: Stream<ClientCall<never, unknown>>, context: ClientCallContext): void {
     this.#stream = stream;
-    const { sender } = this.#context.connection;
+    this.#context = context;
+    const { sender } = context.connection;
     sender.headers(stream, this.#fields, false);
     const early = this.#early ?? [];
     this.#early = undefined;

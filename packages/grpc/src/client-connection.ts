@@ -8,7 +8,7 @@ import type { Deadlines } from "./deadlines.ts";
 import type { HeaderList } from "./hpack/decoder.ts";
 import { HeaderField } from "./hpack/header-field.ts";
 import { Connection, type Role } from "./http2/connection.ts";
-import type { ErrorCode } from "./http2/frame.ts";
+import { type ErrorCode, MAX_STREAM_ID } from "./http2/frame.ts";
 import type { Limits } from "./http2/limits.ts";
 import type { BufferPool } from "./http2/output.ts";
 import type { KeepaliveOptions } from "./http2/ping-policy.ts";
@@ -30,6 +30,7 @@ export type ClientConnectionOptions = {
   readonly authority: string;
   readonly isTls: boolean;
   readonly userAgent: string;
+  readonly firstStreamId?: number | undefined;
 };
 
 export type ClientConnectionDeps = {
@@ -39,6 +40,8 @@ export type ClientConnectionDeps = {
   readonly deadlines: Deadlines;
   /** Called when the server has responded. From then on calls are sent at once. */
   readonly onReady?: (() => void) | undefined;
+  /** Called when a stream may have become free, after a GOAWAY, and when the connection has ended. */
+  readonly onChange?: (() => void) | undefined;
 };
 
 export type CallOptions = {
@@ -57,6 +60,7 @@ type Kept = { metadata: Metadata; timeout: string; fields: readonly HeaderField[
 const POST = new HeaderField(":method", "POST");
 const CONTENT_TYPE = new HeaderField("content-type", "application/grpc");
 const TE = new HeaderField("te", "trailers");
+const NO_STREAM_IDS = "the connection has used all its stream IDs";
 
 export class ClientConnection implements Role<Call, ResponseHead> {
   readonly connection: ClientConnectionCore;
@@ -79,19 +83,33 @@ export class ClientConnection implements Role<Call, ResponseHead> {
       new HeaderField("user-agent", options.userAgent),
       TE,
     ];
-    const { limits, keepalive } = options;
+    const { limits, keepalive, firstStreamId } = options;
     const { pool, now, wake } = deps;
     const { maxReceiveBytes } = options;
     this.connection = new Connection(
-      { isServer: false, limits, keepalive, maxRequestBytes: maxReceiveBytes },
+      { isServer: false, limits, keepalive, maxRequestBytes: maxReceiveBytes, firstStreamId },
       { role: this, pool, now, wake },
     );
     this.#context = { connection: this.connection, deadlines: deps.deadlines, maxReceiveBytes };
   }
 
-  /** No more calls can be made: the connection is lost, or the server is draining it. */
+  /** No more calls can be made: the connection is lost, the server is draining it, or it has no stream ID left. */
   get isClosing(): boolean {
-    return this.connection.reason !== undefined || this.#goaway !== undefined;
+    return this.connection.reason !== undefined || this.#goaway !== undefined || this.isExhausted;
+  }
+
+  get isExhausted(): boolean {
+    return this.connection.nextStreamId > MAX_STREAM_ID;
+  }
+
+  /** The server's SETTINGS have arrived. */
+  get isReady(): boolean {
+    return this.#isReady;
+  }
+
+  /** The server's reason, once it has sent a GOAWAY. */
+  get goaway(): string | undefined {
+    return this.#goaway;
   }
 
   /** A call with one message each way. */
@@ -101,19 +119,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     options: CallOptions,
     callback: UnaryCallback<Res>,
   ): ClientCall<Req, Res> {
-    let response: { readonly value: Res } | undefined;
-    const listener: CallListener<Res> = {
-      onMessage: (value) => {
-        response = { value };
-      },
-      onStatus: (status, trailers) => {
-        if (status.code !== StatusCode.OK) callback(status, undefined, trailers);
-        else if (response !== undefined) callback(status, response.value, trailers);
-        else
-          callback({ code: StatusCode.Internal, message: "cardinality violation: no response" }, undefined, trailers);
-      },
-    };
-    const call = this.#newCall(descriptor, options, listener);
+    const call = this.newCall(descriptor, options, unaryListener(callback));
     call.send(request);
     this.#start(call);
     return call;
@@ -125,7 +131,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     options: CallOptions,
     listener: CallListener<Res>,
   ): ClientCall<Req, Res> {
-    const call = this.#newCall(descriptor, options, listener);
+    const call = this.newCall(descriptor, options, listener);
     this.#start(call);
     return call;
   }
@@ -169,9 +175,12 @@ export class ClientConnection implements Role<Call, ResponseHead> {
       this.connection.abandon(stream);
       owner?.onRefused(this.#lost(this.#goaway));
     }
+    this.#deps.onChange?.();
   }
 
-  onClosed(): void {}
+  onClosed(): void {
+    this.#deps.onChange?.();
+  }
 
   onCapacity(): void {
     if (!this.#isReady) {
@@ -180,11 +189,14 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     }
     while (this.#waiting.length > 0 && this.connection.hasCapacity) {
       const call = this.#waiting.shift();
-      if (call !== undefined && !call.isSettled) this.#open(call);
+      if (call !== undefined && !call.isSettled) this.open(call);
     }
+    if (this.#waiting.length > 0 && this.isExhausted) this.failWaiting(this.#lost(NO_STREAM_IDS));
+    this.#deps.onChange?.();
   }
 
-  #newCall<Req, Res>(
+  /** A call that has not started. Any connection to the same server can `open` it. */
+  newCall<Req, Res>(
     descriptor: MethodDescriptor<Req, Res>,
     { metadata = NO_METADATA, timeoutMs }: CallOptions,
     listener: CallListener<Res>,
@@ -195,21 +207,22 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     return call;
   }
 
+  /** Starts a call. The connection must have a free stream. */
+  open(call: Call): void {
+    const stream = this.connection.open();
+    stream.owner = call;
+    call.open(stream, this.#context);
+  }
+
   #start<Req, Res>(typed: ClientCall<Req, Res>): void {
     // The connection only ever hands the call its own bytes back.
     const call = typed as unknown as Call;
     if (this.isClosing) {
-      const why = this.connection.reason?.message ?? this.#goaway ?? "";
+      const why = this.connection.reason?.message ?? this.#goaway ?? NO_STREAM_IDS;
       call.settle({ code: StatusCode.Unavailable, message: this.#lost(why) }, NO_METADATA);
-    } else if (this.connection.hasCapacity && this.#waiting.length === 0) this.#open(call);
+    } else if (this.connection.hasCapacity && this.#waiting.length === 0) this.open(call);
     else if (!this.#waiting.push(call))
       call.settle({ code: StatusCode.ResourceExhausted, message: "grpc: too many calls wait" }, NO_METADATA);
-  }
-
-  #open(call: Call): void {
-    const stream = this.connection.open();
-    stream.owner = call;
-    call.open(stream);
   }
 
   #fields(path: string, metadata: Metadata, timeout: string): readonly HeaderField[] {
@@ -230,4 +243,19 @@ export class ClientConnection implements Role<Call, ResponseHead> {
   #lost(why: string): string {
     return `connection lost: ${why}`;
   }
+}
+
+/** Collects the single response of a call. */
+export function unaryListener<Res>(callback: UnaryCallback<Res>): CallListener<Res> {
+  let response: { readonly value: Res } | undefined;
+  return {
+    onMessage: (value) => {
+      response = { value };
+    },
+    onStatus: (status, trailers) => {
+      if (status.code !== StatusCode.OK) callback(status, undefined, trailers);
+      else if (response !== undefined) callback(status, response.value, trailers);
+      else callback({ code: StatusCode.Internal, message: "cardinality violation: no response" }, undefined, trailers);
+    },
+  };
 }

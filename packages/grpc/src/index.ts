@@ -1,6 +1,7 @@
 /** Public surface of grpc: HTTP/2 and gRPC, server and client. Start at node-server.ts and server-call.ts. */
 export type { CallListener, ClientCall } from "./client-call.ts";
 export type { CallOptions, UnaryCallback } from "./client-connection.ts";
+export type { ConnectionGroup, Lane } from "./connection-group.ts";
 export type { HttpHandler, HttpRequest, HttpResponse } from "./http-exchange.ts";
 export type {
   HttpBody,
@@ -17,6 +18,7 @@ export { CLIENT_KEEPALIVE, type KeepaliveOptions, SERVER_KEEPALIVE } from "./htt
 export { Metadata, MetadataError, NO_METADATA } from "./metadata.ts";
 export { bytesMethod, type MethodDescriptor } from "./method.ts";
 export { GrpcClient, type GrpcClientOptions } from "./node-client.ts";
+export { connectGroup, type GrpcGroupOptions } from "./node-connection-group.ts";
 export { GrpcServer, type GrpcServerOptions } from "./node-server.ts";
 export { Turn } from "./node-turn.ts";
 export { type CallHandler, type RequestHandler, Router, type ServerMethod } from "./router.ts";

@@ -17,6 +17,8 @@ export type GrpcClientOptions = {
   readonly port: number;
   /** A unix socket to connect to instead. `host` is then only the name for TLS. */
   readonly path?: string;
+  /** An IP address of `host`, which saves the lookup. */
+  readonly address?: string | undefined;
   /** ":authority"; host and port without it. */
   readonly authority?: string;
   /** TLS with these; plain without. */
@@ -31,6 +33,8 @@ export type GrpcClientOptions = {
   readonly connectMs?: number;
   readonly turn?: Turn;
   readonly tickMs?: number;
+  /** For tests: an odd number near 2^31 leaves the connection only a few stream IDs. */
+  readonly firstStreamId?: number;
   /** Called at most once, when the server has responded. From then on calls are sent at once. */
   readonly onReady?: () => void;
   /** Called once, when the connection is lost or could not be established. */
@@ -55,12 +59,14 @@ export class GrpcClient {
   readonly #ticker: NodeJS.Timeout;
   readonly #turn: Turn;
 
-  constructor(options: GrpcClientOptions) {
+  /** @param onChange for a `ConnectionGroup`: see `ClientConnectionDeps`. */
+  constructor(options: GrpcClientOptions, onChange?: () => void) {
     const { host, port, tls } = options;
     const limits: Limits = { ...DEFAULT_LIMITS, ...CLIENT_WINDOWS, ...options.limits };
     const turn = options.turn ?? new Turn();
     this.#turn = turn;
-    const address = options.path === undefined ? { host, port, lookup } : { host, path: options.path };
+    const address =
+      options.path === undefined ? { host: options.address ?? host, port, lookup } : { host, path: options.path };
     const socket =
       tls === undefined
         ? connectNet({ ...address, noDelay: true })
@@ -83,6 +89,7 @@ export class GrpcClient {
         authority: options.authority ?? `${host}:${port}`,
         isTls: tls !== undefined,
         userAgent: options.userAgent ?? "grpc-quorate",
+        firstStreamId: options.firstStreamId,
       },
       {
         pool: turn.pool,
@@ -90,6 +97,7 @@ export class GrpcClient {
         wake: this.#link.schedule,
         deadlines: turn.deadlines,
         onReady: options.onReady,
+        onChange,
       },
     );
     this.#link.start(this.#core.connection);
@@ -99,6 +107,16 @@ export class GrpcClient {
   /** No call can be made any more: make another client. */
   get isClosing(): boolean {
     return this.#core.isClosing;
+  }
+
+  /** @internal */
+  get core(): ClientConnection {
+    return this.#core;
+  }
+
+  /** @internal The server's IP address, while a TCP connection is open. */
+  get address(): string | undefined {
+    return this.#link.socket.remoteAddress;
   }
 
   /** A unary call. `callback` is called exactly once, and synchronously only if the connection is already lost. */
@@ -134,6 +152,11 @@ export class GrpcClient {
   drain(): void {
     this.#core.connection.drain();
     this.#link.schedule();
+  }
+
+  /** @internal Closes the socket without waiting for the server. */
+  destroy(why: string): void {
+    this.#link.destroy(why);
   }
 
   #tick(): void {

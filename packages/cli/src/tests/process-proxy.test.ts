@@ -289,6 +289,38 @@ describe("cli/process-proxy with failures", () => {
     assert.equal(await client.failure(KVService.put, put("a", "2")), "14 there is no connection available");
   });
 
+  it("serves more watches and lock waiters than a member allows streams, and frees their watchers", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1, flags: ["--max-concurrent-streams=2"] });
+    const proxy = await LabProxy.start([endpointsOf(cluster)], join(cluster.root, "proxy.log"));
+    const client = proxy.client();
+    t.after(async () => {
+      client.close();
+      await proxy.stop();
+    });
+    const hasWatchers = (count: number): Promise<true> =>
+      waitUntil(`the member has ${count} watchers`, WITHIN_MS, async () => {
+        const { body } = await request(cluster.members[0]!.place.clientPort, "GET", "/metrics");
+        return body.includes(`\netcd_debugging_mvcc_watcher_total ${count}\n`) || undefined;
+      });
+    const options = { timeoutMs: 20_000 };
+    const lockInTurn = async (): Promise<void> => {
+      const { ID: lease } = await client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL }), options);
+      const { key } = await client.ok(LockService.lock, newLockRequest({ name: encodeUtf8("l"), lease }), options);
+      await client.ok(LockService.unlock, newUnlockRequest({ key }), options);
+    };
+    await Promise.all(Array.from({ length: 20 }, lockInTurn));
+    const watcher = client.stream(WatchService.watch);
+    for (let i = 0; i < 9; i++) watcher.call.write(watchPrefix(`w${i}`));
+    await watcher.until(9);
+    await hasWatchers(9);
+    watcher.call.pause();
+    for (let i = 0; i < 8; i++) await client.ok(KVService.put, put("w0", "x".repeat(1_000_000)), options);
+    // The proxy is creating the first of these, and has not read the second.
+    for (const prefix of ["late", "later"]) watcher.call.write(watchPrefix(prefix));
+    watcher.call.cancel();
+    await hasWatchers(0);
+  });
+
   it("forwards the caller's credentials", async (t) => {
     const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1, flags: ["--bcrypt-cost=4"] });
     const proxy = await LabProxy.start([endpointsOf(cluster)], join(cluster.root, "proxy.log"));

@@ -45,6 +45,8 @@ export type ConnectionOptions = {
   readonly keepalive: KeepaliveOptions;
   /** The largest request that a peer may send. */
   readonly maxRequestBytes: number;
+  /** The id of our first stream (client). Default: 1. */
+  readonly firstStreamId?: number | undefined;
 };
 
 export type ConnectionDeps<C, H> = {
@@ -80,8 +82,11 @@ export class Connection<C, H> implements FrameEvents {
   readonly #startedAtMs: number;
   /** The highest stream that the peer opened, and the next of ours. */
   #lastPeerStream = 0;
-  #nextStream = 1;
+  #nextStream: number;
   #goawaySent: number | undefined;
+  /** The second GOAWAY of a drain was sent. Its id does not tell: the peer may have used the last one. */
+  #isDrained = false;
+  #chunks = 0;
   #goawayReceived = false;
   #reason: CloseReason | undefined;
 
@@ -90,6 +95,7 @@ export class Connection<C, H> implements FrameEvents {
     this.#options = options;
     this.#deps = deps;
     this.#startedAtMs = deps.now();
+    this.#nextStream = options.firstStreamId ?? 1;
     this.#input = new FrameInput({ expectsPreface: isServer, limits, now: deps.now }, this);
     this.#decoder = new HpackDecoder({ tableBytes: TABLE_BYTES, maxListBytes: limits.maxHeaderListBytes });
     this.guard = new Guard(limits, deps.now);
@@ -116,8 +122,17 @@ export class Connection<C, H> implements FrameEvents {
   /** The connection has closed, or has drained and its last stream has closed. */
   get isDone(): boolean {
     if (this.#reason !== undefined) return true;
-    const isDrained = this.#goawaySent !== undefined && this.#goawaySent < MAX_STREAM_ID;
-    return this.streams.size === 0 && (isDrained || (this.#goawayReceived && !this.#options.isServer));
+    return this.streams.size === 0 && (this.#isDrained || (this.#goawayReceived && !this.#options.isServer));
+  }
+
+  /** The id that `open` uses next; above MAX_STREAM_ID if there is none left. */
+  get nextStreamId(): number {
+    return this.#nextStream;
+  }
+
+  /** How often bytes have arrived. */
+  get chunks(): number {
+    return this.#chunks;
   }
 
   /** Whether `open` may be called (client). */
@@ -129,6 +144,7 @@ export class Connection<C, H> implements FrameEvents {
   /** Handles bytes from the socket. Their memory may be reused after the call, except for views that the role kept. */
   receive(chunk: Uint8Array): void {
     if (this.#reason !== undefined) return;
+    this.#chunks++;
     this.#pings.read(this.#deps.now());
     try {
       this.#input.push(chunk);
@@ -382,7 +398,8 @@ export class Connection<C, H> implements FrameEvents {
   onPing(bytes: Uint8Array, start: number, isAck: boolean): void {
     if (this.#reason !== undefined) return;
     if (isAck) {
-      if (bytes[start] === DRAIN_PING[0] && this.#goawaySent === MAX_STREAM_ID) {
+      if (bytes[start] === DRAIN_PING[0] && this.#goawaySent !== undefined && !this.#isDrained) {
+        this.#isDrained = true;
         this.#goawaySent = this.#lastPeerStream;
         this.sender.goaway(this.#lastPeerStream, ErrorCode.NoError, "");
       }

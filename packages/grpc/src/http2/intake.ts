@@ -118,6 +118,12 @@ export class Intake<C> {
     this.hold(change);
   }
 
+  /** Sends SETTINGS that change nothing. The peer must acknowledge them too. */
+  sendEmptySettings(): void {
+    this.#sender.settings([]);
+    this.#unacknowledged++;
+  }
+
   /** The peer has acknowledged one of our SETTINGS. */
   acknowledged(): void {
     if (this.#unacknowledged === 0 || --this.#unacknowledged > 0) return;

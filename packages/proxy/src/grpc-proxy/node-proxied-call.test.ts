@@ -10,6 +10,8 @@ import { ProxiedCall } from "./proxied-call.ts";
 const HOST = "127.0.0.1";
 const UNARY = { isClientStreaming: false, isServerStreaming: false };
 const NO_LEADER = "etcdserver: no leader";
+/** That the short calls to one member can use. */
+const CONNECTIONS = 5;
 
 type Handler = (request: Uint8Array, call: ServerCall<Uint8Array, Uint8Array>) => void;
 type Served = { readonly url: string; readonly port: number; readonly server: GrpcServer };
@@ -54,12 +56,12 @@ async function startProxy(t: TestContext, method: Method, first: Served) {
 
 describe("proxy/grpc-proxy/proxied-call", () => {
   for (const [method, seenStatus, repeats] of [
-    [KVService.put, StatusCode.Unavailable, 1],
-    [KVService.range, StatusCode.OK, 2],
+    [KVService.put, StatusCode.Unavailable, 0],
+    [KVService.range, StatusCode.OK, CONNECTIONS],
   ] as const) {
     it(`repeats ${method.path} if the lost member has not seen it, or if it is a read`, async (t) => {
       const seen = { lost: 0, good: 0 };
-      // It takes one call at a time, and never responds.
+      // It takes one call at a time on each connection, and never responds.
       const lost = await serve(
         t,
         method,
@@ -74,12 +76,13 @@ describe("proxy/grpc-proxy/proxied-call", () => {
         call.respond(request);
       });
       const { use, call, counts } = await startProxy(t, method, lost);
-      const results = [call(), call()];
-      await until(() => counts.begun === 2 && seen.lost === 1, "both calls are forwarded");
+      const results = Array.from({ length: CONNECTIONS + 1 }, call);
+      await until(() => counts.begun === results.length && seen.lost === CONNECTIONS, "all calls are forwarded");
       await use(lost, good);
       await lost.server.close(0);
       const codes = (await Promise.all(results)).map((result) => Number.parseInt(result, 10));
-      assert.deepEqual([codes, seen], [[seenStatus, StatusCode.OK], { lost: 1, good: repeats }]);
+      assert.deepEqual(codes, [...new Array(CONNECTIONS).fill(seenStatus), StatusCode.OK]);
+      assert.deepEqual(seen, { lost: CONNECTIONS, good: repeats + 1 });
     });
   }
 

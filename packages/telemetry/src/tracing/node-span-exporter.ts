@@ -65,7 +65,11 @@ export class SpanExporter {
 
   #export(spans: readonly Span[], timeoutMs: number, done: () => void): void {
     const { collector, resource } = this.#options;
-    if (this.#client === undefined || this.#client.isClosing) this.#client = new GrpcClient(collector);
+    if (this.#client === undefined || this.#client.isClosing) {
+      // One that has used all its stream IDs is still open.
+      this.#client?.drain();
+      this.#client = new GrpcClient(collector);
+    }
     const request = exportRequest(spans, resource, Date.now() - performance.now());
     this.#client.unary(TraceService.export, request, { timeoutMs }, ({ code, message }, response) => {
       const lost = code === StatusCode.OK ? (response?.partialSuccess?.rejectedSpans ?? 0) : spans.length;

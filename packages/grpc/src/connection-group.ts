@@ -1,0 +1,364 @@
+/**
+ * The connections of a client to one server, which its callers use as one. Every call takes the main connection while
+ * that has a free stream. Otherwise it waits in the queue of its lane, and the lane opens connections of its own, so a
+ * call never waits for those of another lane. A main connection that is low on stream IDs is replaced, and keeps its
+ * open calls.
+ *
+ * Losing any connection ends all of them, because the server may have been replaced. This file uses no sockets.
+ */
+import { RingQueue } from "@quorate/base";
+import type { CallListener, ClientCall } from "./client-call.ts";
+import { type CallOptions, type ClientConnection, type UnaryCallback, unaryListener } from "./client-connection.ts";
+import { MAX_STREAM_ID } from "./http2/frame.ts";
+import { NO_METADATA } from "./metadata.ts";
+import type { MethodDescriptor } from "./method.ts";
+import { Silence } from "./silence.ts";
+import { type Status, StatusCode } from "./status.ts";
+
+/** A long call keeps its stream for any length of time, so nothing may wait for it. */
+export type Lane = "urgent" | "long" | "short";
+
+/** A connection with its socket. */
+export interface GroupConnection {
+  readonly core: ClientConnection;
+  /** Closes it after its last call. */
+  drain(): void;
+  /** Closes it with a GOAWAY. */
+  close(): void;
+  /** Closes it without waiting for the server. */
+  destroy(why: string): void;
+}
+
+export type GroupDeps = {
+  /** `onClosed` is called when the socket has closed. Neither is called synchronously. May throw. */
+  readonly dial: (onChange: () => void, onClosed: () => void) => GroupConnection;
+  /** `request` is that of a unary call. */
+  readonly laneOf: (path: string, request: unknown) => Lane;
+  /** Calls `tick` after about half a second. */
+  readonly afterTick: (tick: () => void) => void;
+  /** A call with a deadline has begun to wait. */
+  readonly wake: () => void;
+  /** Called once, when all sockets have closed. */
+  readonly onClosed: (why: string) => void;
+  readonly maxConnections?: Partial<Record<Lane, number>> | undefined;
+};
+
+type Call = ClientCall<never, unknown>;
+
+type Member = {
+  readonly connection: GroupConnection;
+  readonly core: ClientConnection;
+  readonly silence: Silence;
+  /** It is low on stream IDs from this one on. */
+  readonly lowStreamId: number;
+  /** A successor becomes the main connection when it is ready. A retired one only finishes its calls. */
+  role: Lane | "main" | "successor" | "retired";
+  /** We have closed it, or drain it. */
+  isDismissed: boolean;
+  idleTicks: number;
+};
+
+/** In the order in which they get the streams of the main connection. */
+const LANES: readonly Lane[] = ["urgent", "long", "short"];
+/** Besides the main one. Beyond these, a long call fails, and the others wait for calls of their own lane. */
+const MAX_CONNECTIONS: Readonly<Record<Lane, number>> = { urgent: 8, long: 1_000, short: 4 };
+const MAX_HANDSHAKES_PER_LANE = 16;
+const MAX_WAITING_CALLS = 200_000;
+/** The part of the stream IDs that remains for the time in which a successor connects. */
+const SPARE_IDS = 1 / 16;
+const IDLE_TICKS = 20;
+const REDIAL_TICKS = 2;
+/** Quiet ticks before a connection is checked: one that has only long calls, and the others, which carry renewals. */
+const LONG_QUIET_TICKS = 10;
+const QUIET_TICKS = 2;
+const TOO_MANY_WAIT: Status = { code: StatusCode.ResourceExhausted, message: "grpc: too many calls wait" };
+
+export class ConnectionGroup {
+  readonly #deps: GroupDeps;
+  readonly #maxConnections: Readonly<Record<Lane, number>>;
+  /** The connections that have not ended. */
+  readonly #members = new Set<Member>();
+  readonly #waiting: Readonly<Record<Lane, RingQueue<Call>>> = {
+    urgent: new RingQueue(MAX_WAITING_CALLS),
+    long: new RingQueue(MAX_WAITING_CALLS),
+    short: new RingQueue(MAX_WAITING_CALLS),
+  };
+  /** The calls that were made before the server told its limit. They keep their order if all of them fit. */
+  #early: RingQueue<readonly [Call, Lane]> | undefined = new RingQueue(MAX_WAITING_CALLS);
+  #main: Member;
+  #sockets = 0;
+  /** From then on long calls avoid the main connection, so that they do not keep one open after each rollover. */
+  #hasRolledOver = false;
+  #redialTicks = 0;
+  #isTicking = false;
+  /** Why no more calls are accepted. */
+  #end: string | undefined;
+
+  constructor(deps: GroupDeps) {
+    this.#deps = deps;
+    this.#maxConnections = { ...MAX_CONNECTIONS, ...deps.maxConnections };
+    this.#main = this.#dial("main");
+  }
+
+  /** No call can be made any more: make another group. */
+  get isClosing(): boolean {
+    return this.#end !== undefined || this.#mainFailure !== undefined;
+  }
+
+  /** A unary call. `callback` is called exactly once, and synchronously only if the call is refused. */
+  unary<Req, Res>(
+    descriptor: MethodDescriptor<Req, Res>,
+    request: Req,
+    options: CallOptions,
+    callback: UnaryCallback<Res>,
+  ): ClientCall<Req, Res> {
+    const { core } = this.#main;
+    if (this.#isMainFree) return core.unary(descriptor, request, options, callback);
+    const call = core.newCall(descriptor, options, unaryListener(callback));
+    call.send(request);
+    this.#place(call as unknown as Call, this.#deps.laneOf(descriptor.path, request));
+    return call;
+  }
+
+  /** A call in which either side may stream. */
+  stream<Req, Res>(
+    descriptor: MethodDescriptor<Req, Res>,
+    options: CallOptions,
+    listener: CallListener<Res>,
+  ): ClientCall<Req, Res> {
+    const { core } = this.#main;
+    if (this.#isMainFree && !(this.#hasRolledOver && this.#deps.laneOf(descriptor.path, undefined) === "long"))
+      return core.stream(descriptor, options, listener);
+    const call = core.newCall(descriptor, options, listener);
+    this.#place(call as unknown as Call, this.#deps.laneOf(descriptor.path, undefined));
+    return call;
+  }
+
+  /** Ends each connection after its last open call. Calls that wait end unsent, with Unavailable. */
+  drain(): void {
+    this.#drain("drained");
+  }
+
+  /** Ends all connections at once; open calls end with Unavailable. */
+  close(): void {
+    this.#stop("", (connection) => connection.close());
+  }
+
+  get #isMainFree(): boolean {
+    const { core, lowStreamId } = this.#main;
+    return this.#end === undefined && core.connection.hasCapacity && core.connection.nextStreamId < lowStreamId;
+  }
+
+  /** A connection ends its calls before it reports that it has ended, and their callers may ask at once. */
+  get #mainFailure(): string | undefined {
+    const { core } = this.#main;
+    return core.connection.reason?.message ?? core.goaway;
+  }
+
+  #place(call: Call, lane: Lane): void {
+    const end = this.#end ?? this.#mainFailure;
+    if (end !== undefined) return call.settle(lost(end), NO_METADATA);
+    const queue = this.#waiting[lane];
+    if (!(this.#early?.push([call, lane]) ?? queue.push(call))) return call.settle(TOO_MANY_WAIT, NO_METADATA);
+    this.#deps.wake();
+    if (this.#early !== undefined) return;
+    // Behind other calls there is no free stream to look for.
+    if (queue.length === 1) for (const member of this.#members) if (this.#fill(member, lane)) break;
+    this.#replaceMainIfLow();
+    this.#grow(lane);
+  }
+
+  /** Starts waiting calls of a lane on a connection, if it serves that lane. Returns true if no call is left. */
+  #fill(member: Member, lane: Lane): boolean {
+    const { role, core } = member;
+    const queue = this.#waiting[lane];
+    if (role !== lane && (role !== "main" || (lane === "long" && this.#hasRolledOver))) return false;
+    while (queue.length > 0 && core.connection.hasCapacity) {
+      const call = queue.shift()!;
+      member.idleTicks = 0;
+      if (!call.isSettled) core.open(call);
+    }
+    if (role === lane && core.isExhausted) member.role = "retired";
+    return queue.length === 0;
+  }
+
+  /** Opens the connections that the waiting calls of a lane need. */
+  #grow(lane: Lane): void {
+    const queue = this.#waiting[lane];
+    while (queue.peek()?.isSettled === true) queue.shift();
+    if (queue.length === 0 || this.#end !== undefined) return;
+    this.#keepTicking();
+    const streams = this.#main.core.connection.sender.peer.maxConcurrentStreams;
+    if (this.#redialTicks > 0 || streams === 0) return;
+    const max = this.#maxConnections[lane];
+    let { all, pending } = this.#count(lane);
+    if (lane === "long") all += this.#count("retired").all;
+    if (lane === "long" && all >= max && pending === 0) return this.#fail(lane, tooManyStreams(streams, all));
+    const needed = Math.min(Math.ceil(queue.length / streams), MAX_HANDSHAKES_PER_LANE);
+    for (; pending < needed && all < max; pending++, all++) if (!this.#tryDial(lane)) return;
+  }
+
+  /** `pending`: those that cannot take their first call yet. */
+  #count(role: Member["role"]): { all: number; pending: number } {
+    const count = { all: 0, pending: 0 };
+    for (const { role: other, core } of this.#members) {
+      if (other !== role) continue;
+      count.all++;
+      if (core.connection.streams.size === 0) count.pending++;
+    }
+    return count;
+  }
+
+  #replaceMainIfLow(): void {
+    const { core, lowStreamId } = this.#main;
+    if (core.connection.nextStreamId < lowStreamId || this.#redialTicks > 0 || this.#end !== undefined) return;
+    if (this.#count("successor").all === 0) this.#tryDial("successor");
+  }
+
+  #tryDial(role: Member["role"]): boolean {
+    this.#keepTicking();
+    try {
+      this.#dial(role);
+      return true;
+    } catch (error) {
+      this.#onDialFailed(role, error instanceof Error ? error.message : String(error));
+      return false;
+    }
+  }
+
+  #dial(role: Member["role"]): Member {
+    const connection = this.#deps.dial(
+      () => this.#onChange(member),
+      () => {
+        if (--this.#sockets === 0) this.#deps.onClosed(this.#end ?? "");
+      },
+    );
+    const { core } = connection;
+    const lowStreamId = MAX_STREAM_ID - Math.floor((MAX_STREAM_ID - core.connection.nextStreamId) * SPARE_IDS);
+    const silence = new Silence(core.connection);
+    const member: Member = { connection, core, silence, lowStreamId, role, isDismissed: false, idleTicks: 0 };
+    this.#sockets++;
+    this.#members.add(member);
+    return member;
+  }
+
+  /** The open connections still work. Long calls do not wait, because their callers may have another server. */
+  #onDialFailed(role: Member["role"], why: string): void {
+    const message = `cannot open another connection: ${why}`;
+    this.#redialTicks = REDIAL_TICKS;
+    if (role === "long") this.#fail(role, { code: StatusCode.Unavailable, message });
+    else if (role === "successor" && this.#main.core.isExhausted) this.#drain(message);
+  }
+
+  #onChange(member: Member): void {
+    const { connection, goaway } = member.core;
+    if (connection.reason !== undefined) return this.#onEnded(member, connection.reason.message);
+    if (this.#end !== undefined) return;
+    if (goaway !== undefined && member === this.#main) return this.#drain(goaway);
+    if (this.#early !== undefined) return this.#placeEarly(this.#early);
+    const { role } = member;
+    // Proxies also send a GOAWAY on a connection that is idle or old. If the server stops, the main one gets one too.
+    if (goaway !== undefined) member.role = "retired";
+    else if (role === "successor") this.#promote(member);
+    const { urgent, long, short } = this.#waiting;
+    if (urgent.length + long.length + short.length === 0) return;
+    for (const lane of LANES) if (!this.#fill(member, lane) && role === lane) this.#grow(lane);
+    this.#replaceMainIfLow();
+  }
+
+  #placeEarly(early: RingQueue<readonly [Call, Lane]>): void {
+    this.#early = undefined;
+    for (const [call, lane] of early.drain()) this.#place(call, lane);
+  }
+
+  #promote(successor: Member): void {
+    this.#main.role = "retired";
+    this.#main = successor;
+    successor.role = "main";
+    this.#hasRolledOver = true;
+    this.#closeUnused();
+  }
+
+  #onEnded(member: Member, why: string): void {
+    this.#members.delete(member);
+    const { role, core, isDismissed } = member;
+    if (isDismissed || (core.goaway !== undefined && role !== "main")) return;
+    if (core.isReady || role === "main") this.#abort(why);
+    else this.#onDialFailed(role, why);
+  }
+
+  #drain(why: string): void {
+    this.#stop(why, (connection) => connection.drain());
+  }
+
+  #abort(why: string): void {
+    this.#stop(why, (connection) => connection.destroy(why));
+  }
+
+  #stop(why: string, end: (connection: GroupConnection) => void): void {
+    this.#end ??= why;
+    const members = [...this.#members];
+    for (const member of members) member.isDismissed = true;
+    for (const { core, connection } of members) {
+      if (core.isReady || core === this.#main.core) end(connection);
+      else connection.destroy(why);
+    }
+    for (const [call] of this.#early?.drain() ?? []) call.settle(lost(why), NO_METADATA);
+    for (const lane of LANES) this.#fail(lane, lost(why));
+  }
+
+  #fail(lane: Lane, status: Status): void {
+    for (const call of this.#waiting[lane].drain()) call.settle(status, NO_METADATA);
+  }
+
+  /** There is no timer while the main connection is enough. */
+  #keepTicking(): void {
+    if (this.#isTicking) return;
+    this.#isTicking = true;
+    this.#deps.afterTick(() => {
+      this.#isTicking = false;
+      this.#tick();
+      if (this.#members.size > 1 || this.#redialTicks > 0) this.#keepTicking();
+    });
+  }
+
+  #tick(): void {
+    if (this.#redialTicks > 0) this.#redialTicks--;
+    const ready = [...this.#members].filter(({ core }) => core.isReady);
+    const checks = ready.map(({ silence, role }) => [silence, quietTicksOf(role)] as const);
+    if (ready.length > 1 && Silence.tick(checks)) return this.#abort("one of its connections does not respond");
+    for (const member of ready) member.idleTicks = member.core.connection.streams.size > 0 ? 0 : member.idleTicks + 1;
+    this.#closeUnused();
+    this.#replaceMainIfLow();
+    for (const lane of LANES) {
+      const queue = this.#waiting[lane];
+      for (const call of queue.drain()) if (!call.isSettled) queue.push(call);
+      this.#grow(lane);
+    }
+  }
+
+  #closeUnused(): void {
+    for (const member of this.#members) {
+      const { role, core, idleTicks } = member;
+      const isUnused = role === "retired" ? core.connection.streams.size === 0 : idleTicks >= IDLE_TICKS;
+      if (!isUnused || role === "main") continue;
+      member.isDismissed = true;
+      member.connection.close();
+    }
+  }
+}
+
+function quietTicksOf(role: Member["role"]): number {
+  return role === "long" || role === "retired" ? LONG_QUIET_TICKS : QUIET_TICKS;
+}
+
+function lost(why: string): Status {
+  return { code: StatusCode.Unavailable, message: `connection lost: ${why}` };
+}
+
+/** Not ResourceExhausted, which callers retry in silence. */
+function tooManyStreams(streams: number, connections: number): Status {
+  const cause = `the server allows ${streams} on a connection (--max-concurrent-streams)`;
+  const message = `too many open streams: ${cause}, and ${connections} further connections are full`;
+  return { code: StatusCode.FailedPrecondition, message };
+}

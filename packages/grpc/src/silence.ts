@@ -1,0 +1,51 @@
+/**
+ * Finds a connection that has silently died among several to one server. A quiet one is sent empty SETTINGS, which the
+ * server must acknowledge: they need no free stream, and etcd does not limit them as it does pings.
+ *
+ * A connection is dead only if it stays silent while another responds. If all are silent, the server may be frozen, and
+ * closing them would make the outcome of its writes unknown. That decision is left to the caller's own probes.
+ */
+import type { ClientConnectionCore } from "./client-call.ts";
+
+/** Ticks in which another connection has responded, until one that owes a response is dead. */
+const DEAD_TICKS = 6;
+
+export class Silence {
+  readonly #connection: ClientConnectionCore;
+  #chunks = 0;
+  #quietTicks = 0;
+  /** Defined while a response is due. */
+  #missedTicks: number | undefined;
+
+  constructor(connection: ClientConnectionCore) {
+    this.#connection = connection;
+  }
+
+  /** Runs one tick for all connections to a server. Each is checked after its `quietTicks`. True if one is dead. */
+  static tick(all: readonly (readonly [silence: Silence, quietTicks: number])[]): boolean {
+    const isServerAlive = all.filter(([silence]) => silence.#hasReceived()).length > 0;
+    const isInDoubt = all.some(([silence]) => silence.#missedTicks !== undefined);
+    const witness = isInDoubt ? all.find(([silence]) => silence.#missedTicks === undefined)?.[0] : undefined;
+    for (const [silence, quietTicks] of all) {
+      if (silence.#missedTicks !== undefined) {
+        if (isServerAlive && ++silence.#missedTicks >= DEAD_TICKS) return true;
+      } else if (silence === witness || silence.#quietTicks >= quietTicks) {
+        silence.#missedTicks = 0;
+        silence.#connection.intake.sendEmptySettings();
+      }
+    }
+    return false;
+  }
+
+  #hasReceived(): boolean {
+    const { chunks } = this.#connection;
+    if (chunks === this.#chunks) {
+      this.#quietTicks++;
+      return false;
+    }
+    this.#chunks = chunks;
+    this.#quietTicks = 0;
+    this.#missedTicks = undefined;
+    return true;
+  }
+}
