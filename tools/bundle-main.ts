@@ -5,7 +5,7 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
-import { build, type Plugin } from "esbuild";
+import { type BuildResult, build, type Plugin } from "esbuild";
 import { withLazyBuiltins } from "./package/builtins.ts";
 import { bundleCommands } from "./package/commands-bundle.ts";
 import { withConstants } from "./package/constants.ts";
@@ -60,27 +60,27 @@ const sharedClient: Plugin = {
     ),
 };
 
+/** In a browser, size matters more than speed, and the generated codec would be a fifth of the client. */
+const tableCodec: Plugin = {
+  name: "table-codec",
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^@quorate\/proto$/ }, ({ resolveDir }) =>
+      resolveDir === compiled("protojson", "table-proto")
+        ? null
+        : { path: fileOf("protojson/table-proto/index", "js") },
+    ),
+};
+
 const outdir = join(ROOT, "dist");
-const { outputFiles, metafile } = await build({
-  entryPoints: Object.fromEntries(
-    [...Object.entries({ ...programs, ...libraries, ...lazy }), ...threads].map(([name, module]) => [
-      name,
-      fileOf(module, "js"),
-    ]),
-  ),
-  outdir,
-  bundle: true,
-  platform: "node",
-  format: "esm",
-  target: "node20",
-  external: [...NATIVE, ...SELDOM],
-  plugins: [sharedClient],
-  logLevel: "warning",
-  metafile: true,
-  write: false,
-});
+const { "client-fetch": forBrowsers, ...forNode } = { ...programs, ...libraries, ...lazy };
+const results = await Promise.all([
+  bundleModules({ ...forNode, ...Object.fromEntries(threads) }, sharedClient),
+  bundleModules({ "client-fetch": forBrowsers }, tableCodec),
+]);
+const outputFiles = results.flatMap((result) => result.outputFiles);
+const inputs = [...new Set(results.flatMap(({ metafile }) => Object.keys(metafile.inputs)))];
 // commander's licence comes with the client commands.
-const foreign = Object.keys(metafile.inputs).filter((path) => /node_modules\/(?!commander\/)/.test(path));
+const foreign = inputs.filter((path) => /node_modules\/(?!commander\/)/.test(path));
 if (foreign.length > 0)
   throw new Error(`these are others' work, whose licences the package lacks: ${foreign.join(", ")}`);
 
@@ -101,7 +101,7 @@ const types = standaloneDeclarations(
   Object.values(libraries).map((module) => `${module}.d.ts`),
   (path) => readFileSync(fileOf(path.slice(0, -".d.ts".length), "d.ts"), "utf8"),
 );
-const sources = Object.keys(metafile.inputs).map((path) => readFileSync(path, "utf8"));
+const sources = inputs.map((path) => readFileSync(path, "utf8"));
 replaceFolder(
   outdir,
   new Map<string, string | Uint8Array>([
@@ -114,6 +114,26 @@ replaceFolder(
     ...(await bundleCommands(ROOT, (name) => fileOf(`cli/${name}`, "js"))),
   ]),
 );
+
+/** @param modules by the names of their bundles. */
+function bundleModules(
+  modules: Readonly<Record<string, string>>,
+  plugin: Plugin,
+): Promise<BuildResult<{ metafile: true; write: false }>> {
+  return build({
+    entryPoints: Object.entries(modules).map(([out, module]) => ({ in: fileOf(module, "js"), out })),
+    outdir,
+    bundle: true,
+    platform: "node",
+    format: "esm",
+    target: "node20",
+    external: [...NATIVE, ...SELDOM],
+    plugins: [plugin],
+    logLevel: "warning",
+    metafile: true,
+    write: false,
+  });
+}
 
 function tuned(name: string, bundle: string): string {
   const isOfMember = name === "server-main" || threads.some(([thread]) => thread === name);

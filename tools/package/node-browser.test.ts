@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { createServer, request } from "node:http";
 import { createRequire } from "node:module";
 import { after, before, describe, it } from "node:test";
@@ -29,6 +30,11 @@ describe("tools/package/node-browser: the bundle", () => {
   it("is small, and needs nothing of Node", () => {
     assert.ok(gzipSync(script).length < MAX_GZIPPED_BYTES, `${gzipSync(script).length} bytes`);
     assert.doesNotMatch(script, /"node:|\bprocess\.|\bBuffer\b/);
+  });
+
+  it("has none of the generated codec", () => {
+    const library = readFileSync(new URL(import.meta.resolve("quorate/client/fetch")), "utf8");
+    assert.deepEqual(library.match(/(?<=function )(read|write|size)\w+(Request|Response)\b/g), null);
   });
 });
 

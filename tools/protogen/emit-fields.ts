@@ -45,7 +45,10 @@ function byPath(services: Readonly<Record<string, MethodMessages>>): MethodMessa
   return table;
 }
 
-/** Each message's fields: number, type, name. \`*\` after a type means repeated, \`?\` a member of a oneof. */
+/**
+ * Each message's fields in the order of their numbers: number, type, name, and the form in which the value is held if
+ * the type does not tell. \`*\` after a type means repeated, \`?name\` a member of that oneof.
+ */
 export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
 ${messages.map((message) => `  ${message.name}: "${describe(message)}",`).join("\n")}
 };
@@ -75,12 +78,25 @@ function reachable(files: readonly ProtoFile[], roots: readonly string[]): (Mess
 function describe({ name, fields }: MessageDecl): string {
   const oneofs = new Set(fields.flatMap(({ oneof }) => oneof ?? []));
   if (oneofs.size > 1) throw new Error(`message ${name}: the table of fields tells no oneof from another`);
-  return fields.map(describeField).join(", ");
+  return fields
+    .toSorted((a, b) => a.number - b.number)
+    .map(describeField)
+    .join(", ");
 }
 
-function describeField({ number, type, protoName, label, oneof }: Field): string {
+function describeField(field: Field): string {
+  const { number, type, protoName, label, oneof } = field;
   if (label === "map") throw new Error(`field ${protoName}: a map has no place in the table of fields`);
-  return `${number} ${type}${label === "repeated" ? "*" : oneof === undefined ? "" : "?"} ${protoName}`;
+  const mark = label === "repeated" ? "*" : oneof === undefined ? "" : `?${oneof}`;
+  return `${number} ${type}${mark} ${protoName} ${formOf(field)}`.trimEnd();
+}
+
+/** The names are those of shape.ts. */
+function formOf({ type, isNumber, saturates, hasPresence }: Field): string {
+  if (type === "bytes" && hasPresence) return "seenBytes";
+  if (!isNumber) return "";
+  if (type === "uint64") return "number";
+  return saturates ? "clampedInt" : "int";
 }
 
 function serviceOf(path: string): string {

@@ -140,7 +140,7 @@ message Alone {
     const text = generate(new Map([["x.proto", HEAD3 + declarations]])).get("fields.ts");
     assert.ok(text !== undefined);
     assert.match(text, /\n {2}"\/x\.S\/": \{\n {4}Sing: \["T", "U"\],\n {2}\},\n/);
-    assert.match(text, /\n {2}T: "2 Kind kind_of, 3 U\* parts, 4 int64\? n, 5 bytes\? b",\n {2}U: "",\n\};/);
+    assert.match(text, /\n {2}T: "2 Kind kind_of, 3 U\* parts, 4 int64\?o n int, 5 bytes\?o b",\n {2}U: "",\n\};/);
     assert.match(text, /\n {2}Kind: "LOW HIGH",\n\};/);
     for (const [fields, message] of [
       ["  map<string, T> m = 1;\n", "field m: a map has no place in the table of fields"],

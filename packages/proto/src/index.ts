@@ -26,4 +26,4 @@ export { ProtoError, type ProtoErrorCode } from "./wire/errors.ts";
 export type { Method } from "./wire/method.ts";
 export { MAX_DEPTH, Reader, WireType } from "./wire/reader.ts";
 export { decodeUtf8, encodeUtf8 } from "./wire/utf8.ts";
-export { sizeId, sizeNumber, sizeString, Writer } from "./wire/writer.ts";
+export { sizeId, sizeInt, sizeNumber, sizeString, Writer } from "./wire/writer.ts";

@@ -1,6 +1,7 @@
 /** The JSON schema of the API's messages, built from the generated field table on first use of each message. */
 import { assert } from "@quorate/base";
-import { ENUM_NAMES, encodeUtf8, MESSAGE_FIELDS, METHOD_MESSAGES } from "@quorate/proto";
+import { ENUM_NAMES, encodeUtf8, METHOD_MESSAGES } from "@quorate/proto";
+import { fieldsOf, parseField, type TableField } from "./field-table.ts";
 
 /** How a value is written in JSON and on the wire. */
 export type FieldType =
@@ -34,29 +35,25 @@ const messages = new Map<string, JsonMessage>();
 export function jsonMessage(type: string): JsonMessage {
   const known = messages.get(type);
   if (known !== undefined) return known;
-  const fields = MESSAGE_FIELDS[type];
-  assert(fields !== undefined, `${type} is in the table of fields`);
-  const message = schemaOf(fields);
+  const message = schemaOf(fieldsOf(type));
   messages.set(type, message);
   return message;
 }
 
 /** The schema of `{"result": ...}`, the form of each response in a stream. On the wire the response is field 1. */
 export function streamedMessage(path: string): JsonMessage {
-  return schemaOf(`1 ${typesOf(path)[1]} result`);
+  return schemaOf([parseField(`1 ${typesOf(path)[1]} result`)]);
 }
 
-function schemaOf(fields: string): JsonMessage {
+function schemaOf(fields: readonly TableField[]): JsonMessage {
   const byName = new Map<string, JsonField>();
   const byNumber = new Map<number, JsonField>();
-  for (const line of fields === "" ? [] : fields.split(", ")) {
-    const [number = "", kind = "", name = ""] = line.split(" ");
-    const jsonName = camelCase(name);
+  for (const { number, type, isRepeated, oneof, name, jsonName } of fields) {
     const field: JsonField = {
-      number: Number(number),
-      type: typeOf(kind.replace(/[*?]$/, "")),
-      isRepeated: kind.endsWith("*"),
-      isOneof: kind.endsWith("?"),
+      number,
+      type: typeOf(type),
+      isRepeated,
+      isOneof: oneof !== undefined,
       name,
       jsonName,
       label: encodeUtf8(`"${name}":`),
@@ -93,9 +90,4 @@ function typeOf(name: string): FieldType {
       return names === undefined ? { kind: "message", type: name } : { kind: "enum", names: names.split(" ") };
     }
   }
-}
-
-/** Protobuf's JSON name: drops each underscore and capitalizes the next letter. */
-function camelCase(name: string): string {
-  return name.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase());
 }

@@ -1,0 +1,33 @@
+/** Reads the generated table of fields. */
+import { assert } from "@quorate/base";
+import { MESSAGE_FIELDS } from "@quorate/proto";
+
+export type TableField = {
+  readonly number: number;
+  /** A scalar type of protobuf, or the name of an enum or of a message. */
+  readonly type: string;
+  readonly isRepeated: boolean;
+  /** The property that holds the field's oneof. */
+  readonly oneof: string | undefined;
+  /** The name in the .proto file. */
+  readonly name: string;
+  /** The name in lowerCamelCase: that of the property, and protobuf's JSON name. */
+  readonly jsonName: string;
+  /** How the value is held, if the type does not tell: `number`, `int`, `clampedInt` or `seenBytes`. */
+  readonly form: string | undefined;
+};
+
+/** The fields of a message that a method sends, by its name in the .proto files. */
+export function fieldsOf(message: string): TableField[] {
+  const fields = MESSAGE_FIELDS[message];
+  assert(fields !== undefined, `${message} is in the table of fields`);
+  return fields === "" ? [] : fields.split(", ").map(parseField);
+}
+
+/** Parses one field in the notation of the table. */
+export function parseField(text: string): TableField {
+  const [number, marked = "", name = "", form] = text.split(" ");
+  const [type = "", oneof] = marked.replace("*", "").split("?");
+  const jsonName = name.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase());
+  return { number: Number(number), type, isRepeated: marked.endsWith("*"), oneof, name, jsonName, form };
+}
