@@ -19,19 +19,33 @@ const RULES: Record<"startMember" | "startCluster" | "leader", Record<string, Ru
   leader: { timeoutMs: ["a positive number", (value) => typeof value === "number" && value > 0] },
 };
 
-/** @throws EmbedError `BadOption`. */
-export function checkOptions(call: keyof typeof RULES, options: object): void {
+/**
+ * Returns a copy, also of the flags, without what is null or undefined.
+ * @throws EmbedError `BadOption`.
+ */
+export function checkedOptions<T extends object>(call: keyof typeof RULES, options: T): T {
   if (typeof options !== "object" || options === null) throw new EmbedError("BadOption", `${call} takes an object`);
   warnOfUnknownOptions(call, options, Object.keys(RULES[call]));
+  const copy: Record<string, unknown> = {};
   for (const [name, [expected, isValid]] of Object.entries(RULES[call])) {
     const value: unknown = (options as Record<string, unknown>)[name] ?? undefined;
-    if (value !== undefined && !isValid(value)) throw new EmbedError("BadOption", `${name} must be ${expected}`);
+    if (value === undefined) continue;
+    if (!isValid(value)) throw new EmbedError("BadOption", `${name} must be ${expected}`);
+    copy[name] = name === "flags" ? definedFlags(value as object) : value;
   }
+  return copy as T;
 }
 
-/** Drops the flags whose value is `undefined`, so that their defaults apply. */
-export function definedFlags<T>(flags: Readonly<Record<string, T | undefined>> | undefined): Record<string, T> {
-  return Object.fromEntries(Object.entries(flags ?? {}).filter((flag): flag is [string, T] => flag[1] !== undefined));
+function definedFlags(flags: object): Record<string, string> {
+  const texts = Object.entries(flags).flatMap(([name, value]: [string, unknown]) => {
+    if (value === undefined || value === null) return [];
+    const text = String(value);
+    // Other objects, such as a URL or an array, have a usable text.
+    if (typeof value === "function" || (typeof value === "object" && text.startsWith("[object ")))
+      throw new EmbedError("BadOption", `the flag ${name} must be a string, a number or a boolean`);
+    return [[name, text] as const];
+  });
+  return Object.fromEntries(texts);
 }
 
 /** Digits count too, because ports often come from the environment. */

@@ -46,7 +46,10 @@ export type EmbeddedMember = {
   readonly ended: Promise<MemberEnd>;
   /** A new client that talks only to this member. It reconnects after a restart, and `close` closes it. */
   client(options?: EmbeddedClientOptions): Client;
-  /** Deletes every key and lease. The revision keeps growing, and watchers are notified. */
+  /**
+   * Deletes every key and lease of the cluster, whatever the namespace. Users and roles are kept, the revision keeps
+   * growing, and watchers are notified. It needs a quorum, but no login.
+   */
   clear(): Promise<void>;
   /** Stops the member gracefully and keeps its data. */
   stop(): Promise<void>;

@@ -1,7 +1,7 @@
 /** Starts a whole cluster inside one program, and elects its first leader without waiting for a timeout. */
 import { assert } from "@quorate/base";
 import type { Client } from "@quorate/client";
-import { checkOptions, definedFlags } from "./check-options.ts";
+import { checkedOptions } from "./check-options.ts";
 import {
   type EmbeddedClientOptions,
   type EmbeddedMember,
@@ -52,9 +52,8 @@ const LEADER_TIMEOUT_MS = 30_000;
 
 /** Starts a cluster; resolves once every member serves. */
 export async function startCluster(clusterOptions: ClusterOptions = {}): Promise<EmbeddedCluster> {
-  checkOptions("startCluster", clusterOptions);
-  const { size = 3, log, ...given } = clusterOptions;
-  const options = { ...given, flags: { ...FLAGS, ...definedFlags(given.flags) } };
+  const { size = 3, log, ...given } = checkedOptions("startCluster", clusterOptions);
+  const options = { ...given, flags: { ...FLAGS, ...given.flags } };
   return onFreePorts(true, async () => {
     const places = await Promise.all(Array.from({ length: size }, () => placeOf(options)));
     const names = places.map((_, i) => `m${i + 1}`);
@@ -88,10 +87,8 @@ function clusterOf(members: readonly HostedMember[], network: PeerNetwork): Embe
       if (members.every(({ isClosed }) => isClosed)) throw new EmbedError("Ended", "the cluster is closed");
       return clients.create(options);
     },
-    leader: async (options = {}) => {
-      checkOptions("leader", options);
-      return findLeader(members, options.timeoutMs ?? LEADER_TIMEOUT_MS);
-    },
+    leader: async (options = {}) =>
+      findLeader(members, checkedOptions("leader", options).timeoutMs ?? LEADER_TIMEOUT_MS),
     partition: (...groups) => {
       for (const [one, other] of separatedPairs(members, groups)) network.cut(one.peerUrl, other.peerUrl);
     },

@@ -12,8 +12,6 @@ import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
 import { startServer } from "../repair/node-repairing-server.ts";
 import type { RunningServer, ServerDeps, ServerEnd } from "../running-server.ts";
-import { definedFlags } from "./check-options.ts";
-import { clearStore } from "./clear-store.ts";
 import {
   type EmbeddedClientOptions,
   type EmbeddedMember,
@@ -21,6 +19,7 @@ import {
   type MemberEnd,
   type StartOptions,
 } from "./embedded.ts";
+import { clearStore } from "./node-clear-store.ts";
 import { freePort } from "./node-free-port.ts";
 import type { PeerNetwork } from "./node-peer-network.ts";
 import { tempDir } from "./node-temp-dir.ts";
@@ -68,7 +67,7 @@ export async function placeOf({ host = LOCALHOST, clientPort, peerPort, flags = 
   const url = async (port: number | undefined, certificate: string, generated: string): Promise<string> => {
     const isSecure = flags[certificate] !== undefined || String(flags[generated]) === "true";
     const scheme = isSecure ? "https" : "http";
-    return `${scheme}://${host.includes(":") ? `[${host}]` : host}:${port || (await freePort(host))}`;
+    return `${scheme}://${host.includes(":") ? `[${host}]` : host}:${Number(port) || (await freePort(host))}`;
   };
   const clientUrl = await url(clientPort, "cert-file", "auto-tls");
   return { clientUrl, peerUrl: await url(peerPort, "peer-cert-file", "peer-auto-tls") };
@@ -108,7 +107,7 @@ export class HostedMember implements EmbeddedMember {
     try {
       this.#config = configOf({
         "initial-cluster": shared?.initialCluster ?? `${name}=${peerUrl}`,
-        ...checkedFlags(definedFlags(flags)),
+        ...checkedFlags(flags),
         name,
         "data-dir": folder.path,
         "listen-client-urls": clientUrl,
@@ -203,7 +202,7 @@ export class HostedMember implements EmbeddedMember {
     return this.#clients.create(options);
   }
 
-  clear(): Promise<void> {
+  async clear(): Promise<void> {
     return clearStore(this.server.member);
   }
 

@@ -1,5 +1,5 @@
 /** `startMember`: one member inside a program. */
-import { checkOptions } from "./check-options.ts";
+import { checkedOptions } from "./check-options.ts";
 import type { EmbeddedMember, StartOptions } from "./embedded.ts";
 import { closedOnFailure, HostedMember, onFreePorts, placeOf } from "./node-embedded-member.ts";
 
@@ -9,9 +9,9 @@ import { closedOnFailure, HostedMember, onFreePorts, placeOf } from "./node-embe
  * @throws if an option is invalid or the member cannot start.
  */
 export async function startMember(options: StartOptions = {}): Promise<EmbeddedMember> {
-  checkOptions("startMember", options);
-  return onFreePorts(!options.clientPort || !options.peerPort, async () => {
-    const member = new HostedMember(options, await placeOf(options));
+  const checked = checkedOptions("startMember", options);
+  return onFreePorts(!Number(checked.clientPort) || !Number(checked.peerPort), async () => {
+    const member = new HostedMember(checked, await placeOf(checked));
     await closedOnFailure([member], () => member.start());
     return member;
   });
