@@ -2,6 +2,9 @@
 import { ReplicaError } from "./errors.ts";
 import { fromJson, toJson } from "./json.ts";
 
+/** `Uint8Array<ArrayBuffer>`, which `fetch` and Web Crypto demand, in a form that TypeScript before 5.7 accepts. */
+export type OwnBytes = ReturnType<Uint8Array["slice"]>;
+
 export type Codec<Command, Result> = {
   readonly encode: (command: Command) => Uint8Array;
   readonly decode: (bytes: Uint8Array) => Command;
@@ -13,7 +16,10 @@ export type Codec<Command, Result> = {
 const MAX_JSON_DEPTH = 100;
 
 /** Commands as JSON. One that JSON would change, such as a Date, a Map or NaN, is refused with `BadOption`. */
-export function jsonCodec<Command>(): Pick<Codec<Command, unknown>, "encode" | "decode"> {
+export function jsonCodec<Command>(): {
+  readonly encode: (command: Command) => OwnBytes;
+  readonly decode: (bytes: Uint8Array) => Command;
+} {
   return {
     encode: (command) => {
       if (isJsonData(command)) return toJson(command);

@@ -3,7 +3,7 @@
  * snapshots. It owns all replicated state but the members. The machine gets only copies of the log's memory.
  */
 import { assert, messageOf } from "@quorate/base";
-import type { Codec } from "./codec.ts";
+import type { Codec, OwnBytes } from "./codec.ts";
 import type { LoggedCommand } from "./command-codec.ts";
 import { CommandIds, type StoredId } from "./command-ids.ts";
 import { Rejection, ReplicaError } from "./errors.ts";
@@ -11,7 +11,7 @@ import { fromJson, toJson } from "./json.ts";
 import { decodeMembers, encodeMembers, type Members, replaceMembers } from "./members.ts";
 import type { Host, StateStore } from "./ports.ts";
 import type { Outcome } from "./proposals.ts";
-import type { StateMachine } from "./replica.ts";
+import type { Applied, StateMachine } from "./replica.ts";
 import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "./replica-snapshot.ts";
 import { Sessions } from "./sessions.ts";
 import { chunksOf, collect, oneChunk, saveIfLarge } from "./state-stream.ts";
@@ -20,7 +20,7 @@ import { chunksOf, collect, oneChunk, saveIfLarge } from "./state-stream.ts";
 const IDS_PER_TURN = 2_000;
 
 export type MachineRunnerDeps<Result, Command> = {
-  readonly machine: StateMachine<Result, Command>;
+  readonly machine: StateMachine<Result, Applied<Command>, OwnBytes>;
   readonly codec: Codec<Command, Result> | undefined;
   readonly members: Members;
   readonly states: StateStore | undefined;
@@ -76,8 +76,9 @@ export class MachineRunner<Result, Command> {
     this.#sessions.replace(head.sessions);
     const chunks = state === undefined ? states?.read(index) : oneChunk(new Uint8Array(state));
     assert(chunks !== undefined, "a storage that has saved a state apart from its snapshot can read it");
-    if (machine.restoreStream !== undefined) await machine.restoreStream(this.#untilStopped(chunks));
-    else await machine.restore?.(await collect(chunks));
+    if (machine.restoreStream !== undefined)
+      await machine.restoreStream(this.#untilStopped(chunks) as AsyncIterable<OwnBytes>);
+    else await machine.restore?.((await collect(chunks)) as OwnBytes);
     this.#ids.clear();
     for (const [i, list] of idLists.entries()) {
       if (i > 0) await this.#nextTurn();
@@ -102,7 +103,7 @@ export class MachineRunner<Result, Command> {
     const copy = new Uint8Array(bytes);
     let value: Result;
     try {
-      value = machine.apply(codec === undefined ? (copy as Command) : codec.decode(copy), index);
+      value = machine.apply((codec === undefined ? copy : codec.decode(copy)) as Applied<Command>, index);
     } catch (thrown) {
       if (machine.version !== undefined && !(thrown instanceof Rejection)) {
         const message = `apply() threw something other than a Rejection for command ${index}: ${messageOf(thrown)}`;

@@ -40,6 +40,8 @@ export class MembershipPolicy {
     if (isAddition && (members.urls.has(nodeId) || !voters.some((id) => peers.recordOf(id)?.isLegacy)))
       return { kind: "propose", change: newConfChange({ ...change, type: ConfChangeType.ConfChangeAddLearnerNode }) };
     const isLastMember = members.urls.size === 1 && voters.includes(nodeId);
+    // Raft would drop it silently. Another leader shows that this replica has not applied all changes yet.
+    if (isLastMember && leader() === nodeId) return { kind: "refuse", problem: "the last member cannot be removed" };
     // Under a legacy leader nobody can tell who is alive.
     if (isLastMember || peers.recordOf(leader())?.isLegacy) return { kind: "propose", change };
     const after = isAddition ? [...voters, nodeId] : voters.filter((id) => id !== nodeId);

@@ -7,7 +7,7 @@
  */
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Logger } from "@quorate/base";
-import type { Codec } from "./codec.ts";
+import type { Codec, OwnBytes } from "./codec.ts";
 import type { OpenStorage, OpenTransport } from "./ports.ts";
 
 /** A whole state, or its chunks: a generator, a Node stream or a web stream. */
@@ -17,7 +17,7 @@ export type State = Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array
  * What is replicated. The state follows from the commands alone: `apply` reads no clock, draws no random numbers and
  * waits for nothing. Put such values into the command.
  */
-export type StateMachine<Result, Command = Uint8Array> = {
+export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array = Uint8Array> = {
   /**
    * Applies a command synchronously. The caller of `propose` gets what it returns or throws. After a restart it gets
    * the commands since the last snapshot again. `index` grows with every command.
@@ -29,15 +29,19 @@ export type StateMachine<Result, Command = Uint8Array> = {
    */
   readonly snapshot: () => State | Promise<State>;
   /** Replaces the whole state by that of a snapshot. A promise is awaited. Required unless there is `restoreStream`. */
-  readonly restore?: (bytes: Uint8Array) => unknown;
+  readonly restore?: (bytes: Bytes) => unknown;
   /** Called instead of `restore`. The chunks are not cut where `snapshot` cut them. */
-  readonly restoreStream?: (chunks: AsyncIterable<Uint8Array>) => Promise<unknown>;
+  readonly restoreStream?: (chunks: AsyncIterable<Bytes>) => Promise<unknown>;
   /**
    * A whole number from 1 that commands can require. With it, any exception of `apply` but a `Rejection` ends the
    * replica.
    */
   readonly version?: number | undefined;
 };
+
+/** A command as `apply` gets it: bytes are a copy, whichever kind of buffer the caller's were in. */
+export type Applied<Command> = Command &
+  (Uint8Array extends Command ? OwnBytes | Exclude<Command, Uint8Array> : unknown);
 
 /** `undefined` means the default. */
 export type ReplicaOptions<Result, Command = Uint8Array> = {
@@ -50,7 +54,7 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   readonly members: Readonly<Record<number, string>>;
   /** True for a replica that was added to a running cluster. */
   readonly join?: boolean | undefined;
-  readonly machine: StateMachine<Result, Command>;
+  readonly machine: StateMachine<Result, Applied<Command>, OwnBytes>;
   /** For commands that are not bytes; see `jsonCodec`. */
   readonly codec?: Codec<Command, Result> | undefined;
   readonly storage: OpenStorage;
