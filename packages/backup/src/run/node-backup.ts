@@ -71,7 +71,7 @@ const REASONS: Record<Due["reason"], string> = {
   clock: ", because the clock was set back",
   auth: ", because auth has changed",
 };
-const AUTH_CODES = ["AuthFailed", "Unauthenticated", "PermissionDenied"];
+const LOGIN_CODES = ["AuthFailed", "Unauthenticated"];
 
 /** Resolves when the folder is locked, before the cluster is reached. @throws BackupError */
 export async function startBackup(options: BackupOptions): Promise<RunningBackup> {
@@ -190,7 +190,9 @@ class Backup implements RunningBackup {
   #failed(task: Task, error: unknown): number {
     const failures = this.#tasks[task];
     const hadRights = failures.hasWorked || this.#hasSeenAuthDisabled || task === "auth";
-    const lacksRights = !hadRights && AUTH_CODES.some((code) => hasCode(error, code));
+    // A token can expire in an outage. The next snapshot may be the first of this run, hours after its start.
+    const cannotLogIn = !this.#tasks.changes.hasWorked && LOGIN_CODES.some((code) => hasCode(error, code));
+    const lacksRights = !hadRights && (cannotLogIn || hasCode(error, "PermissionDenied"));
     if (lacksRights || error instanceof BackupError || error instanceof InvariantViolation) throw error;
     const { retryMs, shouldReport } = failures.failed(error, now().monotonicMs);
     if (shouldReport) this.#report(`Warning: cannot ${ACTIONS[task]}, and will keep trying: ${messageOf(error)}`);

@@ -6,9 +6,10 @@ import { urlOf } from "@quorate/harness";
 import { listenOnLoopback } from "@quorate/testkit";
 
 /** `stall` and `cut` let the first message of the response pass, and then drop the rest or end the stream. */
-export type Fault = "stall" | "cut" | "refuse" | { readonly delayMs: number };
+export type Fault = "stall" | "cut" | "refuse" | "expire" | { readonly delayMs: number };
 
 const UNIMPLEMENTED = { ":status": 200, "content-type": "application/grpc", "grpc-status": 12, "grpc-message": "no" };
+const TOKEN_EXPIRED = { ...UNIMPLEMENTED, "grpc-status": 16, "grpc-message": "etcdserver: invalid auth token" };
 
 /** A client of the member at `port`. `faults` is by the name of a method, and is read at the start of each call. */
 export async function relayedClient(t: TestContext, port: number, faults: Map<string, Fault>): Promise<Client> {
@@ -32,6 +33,7 @@ export async function relayedClient(t: TestContext, port: number, faults: Map<st
     const fault = faults.get(headers[":path"]!.split("/").at(-1)!);
     near.on("error", () => {});
     if (fault === "refuse") near.respond(UNIMPLEMENTED, { endStream: true });
+    else if (fault === "expire") near.respond(TOKEN_EXPIRED, { endStream: true });
     else if (typeof fault === "object") setTimeout(forward, fault.delayMs, near, headers, fault);
     else forward(near, headers, fault);
   });

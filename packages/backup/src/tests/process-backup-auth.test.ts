@@ -8,6 +8,7 @@ import { LabCluster } from "@quorate/harness";
 import { until, waitUntil } from "@quorate/testkit";
 import { authOfSnapshot } from "../folder/node-snapshot-file.ts";
 import { readCatalog } from "../index.ts";
+import { type Fault, relayedClient } from "../testing/node-method-relay.ts";
 import { clientOf, FLAGS, runBackup, SERVERS } from "../testing/node-running.ts";
 
 /** Waits until a restore of the newest revision gives the cluster's auth state. */
@@ -20,6 +21,19 @@ async function hasAuthOf(admin: Client, dir: string): Promise<void> {
 }
 
 describe("backup/process-backup-auth", { concurrency: true }, () => {
+  it("keeps trying if its token has expired at the first snapshot of a run", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: FLAGS });
+    // Without the auth status it cannot know that auth is disabled.
+    const faults = new Map<string, Fault>().set("AuthStatus", "refuse").set("Snapshot", "expire");
+    const { backup, reports } = await runBackup(
+      t,
+      await relayedClient(t, cluster.members[0]!.place.clientPort, faults),
+    );
+    await Promise.race([backup.done, reports(/cannot take a snapshot, and will keep trying: .*invalid auth token/)]);
+    faults.clear();
+    await backup.saved(1);
+  });
+
   for (const { name, lab, skip } of SERVERS) {
     const start = async (t: TestContext): Promise<{ admin: Client; anonymous: Client }> => {
       const flags = [...FLAGS, "--bcrypt-cost=4"];
