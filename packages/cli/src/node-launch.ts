@@ -4,15 +4,23 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { dispatch } from "./dispatch.ts";
 import { runCached } from "./node-cached-program.ts";
+import { findChangedInput } from "./node-exact-input.ts";
 import { nameProcess } from "./node-process-name.ts";
 import { relaunchWith } from "./node-relaunch.ts";
 
 /** These do not connect. */
 const LOCAL = /^(--help|-h|help|version|completion|dev)$/;
+const EXIT_USAGE = 2;
 
 /** `nodeFlags` gives the flags that any program but a client command should run with. */
 export function launch(nodeFlags?: () => readonly string[]): void {
   const { program, words } = dispatch(process.argv.slice(2));
+  const problem = findChangedInput(program === "server" ? "ETCD_" : "ETCDCTL_");
+  if (problem !== undefined) {
+    process.stderr.write(`Error: ${problem}\n`);
+    process.exitCode = EXIT_USAGE;
+    return;
+  }
   const main = join(import.meta.dirname, `${program}-main`);
   // A client command names its process itself, without passwords.
   if (program !== "ctl") {
