@@ -7,7 +7,8 @@ import type { Output } from "../output.ts";
 import { duration, option, seconds, toggle } from "../values.ts";
 import { entryJson, printPair } from "./entries.ts";
 import { holdUntilInterrupted, lost } from "./hold.ts";
-import { runProgram } from "./node-program.ts";
+import { runLocked } from "./node-locked-program.ts";
+import { stopAbandoned } from "./node-watchdog.ts";
 
 /** A lock's signal fires a tenth of the TTL before it can expire. The program gets half of that to stop. */
 const GRACE_MS_PER_SECOND = 50;
@@ -18,16 +19,22 @@ export const lock: Command = command({
   name: "lock",
   summary: "hold a lock",
   about:
-    "Waits for a lock, runs the program, and exits with its code. If the lock is lost, the program is stopped and " +
-    "the exit code is 6. ETCD_LOCK_REV holds a fencing token. Without a program, holds the lock until Ctrl-C.",
+    "Waits for a lock, holds it until the program and its descendants have exited, and exits with the program's " +
+    "code. If the lock is lost, they are stopped and the exit code is 6. " +
+    "ETCD_LOCK_REV holds a fencing token. Without a program, holds the lock until Ctrl-C.",
   args: "<name> [program...]",
   flags: {
     ttl: TTL,
     wait: option("DURATION", "exit 1 if it is not free within this time", duration),
     try: toggle("exit 1 if it is not free now"),
+    stopAbandoned: toggle("used by the watchdog", { isHidden: true }),
   },
   examples: ["quorate lock nightly -- ./backup.sh --full"],
   async run(context, [name = "", ...program], flags) {
+    if (flags.stopAbandoned) {
+      await stopAbandoned(name);
+      return 0;
+    }
     const { out } = context;
     const db = await context.connect({ follow: true });
     const signal = context.interruption();
@@ -45,9 +52,12 @@ export const lock: Command = command({
       return 0;
     }
     if (held.signal.aborted) throw lost("lock", held.signal);
-    const exitCode = await runProgram(program, {
+    signal.throwIfAborted();
+    const exitCode = await runLocked(program, {
       env: { ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(token) },
-      stop: { signal: held.signal, graceMs: ttl * GRACE_MS_PER_SECOND },
+      loss: held.signal,
+      graceMs: ttl * GRACE_MS_PER_SECOND,
+      onWaiting: (pids) => out.note(`The lock is held until the program's other processes exit: ${pids.join(", ")}`),
     });
     if (held.signal.aborted) throw lost("lock", held.signal);
     return exitCode;

@@ -1,0 +1,104 @@
+/** The system's processes: listing, adopting, signalling and stopping them. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type ProcessRow, PS_COLUMNS, parseProcStat, parsePs } from "./process-tree.ts";
+
+/** Every descendant of a program inherits it, unless its environment is replaced. One id for each enclosing lock. */
+export const MARK_VARIABLE = "QUORATE_LOCK_IDS";
+/** Those that end a process by default, can be caught, and do not report a fault of this process. */
+export const TERMINATING_SIGNALS: readonly NodeJS.Signals[] =
+  process.platform === "win32"
+    ? ["SIGINT", "SIGBREAK", "SIGHUP"]
+    : [
+        ...(["SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM", "SIGUSR1", "SIGUSR2", "SIGALRM", "SIGVTALRM"] as const),
+        ...(["SIGABRT", "SIGXCPU"] as const),
+        ...(process.platform === "linux" ? (["SIGIO", "SIGPWR", "SIGSTKFLT"] as const) : []),
+      ];
+
+const POLL_MS = 20;
+/** A process of another user, or one that waits for a device, survives SIGKILL. */
+const KILL_ROUNDS = 50;
+const PR_SET_CHILD_SUBREAPER = 36;
+const WNOHANG = 1;
+
+type NativeFunction = (...args: (number | null)[]) => number;
+type Koffi = { readonly load: (name: string) => { readonly func: (prototype: string) => NativeFunction } };
+
+/** All processes, or one. Empty on Windows. */
+export function listProcesses(only?: number): ProcessRow[] {
+  if (process.platform === "win32") return [];
+  if (process.platform !== "linux") {
+    const columns = PS_COLUMNS.flatMap((column) => ["-o", `${column}=`]);
+    return parsePs(outputOf("ps", [only === undefined ? "-A" : `-p${only}`, ...columns]));
+  }
+  const names = only === undefined ? orElse(() => readdirSync("/proc"), []) : [String(only)];
+  return names
+    .filter((name) => /^\d+$/.test(name))
+    .flatMap((pid) => orElse(() => [parseProcStat(readFileSync(`/proc/${pid}/stat`, "latin1"))], []));
+}
+
+/** Whether the process has `mark` in its `MARK_VARIABLE`. Only Linux tells. */
+export function isMarked(pid: number, mark: string): boolean {
+  return process.platform === "linux" && orElse(() => readFileSync(`/proc/${pid}/environ`).includes(mark), false);
+}
+
+/**
+ * Makes this process the parent of its orphaned descendants. Returns the function that reaps one, or undefined without
+ * Linux, glibc or the optional package `koffi`.
+ */
+export function adoptOrphans(): ((pid: number) => void) | undefined {
+  if (process.platform !== "linux") return undefined;
+  return orElse(() => {
+    const require = process.getBuiltinModule("node:module").createRequire(join(import.meta.dirname, "/"));
+    const libc = (require("koffi") as Koffi).load("libc.so.6");
+    const [prctl, waitpid] = [
+      libc.func("int prctl(int, long, long, long, long)"),
+      libc.func("int waitpid(int, void *, int)"),
+    ];
+    return prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) === 0
+      ? (pid: number) => void waitpid(pid, null, WNOHANG)
+      : undefined;
+  }, undefined);
+}
+
+export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
+  // It may have exited, or belong to another user.
+  for (const pid of pids) orElse(() => process.kill(pid, signal), false);
+}
+
+/** Sends SIGTERM, and SIGKILL after `graceMs` until no process is left. Windows has no gentle way. */
+export async function stopAll(running: () => readonly number[], graceMs: number): Promise<void> {
+  if (process.platform === "win32") for (const pid of running()) outputOf("taskkill", ["/pid", `${pid}`, "/t", "/f"]);
+  const killAtMs = performance.now() + graceMs;
+  signalAll(running(), "SIGTERM");
+  while (performance.now() < killAtMs && running().length > 0)
+    await pause(Math.min(POLL_MS, killAtMs - performance.now()));
+  // A process may fork between the listing and the signal.
+  for (let round = 0, left = running(); round < KILL_ROUNDS && left.length > 0; round++, left = running()) {
+    signalAll(left, "SIGKILL");
+    await pause(POLL_MS);
+  }
+}
+
+/** Lists again if it finds none: a listing misses a process that is forked meanwhile by one that then exits. */
+export function confirmed<T>(list: () => T[]): T[] {
+  const first = list();
+  return first.length > 0 ? first : list();
+}
+
+export function pause(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, Math.max(0, ms)));
+}
+
+function outputOf(program: string, args: readonly string[]): string {
+  const { spawnSync } = process.getBuiltinModule("node:child_process");
+  return spawnSync(program, args, { encoding: "utf8", env: { ...process.env, LC_ALL: "C" } }).stdout ?? "";
+}
+
+function orElse<T>(read: () => T, fallback: T): T {
+  try {
+    return read();
+  } catch {
+    return fallback;
+  }
+}
