@@ -63,8 +63,6 @@ export const restore: Command = command({
     const [misplaced] = givenOf({ ...MEMBER_FLAGS, ...HISTORY_FLAGS }, values).filter((key) => key !== "skipHashCheck");
     if (misplaced !== undefined) throw usageError(`--${flagName(misplaced)} does not go with --prefix`);
     if (flags.deleteNew && flags.onlyMissing) throw usageError("give only one of --delete-new and --only-missing");
-    // Node has replaced the bytes already, so the prefix would match other keys.
-    if (prefix.includes("\ufffd")) throw usageError("--prefix is not UTF-8: give a shorter prefix");
     const source = await Source.open(dir, flags, "keys", context.out);
     const skipHashCheck = values["skipHashCheck"] === true;
     return restorePrefix(context, source, { ...flags, prefix, unknownTtl, skipHashCheck });

@@ -43,9 +43,6 @@ export const put: Command = command({
     if (Number(ttl !== undefined) + Number(Boolean(lease)) + Number(ignoreLease) > 1)
       throw usageError("give only one of --ttl, --lease and --ignore-lease");
     if (ignoreValue && given !== undefined) throw usageError("--ignore-value does not go with a value");
-    // Node has replaced the bytes already, so storing the argument would lose them.
-    if (args.some((arg) => arg.includes("\ufffd")))
-      throw usageError("an argument is not UTF-8: give a binary value on standard input, and a binary key to `load`");
     const db = await context.connect();
     const value = given ?? (ignoreValue ? "" : await readValue(context));
     const result = await db.put(key, value, { ...putOptionsOf(flags), ttl });
@@ -100,6 +97,8 @@ async function readValue(context: Context): Promise<Uint8Array> {
     if (size > MAX_INPUT_BYTES) throw usageError("standard input is longer than 128 MiB");
     chunks.push(chunk);
   }
+  // As in `put KEY $UNSET` in a script.
+  if (size === 0) throw usageError('there is no value, and standard input is empty; for an empty value, give ""');
   return concatBytes(chunks);
 }
 
