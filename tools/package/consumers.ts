@@ -42,7 +42,7 @@ export async function main(): Promise<unknown[]> {
   const others: Client[] = [await connectWithFetch(), (await startMember()).client()];
   // @ts-expect-error: it is internal.
   db.call;
-  return [(await db.get("key"))?.text(), others, ClientError, RawNode, startReplica];
+  return [new Response((await db.get("key"))?.value), others, ClientError, RawNode, startReplica];
 }`;
 
 /** `folder` receives the projects. */

@@ -21,7 +21,12 @@ export async function httpGet(
   { tls = {}, timeoutMs }: { readonly tls: ConnectionOptions | undefined; readonly timeoutMs: number },
 ): Promise<HttpReply | undefined> {
   const address = socket === undefined ? { host, port, lookup } : { socketPath: socket };
-  const options = { ...address, path, agent: false, signal: AbortSignal.timeout(Math.ceil(timeoutMs)) };
+  const options = {
+    ...address,
+    path,
+    agent: false,
+    signal: AbortSignal.timeout(Math.min(Math.ceil(timeoutMs), 2 ** 31 - 1)),
+  };
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const request = secure

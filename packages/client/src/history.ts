@@ -2,6 +2,7 @@
 import type { KeyRange } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
 import type { Entry, WatchEvent } from "./entry.ts";
+import { realHost } from "./host.ts";
 import type { Keyspace } from "./keyspace.ts";
 
 export type HistoryRequest = {
@@ -45,16 +46,16 @@ async function readEvents(db: Keyspace, request: HistoryRequest): Promise<boolea
   const { range, from, to, timeoutMs, signal, onEvents } = request;
   if (from > to) return true;
   const watch = db.watch({ ...range, fromRevision: from, progressIntervalMs: PROGRESS_INTERVAL_MS, signal });
-  let timer = setTimeout(() => watch.close(), timeoutMs);
+  let cancelTimer = realHost.after(timeoutMs, () => watch.close());
   try {
     for await (const { events, revision } of watch.batches()) {
-      clearTimeout(timer);
+      cancelTimer();
       await onEvents(events.filter(({ modRevision }) => modRevision <= to));
       if (revision >= to) return true;
-      timer = setTimeout(() => watch.close(), timeoutMs);
+      cancelTimer = realHost.after(timeoutMs, () => watch.close());
     }
     return false;
   } finally {
-    clearTimeout(timer);
+    cancelTimer();
   }
 }

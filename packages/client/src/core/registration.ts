@@ -35,8 +35,8 @@ export class KeptKey {
   readonly #request: RegisterRequest;
   readonly #onStatus: OnStatus;
   #session: LeaseSession | undefined;
-  /** The history in which the key was last checked. */
-  #history: History | undefined;
+  /** The last check of the key. */
+  #checked: { readonly lease: bigint; readonly history: History; readonly isOwn: boolean } | undefined;
   #isOwn = false;
   #cancel: Cancel = ignore;
 
@@ -90,7 +90,7 @@ export class KeptKey {
     }
   }
 
-  /** Puts the key if it is missing or has no lease, or if the history is a new one. Returns the revision. */
+  /** Puts the key unless it has a lease already. Returns the revision. */
   *#store(): Task<number> {
     const { key, value } = this.#request;
     const session = yield* this.#liveSession();
@@ -98,13 +98,14 @@ export class KeptKey {
     const put = putOp({ key, value, lease: session.id });
     const targetUnion = { kind: "lease", value: 0n } as const;
     const isFree = newCompare({ key, target: CompareTarget.LEASE, result: CompareResult.EQUAL, targetUnion });
-    const takesOver = history !== this.#history;
+    // A restore can bring back the key of an earlier process. Without a history ID, it shows only as a lost lease.
+    const takesOver = history !== this.#checked?.history || (this.#checked.isOwn && session.id !== this.#checked.lease);
     const txn = { compare: [isFree], success: [put], failure: [takesOver ? put : rangeOp({ key })] };
     const result = yield* attempt(this.#rpc.call(KVService.txn, txn, IDEMPOTENT));
     if (result.error?.reason === "LeaseNotFound") session.stop(result.error);
     if (result.error !== undefined) throw underlying(result.error);
-    this.#history = history;
     const isOwn = takesOver || result.value.succeeded || firstKey(result.value, 0)?.lease === session.id;
+    this.#checked = { lease: session.id, history, isOwn };
     this.#report(isOwn ? undefined : new ClientError("AlreadyExists", "the key was put with another lease"));
     return result.value.header?.revision ?? 0;
   }

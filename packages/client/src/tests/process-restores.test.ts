@@ -52,6 +52,9 @@ function later<T>(work: Promise<T>): Promise<T> {
 async function beforeBackup(db: Client) {
   for (const key of ["a", "b", "c"]) await db.put(`view/${key}`, "saved");
   await db.put("counter", "saved");
+  // Its lease is in the backup, but the process that it stands for is gone.
+  await db.put("replaced", "earlier process", LONG);
+  await db.queue("queue").push("saved");
   const kept = await db.lock("kept", LONG);
   const first = await db.lock("passed", LONG);
   const second = db.lock("passed", LONG);
@@ -82,8 +85,11 @@ async function afterBackup(db: Client, { first, second }: Awaited<ReturnType<typ
   const range = { range: { key: "counter" }, from: 1, to: revision + 1_000, timeoutMs: PATIENT_MS };
   const history = later(readHistory(db, { ...range, onCompacted: async () => {}, onEvents }));
   await waitUntil("the past changes arrive", PATIENT_MS, () => hasBegun || undefined);
+  await Promise.all(["registered", "replaced"].map((key) => db.register(key, "here", LONG)));
+  await (await db.queue("queue").take(LONG)).ack();
+  const consumer = later(db.queue("queue").take(LONG));
   const [session, view] = [await db.session(LONG), await db.view({ prefix: "view/" })];
-  return { ...locks, waiter, leaders, list, watch, history, session, view };
+  return { ...locks, waiter, leaders, list, watch, history, consumer, session, view };
 }
 
 for (const { name, program, skip = false, copiesFiles = false, via } of SETTINGS) {
@@ -161,6 +167,15 @@ for (const { name, program, skip = false, copiesFiles = false, via } of SETTINGS
       const { key } = await old.waiter;
       assert.ok(await db.get(key));
       for await (const leader of old.leaders) if (leader?.key === key) break;
+    });
+
+    it("puts registered keys again, also over the value of an earlier process", async () => {
+      for (const key of ["registered", "replaced"])
+        await cluster.member.wait(`${key} is back`, async () => (await db.get(key))?.text() === "here" || undefined);
+    });
+
+    it("gives a waiting consumer a job that is back in the queue", async () => {
+      assert.equal((await old.consumer).text(), "saved");
     });
 
     it("ends a session whose lease is gone", async () => {
