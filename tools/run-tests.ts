@@ -14,25 +14,35 @@
  */
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join, relative, sep } from "node:path";
+import { basename, join, relative, sep } from "node:path";
 import { run } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
+import { hideExtraCas } from "./extra-cas.ts";
 import { dependsOnNodeVersion } from "./node-version.ts";
 import { Patience } from "./patience.ts";
 import { toSourceLines } from "./source-lines.ts";
+import { CONCURRENCY, type Priority, runInLanes } from "./test-lanes.ts";
 import { TestReport } from "./test-report.ts";
 import { IN_PRODUCT } from "./tidy/layers.ts";
 import { ROOT, readSources } from "./tidy/repository.ts";
 
 /** A test file may take this long before it counts as hung, on a machine without other work. */
 const FILE_TIMEOUT_MS = 180_000;
-/** Processes that the tests of pure code share: enough for each to finish well within that time on a slow machine. */
-const SHARED_PROCESSES = 12;
-/** Files that run at once on two cores. Those that start processes wait half of the time, mostly for elections. */
-const CONCURRENCY = 3;
+/** A process with this niceness gets a tenth of the time that a normal one gets, on a busy processor. */
+const LOW = { niceness: 10, timeoutMs: 10 * FILE_TIMEOUT_MS } as const;
+/** Processes that each kind of pure tests shares: enough for each to finish well within that time on a slow machine. */
+const SHARED_PROCESSES = 8;
 /** Tests that use files, sockets or processes say so in their name, as the code does. */
 const TOUCHES_NODE = /\/(node-|process-)[^/]*$|-main\.test\.js$/;
+/** Tests that have no deadline and read no clock. */
+const ONLY_COMPUTES = [
+  /\/packages\/(proto|raft|mvcc|machine|member|control|sim|testkit)\/dist\/(.+\/)?(?!node-|process-)[^/]+$/,
+  /\/packages\/storage\/dist\/wal\/(?!node-|process-)[^/]+$/,
+  /\/node-sim-(seeds|regressions)\.test\.js$/,
+];
+/** Slow files go first, so that none is left running alone at the end. */
+const IS_SLOW = /\/(process-|node-sim-|package\/node-)[^/]*$/;
 /** In the code of a file that tries many random inputs, or starts a process. */
 const IS_COSTLY = /\b(withSeed|drawSeed|fuzz|startEtcd)\(|"(fast-check|node:child_process)"/;
 
@@ -50,17 +60,23 @@ const { values, positionals } = parseArgs({
 if (values.seed !== undefined) process.env["SEED"] = values.seed;
 if (values.fuzz !== undefined) process.env["FUZZ_CASES"] = values.fuzz;
 if (values.rewrite === true) process.env["REWRITE"] = "1";
+hideExtraCas(process.env);
 
 const sources = values["node-dependent"] === true ? readSources() : undefined;
 const wanted = compiledTests().filter((path) => isWanted(path.slice(ROOT.length)));
-const pure = wanted.filter((path) => !TOUCHES_NODE.test(path));
+// The unit tests are too few for a lane of low priority.
+const computing = values.unit === true ? [] : wanted.filter((path) => ONLY_COMPUTES.some((kind) => kind.test(path)));
+const others = wanted.filter((path) => !computing.includes(path));
 /** Below `dist`, where a .js file is a module. */
 const sharedFolder = mkdtempSync(join(import.meta.dirname, "shared-"));
-const files = [...shareProcesses(pure), ...wanted.filter((path) => !pure.includes(path))];
+const files = {
+  // The simulator's are the longest.
+  computing: [...computing.filter(needsOwnProcess), ...shareProcesses("computing", computing)],
+  others: [...shareProcesses("pure", others), ...others.filter(needsOwnProcess)],
+};
 
 const report = new TestReport(sourceName, (line) => process.stdout.write(`${toSourceLines(line)}\n`));
-const waiting = files.values();
-await Promise.all(Array.from({ length: CONCURRENCY }, runWaiting));
+await runInLanes(files, runFile);
 rmSync(sharedFolder, { recursive: true });
 process.exitCode = report.finish() ? 0 : 1;
 
@@ -72,23 +88,23 @@ function isWanted(path: string): boolean {
 
 /** A file of the product that shares a process, and neither draws random inputs nor starts another process. */
 function isUnitTest(path: string): boolean {
-  if (!IN_PRODUCT.test(path.slice(1)) || TOUCHES_NODE.test(path)) return false;
+  if (!IN_PRODUCT.test(path.slice(1)) || needsOwnProcess(path)) return false;
   return !IS_COSTLY.test(readFileSync(join(ROOT, path), "utf8"));
 }
 
-async function runWaiting(): Promise<void> {
-  for (const file of waiting) await runFile(file);
+function needsOwnProcess(path: string): boolean {
+  return TOUCHES_NODE.test(path);
 }
 
-async function runFile(file: string): Promise<void> {
-  const patience = new Patience(FILE_TIMEOUT_MS);
+async function runFile(file: string, priority: Priority): Promise<void> {
+  const patience = new Patience(priority === "low" ? LOW.timeoutMs : FILE_TIMEOUT_MS);
   const stream = run({
-    files: [file],
+    files: [priority === "low" ? atLowPriority(file) : file],
     signal: patience.signal,
     ...(values.name === undefined ? {} : { testNamePatterns: [values.name] }),
   });
   // Node names the file that calls `describe`, which may be a helper.
-  const own = TOUCHES_NODE.test(file) ? { file } : {};
+  const own = needsOwnProcess(file) ? { file } : {};
   stream.on("test:pass", (event) => report.passed({ ...event, ...own }));
   stream.on("test:fail", (event) => report.failed({ ...event, ...own }));
   stream.on("test:stdout", (event) => report.printed(event.message));
@@ -98,15 +114,28 @@ async function runFile(file: string): Promise<void> {
   patience.stop();
 }
 
-/** Writes the files that import the tests which share a process, distributed round-robin, and returns their paths. */
-function shareProcesses(tests: readonly string[]): string[] {
+/** Writes a file that lowers the priority of its process and then imports `file`, and returns its path. */
+function atLowPriority(file: string): string {
+  const path = join(sharedFolder, `low-${basename(file)}`);
+  const lines = [
+    'import { getPriority, setPriority } from "node:os";',
+    `setPriority(Math.max(getPriority(), ${LOW.niceness}));`,
+    `await import(${JSON.stringify(pathToFileURL(file).href)});`,
+  ];
+  writeFileSync(path, lines.join("\n"));
+  return path;
+}
+
+/** Writes the files that import the tests which can share a process, distributed round-robin, and returns their paths. */
+function shareProcesses(name: string, all: readonly string[]): string[] {
+  const tests = all.filter((path) => !needsOwnProcess(path));
   // Each process loads and compiles the product again, which would be a large part of the unit tests' time.
   const count = values.unit === true ? CONCURRENCY : SHARED_PROCESSES;
   const shares = Array.from({ length: count }, (_, share) => tests.filter((_, i) => i % count === share));
   return shares
     .filter((share) => share.length > 0)
     .map((share, i) => {
-      const path = join(sharedFolder, `pure-${i}.js`);
+      const path = join(sharedFolder, `${name}-${i}.js`);
       writeFileSync(path, share.map((test) => `import ${JSON.stringify(pathToFileURL(test).href)};\n`).join(""));
       return path;
     });
@@ -121,13 +150,7 @@ function compiledTests(): string[] {
       .map((name) => join(folder, name).replaceAll(sep, "/"))
       .filter((path) => path.endsWith(".test.js") && existsSync(sourceOf(path))),
   );
-  return found.sort((a, b) => weightOf(b) - weightOf(a) || (a < b ? -1 : 1));
-}
-
-/** Slow files go first, so that none is left running alone at the end. */
-function weightOf(path: string): number {
-  if (path.includes("/process-") || path.includes("/node-sim-")) return 2;
-  return TOUCHES_NODE.test(path) ? 1 : 0;
+  return found.sort((a, b) => Number(IS_SLOW.test(b)) - Number(IS_SLOW.test(a)) || (a < b ? -1 : 1));
 }
 
 /** The source of a test event's file, which some versions of Node report as a URL. */

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { get, initialCluster, LabMember, newPlace, put, urlOf } from "@quorate/harness";
 import { decodeUtf8, KVService } from "@quorate/proto";
+import { withExtraCas } from "../extra-cas.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const COMPILER = join(ROOT, "node_modules/typescript/bin/tsc");
@@ -23,7 +24,7 @@ export function npm({ node, npm: program }: Toolchain, args: readonly string[], 
   return execFileSync(command, [...first, ...args], {
     cwd,
     encoding: "utf8",
-    env: environment(node),
+    env: withExtraCas(environment(node)),
     stdio: ["ignore", "pipe", "pipe"],
     maxBuffer: 2 ** 26,
   });

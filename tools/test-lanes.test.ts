@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { CONCURRENCY, MIN_WAITING_FOR_LOW, runInLanes } from "./test-lanes.ts";
+
+const named = (name: string, length: number): string[] => Array.from({ length }, (_, i) => `${name}-${i}`);
+
+async function runAll(computing: readonly string[], others: readonly string[]) {
+  const started = { normal: [] as string[], low: [] as string[] };
+  const running = { normal: 0, low: 0 };
+  const most = { normal: 0, low: 0 };
+  await runInLanes({ computing, others }, async (file, priority) => {
+    started[priority].push(file);
+    most[priority] = Math.max(most[priority], ++running[priority]);
+    await nextTurn();
+    running[priority]--;
+  });
+  assert.deepEqual(running, { normal: 0, low: 0 });
+  return { ...started, most };
+}
+
+describe("tools/test-lanes", () => {
+  it("runs every file once, and only computing ones at a low priority, one at a time", async () => {
+    const [computing, others] = [named("computing", 20), named("other", 2 * MIN_WAITING_FOR_LOW)];
+    const { normal, low, most } = await runAll(computing, others);
+    assert.deepEqual(most, { normal: CONCURRENCY, low: 1 });
+    assert.deepEqual(low, computing.slice(0, low.length));
+    assert.deepEqual(normal, [...others, ...computing.slice(low.length)]);
+    assert.ok(low.length < computing.length, "some are left for the end");
+  });
+
+  it("gives no file of a short run a low priority", async () => {
+    const { normal, low } = await runAll(named("computing", 50), named("other", MIN_WAITING_FOR_LOW));
+    assert.deepEqual([normal.length, low], [50 + MIN_WAITING_FOR_LOW, []]);
+  });
+});
