@@ -8,7 +8,6 @@ import { join } from "node:path";
 import { messageOf } from "@quorate/base";
 import { MaintenanceService, newStatusRequest, type StatusResponse } from "@quorate/proto";
 import type { RunningServer, ServerEnd } from "@quorate/server";
-import { createLogger } from "@quorate/telemetry";
 import { type Exit, freePort, type Spawned, spawnLogged, waitUntil } from "@quorate/testkit";
 import { LabClient } from "./lab-client.ts";
 
@@ -241,6 +240,7 @@ function endOf(running: Running): Promise<Exit | ServerEnd> {
 async function startInside(flags: readonly string[], lines: string[]): Promise<RunningServer> {
   // Imported late: a test that only spawns members does not load the server's modules.
   const { createConfigHost, readConfig, startServer } = await import("@quorate/server");
+  const { createLogger } = await import("@quorate/telemetry");
   const reading = readConfig(flags, {}, createConfigHost("0.0.0"));
   if (reading.kind !== "run") throw new Error(reading.kind === "refuse" ? reading.message : reading.text);
   const sink = { write: (line: string): void => void lines.push(line) };
