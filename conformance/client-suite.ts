@@ -13,8 +13,8 @@ export async function prepareClientSuite(): Promise<string | undefined> {
   return newest.kind === "found" ? undefined : newest.reason;
 }
 
-export async function testClientSuite({ reference, seed }: Part): Promise<PartResult> {
-  const newest = findOrBuildEtcd("3.7");
+export async function testClientSuite({ reference, seed, isQuick }: Part): Promise<PartResult> {
+  const newest = isQuick ? ({ kind: "missing", reason: "--quick" } as const) : findOrBuildEtcd("3.7");
   const servers =
     newest.kind === "found" ? { CLIENT_SUITE: "3.5,3.7", QUORATE_ETCD_37: newest.binary } : { CLIENT_SUITE: "3.5" };
   const env = { ...process.env, ...servers, QUORATE_ETCD: reference.etcd, SEED: String(seed) };

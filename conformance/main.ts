@@ -1,7 +1,7 @@
 /**
- * `npm run test:clients [-- PART] [--seed N] [--reference ETCD] [--subject BIN] [--bite] [--slow]`: compares a server
- * with etcd through third-party clients. Prints a line per part and a summary; exits with 1 on any difference that is
- * not permitted. With `--prepare` it only downloads and builds what the parts need.
+ * `npm run test:clients [-- PART] [--seed N] [--reference ETCD] [--subject BIN] [--bite] [--quick | --slow]`: compares
+ * a server with etcd through third-party clients. Prints a line per part and a summary; exits with 1 on any difference
+ * that is not permitted. With `--prepare` it only downloads and builds what the parts need.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -25,6 +25,7 @@ const { values, positionals } = parseArgs({
     reference: { type: "string" },
     subject: { type: "string" },
     bite: { type: "boolean", default: false },
+    quick: { type: "boolean", default: false },
     slow: { type: "boolean", default: false },
     prepare: { type: "boolean", default: false },
   },
@@ -57,7 +58,8 @@ async function testAll(entries: readonly Entry[]): Promise<boolean> {
       { label: "reference", binary: reference.etcd },
       { label: "subject", binary: subject },
     ] as const;
-    if (!(await testPart(entry, { recipes, reference, seed, isPatient: values.slow, falsifier }))) isRight = false;
+    const part = { recipes, reference, seed, isPatient: values.slow, isQuick: values.quick, falsifier };
+    if (!(await testPart(entry, part))) isRight = false;
   });
   say(isRight ? "all equal" : "NOT EQUAL");
   return isRight;
@@ -69,7 +71,8 @@ async function testPart({ name, test }: Entry, part: Part): Promise<boolean> {
   if (skipped !== undefined) say(`${name.padEnd(14)} SKIPPED: ${skipped}`);
   if (skipped !== undefined) return true;
   for (const [i, { short, whole }] of failures.entries()) say(i < MAX_SHOWN_WHOLE ? `\n${whole}` : short);
-  if (failures.length > 0) say(`\nrun again: npm run test:clients -- ${name} --seed ${part.seed}`);
+  const again = `npm run test:clients -- ${name} --seed ${part.seed}${part.isQuick ? " --quick" : ""}`;
+  if (failures.length > 0) say(`\nrun again: ${again}`);
   const evaluation = failures.length === 0 ? "equal" : `${failures.length} differ`;
   const { count: falsified = 0, missed = [] } = part.falsifier ?? {};
   for (const miss of missed) say(`missed: ${miss}`);
@@ -93,7 +96,8 @@ function say(line: string): void {
 for (const name of Object.keys(process.env)) if (/^ETCD(CTL|UTL)?_/.test(name)) delete process.env[name];
 cleanUpAtExit();
 try {
-  const entries = partsNamed(positionals);
+  if (values.quick && values.slow) throw new Error("--quick and --slow exclude each other");
+  const entries = partsNamed(positionals, values.quick);
   if (values.prepare) await prepareAll(entries);
   else process.exitCode = (await testAll(entries)) ? 0 : 1;
 } catch (error) {

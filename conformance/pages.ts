@@ -15,9 +15,10 @@ const TOOLS: Readonly<Record<string, readonly string[]>> = {
 /** They download and compile for minutes. */
 const SLOW_TOOLS = ["mvn", "cargo", "protoc"];
 
-export async function testPages({ reference, isPatient }: Part): Promise<PartResult> {
+export async function testPages({ reference, isPatient, isQuick }: Part): Promise<PartResult> {
   const cwd = makeFolder(tmpdir());
-  const ready = Object.keys(TOOLS).filter((tool) => spawnSync(tool, TOOLS[tool], { cwd }).status === 0);
+  const wanted = isQuick ? [] : Object.keys(TOOLS);
+  const ready = wanted.filter((tool) => spawnSync(tool, TOOLS[tool], { cwd }).status === 0);
   const tools = isPatient ? [...ready, ...SLOW_TOOLS] : ready;
   let count = 0;
   const failures: { short: string; whole: string }[] = [];
@@ -28,7 +29,9 @@ export async function testPages({ reference, isPatient }: Part): Promise<PartRes
     leftOut.push(...run.leftOut);
     if (run.failure !== undefined) failures.push({ short: `${relative(ROOT, page)} fails`, whole: run.failure });
   }
-  const migration = await testMigration({ reference });
+  // `npm test` fetches the reference for this page, but not for the others.
+  const migration = isQuick ? { count: 0, failures: [], note: "" } : await testMigration({ reference });
+  if (isQuick) leftOut.push("docs/migrate.md");
   const missing = leftOut.length === 0 ? "" : `; left out: ${leftOut.join(", ")}`;
   return {
     count: count + migration.count,

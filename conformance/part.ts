@@ -10,6 +10,8 @@ export type Part = {
   readonly seed: number;
   /** Whether to also run what takes minutes. */
   readonly isPatient: boolean;
+  /** Whether to leave out what needs Go, Python or etcd 3.7, and what `npm test` runs too. */
+  readonly isQuick: boolean;
   /** Falsifies the subject's responses; only with `--bite`. */
   readonly falsifier: Falsifier | undefined;
 };

@@ -34,6 +34,16 @@ describe("conformance/parts", () => {
     assert.deepEqual(ended, ["patroni"]);
   });
 
+  it("leaves out the parts in other languages if it is to be quick, unless they are named", () => {
+    const quick = partsNamed([], true);
+    const leftOut = partsNamed([]).filter((entry) => !quick.includes(entry));
+    assert.deepEqual(
+      leftOut.map(({ name }) => name),
+      ["clientv3", "python", "patroni", "kubernetes", "jetcd"],
+    );
+    assert.equal(partsNamed(["python"], true)[0]?.name, "python");
+  });
+
   it("refuses an unknown name", () => {
     assert.throws(() => partsNamed(["etcd3", "nope"]), /the parts are etcdctl, /);
   });

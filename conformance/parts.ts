@@ -48,9 +48,12 @@ const PARTS: readonly Entry[] = [
   { name: "client", lane: "suite", test: testClientSuite, prepare: prepareClientSuite },
 ];
 
-/** All parts for an empty list. @throws Error for an unknown name. */
-export function partsNamed(names: readonly string[]): readonly Entry[] {
-  if (names.length === 0) return PARTS;
+/** These need only Node and the reference. */
+const QUICK_PARTS = ["etcdctl", "differential", "etcd3", "grpc-js", "grpc-js-many", "manual", "client"];
+
+/** All parts, or all quick ones, for an empty list. @throws Error for an unknown name. */
+export function partsNamed(names: readonly string[], isQuick: boolean = false): readonly Entry[] {
+  if (names.length === 0) return isQuick ? partsNamed(QUICK_PARTS) : PARTS;
   return names.map((wanted) => {
     const entry = PARTS.find(({ name }) => name === wanted);
     if (entry === undefined) throw new Error(`the parts are ${PARTS.map(({ name }) => name).join(", ")}`);
