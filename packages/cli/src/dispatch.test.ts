@@ -30,6 +30,25 @@ describe("cli/dispatch", () => {
       assert.equal(programOf(line), "ctl", line);
   });
 
+  it("loads etcdctl's printers only for endpoint and -w fields", () => {
+    for (const line of ["endpoint health", "-wfields get a", "get a -w fields", "get a --write-out=FIELDS"])
+      assert.equal(programOf(line), "etcdctl", line);
+    assert.equal(dispatch(["get", "a"], { writeOut: '"fields"' }).program, "etcdctl");
+    assert.equal(programOf("get a -w json"), "ctl");
+  });
+
+  it("never starts a member as etcdctl, and accepts its connection flags for a snapshot's file", () => {
+    const linked = (line: string): unknown =>
+      dispatch(line.split(" ").filter(Boolean), { command: "/usr/bin/etcdctl" });
+    for (const line of ["", "--help"]) assert.deepEqual(linked(line), { program: "etcdctl", words: ["help"] });
+    assert.deepEqual(linked("--name a"), { program: "etcdctl", words: ["--name", "a"] });
+    assert.deepEqual(linked("--cacert ca -w table snapshot --debug status f --endpoints=a"), {
+      program: "snapshot",
+      words: ["snapshot", "status", "f", "-w", "table"],
+    });
+    assert.equal(dispatch([], { command: "/opt/etcdctl/quorate" }).program, "server");
+  });
+
   it("leaves the other programs their arguments", () => {
     for (const line of ["snapshot", "snapshot restore save", "migrate check --endpoints x", "gateway start", "export"])
       assert.deepEqual(dispatch(line.split(" ")), { program: line.split(" ")[0], words: line.split(" ") });

@@ -10,13 +10,46 @@ const VALUE_FLAG =
 /** A member has these too, or had them in an older etcd. */
 const SHARED = /^(--discovery-srv|--debug)/;
 
+type Start = { readonly command?: string | undefined; readonly writeOut?: string | undefined };
 export type Dispatch = { readonly program: string; readonly words: readonly string[] };
 
-/** `program` is `server` for a member, `ctl` for a client command, or one of `PROGRAMS`. */
-export function dispatch(words: readonly string[]): Dispatch {
+/** Whether the program was started through a link of that name. `command` is its path, as in `argv`. */
+export function isEtcdctl(command = ""): boolean {
+  return /(^|[\\/])etcdctl$/.test(command);
+}
+
+/**
+ * `program` is `server` for a member, `ctl` for a client command, `etcdctl` for one that may have to print as etcdctl
+ * does, or one of `PROGRAMS`. `writeOut` is ETCDCTL_WRITE_OUT.
+ */
+export function dispatch(given: readonly string[], { command, writeOut = "" }: Start = {}): Dispatch {
+  const { program, words } = dispatchQuorate(given);
+  if (!isEtcdctl(command)) {
+    // That program has all of ctl, so a key named "fields" does no harm.
+    const isFields = [...words, writeOut].some((word) => /fields\W*$/i.test(word));
+    const isOther = program === "ctl" && (isFields || words.includes("endpoint"));
+    return { program: isOther ? "etcdctl" : program, words };
+  }
+  if (program === "snapshot") return { program, words: withoutConnectionFlags(words) };
+  if (PROGRAMS.includes(program)) return { program, words };
+  return { program: "etcdctl", words: words.every((word) => word === "--help" || word === "-h") ? ["help"] : words };
+}
+
+/** etcdctl accepts them for `snapshot restore` and `status`, and runbooks give them. */
+function withoutConnectionFlags(words: readonly string[]): string[] {
+  const [word, ...rest] = words;
+  if (word === undefined || word === "--") return [...words];
+  if (!isClientFlag(word)) return [word, ...withoutConnectionFlags(rest)];
+  const length = lengthOfFlag(word);
+  const kept = /^(-w|--write-out)/.test(word) ? words.slice(0, length) : [];
+  // The flag may have come before the subcommand.
+  return [...withoutConnectionFlags(words.slice(length)), ...kept];
+}
+
+function dispatchQuorate(words: readonly string[]): Dispatch {
   if (words.length === 1 && words[0] === "-v") return { program: "ctl", words: ["version"] };
   const [first, topic = "", ...below] = words;
-  if (first === "help" && PROGRAMS.includes(topic)) return dispatch([topic, ...below, "--help"]);
+  if (first === "help" && PROGRAMS.includes(topic)) return dispatchQuorate([topic, ...below, "--help"]);
   const at = skipClientFlags(words, 0);
   const word = words[at];
   if (word === undefined || word.startsWith("-")) {
@@ -31,12 +64,17 @@ export function dispatch(words: readonly string[]): Dispatch {
 /** The index of the first word, from `start` on, that is neither a client flag nor its value. */
 export function skipClientFlags(words: readonly string[], start: number): number {
   let at = start;
-  while (isClientFlag(words[at] ?? "")) at += VALUE_FLAG.exec(words[at]!)?.[0] === words[at] ? 2 : 1;
+  while (isClientFlag(words[at] ?? "")) at += lengthOfFlag(words[at]!);
   return at;
+}
+
+/** In words, with its value. */
+function lengthOfFlag(word: string): number {
+  return VALUE_FLAG.exec(word)?.[0] === word ? 2 : 1;
 }
 
 function isClientFlag(word: string): boolean {
   // Go's flags may have one dash, so `-data-dir` is not `-d ata-dir`.
-  if (/^-[dw][^=]/.test(word)) return /^-w(json|table|simple)$/.test(word);
+  if (/^-[dw][^=]/.test(word)) return /^-w(json|table|simple|fields)$/.test(word);
   return SWITCH.test(word) || VALUE_FLAG.test(word);
 }

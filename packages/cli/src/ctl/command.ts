@@ -66,6 +66,8 @@ type Runnable<F extends Flags> = Named & {
   readonly flags?: F;
   /** An argument may be a password, so `ps` must not show any. */
   readonly hasSecretArgs?: boolean;
+  /** It has only etcdctl's output, exit codes and timeouts. */
+  readonly isEtcdctl?: boolean;
   /** Resolves to the exit code, or to nothing for 0. Required arguments are present. */
   run(context: Context, args: readonly string[], flags: ValuesOf<F>): Promise<number | undefined> | Promise<void>;
 };

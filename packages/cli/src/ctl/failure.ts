@@ -27,6 +27,9 @@ export class Failure extends Error {
   }
 }
 
+/** A command got too few or too many arguments. */
+export class ArgumentCountError extends Failure {}
+
 export function usageError(message: string): Failure {
   return new Failure(message, EXIT.usage);
 }

@@ -13,7 +13,7 @@ type GlobalFlags = Record<"user" | "password" | "authJwtToken" | "cacert" | "cer
     Flag<boolean>
   > & {
     readonly endpoints: Flag<string[] | undefined>;
-    readonly writeOut: Flag<"simple" | "table" | "json" | undefined>;
+    readonly writeOut: Flag<"simple" | "table" | "json" | "fields" | undefined>;
   };
 
 /** The client probes its endpoints on its own schedule. */
@@ -37,7 +37,7 @@ export const GLOBAL_FLAGS: GlobalFlags = {
   keepaliveTime: NO_EFFECT,
   keepaliveTimeout: NO_EFFECT,
   json: toggle("print JSON, one value per line"),
-  writeOut: choice(["simple", "table", "json"], "output format", { short: "w" }),
+  writeOut: choice(["simple", "table", "json", "fields"], "format", { short: "w" }),
   hex: toggle("print keys and values in hexadecimal"),
   debug: toggle("report the state of connections"),
 };

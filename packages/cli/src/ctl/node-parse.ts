@@ -2,7 +2,7 @@
 import * as commander from "commander";
 import { skipClientFlags } from "../dispatch.ts";
 import { type Command, type Flags, findCommand, flagName, type Leaf } from "./command.ts";
-import { usageError } from "./failure.ts";
+import { ArgumentCountError, EXIT, usageError } from "./failure.ts";
 import { GLOBAL_FLAGS, type Globals } from "./global-flags.ts";
 import { list } from "./values.ts";
 
@@ -21,7 +21,8 @@ export type CommandLine = Invocation | { readonly kind: "help"; readonly text: s
 const HELP_COLUMNS = 80;
 const SEE_GLOBALS = "Connection and output flags: quorate help flags";
 
-export function parseCommandLine(commands: readonly Command[], words: readonly string[]): CommandLine {
+export function parseCommandLine(commands: readonly Command[], given: readonly string[]): CommandLine {
+  const words = withClusterLast(given);
   const path = pathOf(commands, words);
   const last = path.at(-1);
   let result: CommandLine | undefined;
@@ -48,11 +49,21 @@ export function parseCommandLine(commands: readonly Command[], words: readonly s
     root.parse(withPlainSwitches(meant, flags), { from: "user" });
   } catch (error) {
     if (!(error instanceof commander.CommanderError)) throw error;
+    if (/\.(missingArgument|excessArguments)$/.test(error.code))
+      throw new ArgumentCountError(explain(error, namesOf(path)), EXIT.usage);
     if (!error.code.startsWith("commander.help")) throw usageError(explain(error, namesOf(path)));
     if (last === undefined) throw usageError("a command is missing\nRun 'quorate help' for the commands.");
     if (error.exitCode !== 0) throw usageError(`${namesOf(path)} needs a command\n\n${help.trimEnd()}`);
   }
   return result ?? { kind: "help", text: help.trimEnd() };
+}
+
+/** etcdctl takes `--cluster` anywhere, and runbooks have it before `endpoint` or before `health`. */
+function withClusterLast(words: readonly string[]): readonly string[] {
+  const at = words.findIndex((word) => /^--cluster(=|$)/.test(word));
+  if (at < 0 || words.includes("--")) return words;
+  const others = words.toSpliced(at, 1);
+  return /^(endpoint|defrag)$/.test(others[skipClientFlags(others, 0)] ?? "") ? [...others, words[at]!] : words;
 }
 
 /** The commands that the words name, as far as they exist. */

@@ -2,43 +2,65 @@
 import type { Client } from "@quorate/client";
 import { errorText, printable, redactCommandLine } from "@quorate/flags";
 import type { Command, Context } from "./command.ts";
-import { EXIT, Failure, failureOf, hasCode } from "./failure.ts";
+import { EXIT, Failure, failureOf, hasCode, usageError } from "./failure.ts";
 import { type Globals, globalsOfEnvironment, mergeGlobals } from "./global-flags.ts";
 import { connectOptionsOf, connectOrExplain, tlsOf } from "./node-connection.ts";
-import { type Invocation, parseCommandLine } from "./node-parse.ts";
+import { type CommandLine, type Invocation, parseCommandLine } from "./node-parse.ts";
 import { abortOnSignals, ask, StdioSink } from "./node-stdio.ts";
 import { Output } from "./output.ts";
 
+/** Another way to run the same command lines: etcdctl's. */
+export type Dialect = {
+  /** For `ps`. */
+  readonly name: string;
+  /** The exit code for a command line that cannot be parsed. */
+  usageCode(failure: Failure): number;
+  /** What replaces the command's `run` and its connection flags, if anything does. */
+  variantOf(
+    line: Invocation,
+    globals: Globals,
+  ): { connection: Globals; run(context: Context): Promise<number> } | undefined;
+};
+
 /** Returns the exit code, after all output has been written. */
-export async function runCommandLine(commands: readonly Command[], words: readonly string[]): Promise<number> {
+export async function runCommandLine(
+  commands: readonly Command[],
+  words: readonly string[],
+  dialect?: Dialect,
+): Promise<number> {
   const stop = new AbortController();
   const stdout = new StdioSink("stdout", (failure) => stop.abort(failure));
   const stderr = new StdioSink("stderr");
   let exitCode = 0;
+  let line: CommandLine | undefined;
   try {
-    const line = parseCommandLine(commands, words);
+    line = parseCommandLine(commands, words);
     if (line.kind === "help") stdout.write(`${line.text}\n`);
-    else exitCode = await run(line, words, { stdout, stderr, stop });
+    else exitCode = await run(line, words, { stdout, stderr, stop, dialect });
     await stdout.flush();
   } catch (error) {
     const failure = failureOf(hasCode(error, "Aborted") && stop.signal.aborted ? stop.signal.reason : error);
     await stdout.flush().catch(() => {});
     if (failure.message !== "") stderr.write(errorText(failure.message));
-    exitCode ||= failure.exitCode;
+    exitCode ||= dialect !== undefined && line === undefined ? dialect.usageCode(failure) : failure.exitCode;
   }
   await stderr.flush().catch(() => {});
   return exitCode;
 }
 
-type Streams = { readonly stdout: StdioSink; readonly stderr: StdioSink; readonly stop: AbortController };
+type Process = Readonly<{ stdout: StdioSink; stderr: StdioSink; stop: AbortController; dialect: Dialect | undefined }>;
 
-async function run(line: Invocation, words: readonly string[], { stdout, stderr, stop }: Streams): Promise<number> {
+async function run(line: Invocation, words: readonly string[], host: Process): Promise<number> {
+  const { stdout, stderr, stop, dialect } = host;
   const { leaf, path, args, flags } = line;
   // Replaces the command line that `ps` shows.
-  process.title = ["quorate", ...(leaf.hasSecretArgs === true ? [path] : redactCommandLine(words))].join(" ");
+  const name = dialect?.name ?? "quorate";
+  process.title = [name, ...(leaf.hasSecretArgs === true ? [path] : redactCommandLine(words))].join(" ");
   const globals = mergeGlobals(line.globals, globalsOfEnvironment(process.env));
   const out = outputOf(globals, stdout, stderr);
-  const options = once(() => connectOptionsOf(globals, context));
+  const variant = dialect?.variantOf(line, globals);
+  if (variant === undefined && out.format === "fields" && path !== "help") throw usageError(`${path} has no -w fields`);
+  const options = once(() => connectOptionsOf(variant?.connection ?? globals, context));
   let client: Promise<Client> | undefined;
   const context: Context = {
     out,
@@ -74,7 +96,7 @@ async function run(line: Invocation, words: readonly string[], { stdout, stderr,
     return ask(printable(text), isSecret);
   };
   try {
-    return (await leaf.run(context, args, flags)) ?? 0;
+    return (await (variant?.run(context) ?? leaf.run(context, args, flags))) ?? 0;
   } finally {
     out.endProgress();
     // Releases locks and sessions.

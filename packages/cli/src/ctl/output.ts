@@ -16,7 +16,7 @@ export type Sink = {
 
 export type OutputOptions = {
   /** Undefined: tables on a terminal, and otherwise plain lines. */
-  readonly format: "simple" | "table" | "json" | undefined;
+  readonly format: "simple" | "table" | "json" | "fields" | undefined;
   readonly isHex: boolean;
   readonly now: () => number;
 };
@@ -31,6 +31,8 @@ const MAX_COLUMN = 80;
 const GAP = 2;
 
 export class Output {
+  readonly format: OutputOptions["format"];
+  readonly isHex: boolean;
   readonly isJson: boolean;
   /** Whether `table` aligns its columns under a heading. */
   readonly isTable: boolean;
@@ -42,6 +44,8 @@ export class Output {
   #hasProgressLine = false;
 
   constructor(stdout: Sink, stderr: Sink, options: OutputOptions) {
+    this.format = options.format;
+    this.isHex = options.isHex;
     this.isJson = options.format === "json";
     this.isTable = options.format === undefined ? stdout.isTerminal : options.format === "table";
     this.isTerminal = stdout.isTerminal;
@@ -141,7 +145,7 @@ export class Output {
 
   #data(cell: Cell): string | Uint8Array {
     if (typeof cell !== "object") return String(cell);
-    return this.#options.isHex ? toHex(cell).replaceAll(/../g, "\\x$&") : cell;
+    return this.isHex ? toHex(cell).replaceAll(/../g, "\\x$&") : cell;
   }
 
   #write(data: string | Uint8Array): void {

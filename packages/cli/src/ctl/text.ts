@@ -35,7 +35,11 @@ export function columnsOf(text: string): number {
 
 /** A string if the bytes are UTF-8. */
 export function jsonBytes(bytes: Uint8Array): string | { readonly base64: string } {
-  return utf8Of(bytes) ?? { base64: base64Encode(bytes).padEnd(Math.ceil(bytes.length / 3) * 4, "=") };
+  return utf8Of(bytes) ?? { base64: base64Of(bytes) };
+}
+
+export function base64Of(bytes: Uint8Array): string {
+  return base64Encode(bytes).padEnd(Math.ceil(bytes.length / 3) * 4, "=");
 }
 
 /** Bytes are written as `jsonBytes`, and ids as hexadecimal strings. */

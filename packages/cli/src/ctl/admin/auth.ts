@@ -2,7 +2,7 @@
 import { concatBytes } from "@quorate/base";
 import type { Access, Auth, KeyRange, Permission } from "@quorate/client";
 import { quote } from "@quorate/flags";
-import { type Command, type Context, command } from "../command.ts";
+import { type Command, type Context, command, type Flag, type ValuesOf } from "../command.ts";
 import { RANGE_FLAGS, rangeOf } from "../data/range.ts";
 import { Failure, hasCode, usageError } from "../failure.ts";
 import type { Cell } from "../output.ts";
@@ -43,26 +43,40 @@ function listOf(kind: "users" | "roles"): Command {
   });
 }
 
+export const NEW_USER_FLAGS: Record<"interactive" | "noPassword", Flag<boolean>> & {
+  readonly newUserPassword: Flag<string | undefined>;
+} = {
+  interactive: INTERACTIVE,
+  newUserPassword: option("PASSWORD", "the password; the name may then contain a colon", text),
+  noPassword: toggle("the user can log in only with a client certificate"),
+};
+
 const addUser = command({
   name: "add",
   summary: "add a user",
   about: "Adds a user. Without NAME:PASSWORD, asks for the password, or reads it from standard input.",
   args: "<name>",
   hasSecretArgs: true,
-  flags: {
-    interactive: INTERACTIVE,
-    newUserPassword: option("PASSWORD", "the password; the name may then contain a colon", text),
-    noPassword: toggle("the user can log in only with a client certificate"),
-  },
-  async run(context, [given = ""], { interactive, newUserPassword, noPassword }) {
-    if (noPassword && newUserPassword !== undefined) throw usageError("--no-password does not go with a password");
-    const colon = noPassword || newUserPassword !== undefined ? -1 : given.indexOf(":");
-    const [name, inline] = colon < 0 ? [given, newUserPassword] : [given.slice(0, colon), given.slice(colon + 1)];
-    const { users } = (await context.connect()).auth;
-    await users.add(name, noPassword ? null : (inline ?? (await readPassword(context, name, interactive))));
+  flags: NEW_USER_FLAGS,
+  async run(context, [given = ""], flags) {
+    const { name, password } = await newUserOf(context, given, flags);
+    await (await context.connect()).auth.users.add(name, password);
     context.out.result({}, `User ${name} created`);
   },
 });
+
+export async function newUserOf(
+  context: Context,
+  given: string,
+  { interactive, newUserPassword, noPassword }: ValuesOf<typeof NEW_USER_FLAGS>,
+): Promise<{ readonly name: string; readonly password: string | null }> {
+  if (noPassword && newUserPassword !== undefined) throw usageError("--no-password does not go with a password");
+  const colon = noPassword || newUserPassword !== undefined ? -1 : given.indexOf(":");
+  const [name, inline] = colon < 0 ? [given, newUserPassword] : [given.slice(0, colon), given.slice(colon + 1)];
+  // Nobody types a password for a cluster that is down, and the password of --user is asked for first.
+  await context.connect();
+  return { name, password: noPassword ? null : (inline ?? (await readPassword(context, name, interactive))) };
+}
 
 const passwd = command({
   name: "passwd",
@@ -137,13 +151,18 @@ const grantPermission = command({
   flags: RANGE_FLAGS,
   examples: ["quorate role grant-permission shop readwrite shop/ --prefix"],
   async run({ connect, out }, [name = "", given = "", ...keys], flags) {
-    const access = ACCESS.find((one) => one === given.toLowerCase());
-    if (access === undefined) throw usageError(`the access must be read, write or readwrite, not ${quote(given)}`);
+    const access = accessOf(given);
     const range = rangeOf(keys, flags);
     await (await connect()).auth.roles.grant(name, access, range);
     out.result({}, `Role ${name} updated`);
   },
 });
+
+export function accessOf(given: string): Access {
+  const access = ACCESS.find((one) => one === given.toLowerCase());
+  if (access === undefined) throw usageError(`the access must be read, write or readwrite, not ${quote(given)}`);
+  return access;
+}
 
 const revokePermission = command({
   name: "revoke-permission",
@@ -231,7 +250,7 @@ function rangeCells({ key, prefix, from = "", to }: KeyRange): Cell[] {
   return to === undefined ? ["from-key", from] : ["range", from, to];
 }
 
-async function readPassword(context: Context, name: string, mayAsk: boolean): Promise<string> {
+export async function readPassword(context: Context, name: string, mayAsk: boolean): Promise<string> {
   const typed = mayAsk && context.isInteractive ? await context.askSecret(`Password of ${name}: `) : undefined;
   if (typed === undefined) return firstLine(context.input());
   if (typed !== (await context.askSecret("Type it again: "))) throw usageError("the passwords differ");

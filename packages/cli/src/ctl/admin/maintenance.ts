@@ -52,18 +52,26 @@ export const compact: Command = command({
   about: "Discards the history before a revision. `quorate status` shows the current one.",
   args: "<revision>",
   flags: { physical: toggle("wait until the old revisions are removed from the database") },
-  async run({ connect, out, timeoutMs }, [given = ""], { physical }) {
+  async run(context, [given = ""], { physical }) {
     const revision = whole(given, "the revision");
-    const db = await connect();
-    // With the usual timeout, so that a lost quorum is reported.
-    if (physical) await db.cluster.members();
-    const options = physical ? { physical, timeoutMs: timeoutMs ?? Number.POSITIVE_INFINITY } : {};
-    await withProgress(out, "compacting", db.compact(revision, options)).catch((error: unknown) => {
+    await compactTo(context, revision, physical).catch((error: unknown) => {
       throw hasCode(error, "Compacted") ? new Failure(`revision ${revision} has been compacted already`) : error;
     });
-    out.result({ revision }, `compacted revision ${revision}`);
+    context.out.result({ revision }, `compacted revision ${revision}`);
   },
 });
+
+export async function compactTo(
+  { connect, out, timeoutMs }: Context,
+  revision: number,
+  physical: boolean,
+): Promise<void> {
+  const db = await connect();
+  // With the usual timeout, so that a lost quorum is reported.
+  if (physical) await db.cluster.members();
+  const options = physical ? { physical, timeoutMs: timeoutMs ?? Number.POSITIVE_INFINITY } : {};
+  await withProgress(out, "compacting", db.compact(revision, options));
+}
 
 export const defrag: Command = command({
   name: "defrag",

@@ -102,21 +102,27 @@ export const moveLeader: Command = command({
   about: "Makes a voter, given by name or id, the leader. The endpoints need not include the current leader.",
   args: "<member>",
   async run({ connect, out }, [word = ""]) {
-    const db = await connect();
-    const members = await db.cluster.members();
-    const to = findMember(members, word);
-    if (to.isLearner) throw usageError(`${memberLabel(to)} is a learner: promote it first`);
-    const { leader } = await db.maintenance.status({ endpoint: await healthyEndpoint(db) });
-    const from = members.find(({ id }) => id === leader);
-    if (from === undefined) throw new Failure("the cluster has no leader", EXIT.unavailable);
+    const { from, to } = await transferLeadership(await connect(), word);
     const json = { from: from.id, to: to.id };
     if (from === to) return out.result(json, `${memberLabel(to)} is the leader already`);
-    // A leader accepts no writes while it waits for its successor, so a dead one is refused here.
-    await locate(db, to);
-    await via(db, (await locate(db, from)).url, (client) => client.maintenance.moveLeader(to.id));
     out.result(json, `Leadership transferred from ${memberLabel(from)} to ${memberLabel(to)}`);
   },
 });
+
+/** Does nothing if the member leads already. */
+export async function transferLeadership(db: Client, word: string): Promise<Record<"from" | "to", Member>> {
+  const members = await db.cluster.members();
+  const to = findMember(members, word);
+  if (to.isLearner) throw usageError(`${memberLabel(to)} is a learner: promote it first`);
+  const { leader } = await db.maintenance.status({ endpoint: await healthyEndpoint(db) });
+  const from = members.find(({ id }) => id === leader);
+  if (from === undefined) throw new Failure("the cluster has no leader", EXIT.unavailable);
+  if (from === to) return { from, to };
+  // A leader accepts no writes while it waits for its successor, so a dead one is refused here.
+  await locate(db, to);
+  await via(db, (await locate(db, from)).url, (client) => client.maintenance.moveLeader(to.id));
+  return { from, to };
+}
 
 async function change(
   { connect, out }: Context,
@@ -136,7 +142,7 @@ function explainRefusal(error: unknown): never {
   throw error;
 }
 
-function checkPeerUrls(urls: readonly string[] = []): readonly string[] {
+export function checkPeerUrls(urls: readonly string[] = []): readonly string[] {
   if (urls.length === 0) throw usageError("--peer-urls is missing");
   for (const url of urls) {
     const parsed = parseMemberUrl(url);

@@ -1,6 +1,7 @@
 /** The commands that administer a cluster, in the order of `quorate help`. */
 import type { Command } from "../command.ts";
 import { auth, role, user } from "./auth.ts";
+import { endpoint } from "./endpoint.ts";
 import { alarm, compact, defrag } from "./maintenance.ts";
 import { member, moveLeader } from "./member.ts";
 import { dev } from "./node-dev.ts";
@@ -8,6 +9,6 @@ import { snapshot } from "./node-snapshot.ts";
 import { status } from "./node-status.ts";
 
 export const CLUSTER_COMMANDS: readonly Command[] = [
-  ...[dev, status, member, moveLeader, snapshot, alarm],
+  ...[dev, status, endpoint, member, moveLeader, snapshot, alarm],
   ...[compact, defrag, user, role, auth],
 ];

@@ -1,7 +1,7 @@
 /** `snapshot save`. The other snapshot commands work on files, and are a separate program. */
 import { formatBytes } from "@quorate/base";
 import { saveSnapshot } from "@quorate/client";
-import { type Command, command } from "../command.ts";
+import { type Command, type Context, command } from "../command.ts";
 import { usageError } from "../failure.ts";
 import { healthyEndpoint, via } from "./members.ts";
 
@@ -12,22 +12,30 @@ const save = command({
     "Saves a snapshot from one of the endpoints, and verifies its SHA-256. Only you can read the file. " +
     "After a failure an existing file is unchanged.",
   args: "<file>",
-  async run({ connect, out, interruption }, [file = ""]) {
-    if (file === "-") throw usageError("a snapshot cannot go to standard output: name a file");
-    const db = await connect();
-    const url = await healthyEndpoint(db);
-    const signal = interruption();
-    const onProgress = (received: number, total: number): void =>
-      out.progress(`saving ${file}: ${formatBytes(received)} of ${formatBytes(total)}`);
-    const size = await via(db, url, async (client) => {
-      // After a linearizable read, the member has every write that was acknowledged before this command.
-      if (url !== undefined) await client.cluster.members({ signal });
-      return saveSnapshot(file, client.maintenance.snapshot({ signal, onProgress }));
-    });
-    if (url === undefined) out.note("Warning: no endpoint is a voter with a leader; the latest writes may be missing.");
-    out.result({ file, size, endpoint: url }, `Snapshot saved at ${file} (${formatBytes(size)})`);
+  async run(context, [file = ""]) {
+    const { size, url } = await saveTo(context, file);
+    context.out.result({ file, size, endpoint: url }, `Snapshot saved at ${file} (${formatBytes(size)})`);
   },
 });
+
+export async function saveTo(
+  { connect, out, interruption }: Context,
+  file: string,
+): Promise<{ readonly size: number; readonly url: string | undefined }> {
+  if (file === "-") throw usageError("a snapshot cannot go to standard output: name a file");
+  const db = await connect();
+  const url = await healthyEndpoint(db);
+  const signal = interruption();
+  const onProgress = (received: number, total: number): void =>
+    out.progress(`saving ${file}: ${formatBytes(received)} of ${formatBytes(total)}`);
+  const size = await via(db, url, async (client) => {
+    // After a linearizable read, the member has every write that was acknowledged before this command.
+    if (url !== undefined) await client.cluster.members({ signal });
+    return saveSnapshot(file, client.maintenance.snapshot({ signal, onProgress }));
+  });
+  if (url === undefined) out.note("Warning: no endpoint is a voter with a leader; the latest writes may be missing.");
+  return { size, url };
+}
 
 /** For help and completion. */
 function elsewhere(name: string, summary: string): Command {

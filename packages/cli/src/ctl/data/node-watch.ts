@@ -1,6 +1,6 @@
 /** `watch`. */
 import type { ClientError, WatchEvent } from "@quorate/client";
-import { type Command, command } from "../command.ts";
+import { type Command, command, type Flag } from "../command.ts";
 import { usageError } from "../failure.ts";
 import type { Output } from "../output.ts";
 import { option, toggle, whole } from "../values.ts";
@@ -12,19 +12,23 @@ import { RANGE_FLAGS, rangeOf } from "./range.ts";
 /** Linux limits one variable to 128 KiB, and quoting can make four characters of a byte. */
 const MAX_VARIABLE_BYTES = 30_000;
 
+export const WATCH_FLAGS: typeof RANGE_FLAGS &
+  Record<"prevKv" | "progressNotify", Flag<boolean>> & { readonly rev: Flag<number | undefined> } = {
+  ...RANGE_FLAGS,
+  rev: option("N", "start at this revision", whole),
+  prevKv: toggle("also print the previous value"),
+  progressNotify: toggle("print the current revision while idle"),
+};
+
 export const watch: Command = command({
   name: "watch",
   summary: "follow changes",
   about:
     "Prints every change of a key or a range once and in order, also when members fail. A program after -- runs for " +
     "each change, with the value on standard input and etcdctl's ETCD_WATCH_* variables.",
-  args: "<key> [end] [program...]",
-  flags: {
-    ...RANGE_FLAGS,
-    rev: option("N", "start at this revision", whole),
-    prevKv: toggle("also print the previous value"),
-    progressNotify: toggle("print the current revision while idle"),
-  },
+  // As etcdctl, it may get the key from a variable.
+  args: "[key] [end] [program...]",
+  flags: WATCH_FLAGS,
   examples: ["quorate watch --prefix config/ --json", "quorate watch config/nginx -- nginx -s reload"],
   async run(context, args, flags) {
     const { out } = context;
@@ -57,7 +61,7 @@ export const watch: Command = command({
   },
 });
 
-function statusReporter(out: Output): (interruption: ClientError | undefined) => void {
+export function statusReporter(out: Output): (interruption: ClientError | undefined) => void {
   let state: "new" | "watching" | "interrupted" = "new";
   return (interruption) => {
     if (interruption !== undefined) {
@@ -83,9 +87,12 @@ function changePrinter(out: Output, hasPrevious: boolean): (changes: readonly Ch
 }
 
 /** Quoted, as etcdctl sets them. A long key or value is left out. */
-function variablesOf({ type, keyBytes, value, modRevision }: WatchEvent): Record<string, string | undefined> {
+export function variablesOf(
+  { type, keyBytes, value, modRevision }: WatchEvent,
+  quote: (bytes: Uint8Array) => string = goQuote,
+): Record<string, string | undefined> {
   const quoted = (bytes: Uint8Array): string | undefined =>
-    bytes.length > MAX_VARIABLE_BYTES ? undefined : goQuote(bytes);
+    bytes.length > MAX_VARIABLE_BYTES ? undefined : quote(bytes);
   return {
     ETCD_WATCH_REVISION: String(modRevision),
     ETCD_WATCH_EVENT_TYPE: `"${type.toUpperCase()}"`,

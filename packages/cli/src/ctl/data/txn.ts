@@ -50,17 +50,22 @@ export const txn: Command = command({
   },
 });
 
-async function readParts({ input, isInteractive, out }: Context): Promise<Parts> {
+/** With a prompt, which a terminal always gets, it does not read beyond the third empty line. */
+export async function readParts(
+  { input, isInteractive, out }: Context,
+  ownPrompt?: (part: number) => void,
+): Promise<Parts> {
+  const prompt = ownPrompt ?? (isInteractive ? (part: number): void => out.note(PROMPTS[part]!) : undefined);
   const parts: Parts = { compare: [], success: [], failure: [] };
   let part = 0;
   let characters = 0;
-  if (isInteractive) out.note(PROMPTS[0]!);
+  prompt?.(0);
   for await (const line of linesOf(input())) {
     characters += line.text.length;
     if (characters > MAX_CHARACTERS) throw usageError("the transaction is longer than 64 MiB");
     if (line.text !== "") atLine(line, (text) => addLine(parts, part, text));
-    else if (++part === PROMPTS.length && isInteractive) break;
-    else if (isInteractive) out.note(PROMPTS[part]!);
+    else if (++part === PROMPTS.length && prompt !== undefined) break;
+    else prompt?.(part);
   }
   if (characters === 0) throw usageError("the transaction is empty\nRun 'quorate help txn' for its format.");
   return parts;
@@ -93,9 +98,14 @@ function requestOf(text: string): Op<Result> {
   const [name, ...words] = wordsOf(text);
   if (name === "get") {
     const { args, flags } = readWords(words, GET_FLAGS);
-    return withResult(op.range({ ...rangeOf(args, flags), ...readOptionsOf(flags) }), ({ entries, count }) => ({
-      json: { count, entries: flags.countOnly ? undefined : entries.map((one) => entryJson(one, !flags.keysOnly)) },
-      print: (out) => (flags.countOnly ? out.line(count) : entryPrinter(out, flags)(entries)),
+    const [range, options] = [rangeOf(args, flags), readOptionsOf(flags)];
+    if (flags.countOnly) {
+      const request = op.count({ ...range, revision: options.revision, serializable: options.serializable });
+      return withResult(request, (count) => ({ json: { count }, print: (out) => out.line(count) }));
+    }
+    return withResult(op.range({ ...range, ...options }), ({ entries, count }) => ({
+      json: { count, entries: entries.map((one) => entryJson(one, !flags.keysOnly)) },
+      print: (out) => entryPrinter(out, flags)(entries),
     }));
   }
   if (name === "put") {

@@ -88,7 +88,7 @@ export function putOptionsOf({ lease, prevKv, ignoreValue, ignoreLease }: Values
   return { lease: lease || undefined, previous: prevKv, keepValue: ignoreValue, keepLease: ignoreLease };
 }
 
-async function readValue(context: Context): Promise<Uint8Array> {
+export async function readValue(context: Context): Promise<Uint8Array> {
   if (context.isInteractive) context.out.note("Type the value, then Ctrl-D.");
   const chunks: Uint8Array[] = [];
   let size = 0;

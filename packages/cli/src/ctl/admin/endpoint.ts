@@ -1,0 +1,32 @@
+/** `endpoint`, for parsing, help and completion. It runs in etcdctl-main.ts, because it has only etcdctl's output. */
+import type { Command, Leaf } from "../command.ts";
+import { Failure } from "../failure.ts";
+import { option, toggle, whole } from "../values.ts";
+
+const COMMON: Pick<Leaf, "flags" | "isEtcdctl" | "run"> = {
+  flags: { cluster: toggle("ask every client URL in the member list") },
+  isEtcdctl: true,
+  run: (): Promise<void> => Promise.reject(new Failure("endpoint was dispatched to the wrong program")),
+};
+
+export const endpoint: Command = {
+  name: "endpoint",
+  summary: "ask each endpoint",
+  about: "Asks each endpoint separately. The output and the exit codes are those of etcdctl.",
+  commands: [
+    {
+      ...COMMON,
+      name: "health",
+      summary: "check that each endpoint serves reads",
+      about: "Reads through each endpoint, which needs a quorum, and looks for alarms. Exits 1 unless all are healthy.",
+    },
+    { ...COMMON, name: "status", summary: "print each endpoint's version, size and raft state" },
+    {
+      ...COMMON,
+      name: "hashkv",
+      summary: "print the hash of each endpoint's keys",
+      about: "Prints the hash of the keys' history. Members with the same compactions agree on it at the same --rev.",
+      flags: { ...COMMON.flags, rev: option("N", "hash up to this revision; default the latest", whole) },
+    },
+  ],
+};

@@ -1,0 +1,74 @@
+/**
+ * Decides whether a command runs as etcdctl's, and runs it so. `quorate` keeps its own `-w simple`, `json` and `table`,
+ * which scripts rely on.
+ */
+import type { Context } from "../command.ts";
+import type { Globals } from "../global-flags.ts";
+import type { Invocation } from "../node-parse.ts";
+import type { Dialect } from "../node-run.ts";
+import { authRunners } from "./auth.ts";
+import { ETCDCTL_EXIT, Exit, etcdctlFailureOf, etcdctlUsageCode } from "./exit.ts";
+import { keyRunners } from "./keys.ts";
+import { clusterRunners } from "./node-cluster.ts";
+import { endpointRunners } from "./node-endpoint.ts";
+import { leaseRunners } from "./node-leases.ts";
+import { watch } from "./node-watch.ts";
+import type { Runner, Runners } from "./print.ts";
+
+const COMMAND_TIMEOUT_MS = 5_000;
+/** The release whose output this is. */
+const MINOR = "3.5";
+const PATCH = 30;
+
+const version: Runner = async ({ out }) => {
+  out.line(`etcdctl version: ${MINOR}.${PATCH}`);
+  out.line(`API version: ${MINOR}`);
+};
+
+/** `isLinked`: the program was started as `etcdctl`. */
+export function etcdctlDialect(isLinked: boolean): Dialect {
+  return {
+    name: isLinked ? "etcdctl" : "quorate",
+    usageCode: (failure) => (isLinked ? etcdctlUsageCode(failure) : failure.exitCode),
+    variantOf(line, globals) {
+      const isWanted = line.leaf.isEtcdctl === true || (!globals.json && (isLinked || globals.writeOut === "fields"));
+      const runner = isWanted ? runners()[line.path] : undefined;
+      if (runner === undefined) return undefined;
+      if (isLinked && process.env["ETCDCTL_API"] === "2")
+        throw new Exit("ETCDCTL_API=2 is not supported: there is only the v3 API", ETCDCTL_EXIT.error);
+      return { connection: withEtcdctlTimeouts(globals), run: (context) => run(runner, context, line, globals) };
+    },
+  };
+}
+
+function runners(): Runners {
+  return {
+    ...keyRunners(),
+    ...leaseRunners(),
+    ...clusterRunners(),
+    ...endpointRunners(),
+    ...authRunners(),
+    watch,
+    version,
+  };
+}
+
+async function run(
+  runner: Runner<never>,
+  context: Context,
+  { leaf, args, flags }: Invocation,
+  { user }: Globals,
+): Promise<number> {
+  try {
+    const exitCode = await runner(context, args, flags as never, () => leaf.run(context, args, flags));
+    return typeof exitCode === "number" ? exitCode : 0;
+  } catch (error) {
+    throw etcdctlFailureOf(error, Boolean(user));
+  }
+}
+
+/** etcdctl waits for a member that is starting, so scripts do not. */
+function withEtcdctlTimeouts(globals: Globals): Globals {
+  const { dialTimeout = 0, commandTimeout = COMMAND_TIMEOUT_MS } = globals;
+  return { ...globals, commandTimeout, dialTimeout: Math.max(dialTimeout, commandTimeout) };
+}
