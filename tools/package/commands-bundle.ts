@@ -23,6 +23,7 @@ export async function bundleCommands(root: string, compiled: (name: string) => s
   return [
     ["launch.cjs", await bundle(compiled("node-launch"), { banner: { js: `"use strict";\n${PROGRAM_GUARD}` } })],
     ["ctl-main.script.js", await bundle(compiled("ctl-main"), asScript)],
+    ["etcdctl-main.script.js", await bundle(compiled("etcdctl-main"), asScript)],
     ["commander.LICENSE", readFileSync(join(root, "node_modules/commander/LICENSE"), "utf8")],
   ];
 }

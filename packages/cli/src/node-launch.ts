@@ -14,7 +14,10 @@ const EXIT_USAGE = 2;
 
 /** `nodeFlags` gives the flags that any program but a client command should run with. */
 export function launch(nodeFlags?: () => readonly string[]): void {
-  const { program, words } = dispatch(process.argv.slice(2));
+  const { program, words } = dispatch(process.argv.slice(2), {
+    command: process.argv[1],
+    writeOut: process.env["ETCDCTL_WRITE_OUT"],
+  });
   const problem = findChangedInput(program === "server" ? "ETCD_" : "ETCDCTL_");
   if (problem !== undefined) {
     process.stderr.write(`Error: ${problem}\n`);
@@ -23,10 +26,10 @@ export function launch(nodeFlags?: () => readonly string[]): void {
   }
   const main = join(import.meta.dirname, `${program}-main`);
   // A client command names its process itself, without passwords.
-  if (program !== "ctl") {
+  if (program !== "ctl" && program !== "etcdctl") {
     if (nodeFlags !== undefined) relaunchWith(nodeFlags());
     nameProcess();
-    process.argv.splice(2, words.length, ...words);
+    process.argv.splice(2, process.argv.length, ...words);
   }
   if (existsSync(`${main}.script.js`)) runCached(`${main}.script.js`, !words.some((word) => LOCAL.test(word)));
   // An error ends the process as an unhandled rejection.

@@ -7,6 +7,7 @@ import { printable } from "@quorate/flags";
 import { decodeRevision, isTombstone } from "@quorate/mvcc";
 import { decodeKeyValue } from "@quorate/proto";
 import type { BboltImage } from "@quorate/storage";
+import { boxTable } from "../box-table.ts";
 
 export type SnapshotStatus = {
   /** CRC-32C over the names, keys and values of all buckets. */
@@ -70,8 +71,14 @@ export function formatStatus(status: SnapshotStatus, format: StatusFormat): stri
     }
     case "json":
       return `${JSON.stringify({ hash, revision, totalKey, totalSize, version })}\n`;
-    case "table":
-      return tableOf(columnsOf(status));
+    case "table": {
+      const columns = columnsOf(status);
+      const table = {
+        heading: columns.map(([title]) => title.toUpperCase()),
+        rows: [columns.map(([, value]) => value)],
+      };
+      return `${boxTable(table).join("\n")}\n`;
+    }
     default:
       return unreachable(format);
   }
@@ -87,25 +94,4 @@ function columnsOf({ hash, revision, totalKeys, totalBytes, version }: SnapshotS
     ["total size", formatBytes(totalBytes)],
   ];
   return version === undefined ? columns : [...columns, ["version", printable(version)]];
-}
-
-/** A table with centered headings and one right-aligned row. */
-function tableOf(columns: readonly Column[]): string {
-  const widths = columns.map(([title, value]) => Math.max(title.length, value.length));
-  const rule = (left: string, between: string, right: string): string =>
-    `${left}${widths.map((width) => "\u2500".repeat(width + 2)).join(between)}${right}\n`;
-  const row = (cells: readonly string[]): string => `\u2502${cells.map((cell) => ` ${cell} `).join("\u2502")}\u2502\n`;
-  const titles = columns.map(([title], i) => centered(title.toUpperCase(), widths[i] ?? 0));
-  const values = columns.map(([, value], i) => value.padStart(widths[i] ?? 0));
-  return (
-    rule("\u250c", "\u252c", "\u2510") +
-    row(titles) +
-    rule("\u251c", "\u253c", "\u2524") +
-    row(values) +
-    rule("\u2514", "\u2534", "\u2518")
-  );
-}
-
-function centered(text: string, width: number): string {
-  return text.padStart(text.length + Math.floor((width - text.length) / 2)).padEnd(width);
 }
