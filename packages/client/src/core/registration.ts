@@ -35,8 +35,10 @@ export class KeptKey {
   readonly #request: RegisterRequest;
   readonly #onStatus: OnStatus;
   #session: LeaseSession | undefined;
-  /** The last check of the key. */
-  #checked: { readonly lease: bigint; readonly history: History; readonly isOwn: boolean } | undefined;
+  /** The history of the last check. Undefined if the key is to be taken, whatever lease it has. */
+  #history: History | undefined;
+  /** The key was this registration's at this revision. 0 while it is another's. */
+  #ownRevision = 0;
   #isOwn = false;
   #cancel: Cancel = ignore;
 
@@ -98,16 +100,21 @@ export class KeptKey {
     const put = putOp({ key, value, lease: session.id });
     const targetUnion = { kind: "lease", value: 0n } as const;
     const isFree = newCompare({ key, target: CompareTarget.LEASE, result: CompareResult.EQUAL, targetUnion });
-    // A restore can bring back the key of an earlier process. Without a history ID, it shows only as a lost lease.
-    const takesOver = history !== this.#checked?.history || (this.#checked.isOwn && session.id !== this.#checked.lease);
+    const takesOver = history !== this.#history;
     const txn = { compare: [isFree], success: [put], failure: [takesOver ? put : rangeOp({ key })] };
     const result = yield* attempt(this.#rpc.call(KVService.txn, txn, IDEMPOTENT));
     if (result.error?.reason === "LeaseNotFound") session.stop(result.error);
     if (result.error !== undefined) throw underlying(result.error);
-    const isOwn = takesOver || result.value.succeeded || firstKey(result.value, 0)?.lease === session.id;
-    this.#checked = { lease: session.id, history, isOwn };
+    const revision = result.value.header?.revision ?? 0;
+    const row = firstKey(result.value, 0);
+    const isOwn = row === undefined || row.lease === session.id;
+    // Without a history ID, only its age shows that a restore has brought back the key of an earlier process.
+    const isRestored = !isOwn && row.modRevision < this.#ownRevision;
+    this.#history = isRestored ? undefined : history;
+    if (isRestored) return yield* this.#store();
+    this.#ownRevision = isOwn ? revision : 0;
     this.#report(isOwn ? undefined : new ClientError("AlreadyExists", "the key was put with another lease"));
-    return result.value.header?.revision ?? 0;
+    return revision;
   }
 
   /** A cluster extends its leases after an outage. Continuing with the old one spares watchers a deletion. */

@@ -46,9 +46,13 @@ export const LONG = { ttl: 600 } as const;
 /** A single member needs no patience with peers. It then starts sooner, and grants leases of one second. */
 export const SINGLE_FLAGS: readonly string[] = ["--heartbeat-interval=20", "--election-timeout=200"];
 
+/** @param server "quorate", or a release line of etcd. */
+export function isSelected(server: string): boolean {
+  return process.env["CLIENT_SUITE"]?.split(",").includes(server) ?? true;
+}
+
 export function forEachTarget(title: string, body: (target: Target) => void): void {
-  const selected = process.env["CLIENT_SUITE"]?.split(",");
-  for (const server of SERVERS.filter(({ name }) => selected?.includes(name) ?? true)) {
+  for (const server of SERVERS.filter(({ name }) => isSelected(name))) {
     const label = `${title}: ${server.program === undefined ? "Quorate" : `etcd ${server.name}`}`;
     if (server.skip !== false) describe(label, () => void it("all tests", { skip: server.skip }));
     else for (const one of TRANSPORTS) describe(`${label}, ${one.name}`, () => body(targetOf(server, one)));

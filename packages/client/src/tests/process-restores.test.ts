@@ -9,10 +9,11 @@ import { connect as connectWithFetch } from "../fetch-connect.ts";
 import { readHistory } from "../history.ts";
 import { connect } from "../node-connect.ts";
 import { PATIENT, Restorable } from "../testing/node-restorable.ts";
-import { collect, failsWith, fired, LONG, PATIENT_MS, pairs } from "../testing/node-suite.ts";
+import { collect, failsWith, fired, isSelected, LONG, PATIENT_MS, pairs } from "../testing/node-suite.ts";
 
 type Setting = {
   readonly name: string;
+  readonly minor?: string;
   /** Of etcd. It has no ID, so its revision must go back. So must that of copied files. */
   readonly program?: readonly string[];
   readonly skip?: string | false;
@@ -92,7 +93,8 @@ async function afterBackup(db: Client, { first, second }: Awaited<ReturnType<typ
   return { ...locks, waiter, leaders, list, watch, history, consumer, session, view };
 }
 
-for (const { name, program, skip = false, copiesFiles = false, via } of SETTINGS) {
+for (const { name, minor = "quorate", program, skip = false, copiesFiles = false, via } of SETTINGS) {
+  if (!isSelected(minor)) continue;
   describe(`client, across a restore: ${name}`, { skip }, () => {
     const hasNewId = program === undefined && !copiesFiles;
     let cluster: Restorable;
@@ -220,7 +222,7 @@ describe("client, across a restore: other clients of the gRPC proxy", () => {
   });
 });
 
-for (const { minor, program, skip } of ETCD_RELEASES.filter((etcd) => etcd.minor !== "3.6")) {
+for (const { minor, program, skip } of ETCD_RELEASES.filter((etcd) => etcd.minor !== "3.6" && isSelected(etcd.minor))) {
   describe(`client, across a restore that loses no revision: etcd ${minor}`, { skip }, () => {
     it("fails a watch, because the term went back", async (t) => {
       const cluster = await Restorable.start({ mode: "spawned", program });
