@@ -3,19 +3,14 @@
  * processes share a lock-protected counter and a watch while the leader of three members is killed and restarted 20
  * times. Exits with 1 on a lost update, a gap or a duplicate, as it must `--without-lock`.
  */
-import { type ChildProcess, fork } from "node:child_process";
-import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import type { ChildProcess } from "node:child_process";
 import { parseArgs } from "node:util";
 import { connect } from "@quorate/client";
-import { LabCluster, type LabMember, urlOf } from "@quorate/harness";
-import { endWithTest } from "@quorate/testkit";
+import type { LabCluster, LabMember } from "@quorate/harness";
 import { type Attempt, type Change, type Observations, problemsOf, summaryOf } from "./package/counter-check.ts";
 import type { WorkerReport } from "./package/counter-worker-main.ts";
-import { npm, ownToolchain } from "./package/trial.ts";
+import { conclude, InstalledCluster, say } from "./package/installed-cluster.ts";
 
-const ROOT = join(import.meta.dirname, "../..");
 /** Each worker must succeed this often before and after each kill. */
 const INCREMENTS = 5;
 
@@ -33,10 +28,9 @@ class Worker {
   isDone = false;
   onWrite: (() => void) | undefined;
 
-  constructor(folder: string, name: string, endpoints: readonly string[]) {
+  constructor(trial: InstalledCluster, name: string) {
     const mode = values["without-lock"] ? "without-lock" : "with-lock";
-    this.child = fork(join(folder, "worker.mjs"), [name, endpoints.join(), mode], { cwd: folder });
-    endWithTest(this.child);
+    this.child = trial.fork("package/counter-worker-main.js", name, mode);
     this.child.on("message", (report: WorkerReport) => {
       if ("change" in report) this.seen.push(report.change);
       else if ("attempt" in report) this.attempts.push(report.attempt);
@@ -45,13 +39,6 @@ class Worker {
       if ("attempt" in report && report.attempt.outcome === "acknowledged") this.acknowledged++;
     });
   }
-}
-
-function install(folder: string): void {
-  const packed = npm(ownToolchain(), ["pack", "--ignore-scripts", "--silent", "--pack-destination", folder], ROOT);
-  const quietly = ["--prefer-offline", "--no-audit", "--no-fund"];
-  npm(ownToolchain(), ["install", "--prefix", folder, ...quietly, join(folder, packed.trim())], folder);
-  copyFileSync(join(import.meta.dirname, "package/counter-worker-main.js"), join(folder, "worker.mjs"));
 }
 
 /** Reads the history from a quiet cluster. */
@@ -73,9 +60,8 @@ async function killAtNextWrite(leader: LabMember, worker: Worker): Promise<void>
   await leader.wait("a worker writes", () => child.killed || undefined);
 }
 
-async function run(folder: string, cluster: LabCluster, workers: Worker[]): Promise<Observations> {
-  const endpoints = cluster.members.map(({ place }) => urlOf(place.clientPort));
-  workers.push(...["a", "b", "c"].map((name) => new Worker(folder, name, endpoints)));
+async function run(trial: InstalledCluster, cluster: LabCluster): Promise<Observations> {
+  const workers = ["a", "b", "c"].map((name) => new Worker(trial, name));
   const untilAll = (what: string, holds: (worker: Worker, i: number) => boolean): Promise<boolean> =>
     cluster.wait(what, () => {
       if (workers.some(({ child }) => !child.connected)) throw new Error("a worker has exited");
@@ -101,28 +87,16 @@ async function run(folder: string, cluster: LabCluster, workers: Worker[]): Prom
   }
   for (const { child } of workers) child.send("stop");
   await untilAll("the workers stop", ({ isDone }) => isDone);
-  const history = await historyAt(endpoints);
+  const history = await historyAt(trial.endpoints);
   await untilAll("each watch is complete", ({ seen }) => (seen.at(-1)?.version ?? 0) >= history.length);
   return { history, attempts: workers.flatMap(({ attempts }) => attempts), watches: workers.map(({ seen }) => seen) };
 }
 
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
-}
-
-const folder = mkdtempSync(join(tmpdir(), "quorate-failover-"));
-const workers: Worker[] = [];
-let cluster: LabCluster | undefined;
+const trial = new InstalledCluster();
 try {
-  install(folder);
-  cluster = await LabCluster.start({ mode: "spawned", size: 3, program: [join(folder, "node_modules/.bin/quorate")] });
-  const observations = await run(folder, cluster, workers);
-  const problems = problemsOf(observations);
+  const observations = await run(trial, await trial.start());
   say(summaryOf(observations));
-  say(problems.length === 0 ? "no lost update, gap or duplicate" : `FAILED:\n${problems.slice(0, 20).join("\n")}`);
-  process.exitCode = problems.length === 0 ? 0 : 1;
+  conclude(problemsOf(observations), "no lost update, gap or duplicate");
 } finally {
-  for (const { child } of workers) child.kill("SIGKILL");
-  await cluster?.stop();
-  rmSync(folder, { recursive: true, force: true });
+  await trial.stop();
 }

@@ -1,18 +1,17 @@
 /**
  * One worker of the counter trial. It is copied into the folder where the package is installed, so it imports only
- * types from this repository. It increments the counter under a lock, watches it, and reports both to its parent.
+ * types from the workspaces. It increments the counter under a lock, watches it, and reports both to its parent.
  */
 import type * as Library from "@quorate/client";
 import type { Attempt, Change } from "./counter-check.ts";
+import { installed } from "./installed-client.ts";
 
 export type WorkerReport =
   | { readonly attempt: Attempt }
   | { readonly change: Change }
   | { readonly step: "writing" | "done" };
 
-/** In a variable, because the name resolves only where the package is installed. */
-const INSTALLED = "quorate/client";
-const { ClientError, connect, op } = (await import(INSTALLED)) as typeof Library;
+const { ClientError, connect, op } = installed;
 const [name, endpoints, mode] = process.argv.slice(2);
 const report = (message: WorkerReport): void => void process.send?.(message);
 const db = await connect({ endpoints, connectTimeoutMs: 60_000 });

@@ -1,0 +1,63 @@
+/** The packed tarball installed in an empty folder, three members, and worker processes that import it from there. */
+import { type ChildProcess, fork } from "node:child_process";
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { LabCluster, urlOf } from "@quorate/harness";
+import { endWithTest } from "@quorate/testkit";
+import { npm, ownToolchain } from "./trial.ts";
+
+const ROOT = join(import.meta.dirname, "../../..");
+const MAX_PROBLEMS_SHOWN = 20;
+
+export class InstalledCluster {
+  readonly folder: string = mkdtempSync(join(tmpdir(), "quorate-trial-"));
+  readonly #workers: ChildProcess[] = [];
+  #cluster: LabCluster | undefined;
+
+  /** @param program the command of the members, if it is not the installed one. */
+  async start(flags: readonly string[] = [], program?: string): Promise<LabCluster> {
+    this.#install();
+    const command = [program ?? join(this.folder, "node_modules/.bin/quorate")];
+    this.#cluster = await LabCluster.start({ mode: "spawned", size: 3, flags, program: command });
+    return this.#cluster;
+  }
+
+  get endpoints(): string[] {
+    return this.#cluster?.members.map(({ place }) => urlOf(place.clientPort)) ?? [];
+  }
+
+  /** Runs a program of `tools/dist` with the arguments `name`, the endpoints and `args`. It can import no workspace. */
+  fork(program: string, name: string, ...args: string[]): ChildProcess {
+    const options = { cwd: this.folder, execArgv: ["--expose-gc"] };
+    const child = fork(join(this.folder, "tools", program), [name, this.endpoints.join(), ...args], options);
+    endWithTest(child);
+    this.#workers.push(child);
+    return child;
+  }
+
+  async stop(): Promise<void> {
+    for (const child of this.#workers) child.kill("SIGKILL");
+    await this.#cluster?.stop();
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  #install(): void {
+    const { folder } = this;
+    const packed = npm(ownToolchain(), ["pack", "--ignore-scripts", "--silent", "--pack-destination", folder], ROOT);
+    const quietly = ["--prefer-offline", "--no-audit", "--no-fund"];
+    npm(ownToolchain(), ["install", "--prefix", folder, ...quietly, join(folder, packed.trim())], folder);
+    cpSync(join(ROOT, "tools/dist"), join(folder, "tools"), { recursive: true });
+    writeFileSync(join(folder, "tools/package.json"), '{ "type": "module" }');
+  }
+}
+
+export function say(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
+/** Prints the verdict, and sets the exit code. */
+export function conclude(problems: readonly string[], success: string): void {
+  say(problems.length === 0 ? success : `FAILED:\n${problems.slice(0, MAX_PROBLEMS_SHOWN).join("\n")}`);
+  process.exitCode = problems.length === 0 ? 0 : 1;
+}
