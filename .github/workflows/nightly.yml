@@ -21,6 +21,7 @@ jobs:
           - test:mixed
           - test:install
           - test:failover
+          - test:services
           - sim -- --seeds 2000
           - sim:mutants
           - damage

@@ -245,7 +245,7 @@ export class Keyspace {
     return new Session(this.#scope, await this.#scope.run(first, options.signal));
   }
 
-  /** Puts a key that exists until the registration or the client is closed, or `ttl` seconds after this process dies. */
+  /** Puts a key that exists until the registration or the client is closed, or `ttl` seconds after a crash. */
   register(key: Bytes, value: Bytes, options: RegisterOptions = {}): Promise<Registration> {
     return Registration.open(this.#scope, key, value, options);
   }
@@ -291,7 +291,7 @@ export class Keyspace {
     write: Op<T>,
     { guard = [], signal, timeoutMs }: GuardOption & CallOptions,
   ): Promise<T> {
-    const result = await this.txn({ compare: guard, success: [write] }, { signal, timeoutMs });
+    const result = await this.txn({ compare: [guard].flat(), success: [write] }, { signal, timeoutMs });
     if (!result.succeeded) throw guardFailed();
     return { ...result.results[0], revision: result.revision };
   }

@@ -60,8 +60,8 @@ export type TtlOption = {
 };
 
 export type GuardOption = {
-  /** Must hold when the write is applied, or the call rejects with `GuardFailed`: `[lock.guard]`. */
-  readonly guard?: readonly Comparison[] | undefined;
+  /** Must hold when the write is applied, or the call rejects with `GuardFailed`: `lock.guard`, or several. */
+  readonly guard?: Comparison | readonly Comparison[] | undefined;
 };
 
 export type PutOptions = TtlOption & {

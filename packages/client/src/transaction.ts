@@ -46,7 +46,7 @@ export class Transaction {
     checkOptions(options, ["isolation", "guard"], CALL_OPTIONS);
     const { isolation = "serializable-snapshot", guard = [], signal, timeoutMs } = options;
     if (!ISOLATIONS.includes(isolation)) throw invalidArgument(`the isolation must be one of ${ISOLATIONS.join(", ")}`);
-    const guards = comparesOf(guard);
+    const guards = comparesOf([guard].flat());
     for (let conflicts = 0; ; conflicts++) {
       const endTurn = key && (await promiseOf(scope.shared.updates.take(scope.nameOf(key)), signal));
       try {

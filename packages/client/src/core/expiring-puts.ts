@@ -3,7 +3,7 @@
  * The leases of the values that it replaces are revoked, or they would pile up until they expire.
  *
  * The id of such a lease ends with a checksum of its other bits and of the number of its keys. So any client can tell
- * that it has replaced all of them, and that the lease is not one that somebody needs without keys, such as a session's.
+ * that it has replaced all of them, and that nobody needs the lease without keys, as one needs a session's.
  */
 import { latin1FromBytes } from "@quorate/base";
 import {

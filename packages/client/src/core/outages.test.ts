@@ -23,6 +23,7 @@ describe("client/a token that expires during an outage", () => {
   it("does not end the wait for a lock", () => {
     const members = loggedIn();
     const result = members.start(operationOf(acquireLock(members.core, { name: key, value: key, ttl: 60 })));
+    members.advance(100);
     members.last.fail(...EXPIRED);
     members.advance(35_000);
     assert.deepEqual(result, []);
@@ -46,6 +47,7 @@ describe("client/a token that expires during an outage", () => {
     const members = loggedIn();
     const get = () => members.start(members.core.call(KVService.range, newRangeRequest({ key })));
     const late = get();
+    members.advance(100);
     members.last.fail(...EXPIRED);
     members.advance(10_001);
     const rejected = get();

@@ -1,5 +1,5 @@
 /**
- * A key that exists for as long as this client runs: it is put with a session's lease, and put again when it is missing.
+ * A key that exists while this client runs: it is put with a session's lease, and put again when it is missing.
  *
  * A new registration takes the key from any other, as a process does from its predecessor. An existing one leaves the
  * key alone while that has another lease, so two processes with the same key do not overwrite each other forever.

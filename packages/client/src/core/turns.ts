@@ -1,6 +1,6 @@
 /**
  * Lets one client's updates of a key run one after another, so that they do not conflict. It only saves attempts, and
- * nothing depends on it. So a turn that takes too long lets all waiters go: its function may be waiting for one of them.
+ * nothing depends on it. So a long turn lets all waiters go: its function may be waiting for one of them.
  */
 import type { Cancel } from "@quorate/base";
 import { MAX_PENDING_CALLS, overloaded } from "./call-window.ts";

@@ -1,10 +1,10 @@
-/** What a client must do to run for months: outlast stalls and failed logins, keep nothing, and use what it was given. */
+/** To run for months, a client must outlast stalls and failed logins, leak nothing, and use what it was given. */
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { it, type TestContext } from "node:test";
 import { inspect } from "node:util";
 import { until, waitUntil } from "@quorate/testkit";
-import { type Client, type ClientError, op } from "../api.ts";
+import { type Client, op } from "../api.ts";
 import { Relay } from "../testing/node-relay.ts";
 import {
   collect,
@@ -154,23 +154,19 @@ forEachTarget("client/lasting", (target) => {
   it("keeps a view through a failed login, and shows whether it is current", async (t) => {
     const { root, relay } = await withUsers(t);
     const db = await server.connect(t, { endpoints: [relay.url], sync: false, user: "ann", password: "first" });
-    const view = await db.view({ prefix: "app/" });
+    const codes: (string | undefined)[] = [];
+    const view = await db.view({ prefix: "app/", onStatus: (error) => codes.push(error?.code) });
     await watchers(1);
     await root.auth.users.changePassword("ann", "second");
     relay.reset();
     await root.put("app/k", "1");
-    await waitUntil("the login fails", PATIENT_MS, () =>
-      db.get("app/k").then(
-        () => undefined,
-        (error: ClientError) => error.code === "AuthFailed" || undefined,
-      ),
-    );
+    await until(() => codes.includes("AuthFailed") || view.signal.aborted, "the login fails");
     assert.deepEqual([view.signal.aborted, view.isCurrent], [false, false]);
     await root.auth.users.changePassword("ann", "first");
     // The view must also get past a change that it is not sent.
     await root.put("other", "");
     await waitUntil("the view is current", PATIENT_MS, () => view.isCurrent || undefined);
-    assert.deepEqual(pairs(view), ["app/k=1"]);
+    assert.deepEqual([pairs(view), codes.at(-1)], [["app/k=1"], undefined]);
   });
 
   it("asks a function for the password or the token, and waits out a rotation", async (t) => {

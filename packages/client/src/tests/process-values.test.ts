@@ -75,7 +75,7 @@ forEachTarget("client/values", (target) => {
   it("puts and deletes only while a guard holds", async (t) => {
     const db = await server.empty(t);
     const lock = await db.lock("lock", LONG);
-    const guard = [lock.guard];
+    const { guard } = lock;
     const { revision } = await db.put("a", "1", { guard });
     assert.equal((await db.get("a"))?.modRevision, revision);
     await db.put("b", "2", { guard, ...LONG });
