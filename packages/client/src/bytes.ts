@@ -24,7 +24,6 @@ export const RANGE_OPTIONS: readonly string[] = ["prefix", "from", "to", "key"];
 const ZERO = new Uint8Array(1);
 /** `TextEncoder` is faster from this length on. */
 const LONG_TEXT = 200;
-const LONE_SURROGATE = /[\ud800-\udfff]/u;
 const encoder = new TextEncoder();
 /** Keeps a byte order mark, so that text comes back as it was stored. */
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -42,7 +41,8 @@ export function bytesOf(given: Bytes, what: string): Uint8Array {
 
 /** UTF-8 has no form for half a character, so two different keys would become the same one. */
 export function checkText(text: string, what: string): string {
-  if (!LONE_SURROGATE.test(text)) return text;
+  // The method is from ES2024. Node 20 has it, and an old browser goes without the check.
+  if ((text as string & { isWellFormed?(): boolean }).isWellFormed?.() !== false) return text;
   throw invalidArgument(`the ${what} has a lone surrogate, which UTF-8 cannot store; use toWellFormed() or bytes`);
 }
 

@@ -4,6 +4,8 @@ import { ClientError, type ClientErrorCode } from "./core/errors.ts";
 /** A validator of Zod, Valibot, ArkType or any other library that implements Standard Schema, version 1. */
 export type Schema<Input = unknown, Output = Input> = {
   readonly "~standard": {
+    readonly version?: 1;
+    readonly vendor?: string;
     readonly validate: (value: unknown) => Validation<Output> | Promise<Validation<Output>>;
     readonly types?: { readonly input: Input; readonly output: Output } | undefined;
   };
