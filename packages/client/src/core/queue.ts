@@ -145,7 +145,8 @@ export class JobQueue {
     else throw underlying(error);
     // A job may be claimed, or still become so. It must be free again before this consumer takes a later one.
     session.stop(new ClientError("Closed", NOT_TAKEN));
-    yield* persist(rpc.host, () => revokeLease(rpc, session.id));
+    const revoked = yield* attempt(operationOf(persist(rpc.host, () => revokeLease(rpc, session.id))));
+    if (revoked.error !== undefined) throw underlying(revoked.error);
     return undefined;
   }
 
