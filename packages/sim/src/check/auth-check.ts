@@ -72,7 +72,7 @@ class AuthCheck {
     report: Report,
   ): void {
     const { login, isAcknowledged, error } = call;
-    const { index, requester } = this.#replay.log[place]!;
+    const { index, requester, body } = this.#replay.log[place]!;
     const { answer } = this.#replay.results[place]!;
     const refusal = answer.kind === "refused" && AUTH_TEXTS.has(answer.text) ? answer.text : undefined;
     if (isAcknowledged && refusal !== undefined)
@@ -81,6 +81,8 @@ class AuthCheck {
       report("wrongly denied", `failed with "${error}", but log entry ${index} has no reason for that.`);
     const state = this.#stateAfter(place);
     if (login === undefined || !state.isEnabled || refusal !== undefined) return;
+    // A member that has not yet applied the enabling of auth names no user, and some requests need none.
+    if (requester === undefined && body !== undefined && needsOf(body).length === 0) return;
     if (requester?.user !== login.user)
       report("wrong user", `was sent by ${login.user}, but log entry ${index} names "${requester?.user}".`);
     else if (!this.#isValid(login, state))

@@ -1,6 +1,7 @@
 /**
  * What the client promises the holder of a lock, who holds it until its session ends: its key was the oldest of the
- * queue, the session ends before its lease can, and so nobody else holds the lock meanwhile.
+ * queue, the session ends before its lease can, and so nobody else holds the lock meanwhile. For a semaphore
+ * the same is true of its `limit` oldest keys.
  */
 import { latin1FromBytes } from "@quorate/base";
 import type { History, LockHold, Moment, Violation } from "../history/history.ts";
@@ -32,8 +33,9 @@ export function withoutEvicted({ holds, operations }: History): LockHold[] {
 }
 
 function checkTurns({ history, replay, findings }: Case, lock: string): void {
-  const oldestSince = oldestKeys(replay, `${lock}/`);
-  for (const { client, token, acquired } of history.holds.filter((hold) => hold.lock === lock)) {
+  const holds = history.holds.filter((hold) => hold.lock === lock);
+  const oldestSince = oldestKeys(replay, `${lock}/`, holds[0]?.limit ?? 1);
+  for (const { client, token, acquired } of holds) {
     const since = oldestSince.get(token);
     if (since !== undefined && isBefore(since, acquired)) continue;
     const sentence = `client ${client} took lock ${lock} with token ${token}, but that key had not been the oldest`;
@@ -41,8 +43,8 @@ function checkTurns({ history, replay, findings }: Case, lock: string): void {
   }
 }
 
-/** By create revision: when a key became the oldest with this prefix. */
-function oldestKeys(replay: Replay, prefix: string): Map<number, Moment> {
+/** By create revision: when a key became one of the `limit` oldest with this prefix. */
+function oldestKeys(replay: Replay, prefix: string, limit: number): Map<number, Moment> {
   const since = new Map<number, Moment>();
   // A Map keeps its keys in the order of their creation.
   const queue = new Map<string, number>();
@@ -51,21 +53,25 @@ function oldestKeys(replay: Replay, prefix: string): Map<number, Moment> {
       if (kv === undefined) queue.delete(key);
       else if (key.startsWith(prefix)) queue.set(key, kv.createRevision);
     }
-    const [oldest] = queue.values();
-    if (oldest !== undefined && !since.has(oldest)) since.set(oldest, makerOf(replay, revision)!.committed);
+    for (const oldest of [...queue.values()].slice(0, limit))
+      if (!since.has(oldest)) since.set(oldest, makerOf(replay, revision)!.committed);
   }
   return since;
 }
 
 /** @param holds in the order in which they were acquired. */
 function checkOverlap({ findings }: Case, holds: readonly LockHold[], toleranceMs: number): void {
-  let last: LockHold | undefined;
+  let others: LockHold[] = [];
   for (const hold of holds) {
-    if (last !== undefined && Math.min(endMs(last), endMs(hold)) - hold.acquired.ms > toleranceMs) {
-      const sentence = `client ${hold.client} took lock ${hold.lock} before the session of client ${last.client} had ended`;
-      findings.add("two holders", sentence, [], hold.acquired);
+    const { client, lock, acquired, limit = 1 } = hold;
+    const outlasts = (one: LockHold): boolean => endMs(one) - acquired.ms > toleranceMs;
+    others = others.filter(outlasts);
+    if (others.length >= limit && outlasts(hold)) {
+      const names = others.map((other) => other.client).join(" or ");
+      const sentence = `client ${client} took lock ${lock} before the session of client ${names} had ended`;
+      findings.add(limit === 1 ? "two holders" : "too many holders", sentence, [], acquired);
     }
-    if (last === undefined || endMs(hold) > endMs(last)) last = hold;
+    others.push(hold);
   }
 }
 

@@ -10,7 +10,9 @@ import type { Replay } from "./replay.ts";
 
 export function checkLocks(history: History, replay: Replay): Violation[] {
   const lives = new LeaseLives(replay);
-  const inOrder = withoutEvicted(history).sort((a, b) => a.acquired.order - b.acquired.order);
+  const inOrder = withoutEvicted(history)
+    .filter(({ limit = 1 }) => limit === 1)
+    .sort((a, b) => a.acquired.order - b.acquired.order);
   const findings = new Findings("C8", history);
   for (const name of new Set(inOrder.map(({ lock }) => lock))) {
     const holds = inOrder.filter(({ lock }) => lock === name);

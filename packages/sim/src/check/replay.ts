@@ -4,6 +4,7 @@
  *
  * Checkers reason about places in the log: a write at index i has place 2i, a reader that has seen it and not the next one 2i + 1.
  */
+import type { KeyValue } from "@quorate/proto";
 import type { History, LogEntry, Moment } from "../history/history.ts";
 import type { AuthState } from "../model/auth-model.ts";
 import { firstIndex } from "../model/first-index.ts";
@@ -79,6 +80,26 @@ export function proposedAs({ byRequest }: Replay, proposals: readonly bigint[]):
 /** The entry that made a revision; undefined for revision 1, and for one that never was. */
 export function makerOf({ log, makers }: Replay, revision: number): LogEntry | undefined {
   return log[makers[revision] ?? -1];
+}
+
+/** A change of one key. `kv` is undefined for a deletion, and `before` for a creation. */
+type KeyChange = {
+  readonly key: string;
+  readonly kv: KeyValue | undefined;
+  readonly before: KeyValue | undefined;
+  readonly revision: number;
+  readonly entry: LogEntry;
+};
+
+/** All changes of the keys with a prefix, in order. */
+export function* changesUnder(replay: Replay, prefix: string): Generator<KeyChange> {
+  const { model } = replay;
+  for (let revision = 2; revision <= model.revision; revision++) {
+    for (const { key, kv } of model.changesOf(revision)) {
+      if (!key.startsWith(prefix)) continue;
+      yield { key, kv, before: model.valueAt(key, revision - 1), revision, entry: makerOf(replay, revision)! };
+    }
+  }
 }
 
 /** Where a reader stands for whom a revision is current; undefined where the log has not made it. */

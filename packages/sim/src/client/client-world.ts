@@ -4,6 +4,7 @@
 import type { Cancel, Prng } from "@quorate/base";
 import type { CallHeaders, RpcMethod, UnaryEnd } from "@quorate/client";
 import type { Listing, LockHold, Moment, Operation, UserCall, WatchRecord } from "../history/history.ts";
+import type { RecipeCall } from "../history/recipe-call.ts";
 import type { ServiceCall } from "../history/service-call.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
 import type { Timeline } from "../world/event-queue.ts";
@@ -68,6 +69,7 @@ export interface HistoryRecorder {
   serviceCall(call: ServiceCall): void;
   userCall(call: UserCall): void;
   listing(listing: Listing): void;
+  recipeCall(call: RecipeCall): void;
 }
 
 export interface ClientWorld extends Timeline {

@@ -68,11 +68,22 @@ export class EtcdClient {
     return this.#core;
   }
 
-  /** Closes the core. The next one logs in with this password. */
-  reconnectAs(user: string, password: string): void {
+  /** It has a password, but has logged in while auth was disabled. No member rejects that: it passes as root. */
+  get lacksToken(): boolean {
+    const headers = this.#core?.login.headers;
+    return this.#credentials.kind === "password" && headers !== undefined && headers.local.token === undefined;
+  }
+
+  /** Closes the core without releasing anything, as if its process had died. */
+  restart(): void {
     this.#stopReconfiguring();
     if (this.#core !== undefined) operationOf(this.#core.close())(ignore);
     this.#core = undefined;
+  }
+
+  /** Closes the core. The next one logs in with this password. */
+  reconnectAs(user: string, password: string): void {
+    this.restart();
     this.#credentials = { kind: "password", user, password };
   }
 

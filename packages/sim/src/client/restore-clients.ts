@@ -1,14 +1,16 @@
-/** The clients of the fault `restore`: a watch, a view, and contenders for one lock, all on the product's core. */
+/** The clients of the fault `restore`: a watch, a view, registrations, and contenders for one lock, all on the product's core. */
 import { fail, type Prng } from "@quorate/base";
 import {
   acquireLock,
   ClientCore,
   type ClientError,
   type Hold,
+  type KeptKey,
   Mirror,
   operationOf,
   perform,
   persist,
+  register,
 } from "@quorate/client";
 import { encodeUtf8, newWatchCreateRequest } from "@quorate/proto";
 import { AttemptLog } from "./attempts.ts";
@@ -29,6 +31,8 @@ export class RestoreClients {
   readonly view: Mirror;
   /** Every lock that was acquired, also if it has been released or lost. */
   readonly holds: Hold[] = [];
+  /** By their keys, which are also their values. */
+  readonly registrations: Map<string, KeptKey> = new Map();
   waiters = 0;
   watchRevision = 0;
   watchError: ClientError | undefined;
@@ -79,6 +83,11 @@ export class RestoreClients {
         this.holds.push(hold);
       },
     );
+  }
+
+  register(name: string): void {
+    const key = encodeUtf8(name);
+    run(register(this.#core, { key, value: key, ttl: TTL }), this.world, (kept) => this.registrations.set(name, kept));
   }
 
   *#follow(): Script {

@@ -9,7 +9,8 @@
 import { assert } from "@quorate/base";
 import { persistentCall } from "@quorate/client";
 import { encodeUtf8, KVService, newRangeRequest } from "@quorate/proto";
-import type { Profile, WorkloadOptions } from "../run/plan.ts";
+import { QUEUE_NAME, REGISTRY_PREFIX } from "../history/recipe-call.ts";
+import { isRecipe, type Profile, type WorkloadOptions } from "../run/plan.ts";
 import type { Counts } from "./attempts.ts";
 import type { ClientWorld, Workload } from "./client-world.ts";
 import { EtcdClient } from "./etcd-client.ts";
@@ -17,16 +18,20 @@ import { Follower } from "./follower.ts";
 import { ProfileClient } from "./profile-client.ts";
 import { bankOf, bankTurn } from "./profiles/bank.ts";
 import { hotKeyTurn } from "./profiles/hot-key.ts";
+import { queueTurns } from "./profiles/job-queue.ts";
 import { kubernetesTurn, REGISTRY } from "./profiles/kubernetes.ts";
 import { leaseStormTurn } from "./profiles/lease-storm.ts";
 import { lockTurn } from "./profiles/lock.ts";
 import type { CreateTurn, Me } from "./profiles/me.ts";
+import { registrationTurns } from "./profiles/registration.ts";
+import { SEMAPHORE, semaphoreTurns } from "./profiles/semaphore.ts";
 import { uniformTurn } from "./profiles/uniform.ts";
+import { UTILITIES_PREFIX, utilitiesTurn } from "./profiles/utilities.ts";
 import { newKeySpace } from "./requests/keys.ts";
 import { Leases } from "./requests/leases.ts";
 import { Values } from "./requests/values.ts";
 import { run, tolerate } from "./script.ts";
-import { adminTurn, userTurn } from "./services/auth-clients.ts";
+import { adminTurn, SERVICE_USER, userTurn } from "./services/auth-clients.ts";
 import { candidateTurn, lockerTurn, observerTurn } from "./services/queue-clients.ts";
 import { MemberWatchers, RestlessWatcher } from "./watchers.ts";
 
@@ -42,14 +47,25 @@ const FOLLOW_MS = 1_000;
 /** Keys of random requests. */
 const PREFIX = "k/";
 
-const TURNS: Readonly<Record<Profile, CreateTurn>> = {
-  uniform: uniformTurn,
-  hotKey: hotKeyTurn,
-  bank: bankTurn,
-  lock: lockTurn,
-  kubernetes: kubernetesTurn,
-  leaseStorm: leaseStormTurn,
-};
+/** Called once in a run: the clients of some profiles share what they know. */
+function turnsOf({ profile, users = 0 }: WorkloadOptions): CreateTurn {
+  const turns: Readonly<Record<Profile, CreateTurn>> = {
+    uniform: uniformTurn,
+    hotKey: hotKeyTurn,
+    bank: bankTurn,
+    lock: lockTurn,
+    kubernetes: kubernetesTurn,
+    leaseStorm: leaseStormTurn,
+    registration: registrationTurns(),
+    semaphore: semaphoreTurns(),
+    queue: queueTurns(),
+    utilities: utilitiesTurn,
+  };
+  return (me, options) => {
+    if (users > 0 && isRecipe(profile)) me.client.reconnectAs(SERVICE_USER.name, SERVICE_USER.password);
+    return turns[profile](me, options);
+  };
+}
 
 /** A kind of client. `meanGapMs` is the pause between its turns, for each operation of the last turn. */
 type Role = { readonly createTurn: CreateTurn; readonly meanGapMs: number };
@@ -79,6 +95,10 @@ const WATCHED: Readonly<Record<Profile, (options: WorkloadOptions) => string>> =
   lock: () => "lock/",
   kubernetes: () => REGISTRY,
   leaseStorm: () => PREFIX,
+  registration: () => REGISTRY_PREFIX,
+  semaphore: () => `${SEMAPHORE}/`,
+  queue: () => `${QUEUE_NAME}/`,
+  utilities: () => UTILITIES_PREFIX,
 };
 
 /** The clients that `options` ask for. Nothing happens before `start`. */
@@ -104,7 +124,7 @@ class Clients implements Workload {
     assert(options.rate > 0, "clients ask now and then");
     this.#world = world;
     this.#options = options;
-    const ofProfile = { createTurn: TURNS[options.profile], meanGapMs: (1_000 * options.clients) / options.rate };
+    const ofProfile = { createTurn: turnsOf(options), meanGapMs: (1_000 * options.clients) / options.rate };
     this.#clients = [
       ...Array.from({ length: options.clients }, (_, i) => this.#newClient(1 + i, ofProfile)),
       ...serviceClients(options).map(([home, role]) => this.#newClient(home, role)),

@@ -27,6 +27,7 @@ import type {
   TxnResponse,
   WatchCreateRequest,
 } from "@quorate/proto";
+import type { RecipeCall } from "./recipe-call.ts";
 import type { Login, ServiceCall } from "./service-call.ts";
 
 /** A moment of the world: `order` is strict over all records of one history, `ms` is simulated time. */
@@ -129,6 +130,8 @@ export type LockHold = {
   readonly lock: string;
   readonly lease: bigint;
   readonly token: number;
+  /** How many may hold it at once. Default: 1. */
+  readonly limit?: number;
   /** When the call that took it returned. */
   readonly acquired: Moment;
   /** When its session ended; undefined if it is still held at the end. */
@@ -142,6 +145,7 @@ export type History = {
   readonly serviceCalls?: readonly ServiceCall[];
   readonly userCalls?: readonly UserCall[];
   readonly listings?: readonly Listing[];
+  readonly recipeCalls?: readonly RecipeCall[];
 };
 
 /** One committed entry that reached the state machine, in log order without gaps in what it changes. Ids of the members are no matter. */

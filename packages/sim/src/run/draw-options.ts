@@ -5,10 +5,12 @@ import type { Mix } from "./draw-mix.ts";
 import {
   CURRENT_VERSION,
   type DiskOptions,
+  isRecipe,
   type MemberSettings,
   type NetworkOptions,
   OLD_VERSION,
   PROFILES,
+  RECIPES,
   type SimOptions,
   TOKEN_KINDS,
   type WorkloadOptions,
@@ -37,6 +39,8 @@ export function drawOptions(prng: Prng, mix: Mix, hint: PlanHint): SimOptions {
   // A cluster that ticks faster lives faster: in a shorter time as much happens to it.
   const durationMs = Math.round(seconds * 10 * Math.min(100, member.tickMs));
   const slots = mix.voters + mix.spares;
+  const plain = { ...drawWorkload(prng.fork("workload"), rate), ...drawServices(prng.fork("services")) };
+  const workload = { ...plain, ...drawRecipe(prng.fork("recipeProfile"), plain, hint), ...hint.workload };
   return {
     voters: mix.voters,
     spares: mix.spares,
@@ -45,14 +49,12 @@ export function drawOptions(prng: Prng, mix: Mix, hint: PlanHint): SimOptions {
     disk: { ...drawDisk(prng.fork("disk"), member.tickMs), ...hint.disk },
     member: {
       ...member,
+      // Nobody would disarm the alarm. Recipes get NoSpace from full disks and from the memory guard.
+      quotaBytes: isRecipe(workload.profile) ? hint.member?.quotaBytes : member.quotaBytes,
       clockRates: fitted(member.clockRates, slots, 1),
       versions: fitted(member.versions, slots, CURRENT_VERSION),
     },
-    workload: {
-      ...drawWorkload(prng.fork("workload"), rate),
-      ...drawServices(prng.fork("services")),
-      ...hint.workload,
-    },
+    workload,
   };
 }
 
@@ -154,6 +156,14 @@ function drawVersions(prng: Prng, mix: Mix): string[] {
 function drawServices(prng: Prng): Partial<WorkloadOptions> {
   const clients = (share: number): number => (prng.chance(share) ? between(prng, 2, 4) : 0);
   return { users: clients(0.08), lockers: clients(0.05), candidates: clients(0.05) };
+}
+
+/** A recipe replaces the profile, so that seeds cost no more. Its clients must get work done even on the slowest network. */
+function drawRecipe(prng: Prng, { users = 0, timeoutMs }: WorkloadOptions, hint: PlanHint): Partial<WorkloadOptions> {
+  const [isDrawn, drawn, logsIn] = [prng.chance(0.2), prng.pick(RECIPES), prng.chance(0.25)];
+  const profile = hint.workload?.profile ?? (isDrawn ? drawn : undefined);
+  if (profile === undefined || !isRecipe(profile)) return {};
+  return { profile, users: Math.max(users, logsIn ? 1 : 0), timeoutMs: Math.max(timeoutMs, 500) };
 }
 
 function drawWorkload(prng: Prng, rate: number): WorkloadOptions {

@@ -6,6 +6,7 @@ import { checkKeyspace } from "../check/keyspace-check.ts";
 import { checkLeases, type LeaseCheckOptions } from "../check/lease-check.ts";
 import { checkLocks } from "../check/lock-check.ts";
 import { checkQueues } from "../check/queue-check.ts";
+import { checkRecipes } from "../check/recipe-check.ts";
 import type { Replay } from "../check/replay.ts";
 import { checkWatches } from "../check/watch-check.ts";
 import { checkBank } from "../client/bank-check.ts";
@@ -28,6 +29,7 @@ export function judgeHistory(
     ...checkLocks(history, replay),
     ...checkClient(history, replay),
     ...checkHolders(history, replay, leases.toleranceMs),
+    ...checkRecipes(history, replay, leases),
     ...(workload.profile === "bank" ? checkBank(history, bankOf(workload)) : []),
   ];
 }

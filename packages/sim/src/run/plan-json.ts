@@ -17,7 +17,7 @@ import {
   text,
   whole,
 } from "./json-checks.ts";
-import { type Plan, PROFILES, type SimOptions, TOKEN_KINDS } from "./plan.ts";
+import { type Plan, PROFILES, RECIPES, type SimOptions, TOKEN_KINDS } from "./plan.ts";
 import { type PlanHint, SCENARIOS } from "./plan-hint.ts";
 
 /** The text is not the JSON of a plan; the message names the place. */
@@ -63,7 +63,7 @@ const MEMBER = {
   versions: list(text),
 };
 const WORKLOAD = {
-  profile: oneOf(PROFILES),
+  profile: oneOf([...PROFILES, ...RECIPES]),
   clients: whole,
   rate: number,
   keys: whole,

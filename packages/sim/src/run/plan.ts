@@ -154,7 +154,13 @@ export type MemberSettings = {
 };
 
 export const PROFILES = ["uniform", "hotKey", "bank", "lock", "kubernetes", "leaseStorm"] as const;
-export type Profile = (typeof PROFILES)[number];
+/** Profiles for the client's recipes. They repeat writes, so they do not run on real clusters, where a value must identify its write. */
+export const RECIPES = ["registration", "semaphore", "queue", "utilities"] as const;
+export type Profile = (typeof PROFILES | typeof RECIPES)[number];
+
+export function isRecipe(profile: Profile): boolean {
+  return RECIPES.some((recipe) => recipe === profile);
+}
 
 export type WorkloadOptions = {
   readonly profile: Profile;
@@ -163,7 +169,7 @@ export type WorkloadOptions = {
   readonly rate: number;
   readonly keys: number;
   readonly watchers: number;
-  /** Beside those of the profile: clients that log in, and clients of the Lock and Election services. */
+  /** Beside those of the profile: clients that log in, and clients of the Lock and Election services. With users, the clients of a recipe log in too. */
   readonly users?: number;
   readonly lockers?: number;
   readonly candidates?: number;

@@ -2,6 +2,7 @@
 import { assert } from "@quorate/base";
 import type { HistoryRecorder } from "../client/client-world.ts";
 import type { History, Listing, LockHold, Moment, Operation, UserCall, WatchRecord } from "../history/history.ts";
+import type { RecipeCall } from "../history/recipe-call.ts";
 import type { ServiceCall } from "../history/service-call.ts";
 import type { Timeline } from "../world/event-queue.ts";
 
@@ -15,6 +16,7 @@ export class Recorder implements HistoryRecorder, History {
   readonly serviceCalls: ServiceCall[] = [];
   readonly userCalls: UserCall[] = [];
   readonly listings: Listing[] = [];
+  readonly recipeCalls: RecipeCall[] = [];
   readonly #timeline: Timeline;
   #order = 0;
 
@@ -48,6 +50,10 @@ export class Recorder implements HistoryRecorder, History {
 
   listing(listing: Listing): void {
     keep(this.listings, listing);
+  }
+
+  recipeCall(call: RecipeCall): void {
+    keep(this.recipeCalls, call);
   }
 }
 

@@ -12,6 +12,7 @@ import {
   LeaseService,
   newPutRequest,
   newRangeRequest,
+  type RangeRequest,
   SortOrder,
   SortTarget,
 } from "@quorate/proto";
@@ -29,7 +30,7 @@ import { type Backup, restoredDisk, withoutMembers } from "./restored-disk.ts";
 
 const MAX_STEPS = 5;
 const KEYS = 4;
-/** More than the contenders can write, so that the revision is still lower when a watch without an ID resumes. */
+/** More than the contenders and registrations can write, so that the revision is still lower when a watch without an ID resumes. */
 const LOST_PUTS = 12;
 const QUEUE = newRangeRequest({
   ...prefixed(`${LOCK_NAME}/`),
@@ -67,7 +68,9 @@ class Restore {
     const clients = this.#clients;
     for (let i = 0; i < 2; i++) this.#contend();
     this.#takeSteps();
+    this.#register("service/saved");
     const backup = this.#save();
+    this.#register("service/lost");
     this.#takeSteps();
     const lostRevision = this.#put(LOST_PUTS);
     this.#expect("a watch stalls or fails before any restore", () => clients.watchRevision >= lostRevision);
@@ -80,6 +83,7 @@ class Restore {
     if (code !== (bump > 0 && !this.#hasIds ? "Compacted" : "ClusterChanged")) broke(`a watch fails with ${code}`);
     this.#checkView();
     this.#checkLock();
+    this.#checkRegistrations();
   }
 
   #start(): ClientSide {
@@ -110,6 +114,11 @@ class Restore {
     const before = this.#queue().length;
     this.#clients.contend();
     this.#expect("a contender does not join the queue", () => this.#queue().length > before);
+  }
+
+  #register(name: string): void {
+    this.#clients.register(name);
+    this.#expect("a key is not registered", () => this.#clients.registrations.has(name));
   }
 
   #release({ session }: Hold): void {
@@ -180,11 +189,25 @@ class Restore {
     }
   }
 
-  /** The lock's keys at the most advanced member, oldest first. */
+  #checkRegistrations(): void {
+    for (const [name, kept] of this.#clients.registrations) {
+      const key = encodeUtf8(name);
+      const isOwn = ({ value, lease }: KeyValue): boolean => equalBytes(value, key) && lease === kept.lease;
+      const isBack = (): boolean => kept.isCurrent && this.#stored(newRangeRequest({ key })).some(isOwn);
+      this.#expect(`the registration of ${name} does not come back`, isBack);
+    }
+  }
+
+  /** The lock's keys, oldest first. */
   #queue(): readonly KeyValue[] {
+    return this.#stored(QUEUE);
+  }
+
+  /** Reads at the most advanced member. */
+  #stored(request: RangeRequest): readonly KeyValue[] {
     const stores = this.#cluster.current.flatMap(({ running }) => running?.host.machine.parts.store ?? []);
     const store = stores.reduce((a, b) => (b.currentRev > a.currentRev ? b : a));
-    return store.range(QUEUE).rows.map(decodeKeyValue);
+    return store.range(request).rows.map(decodeKeyValue);
   }
 
   #call<Req, Res>(method: RpcMethod<Req, Res>, request: Req): Res {

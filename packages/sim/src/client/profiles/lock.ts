@@ -54,9 +54,9 @@ function take({ client }: Me, random: Prng, lock: string): Script<Hold | undefin
   return perform(race(taking, delay(client.host, patienceMs)));
 }
 
-function record({ client, world: { history } }: Me, lock: string, { token, session }: Hold): void {
+export function record({ client, world: { history } }: Me, lock: string, { token, session }: Hold, limit = 1): void {
   const acquired = history.now();
-  const hold: LockHold = { client: client.home, lock, lease: session.id, token, acquired, released: undefined };
+  const hold: LockHold = { client: client.home, lock, lease: session.id, token, limit, acquired, released: undefined };
   history.hold(hold);
   session.ended(() => {
     hold.released = history.now();
@@ -78,7 +78,7 @@ function* raise(me: Me, random: Prng, lock: string, { key, token, session }: Hol
   }
 }
 
-function* leave(me: Me, random: Prng, hold: Hold): Script {
+export function* leave(me: Me, random: Prng, hold: Hold): Script {
   const { key, session } = hold;
   const dice = me.isStopping() ? Number.POSITIVE_INFINITY : random.below(100);
   // A crash: the lease expires.
@@ -90,7 +90,7 @@ function* leave(me: Me, random: Prng, hold: Hold): Script {
 }
 
 /** Renewals are confirmed late, and then not at all. The session must end before its lease can. */
-function* holdWhileCutOff(me: Me, random: Prng, { session }: Hold): Script {
+export function* holdWhileCutOff(me: Me, random: Prng, { session }: Pick<Hold, "session">): Script {
   const { link, host } = me.client;
   const ttlMs = session.ttl * 1_000;
   link.lagMs = random.below(ttlMs / 5);
@@ -101,7 +101,7 @@ function* holdWhileCutOff(me: Me, random: Prng, { session }: Hold): Script {
 }
 
 /** Deletes the key of a holder or a waiter, as an operator might. */
-function* evictOne(me: Me, random: Prng, lock: string): Script {
+export function* evictOne(me: Me, random: Prng, lock: string): Script {
   const queue = yield* range(me, newRangeRequest(prefixed(`${lock}/`)));
   if (queue !== undefined && queue.kvs.length > 0) yield* evict(me, random.pick(queue.kvs).key);
 }

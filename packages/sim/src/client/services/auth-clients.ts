@@ -18,7 +18,7 @@ import {
 import type { Call } from "../../history/history.ts";
 import { type RequestOf, SERVICE_METHODS, type ServiceKind } from "../../history/service-call.ts";
 import { weighted } from "../../run/draw.ts";
-import type { WorkloadOptions } from "../../run/plan.ts";
+import { isRecipe, type WorkloadOptions } from "../../run/plan.ts";
 import type { Me, Turn } from "../profiles/me.ts";
 import { ifModified, ifThenElse, putOp, rangeOp } from "../requests/build.ts";
 import { type Script, sleep } from "../script.ts";
@@ -40,8 +40,13 @@ const SETUP_RETRY_MS = 200;
 
 type Request = { [K in ServiceKind]: readonly [K, RequestOf<K>] }[ServiceKind];
 
-export function adminTurn(me: Me): Turn {
-  const setup = setupRequests();
+/** The user of the recipes' clients. It may do everything, and its password never changes. */
+export const SERVICE_USER = { name: "service", password: "fixed" } as const;
+
+export function adminTurn(me: Me, { profile }: WorkloadOptions): Turn {
+  // Before root, without which auth cannot be enabled.
+  const first = isRecipe(profile) ? addUser(SERVICE_USER.name, SERVICE_USER.password, "root") : [];
+  const setup = [...first, ...setupRequests()];
   const send = ([kind, request]: Request): Script<Result<unknown>> =>
     me.client.call(SERVICE_METHODS[kind] as RpcMethod<object, unknown>, request);
   return function* (random) {
@@ -122,10 +127,7 @@ export function userTurn(me: Me, { timeoutMs }: WorkloadOptions): Turn {
   return function* (random) {
     const { error } = yield* act(random);
     if (error?.code === "AuthFailed") guess++;
-    // A client that has logged in while auth was disabled has no token. No member would reject that: it passes as root.
-    const { headers } = client.core.login;
-    const isRoot = headers !== undefined && headers.local.token === undefined;
-    if (error?.code === "AuthFailed" || random.chance(isRoot ? 0.5 : 0.02)) reconnect();
+    if (error?.code === "AuthFailed" || random.chance(client.lacksToken ? 0.5 : 0.02)) reconnect();
   };
 }
 

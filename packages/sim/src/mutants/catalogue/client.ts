@@ -1,4 +1,6 @@
 /** Bugs in the client's core, which is the client of every run. */
+import type { Profile } from "../../run/plan.ts";
+import type { PlanHint } from "../../run/plan-hint.ts";
 import type { Mutant } from "../mutant.ts";
 
 const SHORT = { voters: 3, spares: 0, durationMs: 12_000 } as const;
@@ -15,6 +17,11 @@ const LOCKS = {
   workload: { profile: "lock", clients: 8, rate: 100, keys: 12, watchers: 0 },
 } as const;
 const RESTORES = { only: ["restore"], favour: ["restore"], voters: 3, durationMs: 8_000 } as const;
+
+function recipe(profile: Profile): PlanHint {
+  const workload = { profile, clients: 6, rate: 60, watchers: 0, users: 0, lockers: 0, candidates: 0 };
+  return { voters: 1, spares: 0, only: [], durationMs: 10_000, workload };
+}
 
 export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
@@ -143,5 +150,77 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     find: "!includes(rowsAt(read.value, 0), token)",
     replace: "false",
     hint: RESTORES,
+  },
+  {
+    name: "client-registration-misses-deletion",
+    bug: "A registration put its key again only after it had lost its lease.",
+    expects: "C11 liveness",
+    module: "client/dist/core/registration.js",
+    find: "race(nextChange(this.#rpc, { key: this.#request.key }, revision), this.#session.ended)",
+    replace: "this.#session.ended",
+    hint: recipe("registration"),
+  },
+  {
+    name: "client-registrations-fight",
+    bug: "Two registrations of one key kept taking it from each other.",
+    expects: "client registrations fight",
+    module: "client/dist/core/registration.js",
+    find: "const takesOver =",
+    replace: "const takesOver = this.#rpc.host.random.chance(0.5) ||",
+    hint: recipe("registration"),
+  },
+  {
+    name: "client-semaphore-admits-one-more",
+    bug: "A waiter took a place of a semaphore although all were taken.",
+    expects: "client lock out of turn",
+    module: "client/dist/core/lock.js",
+    find: "ahead.length < limit",
+    replace: "ahead.length <= limit",
+    hint: recipe("semaphore"),
+  },
+  {
+    name: "client-semaphore-watches-one-key",
+    bug: "A waiter for a semaphore watched only its nearest predecessor, and missed a place that another one freed.",
+    expects: "C11 liveness",
+    module: "client/dist/core/lock.js",
+    find: "nextDeletion(rpc, name, ahead,",
+    replace: "nextDeletion(rpc, name, ahead.slice(0, 1),",
+    hint: recipe("semaphore"),
+  },
+  {
+    name: "client-queue-claims-twice",
+    bug: "A consumer did not check that a job was still unclaimed.",
+    expects: "client two consumers",
+    module: "client/dist/core/queue.js",
+    find: ", createdAt(claim, 0)]",
+    replace: "]",
+    hint: recipe("queue"),
+  },
+  {
+    name: "client-queue-misses-returned-job",
+    bug: "A waiting consumer woke up for new jobs, but not for one that had returned.",
+    expects: "C11 liveness",
+    module: "client/dist/core/queue.js",
+    find: "!finished.has(event.kv?.modRevision)",
+    replace: "false",
+    hint: recipe("queue"),
+  },
+  {
+    name: "client-queue-takes-newest",
+    bug: "A consumer tried the free jobs in the wrong order.",
+    expects: "client job out of order",
+    module: "client/dist/core/queue.js",
+    find: "ids.slice(0, CANDIDATES)",
+    replace: "ids.slice(0, CANDIDATES).reverse()",
+    hint: recipe("queue"),
+  },
+  {
+    name: "client-increments-blindly",
+    bug: "An increment did not check that the counter still had the value that it had read.",
+    expects: "client increment lost",
+    module: "client/dist/core/counter.js",
+    find: "compare: [isUnchanged],",
+    replace: "compare: [],",
+    hint: recipe("utilities"),
   },
 ];

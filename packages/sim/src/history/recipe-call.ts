@@ -1,0 +1,55 @@
+/** What the users of the client's recipes saw. Values are latin1 strings, and no two calls have the same one. */
+import type { ClientErrorCode } from "@quorate/client";
+import type { KeyValue } from "@quorate/proto";
+import type { Moment } from "./history.ts";
+
+export const REGISTRY_PREFIX = "services/";
+export const QUEUE_NAME = "work";
+export const COUNTER_KEY = "misc/count";
+export const EXPIRING_PREFIX = "misc/expiring/";
+
+type Kinds = {
+  /** A registration was closed or given up, or its process died. */
+  readonly unregister: { readonly value: string };
+  readonly push: {
+    readonly value: string;
+    readonly id: string | undefined;
+    readonly error: ClientErrorCode | undefined;
+  };
+  readonly take: {
+    readonly value: string;
+    readonly id: string;
+    readonly token: number;
+    readonly lease: bigint;
+    /** When the session ended or the acknowledgement began. */
+    released: Moment | undefined;
+  };
+  readonly ack: { readonly id: string; readonly token: number; readonly error: ClientErrorCode | undefined };
+  readonly increment: {
+    readonly by: number;
+    readonly count: number | undefined;
+    readonly error: ClientErrorCode | undefined;
+  };
+  /** `ttl` is in seconds. */
+  readonly expiringPut: { readonly value: string; readonly ttl: number };
+  readonly getMany: { readonly keys: readonly string[]; readonly rows: readonly (KeyValue | undefined)[] };
+  /** A violation that the user can see without the log. */
+  readonly problem: { readonly rule: string; readonly predicate: string };
+};
+
+export type RecipeOutcome = { [K in keyof Kinds]: { readonly kind: K } & Kinds[K] }[keyof Kinds];
+
+export type RecipeCall = RecipeOutcome & {
+  readonly client: number;
+  readonly called: Moment;
+  readonly returned: Moment;
+};
+
+export type RecipeCallOf<K extends keyof Kinds> = Extract<RecipeCall, { readonly kind: K }>;
+
+export function callsOf<K extends keyof Kinds>(
+  { recipeCalls = [] }: { readonly recipeCalls?: readonly RecipeCall[] },
+  kind: K,
+): RecipeCallOf<K>[] {
+  return recipeCalls.filter((call): call is RecipeCallOf<K> => call.kind === kind);
+}
