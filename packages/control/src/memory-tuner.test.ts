@@ -4,8 +4,9 @@ import { MemoryTuner, TUNER_TICK_MS } from "./memory-tuner.ts";
 
 const MIB = 1024 * 1024;
 
-/** A process with 20 MiB on its heap. A collection turns garbage into free pages. */
+/** A collection turns garbage into free pages. */
 class Process {
+  liveMib = 20;
   garbageMib = 0;
   freeMib = 0;
   #calls: string[] = [];
@@ -14,8 +15,8 @@ class Process {
   readonly #tuner = new MemoryTuner(
     {
       cpuMs: () => this.#cpuMs,
-      heapBytes: () => (20 + this.garbageMib) * MIB,
-      residentBytes: () => (60 + this.garbageMib + this.freeMib) * MIB,
+      heapBytes: () => (this.liveMib + this.garbageMib) * MIB,
+      residentBytes: () => (40 + this.liveMib + this.garbageMib + this.freeMib) * MIB,
       setPace: (pace) => this.#calls.push(pace),
       collect: (shrinks) => {
         this.#calls.push(shrinks ? "shrink" : "collect");
@@ -75,5 +76,31 @@ describe("control/memory-tuner", () => {
     assert.deepEqual(process.run(15), ["collect", "release"]);
     process.freeMib = 5;
     assert.deepEqual(process.run(5), ["release"]);
+  });
+
+  for (const [when, start] of [
+    ["later", settled],
+    ["at the start", () => new Process()],
+  ] as const) {
+    it(`cleans up after a burst that gets too little CPU to be a peak: ${when}`, () => {
+      for (let seconds = 5; seconds < 60; seconds++) {
+        const process = start();
+        for (let i = 0; i < seconds; i++) {
+          process.liveMib = i % 2 === 0 ? 100 : 110;
+          process.run(1);
+        }
+        process.garbageMib += process.liveMib - 20;
+        process.liveMib = 20;
+        process.run(30);
+        assert.deepEqual([process.garbageMib, process.freeMib], [0, 0], `after ${seconds} s`);
+      }
+    });
+  }
+
+  it("accepts memory that a burst has filled with data", () => {
+    const process = settled();
+    process.liveMib = 200;
+    assert.deepEqual(process.run(30), ["collect", "release", "shrink", "release"]);
+    assert.deepEqual(process.run(180), ["release", "release", "release"]);
   });
 });

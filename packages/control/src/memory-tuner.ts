@@ -36,6 +36,13 @@ const CHECK_MS = 5_000;
 const MIN_GARBAGE_BYTES = 12 * 1024 * 1024;
 const MIN_GARBAGE_SHARE = 0.25;
 const MIN_GROWTH_BYTES = 4 * 1024 * 1024;
+/**
+ * A burst that gets little CPU, or waits for the disk, is no peak, and what it leaves no longer grows. It is over when
+ * the heap has stayed within this distance for `CALM_MS`.
+ */
+const STILL_BYTES = 4 * 1024 * 1024;
+/** Then the heap is shrunk, if the process is this much, and `MIN_GARBAGE_SHARE`, above its size at rest. */
+const MIN_LEFTOVER_BYTES = 20 * 1024 * 1024;
 /** Memory that other threads have freed shows in no figure, so pages are released this often anyway. */
 const RELEASE_MS = 60_000;
 
@@ -50,10 +57,14 @@ export class MemoryTuner {
   /** The least sizes since the last collection and the last release. Infinity right after them; 0 after a peak. */
   #leastHeapBytes = 0;
   #leastResidentBytes = 0;
+  /** The least resident size since a still heap was shrunk. A size from the middle of a burst would be too high. */
+  #restingBytes = 0;
+  #heapMoved: { readonly toBytes: number; readonly atMs: number };
 
   constructor(memory: TunedMemory, nowMs: number) {
     this.#memory = memory;
     this.#last = { nowMs, cpuMs: memory.cpuMs() };
+    this.#heapMoved = { toBytes: memory.heapBytes(), atMs: nowMs };
     // A start is a peak: it builds the index and replays the log.
     this.#peak(nowMs);
   }
@@ -64,10 +75,26 @@ export class MemoryTuner {
     this.#last = { nowMs, cpuMs };
     this.#busyTicks = isBusy ? this.#busyTicks + 1 : 0;
     if (this.#busyTicks >= PEAK_TICKS) this.#peak(nowMs);
+    const heapBytes = this.#memory.heapBytes();
+    if (Math.abs(heapBytes - this.#heapMoved.toBytes) >= STILL_BYTES)
+      this.#heapMoved = { toBytes: heapBytes, atMs: nowMs };
     if (nowMs < this.#calmAtMs || nowMs < this.#checkAtMs) return;
     this.#setPace("ordinary");
     this.#checkAtMs = nowMs + CHECK_MS;
-    if (!this.#collectIfDue()) this.#releaseIfDue(nowMs);
+    this.#check(heapBytes, nowMs);
+  }
+
+  #check(heapBytes: number, nowMs: number): void {
+    const residentBytes = this.#memory.residentBytes();
+    const isStill = nowMs - this.#heapMoved.atMs >= CALM_MS;
+    this.#restingBytes = Math.min(this.#restingBytes, residentBytes);
+    this.#leastHeapBytes = Math.min(this.#leastHeapBytes, heapBytes);
+    if (isStill && hasGrown(this.#restingBytes, residentBytes, MIN_LEFTOVER_BYTES)) {
+      this.#restingBytes = Number.POSITIVE_INFINITY;
+      this.#collect(true);
+    } else if (this.#leastHeapBytes === 0) this.#collect(true);
+    else if (hasGrown(this.#leastHeapBytes, heapBytes, MIN_GARBAGE_BYTES)) this.#collect(false);
+    else this.#releaseIfDue(residentBytes, nowMs);
   }
 
   #peak(nowMs: number): void {
@@ -81,24 +108,21 @@ export class MemoryTuner {
     this.#pace = pace;
   }
 
-  #collectIfDue(): boolean {
-    const bytes = this.#memory.heapBytes();
-    const least = Math.min(this.#leastHeapBytes, bytes);
-    const isAfterPeak = least === 0;
-    const isDue = isAfterPeak || bytes - least >= Math.max(MIN_GARBAGE_BYTES, MIN_GARBAGE_SHARE * least);
-    this.#leastHeapBytes = isDue ? Number.POSITIVE_INFINITY : least;
-    if (!isDue) return false;
-    this.#memory.collect(isAfterPeak);
+  #collect(shrinks: boolean): void {
+    this.#memory.collect(shrinks);
+    this.#leastHeapBytes = Number.POSITIVE_INFINITY;
     this.#releaseAtMs = 0;
-    return true;
   }
 
-  #releaseIfDue(nowMs: number): void {
-    const bytes = this.#memory.residentBytes();
+  #releaseIfDue(bytes: number, nowMs: number): void {
     this.#leastResidentBytes = Math.min(this.#leastResidentBytes, bytes);
     if (nowMs < this.#releaseAtMs && bytes - this.#leastResidentBytes < MIN_GROWTH_BYTES) return;
     this.#memory.releaseFreePages();
     this.#releaseAtMs = nowMs + RELEASE_MS;
     this.#leastResidentBytes = Number.POSITIVE_INFINITY;
   }
+}
+
+function hasGrown(fromBytes: number, toBytes: number, minBytes: number): boolean {
+  return toBytes - fromBytes >= Math.max(minBytes, MIN_GARBAGE_SHARE * fromBytes);
 }
