@@ -59,8 +59,8 @@ describe("server/auth/access", () => {
     for (let i = 0; i < 100; i++) await asRoot(KVService.put, put("fill", "x"));
     follower.running.child.kill("SIGCONT");
     const byToken = async (login) => (await follower.client.call(KVService.range, get("k"), login)).status.message;
+    await follower.logged("applied snapshot");
     await follower.wait("the follower has caught up", async () => (await byToken(logins[0])) === "" || undefined);
-    assert.match(follower.log, /applied snapshot/);
 
     const invalid = "etcdserver: invalid auth token";
     assert.deepEqual(await Promise.all(logins.map(byToken)), ["", invalid, invalid, invalid]);
