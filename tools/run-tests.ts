@@ -1,9 +1,10 @@
 /**
- * `npm test`: runs every compiled test. Tests of pure code share a few processes, because starting one costs more than
+ * `npm test`: runs the compiled tests. Tests of pure code share a few processes, because starting one costs more than
  * they do; each file of tests that use files, sockets or processes gets its own. Prints a line for each suite, the
  * slowest files, every skip, every failure in full, and the totals.
  *
- *     npm test                     all
+ *     npm test                     all but the long files (see long-tests.ts)
+ *     npm test -- --long           all, and sets LONG=1: more rounds of kills, restarts and simulated runs
  *     npm run test:unit            only unit tests (see `isUnitTest`); takes the same arguments
  *     npm test -- --node-dependent only files that can depend on the version of Node (see node-version.ts)
  *     npm test -- raft wal         files whose path contains one of the words
@@ -19,6 +20,7 @@ import { run } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { hideExtraCas } from "./extra-cas.ts";
+import { LONG_TESTS } from "./long-tests.ts";
 import { dependsOnNodeVersion } from "./node-version.ts";
 import { Patience } from "./patience.ts";
 import { toSourceLines } from "./source-lines.ts";
@@ -54,16 +56,22 @@ const { values, positionals } = parseArgs({
     fuzz: { type: "string" },
     rewrite: { type: "boolean" },
     unit: { type: "boolean" },
+    long: { type: "boolean" },
     "node-dependent": { type: "boolean" },
   },
 });
 if (values.seed !== undefined) process.env["SEED"] = values.seed;
 if (values.fuzz !== undefined) process.env["FUZZ_CASES"] = values.fuzz;
 if (values.rewrite === true) process.env["REWRITE"] = "1";
+if (values.long === true) process.env["LONG"] = "1";
 hideExtraCas(process.env);
 
 const sources = values["node-dependent"] === true ? readSources() : undefined;
-const wanted = compiledTests().filter((path) => isWanted(path.slice(ROOT.length)));
+const selected = compiledTests().filter((path) => isWanted(path.slice(ROOT.length)));
+const isNarrowed = positionals.length > 0 || values.name !== undefined || sources !== undefined;
+const leftOut =
+  values.long === true || isNarrowed ? [] : selected.filter((path) => LONG_TESTS.includes(sourceName(path)));
+const wanted = selected.filter((path) => !leftOut.includes(path));
 // The unit tests are too few for a lane of low priority.
 const computing = values.unit === true ? [] : wanted.filter((path) => ONLY_COMPUTES.some((kind) => kind.test(path)));
 const others = wanted.filter((path) => !computing.includes(path));
@@ -78,6 +86,7 @@ const files = {
 const report = new TestReport(sourceName, (line) => process.stdout.write(`${toSourceLines(line)}\n`));
 await runInLanes(files, runFile);
 rmSync(sharedFolder, { recursive: true });
+for (const path of leftOut) report.skippedFile(path, "needs --long");
 process.exitCode = report.finish() ? 0 : 1;
 
 function isWanted(path: string): boolean {

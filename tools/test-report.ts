@@ -57,6 +57,12 @@ export class TestReport {
     if (type === "suite" || event.nesting === 0) this.#closeSuite(event);
   }
 
+  /** A file that was not run counts as one test. */
+  skippedFile(file: string, reason: string): void {
+    this.#total.skipped++;
+    this.#skips.push(`skipped: ${this.#nameOf(file)} (${reason})`);
+  }
+
   /** Output of a test: seeds, and whatever a broken test prints. */
   printed(text: string): void {
     for (const line of text.trimEnd().split("\n")) this.#print(`      ${line}`);

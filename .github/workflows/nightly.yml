@@ -1,4 +1,4 @@
-# The suites that take too long for every push, and `npm test` again with random seeds. Each prints the seed that repeats a failure.
+# The suites that take too long for every push, and `npm test` again, with its long tests and random seeds. Each prints the seed that repeats a failure.
 name: nightly
 on:
   schedule:
@@ -16,7 +16,7 @@ jobs:
       fail-fast: false
       matrix:
         script:
-          - test
+          - test -- --long
           - test:clients -- --slow
           - test:mixed
           - test:install

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { ProcessCluster, request, WriteLoad } from "@quorate/testkit";
+import { ProcessCluster, request, rounds, WriteLoad } from "@quorate/testkit";
 
-const KILLS = 20;
+const KILLS = rounds(6, 20);
 const MEMBERS = [1, 2, 3];
 
 describe("raftexample/processes, killed", () => {
@@ -14,7 +14,7 @@ describe("raftexample/processes, killed", () => {
 
   after(() => cluster.stop());
 
-  it("loses no acknowledged write while the leader is killed 20 times under load, and all stores end equal", async () => {
+  it(`loses no acknowledged write while the leader is killed ${KILLS} times under load, and all stores end equal`, async () => {
     const load = new WriteLoad({
       ports: () => MEMBERS.map((id) => cluster.apiPort(id)),
       clients: 4,

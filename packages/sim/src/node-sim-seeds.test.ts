@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Prng } from "@quorate/base";
-import { drawSeed, rerun } from "@quorate/testkit";
+import { drawSeed, rerun, rounds } from "@quorate/testkit";
 import { sealed } from "./node-sealed-world.ts";
 import { runSeed } from "./run/run-seed.ts";
 import { runPlan } from "./run/simulation.ts";
 import { TraceHash } from "./trace/trace-hash.ts";
 
 /** How many random runs `npm test` makes: `npm run sim -- --seeds N` makes more. */
-const SEEDS = 40;
+const SEEDS = rounds(12, 40);
 
 describe("sim/seeds", () => {
   it(`keeps all promises in ${SEEDS} random runs`, () => {
@@ -22,7 +22,7 @@ describe("sim/seeds", () => {
       assert.equal(
         failure,
         undefined,
-        `${failure?.rule}: ${failure?.sentence}\n  npm run sim -- --seed ${failure?.seed}\n  all of them: ${rerun("sim-seeds", seed)}`,
+        `${failure?.rule}: ${failure?.sentence}\n  npm run sim -- --seed ${failure?.seed}\n  all of them: ${rerun("sim-seeds --long", seed)}`,
       );
       if (counts === undefined) continue;
       totals.operations += counts.answered;

@@ -9,15 +9,15 @@ import {
   newHealthCheckRequest,
   newLeaseKeepAliveRequest,
 } from "@quorate/proto";
-import { request } from "@quorate/testkit";
+import { request, rounds } from "@quorate/testkit";
 import { BalancedWriters } from "../testing/node-balanced-writers.ts";
 
-const RESTARTS = 10;
+const RESTARTS = rounds(4, 10);
 /** Acknowledged between two restarts. */
 const WRITES = 20;
 
 describe("server/process-rolling", () => {
-  it("fails no write in ten restarts, most of them the leader's", async (t) => {
+  it(`fails no write in ${RESTARTS} restarts, most of them the leader's`, async (t) => {
     const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3 });
     const writers = new BalancedWriters(t, cluster);
     for (let restart = 0; restart < RESTARTS; restart++) {

@@ -1,0 +1,16 @@
+/**
+ * The test files that `npm test` runs only with `--long`, or when a word names them, so that CI stays within 30 minutes
+ * on two cores. Each costs 15 s of CPU or more.
+ */
+export const LONG_TESTS: readonly string[] = [
+  "conformance/contrib/process-containers.test.ts",
+  "conformance/node-migrate.test.ts",
+  "packages/cli/src/tests/process-proxy-failover.test.ts",
+  "packages/fronts/src/calls/node-bounds.test.ts",
+  "packages/server/src/tests/process-auto-defrag.test.ts",
+  "packages/server/src/tests/process-descriptors.test.ts",
+  "packages/server/src/tests/process-dns.test.ts",
+  "packages/server/src/tests/process-index-checkpoint.test.ts",
+  "packages/server/src/tests/process-memory.test.ts",
+  "packages/sim/src/live/explain.test.ts",
+];
