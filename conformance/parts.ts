@@ -48,8 +48,8 @@ const PARTS: readonly Entry[] = [
   { name: "client", lane: "suite", test: testClientSuite, prepare: prepareClientSuite },
 ];
 
-/** These need only Node and the reference. */
-const QUICK_PARTS = ["etcdctl", "differential", "etcd3", "grpc-js", "grpc-js-many", "manual", "client"];
+/** These need only Node and the reference, and fit into the time of CI. */
+const QUICK_PARTS = ["etcdctl", "differential", "etcd3", "grpc-js", "manual", "client"];
 
 /** All parts, or all quick ones, for an empty list. @throws Error for an unknown name. */
 export function partsNamed(names: readonly string[], isQuick: boolean = false): readonly Entry[] {
