@@ -6,6 +6,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { type BuildResult, build, type Plugin } from "esbuild";
+import { bundleBackupLibraries } from "./package/backup-libraries.ts";
 import { withLazyBuiltins } from "./package/builtins.ts";
 import { bundleCommands } from "./package/commands-bundle.ts";
 import { withConstants } from "./package/constants.ts";
@@ -110,6 +111,7 @@ replaceFolder(
     ...entryDeclarations(libraries),
     ...commonJs,
     ...[...(await bundleDashboard())].map(([name, text]) => [join("ui", name), text] as const),
+    ...(await bundleBackupLibraries((name) => fileOf(`backup/${name}`, "js"))),
     ["playground.html", await buildPlaygroundPage()],
     ...(await bundleCommands(ROOT, (name) => fileOf(`cli/${name}`, "js"))),
   ]),

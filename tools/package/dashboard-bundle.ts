@@ -1,5 +1,5 @@
 /** Bundles the dashboard for browsers. Scripts and styles have a hash in their names, so that they can be cached. */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type BuildOptions, build } from "esbuild";
 
@@ -39,6 +39,19 @@ export async function bundleDashboard(): Promise<Map<string, string>> {
 
 export function licensesOf(inputs: readonly string[]): string {
   const names = new Set(inputs.flatMap((path) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []));
-  const texts = [...names].map((name) => `${name}\n\n${readFileSync(join(ROOT, "node_modules", name, "LICENSE"))}`);
-  return texts.sort().join("\n\n");
+  const byText = new Map<string, string[]>();
+  for (const name of [...names].sort()) {
+    const text = licenseOf(join(ROOT, "node_modules", name));
+    byText.set(text, [...(byText.get(text) ?? []), name]);
+  }
+  return [...byText].map(([text, sharing]) => `${sharing.join("\n")}\n\n${text}`).join("\n\n");
+}
+
+/** Some packages only name their licence. */
+function licenseOf(folder: string): string {
+  const file = ["LICENSE", "LICENSE.txt"].map((name) => join(folder, name)).find(existsSync);
+  if (file !== undefined) return readFileSync(file, "utf8");
+  const { license } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as { license?: string };
+  if (license === undefined) throw new Error(`${folder} has no licence`);
+  return `${license}\n`;
 }

@@ -55,6 +55,8 @@ export interface HistoryView {
   readonly id: bigint;
   /** It has no ID yet, but expects one as soon as it has a quorum. */
   readonly isPending: boolean;
+  /** It began with a bootstrap. */
+  readonly hasStartedEmpty?: boolean;
 }
 
 /** How far a backend has committed since it was opened. Live: read it when it is needed. */

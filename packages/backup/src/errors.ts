@@ -12,7 +12,9 @@ export type BackupErrorCode =
   | "UnknownTime"
   /** The cluster is not the one whose changes the folder holds. */
   | "OtherHistory"
-  /** Another process writes to the folder. */
+  /** A recipient or identity is invalid, missing, or not that of the backup. */
+  | "BadKey"
+  /** Another process writes to the folder, or has taken over the bucket. */
   | "Locked";
 
 export class BackupError extends CodedError<{ readonly code: BackupErrorCode }> {

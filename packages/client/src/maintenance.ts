@@ -78,6 +78,7 @@ export class Maintenance {
     const {
       header,
       historyId,
+      hasStartedEmpty: _hasStartedEmpty,
       leader,
       dbSizeQuota,
       downgradeInfo: _,

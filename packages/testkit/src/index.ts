@@ -57,6 +57,7 @@ export {
 } from "./node-process-cluster.ts";
 export { releasedProgram, releasedVersions, skipWithoutReleased, unpackReleased } from "./node-released.ts";
 export { rounds } from "./node-rounds.ts";
+export { type S3Server, skipWithoutS3, startS3 } from "./node-s3-server.ts";
 export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";
 export { tempFolder } from "./node-temp-folder.ts";
 export { collectWarnings, until } from "./node-wait.ts";

@@ -68,8 +68,10 @@ export class MaintenanceService {
     registry
       .unary(MaintenanceMethods.alarm, METHODS.maintenance.alarm, (request, call) => this.#alarm(request, call))
       .unary(MaintenanceMethods.status, METHODS.maintenance.status, ({ history }, call) => {
-        if (mustAwaitHistory(this.#server, history)) failCall(call, "HistoryPending");
-        else call.respond({ ...this.#status(), historyId: historyIdFor(this.#server, history) });
+        if (mustAwaitHistory(this.#server, history)) return failCall(call, "HistoryPending");
+        const historyId = historyIdFor(this.#server, history);
+        const hasStartedEmpty = historyId !== 0n && this.#server.history?.hasStartedEmpty === true;
+        call.respond({ ...this.#status(), historyId, hasStartedEmpty });
       })
       .unary(MaintenanceMethods.defragment, METHODS.maintenance.defragment, (_request, call) => this.#defragment(call))
       .unary(MaintenanceMethods.hash, METHODS.maintenance.hash, (_request, call) => this.#hash(call))

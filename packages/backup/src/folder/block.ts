@@ -2,7 +2,7 @@
  * A block of the change log: whole revisions, and marks of time. A segment is a sequence of blocks. The caller
  * compresses the payload; docs/internals/backup.md has the layout.
  */
-import { concatBytes, crc32c, viewOf } from "@quorate/base";
+import { bytesFromLatin1, concatBytes, crc32c, latin1FromBytes, viewOf } from "@quorate/base";
 import {
   encodeKeyValue,
   type KeyValue,
@@ -39,19 +39,34 @@ export type Block = {
   readonly marks: readonly Mark[];
 };
 
-export type BlockHeader = { readonly storedBytes: number; readonly payloadBytes: number; readonly checksum: number };
+export type BlockHeader = {
+  readonly isEncrypted: boolean;
+  readonly storedBytes: number;
+  readonly payloadBytes: number;
+  readonly checksum: number;
+};
 
 export const NO_FINGERPRINT = 0;
 export const HEADER_BYTES = 20;
-/** "QBK1". */
-export const MAGIC: Uint8Array = Uint8Array.of(0x51, 0x42, 0x4b, 0x31);
+export const MAGIC_START: Uint8Array = bytesFromLatin1("QB");
 
+const [CLEAR_MAGIC, ENCRYPTED_MAGIC] = ["QBK1", "QBE1"];
 const [PUT, DELETE] = [0, 1];
 const MAX_NUMBER_BYTES = 8;
 
 /** A checksum of a revision's events. Another history most likely has other events at the same revision. */
 export function fingerprintOf({ events }: Change): number {
   return events.reduce((crc, event) => crc32c(event.type === "put" ? encodeKeyValue(event.kv) : event.key, crc), 0);
+}
+
+/** The fingerprint of an encrypted log. It is in the clear, so it must not help to guess a key or value. */
+export function shapeFingerprintOf({ events }: Change): number {
+  const shapeOf = (event: ChangeEvent): readonly (number | bigint)[] => {
+    if (event.type === "delete") return [event.key.length];
+    const { key, value, createRevision, version, lease } = event.kv;
+    return [key.length, value.length, createRevision, version, lease];
+  };
+  return events.reduce((crc, event) => crc32c(bytesFromLatin1(`${shapeOf(event).join()};`), crc), 0);
 }
 
 /** No less than the size of the change in a payload. */
@@ -115,10 +130,10 @@ function readEvent(reader: Reader): ChangeEvent {
 }
 
 /** The header and the compressed payload. */
-export function frame(stored: Uint8Array, payloadBytes: number): Uint8Array {
+export function frame(stored: Uint8Array, payloadBytes: number, isEncrypted = false): Uint8Array {
   const header = new Uint8Array(HEADER_BYTES);
   const view = viewOf(header);
-  header.set(MAGIC);
+  header.set(bytesFromLatin1(isEncrypted ? ENCRYPTED_MAGIC : CLEAR_MAGIC));
   view.setUint32(4, stored.length, true);
   view.setUint32(8, payloadBytes, true);
   view.setUint32(12, crc32c(stored), true);
@@ -128,10 +143,11 @@ export function frame(stored: Uint8Array, payloadBytes: number): Uint8Array {
 
 /** Undefined unless `bytes` start with a valid header. It has its own checksum, so its lengths can be trusted. */
 export function decodeHeader(bytes: Uint8Array): BlockHeader | undefined {
-  if (bytes.length < HEADER_BYTES || MAGIC.some((byte, i) => bytes[i] !== byte)) return undefined;
+  const magic = latin1FromBytes(bytes.subarray(0, CLEAR_MAGIC.length));
+  if (bytes.length < HEADER_BYTES || (magic !== CLEAR_MAGIC && magic !== ENCRYPTED_MAGIC)) return undefined;
   const field = (offset: number): number => viewOf(bytes).getUint32(offset, true);
   if (field(16) !== crc32c(bytes.subarray(0, 16))) return undefined;
-  return { storedBytes: field(4), payloadBytes: field(8), checksum: field(12) };
+  return { isEncrypted: magic === ENCRYPTED_MAGIC, storedBytes: field(4), payloadBytes: field(8), checksum: field(12) };
 }
 
 /** The extent of a segment after one more block. @throws Error if the block does not continue the segment. */

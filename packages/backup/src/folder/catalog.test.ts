@@ -12,6 +12,7 @@ describe("backup/catalog", () => {
     ["s5 c5-9 c12-15 s14", "5-9 14-15", "10-12"],
     ["s5 c7-9 s20", "5-5 20-20", "6-7 10-20"],
     ["c1-2 s5 c4-9", "5-9", ""],
+    ["s5 c12-15 c5-10 c7-9 c8-13", "5-15", ""],
     ["s5 c5-20 s7 s9 c20-21", "5-21", ""],
   ] as const)
     it(`finds the ranges and the missing revisions of ${files}`, () => {

@@ -1,9 +1,16 @@
 /** What the files of a folder can restore, and which of them a revision needs. It trusts their names. */
+import type { Cipher } from "../age/node-keys.ts";
 import { BackupError } from "../errors.ts";
+import type { Store } from "../store/store.ts";
 import type { Gap, Identity, Segment, Snapshot, Span } from "./names.ts";
 
+/** How the files are read. */
+export type Access = { readonly store: Store; readonly decrypt?: Cipher | undefined };
+
 export type Files = Identity & {
+  /** The path or URL, for messages. */
   readonly dir: string;
+  readonly access: Access;
   readonly snapshots: readonly Snapshot[];
   readonly segments: readonly Segment[];
   readonly gaps: readonly Gap[];
@@ -24,6 +31,7 @@ export type Catalog = Files & {
 /** The snapshot, and then the changes of the segments up to `revision`. */
 export type RestorePlan = {
   readonly dir: string;
+  readonly access: Access;
   readonly revision: number;
   readonly snapshot: Snapshot;
   readonly segments: readonly Segment[];
@@ -31,13 +39,41 @@ export type RestorePlan = {
 
 export function catalogOf(files: Files): Catalog {
   const snapshots = files.snapshots.toSorted((a, b) => a.revision - b.revision || a.timeMs - b.timeMs);
-  const segments = files.segments.toSorted((a, b) => a.sequence - b.sequence);
+  const segments = logOf(files.segments);
   const sorted = { ...files, snapshots, segments, gaps: files.gaps.toSorted((a, b) => a.after - b.after) };
   return { ...sorted, ranges: rangesOf(sorted), missing: missingIn(sorted) };
 }
 
+/**
+ * Orders the segments, and leaves out those that others replace. The rest may still overlap, after an upload whose
+ * response was lost or beside a second writer. Each is a true part of the history, so that does no harm.
+ */
+function logOf(segments: readonly Segment[]): Segment[] {
+  const finished = new Map(segments.filter(({ isOpen }) => !isOpen).map((segment) => [segment.sequence, segment]));
+  const isReplaced = (segment: Segment): boolean => {
+    const other = finished.get(segment.sequence);
+    return segment.isOpen && other !== undefined && covers(other, segment);
+  };
+  const log: Segment[] = [];
+  const sorted = segments.toSorted(
+    (a, b) => a.after - b.after || a.sequence - b.sequence || a.last - b.last || a.fromMs - b.fromMs,
+  );
+  for (const segment of sorted) if (!isReplaced(segment) && segment.last >= (log.at(-1)?.last ?? 0)) log.push(segment);
+  return log;
+}
+
+/** Whether a finished segment has taken the place of an open one. */
+export function covers(finished: Segment, open: Segment): boolean {
+  return finished.sequence === open.sequence && finished.after <= open.after && open.last <= finished.last;
+}
+
+export function needsIdentity(dir: string): BackupError {
+  return new BackupError("BadKey", `${dir} is encrypted: an identity file with its private key is needed`);
+}
+
 export function withoutFiles(catalog: Files, names: readonly string[]): Catalog {
-  const isKept = ({ name }: { readonly name: string }): boolean => !names.includes(name);
+  const removed = new Set(names);
+  const isKept = ({ name }: { readonly name: string }): boolean => !removed.has(name);
   return catalogOf({
     ...catalog,
     snapshots: catalog.snapshots.filter(isKept),
@@ -57,7 +93,7 @@ export function planRestore(catalog: Catalog, revision: number): RestorePlan {
     );
   }
   const isNeeded = ({ after, last }: Segment): boolean => Math.max(after, snapshot.revision) < Math.min(last, revision);
-  return { dir: catalog.dir, revision, snapshot, segments: catalog.segments.filter(isNeeded) };
+  return { dir: catalog.dir, access: catalog.access, revision, snapshot, segments: catalog.segments.filter(isNeeded) };
 }
 
 export function describeSpan({ after, last }: Span): string {

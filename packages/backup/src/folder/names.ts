@@ -5,10 +5,9 @@
 import { idFromHex, idToHex } from "@quorate/base";
 import { BackupError } from "../errors.ts";
 
-export const FORMAT = 1;
+/** Only an encrypted history has format 2, so earlier releases read all others. */
+const [CLEAR_FORMAT, FORMAT] = [1, 2];
 export const IDENTITY_NAME = "backup.json";
-/** The suffix of a file that is not complete yet. */
-export const PARTIAL = ".part";
 
 export type Identity = {
   /** Random, and in every name: two backups cannot be confused if they are copied together. */
@@ -16,6 +15,10 @@ export type Identity = {
   readonly clusterId: bigint;
   /** The cluster's history ID, once it has had one. */
   readonly historyId?: bigint | undefined;
+  /** Of the cluster's members. By these it is recognized after a restore, which changes its ID. */
+  readonly peerUrls?: readonly string[] | undefined;
+  /** The age recipients of an encrypted history, sorted. */
+  readonly recipients?: readonly string[] | undefined;
 };
 
 /** The revisions from `after + 1` to `last`. None if both are equal. */
@@ -29,7 +32,10 @@ export type Snapshot = File & { readonly revision: number; readonly timeMs: numb
 /** What a segment holds: revisions, and times from `fromMs` to `toMs`. */
 export type Extent = Span & { readonly fromMs: number; readonly toMs: number };
 
-/** A file of the change log. The `bytes` of an open one are those of its complete blocks. */
+/**
+ * A file of the change log. An open one will be replaced by a finished one: in a folder it grows, and `bytes` are those
+ * of its complete blocks; in a bucket it is a piece, which has one block.
+ */
 export type Segment = File & Extent & { readonly sequence: number; readonly isOpen: boolean };
 
 /** Revisions that the cluster compacted too early, or could not send. `timeMs` is when that was noticed. */
@@ -42,10 +48,23 @@ export type NamedFile = { readonly history: string } & (
   | { readonly kind: "gap"; readonly gap: Gap }
 );
 
-const NAME = /^(snapshot|changes|gap)-([\da-f]{8})((?:-\d{1,16})+)((?:-\d{8}T\d{6}\.\d{3}Z)*)\.(db|seg|open|txt)$/;
+const NAME = /^(snapshot|changes|gap)-([\da-f]{8})((?:-\d{1,16})+)((?:-\d{8}T\d{6}\.\d{3}Z)*)\.([a-z.]+)$/;
 
-export function snapshotName(history: string, revision: number, timeMs: number): string {
-  return `snapshot-${history}-${revisionText(revision)}-${timeText(timeMs)}.db`;
+export function historyFolderName(number: number): string {
+  return `history-${String(number).padStart(4, "0")}`;
+}
+
+export function parseHistoryFolder(name: string): number | undefined {
+  const number = Number(/^history-(\d{1,9})$/.exec(name)?.[1]);
+  return number > 1 && historyFolderName(number) === name ? number : undefined;
+}
+
+export function snapshotName({ history, recipients }: Identity, revision: number, timeMs: number): string {
+  return `snapshot-${history}-${revisionText(revision)}-${timeText(timeMs)}.${recipients ? "db.age" : "db"}`;
+}
+
+export function isEncrypted({ name }: Snapshot): boolean {
+  return name.endsWith(".age");
 }
 
 /** The start of a segment's name, whether it is open or finished. */
@@ -57,8 +76,14 @@ export function openSegmentName(history: string, sequence: number): string {
   return `${segmentStem(history, sequence)}.open`;
 }
 
-export function segmentName(history: string, sequence: number, extent: Extent): string {
-  return `${segmentStem(history, sequence)}-${spanText(extent)}-${timeText(extent.fromMs)}-${timeText(extent.toMs)}.seg`;
+export function segmentName(
+  history: string,
+  sequence: number,
+  extent: Extent,
+  suffix: "seg" | "piece" = "seg",
+): string {
+  const times = `${timeText(extent.fromMs)}-${timeText(extent.toMs)}`;
+  return `${segmentStem(history, sequence)}-${spanText(extent)}-${times}.${suffix}`;
 }
 
 export function gapName(history: string, span: Span, timeMs: number): string {
@@ -74,9 +99,11 @@ export function parseName(name: string, bytes: number): NamedFile | undefined {
   const [[a = 0, b = 0, c = 0], [timeMs = 0, toMs = 0]] = [numbers, times];
   switch (`${kind}.${suffix} ${numbers.length} ${times.length}`) {
     case "snapshot.db 1 1":
+    case "snapshot.db.age 1 1":
       return { history, kind: "snapshot", snapshot: { name, bytes, revision: a, timeMs } };
-    case "changes.seg 3 2": {
-      const segment = { name, bytes, sequence: a, after: b, last: c, fromMs: timeMs, toMs, isOpen: false };
+    case "changes.seg 3 2":
+    case "changes.piece 3 2": {
+      const segment = { name, bytes, sequence: a, after: b, last: c, fromMs: timeMs, toMs, isOpen: suffix === "piece" };
       return { history, kind: "segment", segment };
     }
     case "changes.open 1 0":
@@ -88,26 +115,35 @@ export function parseName(name: string, bytes: number): NamedFile | undefined {
   }
 }
 
-export function encodeIdentity({ history, clusterId, historyId }: Identity): string {
+export function encodeIdentity({ history, clusterId, historyId, peerUrls, recipients }: Identity): string {
   const ids = { clusterId: idToHex(clusterId), historyId: historyId === undefined ? undefined : idToHex(historyId) };
-  return `${JSON.stringify({ format: FORMAT, history, ...ids })}\n`;
+  const format = recipients === undefined ? CLEAR_FORMAT : FORMAT;
+  return `${JSON.stringify({ format, history, ...ids, peerUrls, recipients })}\n`;
 }
 
 /** @throws BackupError, which names `path`. */
 export function decodeIdentity(text: string, path: string): Identity {
-  const { format, history, clusterId: hex, historyId } = objectOf(text);
+  const { format, history, clusterId: hex, historyId, ...lists } = objectOf(text);
   if (typeof format === "number" && format > FORMAT)
     throw new BackupError(
       "NotABackup",
       `${path} has format ${format}, and this version reads ${FORMAT}: upgrade Quorate`,
     );
   const clusterId = typeof hex === "string" ? idFromHex(hex) : undefined;
-  if (format !== FORMAT || typeof history !== "string" || !/^[\da-f]{8}$/.test(history) || clusterId === undefined)
+  const [peerUrls, recipients] = [lists["peerUrls"], lists["recipients"]].map(textsOf);
+  const hasFormat = format === (recipients === undefined ? CLEAR_FORMAT : FORMAT);
+  if (!hasFormat || typeof history !== "string" || !/^[\da-f]{8}$/.test(history) || clusterId === undefined)
     throw new BackupError("Damaged", `${path} is damaged: it must have a format, a history and a clusterId`);
-  return { history, clusterId, ...(typeof historyId === "string" ? { historyId: idFromHex(historyId) } : {}) };
+  const id = typeof historyId === "string" ? idFromHex(historyId) : undefined;
+  return { history, clusterId, historyId: id, peerUrls, recipients };
 }
 
-function objectOf(text: string): Readonly<Record<string, unknown>> {
+function textsOf(json: unknown): string[] | undefined {
+  return Array.isArray(json) && json.length > 0 ? json.map(String) : undefined;
+}
+
+/** Empty unless the text is a JSON object. */
+export function objectOf(text: string): Readonly<Record<string, unknown>> {
   try {
     return { ...(JSON.parse(text) as object) };
   } catch {

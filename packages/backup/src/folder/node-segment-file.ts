@@ -1,12 +1,13 @@
-/** Reads and verifies the blocks of one segment, holding one at a time. */
-import { type FileHandle, open, readdir } from "node:fs/promises";
-import { join } from "node:path";
-import { promisify } from "node:util";
-import { inflateRaw } from "node:zlib";
+/** Reads and verifies the blocks of segments, holding one at a time. */
 import { crc32c, hasCode, messageOf } from "@quorate/base";
+import { decryptionError } from "../age/node-keys.ts";
 import { BackupError } from "../errors.ts";
-import { type Block, decodeHeader, decodePayload, extend, HEADER_BYTES, MAGIC } from "./block.ts";
-import { type Extent, parseName, type Segment } from "./names.ts";
+import { ChunkReader } from "../store/node-chunk-reader.ts";
+import type { Store } from "../store/store.ts";
+import { type Block, decodeHeader, extend, HEADER_BYTES, MAGIC_START } from "./block.ts";
+import { type Access, covers } from "./catalog.ts";
+import { type Extent, parseName, type Segment, segmentStem } from "./names.ts";
+import { unpackBlock } from "./node-block.ts";
 
 /** A block, where it ends in the file, and the segment's extent up to there. */
 export type ReadBlock = { readonly block: Block; readonly end: number; readonly extent: Extent };
@@ -14,96 +15,118 @@ export type ReadBlock = { readonly block: Block; readonly end: number; readonly 
 /** The valid start of an open segment. The rest is an unfinished write, unless there is `damage`. */
 export type OpenSegmentScan = { readonly last: ReadBlock | undefined; readonly damage: BackupError | undefined };
 
-const SEARCH_BYTES = 1024 * 1024;
+/** `blocks` is as from `readSegment`. */
+export type FoundSegment = { readonly segment: Segment; readonly blocks: AsyncGenerator<ReadBlock, void> };
 
-/** The blocks that the catalog promises. @throws BackupError `Damaged` or `Missing`, after the valid blocks. */
-export async function* readSegment(dir: string, segment: Segment): AsyncGenerator<ReadBlock, void> {
-  const path = join(dir, segment.name);
-  const file = await openSegment(dir, segment);
+/** The blocks that the catalog promises. @throws BackupError, after the valid blocks. */
+export async function* readSegment(access: Access, segment: Segment): AsyncGenerator<ReadBlock, void> {
+  const path = access.store.pathOf(segment.name);
+  const reader = new ChunkReader(access.store.read(segment.name));
   try {
     let last: ReadBlock | undefined;
     while ((last?.end ?? 0) < segment.bytes) {
-      last = await nextBlock(file, path, last);
+      last = await nextBlock(reader, { ...access, path }, last);
       if (last.extent.after !== segment.after) throw damaged(path, "its content does not match its name");
       yield last;
     }
     if (last?.extent.last !== segment.last || last.extent.toMs !== segment.toMs)
       throw damaged(path, "it is incomplete");
+  } catch (error) {
+    throw hasCode(error, "ENOENT") ? new BackupError("Missing", `${path} is missing`) : error;
   } finally {
-    await file.close();
+    await reader.close();
   }
 }
 
-/** Throws the system's errors. */
-export async function scanOpenSegment(path: string): Promise<OpenSegmentScan> {
-  const file = await open(path, "r");
+/** An open segment or a piece may be gone since the catalog was read. Then its finished segment takes its place. */
+export async function* findSegments(access: Access, segments: readonly Segment[]): AsyncGenerator<FoundSegment, void> {
+  let finished: Segment | undefined;
+  for (const segment of segments) {
+    if (finished !== undefined && covers(finished, segment)) continue;
+    const blocks = readSegment(access, segment);
+    const first = blocks.next();
+    const isMissing = await first.then(
+      () => false,
+      (error: unknown) => hasCode(error, "Missing"),
+    );
+    finished = isMissing && segment.isOpen ? await findFinished(access.store, segment) : undefined;
+    try {
+      if (finished === undefined) yield { segment, blocks: resumed(first, blocks) };
+      else yield { segment: finished, blocks: readSegment(access, finished) };
+    } finally {
+      await blocks.return();
+    }
+  }
+}
+
+/** Reads them to their ends. @throws BackupError */
+export async function checkSegments(access: Access, segments: readonly Segment[]): Promise<void> {
+  for await (const { blocks } of findSegments(access, segments)) for await (const _ of blocks);
+}
+
+async function* resumed<T>(first: Promise<IteratorResult<T>>, rest: AsyncIterable<T>): AsyncGenerator<T, void> {
+  const { done, value } = await first;
+  if (!done) yield value;
+  yield* rest;
+}
+
+async function findFinished(store: Store, open: Segment): Promise<Segment | undefined> {
+  const stem = segmentStem(parseName(open.name, 0)!.history, open.sequence);
+  const isCandidate = (name: string): boolean => name.startsWith(stem) && name.endsWith(".seg");
+  const files = [...(await store.list(isCandidate))].filter(([name]) => isCandidate(name));
+  return files
+    .map(([name, bytes]) => parseName(name, bytes))
+    .flatMap((file) => (file?.kind === "segment" ? file.segment : []))
+    .find((segment) => covers(segment, open));
+}
+
+/** Reads up to `size`: the file may grow meanwhile. Throws the system's errors. */
+export async function scanOpenSegment(store: Store, name: string, size: number): Promise<OpenSegmentScan> {
+  const reader = new ChunkReader(store.read(name));
   let last: ReadBlock | undefined;
   try {
-    // The file may grow meanwhile.
-    const { size } = await file.stat();
-    try {
-      while ((last?.end ?? 0) < size) last = await nextBlock(file, path, last);
-      return { last, damage: undefined };
-    } catch (error) {
-      if (!(error instanceof BackupError)) throw error;
-      // A block is synced before the next is written, so only the last one can be torn.
-      return { last, damage: (await hasHeader(file, (last?.end ?? 0) + 1, size)) ? error : undefined };
-    }
-  } finally {
-    await file.close();
-  }
-}
-
-/** An open segment may have been finished, and so renamed, since the catalog was read. */
-async function openSegment(dir: string, { name, sequence, isOpen }: Segment): Promise<FileHandle> {
-  try {
-    return await open(join(dir, name), "r");
+    while ((last?.end ?? 0) < size) last = await nextBlock(reader, { path: store.pathOf(name) }, last);
+    return { last, damage: undefined };
   } catch (error) {
-    if (!hasCode(error, "ENOENT")) throw error;
-    const isRenamed = (other: string): boolean => {
-      const file = parseName(other, 0);
-      return file?.kind === "segment" && file.segment.sequence === sequence && name.includes(file.history);
-    };
-    const renamed = isOpen ? (await readdir(dir)).find(isRenamed) : undefined;
-    if (renamed === undefined) throw new BackupError("Missing", `${join(dir, name)} is missing`);
-    return open(join(dir, renamed), "r");
+    if (!(error instanceof BackupError)) throw error;
+    // A block is synced before the next is written, so only the last one can be torn.
+    return { last, damage: (await hasHeader(store, name, (last?.end ?? 0) + 1, size)) ? error : undefined };
+  } finally {
+    await reader.close();
   }
 }
 
-async function nextBlock(file: FileHandle, path: string, previous: ReadBlock | undefined): Promise<ReadBlock> {
+async function nextBlock(
+  reader: ChunkReader,
+  { path, decrypt }: Pick<Access, "decrypt"> & { readonly path: string },
+  previous: ReadBlock | undefined,
+): Promise<ReadBlock> {
   const at = previous?.end ?? 0;
-  const head = await readAt(file, at, HEADER_BYTES);
+  const head = await reader.take(HEADER_BYTES);
   const header = decodeHeader(head);
-  const stored = await readAt(file, at + HEADER_BYTES, header?.storedBytes ?? 0);
+  const stored = await reader.take(header?.storedBytes ?? 0);
   if (head.length < HEADER_BYTES || stored.length < (header?.storedBytes ?? 0)) throw damaged(path, "it is incomplete");
   if (header?.checksum !== crc32c(stored)) throw damaged(path, `the block at byte ${at} has a wrong checksum`);
   try {
-    const block = decodePayload(await promisify(inflateRaw)(stored, { maxOutputLength: header.payloadBytes }));
+    const block = await unpackBlock(header, stored, decrypt);
     return { block, end: at + HEADER_BYTES + stored.length, extent: extend(previous?.extent, block) };
   } catch (error) {
+    if (header.isEncrypted && decrypt !== undefined) throw decryptionError(path, error);
     throw damaged(path, `at byte ${at}: ${messageOf(error)}`);
   }
 }
 
-async function hasHeader(file: FileHandle, from: number, to: number): Promise<boolean> {
-  for (let start = from; start < to; start += SEARCH_BYTES) {
-    const bytes = await readAt(file, start, Math.min(SEARCH_BYTES + HEADER_BYTES, to - start));
-    for (let at = bytes.indexOf(MAGIC); at >= 0; at = bytes.indexOf(MAGIC, at + 1))
+async function hasHeader(store: Store, name: string, from: number, to: number): Promise<boolean> {
+  if (from >= to) return false;
+  let [position, tail] = [from, Buffer.alloc(0)];
+  for await (const chunk of store.read(name, from)) {
+    const bytes = Buffer.concat([tail, chunk.subarray(0, to - position)]);
+    for (let at = bytes.indexOf(MAGIC_START); at >= 0; at = bytes.indexOf(MAGIC_START, at + 1))
       if (decodeHeader(bytes.subarray(at)) !== undefined) return true;
+    [position, tail] = [position + chunk.length, bytes.subarray(-HEADER_BYTES)];
+    if (position >= to) break;
   }
   return false;
-}
-
-/** As many of these bytes as there are. */
-async function readAt(file: FileHandle, offset: number, length: number): Promise<Buffer> {
-  const bytes = Buffer.allocUnsafe(length);
-  let done = 0;
-  while (done < length) {
-    const { bytesRead } = await file.read(bytes, done, length - done, offset + done);
-    if (bytesRead === 0) break;
-    done += bytesRead;
-  }
-  return bytes.subarray(0, done);
 }
 
 function damaged(path: string, problem: string): BackupError {

@@ -1,78 +1,125 @@
-/** Reads the revision and the auth state of a snapshot file, and verifies the file without blocking the event loop. */
-import { createReadStream } from "node:fs";
-import { stat } from "node:fs/promises";
-import { join } from "node:path";
-import { bytesFromLatin1, equalBytes, hasCode, messageOf, viewOf } from "@quorate/base";
-import { decodeRevision, META_SCHEDULED_COMPACT } from "@quorate/mvcc";
-import { BboltImage, hasDigest, type ImageSource, newSha256, openFileSource, withoutDigest } from "@quorate/storage";
+/** Verifies a stored snapshot, and makes it a local file in the clear, without blocking the event loop. */
+import { createHash } from "node:crypto";
+import { hasCode, messageOf } from "@quorate/base";
+import { decryptionError } from "../age/node-keys.ts";
 import { BackupError } from "../errors.ts";
-import type { Snapshot } from "./names.ts";
+import { readFileChunks, writeFileChunks } from "../store/node-folder-store.ts";
+import { readText } from "../store/node-open-store.ts";
+import { createScratchFile, type LocalFile } from "../store/node-scratch-file.ts";
+import type { Chunks, Store } from "../store/store.ts";
+import { type Access, needsIdentity } from "./catalog.ts";
+import { isEncrypted, type Snapshot } from "./names.ts";
+import { authOfSnapshot, digestProblem, revisionOfSnapshot } from "./node-snapshot-image.ts";
+import { type AuthState, decodeSummary, type Summary, summaryName } from "./summary.ts";
 
-const READ_BYTES = 1024 * 1024;
-/** The revision of an empty store. */
-const FIRST_REVISION = 1;
+/** Gets the number of bytes of each read, and may throw. */
+type OnProgress = ((bytes: number) => void) | undefined;
 
-/** etcd 3.5 does not say which revision it sends, so this reads a few pages of the file. */
-export function revisionOfSnapshot(path: string): number {
-  return withSource(path, (source) => {
-    const image = new BboltImage(source);
-    // A compaction may have removed all rows of the last revisions.
-    const meta = [...(image.bucket(bytesFromLatin1("meta"))?.pairs() ?? [])];
-    const compacted = meta.find(({ key }) => equalBytes(key, META_SCHEDULED_COMPACT))?.value;
-    const last = image.bucket(bytesFromLatin1("key"))?.lastKey();
-    return Math.max(FIRST_REVISION, ...[compacted, last].map((key) => (key ? decodeRevision(key).main : 0)));
-  });
+export type FetchOptions = {
+  /** For a copy, which is needed unless the snapshot is a file in the clear. */
+  readonly tempDirs: readonly string[];
+  readonly skipHashCheck?: boolean | undefined;
+  readonly onProgress?: OnProgress;
+};
+
+/** Without the key, it compares an encrypted one with its summary. @throws BackupError */
+export async function checkSnapshot(access: Access, snapshot: Snapshot, onProgress?: OnProgress): Promise<void> {
+  const { store, decrypt } = access;
+  const path = store.pathOf(snapshot.name);
+  if (isEncrypted(snapshot) && decrypt === undefined) return compareWithSummary(store, snapshot, onProgress);
+  const problem =
+    (await digestProblem(clearChunks(access, snapshot, onProgress))) ??
+    (isLocal(store, snapshot) ? revisionProblem(path, snapshot) : undefined);
+  if (problem !== undefined) throw damaged(path, problem);
 }
 
-/** What AuthStatus would report for the file. */
-export function authOfSnapshot(path: string): { readonly enabled: boolean; readonly revision: number } {
-  return withSource(path, (source) => {
-    const rows = [...(new BboltImage(source).bucket(bytesFromLatin1("auth"))?.pairs() ?? [])];
-    const [enabled, revision] = ["authEnabled", "authRevision"].map(
-      (name) => rows.find(({ key }) => equalBytes(key, bytesFromLatin1(name)))?.value,
-    );
-    return {
-      enabled: enabled?.[0] === 1,
-      revision: revision?.length === 8 ? Number(viewOf(revision).getBigUint64(0)) : FIRST_REVISION,
-    };
-  });
-}
-
-/** `onProgress` gets the number of bytes of each read, and may throw. @throws BackupError `Damaged` or `Missing` */
-export async function checkSnapshot(
-  dir: string,
-  { name, revision }: Snapshot,
-  onProgress?: (bytes: number) => void,
-): Promise<void> {
-  const path = join(dir, name);
-  const damaged = (problem: string): BackupError => new BackupError("Damaged", `${path} is damaged: ${problem}`);
-  const { size } = await stat(path).catch((error: unknown) => {
-    throw hasCode(error, "ENOENT") ? new BackupError("Missing", `${path} is missing`) : error;
-  });
-  if (!hasDigest(size)) throw damaged("it is incomplete");
-  const { end, digest } = withSource(path, (source) => {
-    const { size: imageBytes } = withoutDigest(source);
-    return { end: imageBytes, digest: source.read(imageBytes, size - imageBytes) };
-  });
-  const hash = newSha256();
-  for await (const chunk of createReadStream(path, { end: Math.max(0, end - 1), highWaterMark: READ_BYTES })) {
-    hash.update(chunk as Buffer);
-    onProgress?.((chunk as Buffer).length);
+/** The caller closes the file. @throws BackupError */
+export async function fetchSnapshot(access: Access, snapshot: Snapshot, options: FetchOptions): Promise<LocalFile> {
+  const { tempDirs, skipHashCheck = false, onProgress } = options;
+  const path = access.store.pathOf(snapshot.name);
+  if (isLocal(access.store, snapshot)) {
+    if (!skipHashCheck) await checkSnapshot(access, snapshot, onProgress);
+    return { path, close() {} };
   }
-  if (!equalBytes(hash.digest(), digest)) throw damaged("its SHA-256 does not match");
+  const file = createScratchFile(tempDirs);
+  try {
+    await writeFileChunks(file.path, clearChunks(access, snapshot, onProgress));
+    if (skipHashCheck) return file;
+    const problem = (await digestProblem(readFileChunks(file.path))) ?? revisionProblem(file.path, snapshot);
+    if (problem !== undefined) throw damaged(path, problem);
+    return file;
+  } catch (error) {
+    file.close();
+    throw hasCode(error, "ENOSPC") ? new Error(`${file.dir} has no space for a copy of ${path}`) : error;
+  }
+}
+
+/** Undefined if the snapshot needs a summary, and has none. @throws BackupError `Damaged` */
+export async function readSnapshotAuth(store: Store, snapshot: Snapshot): Promise<AuthState | undefined> {
+  if (!isLocal(store, snapshot)) return (await readSummary(store, snapshot))?.auth;
+  try {
+    return authOfSnapshot(store.pathOf(snapshot.name));
+  } catch (error) {
+    throw new BackupError("Damaged", `cannot read ${store.pathOf(snapshot.name)}: ${messageOf(error)}`);
+  }
+}
+
+function isLocal(store: Store, snapshot: Snapshot): boolean {
+  return store.kind === "folder" && !isEncrypted(snapshot);
+}
+
+async function readSummary(store: Store, { name }: Snapshot): Promise<Summary | undefined> {
+  return decodeSummary((await readText(store, summaryName(name))) ?? "");
+}
+
+/** A writer that was killed right after the snapshot has left no summary. Then the file can only be read. */
+async function compareWithSummary(store: Store, snapshot: Snapshot, onProgress: OnProgress): Promise<void> {
+  const summary = await readSummary(store, snapshot);
+  const hash = createHash("sha256");
+  for await (const chunk of storedChunks(store, snapshot, onProgress)) hash.update(chunk);
+  if (summary !== undefined && hash.digest("hex") !== summary.sha256)
+    throw damaged(store.pathOf(snapshot.name), "its SHA-256 is not that of its summary");
+}
+
+async function* storedChunks(store: Store, { name }: Snapshot, onProgress: OnProgress): Chunks {
+  try {
+    for await (const chunk of store.read(name)) {
+      onProgress?.(chunk.length);
+      yield chunk;
+    }
+  } catch (error) {
+    throw hasCode(error, "ENOENT") ? new BackupError("Missing", `${store.pathOf(name)} is missing`) : error;
+  }
+}
+
+async function* clearChunks({ store, decrypt }: Access, snapshot: Snapshot, onProgress: OnProgress): Chunks {
+  if (!isEncrypted(snapshot)) return yield* storedChunks(store, snapshot, onProgress);
+  if (decrypt === undefined) throw needsIdentity(store.location);
+  let readError: unknown;
+  async function* stored(): Chunks {
+    try {
+      yield* storedChunks(store, snapshot, onProgress);
+    } catch (error) {
+      readError = error;
+      throw error;
+    }
+  }
+  try {
+    yield* decrypt(stored());
+  } catch (error) {
+    throw readError ?? decryptionError(store.pathOf(snapshot.name), error);
+  }
+}
+
+function revisionProblem(path: string, { revision }: Snapshot): string | undefined {
   try {
     const found = revisionOfSnapshot(path);
-    if (found !== revision) throw new Error(`it holds revision ${found}, not ${revision}`);
+    return found === revision ? undefined : `it holds revision ${found}, not ${revision}`;
   } catch (error) {
-    throw damaged(messageOf(error));
+    return messageOf(error);
   }
 }
 
-function withSource<T>(path: string, read: (source: ImageSource) => T): T {
-  const source = openFileSource(path);
-  try {
-    return read(source);
-  } finally {
-    source.close();
-  }
+function damaged(path: string, problem: string): BackupError {
+  return new BackupError("Damaged", `${path} is damaged: ${problem}`);
 }

@@ -1,63 +1,86 @@
-/** Reads every byte of a backup, and finds what can be restored in spite of any damage. */
-import { join } from "node:path";
+/** Reads every byte of a history, and finds what can be restored in spite of any damage. */
 import { hasCode, messageOf } from "@quorate/base";
 import { BackupError } from "../errors.ts";
 import { type Catalog, catalogOf, describeSpan } from "./catalog.ts";
 import type { Segment, Snapshot } from "./names.ts";
-import { readCatalog, scanFolder } from "./node-catalog.ts";
-import { type ReadBlock, readSegment } from "./node-segment-file.ts";
+import { scanFolder } from "./node-catalog.ts";
+import { chooseHistory, openAccess, type ReadOptions, scanHistories } from "./node-histories.ts";
+import { findSegments, type ReadBlock } from "./node-segment-file.ts";
 import { checkSnapshot } from "./node-snapshot-file.ts";
+
+export type VerifyOptions = ReadOptions & {
+  /** Default: the newest. */
+  readonly history?: string | undefined;
+  readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
+};
 
 export type Verification = {
   /** Without the damaged snapshots, and with only the valid start of each damaged segment. */
   readonly catalog: Catalog;
   readonly problems: readonly string[];
+  /** All at the location, newest first. */
+  readonly histories: readonly Catalog[];
 };
 
-export async function verifyBackup(
-  dir: string,
-  onProgress?: (doneBytes: number, totalBytes: number) => void,
-): Promise<Verification> {
-  const { catalog, damage } = await scanFolder(dir);
-  const problems = damage.map(({ message }) => message);
+type Reading = { readonly advance: (bytes: number) => void; readonly note: (name: string, error: unknown) => void };
+
+/** Without an identity, it verifies the checksums of encrypted files. @throws BackupError `NotABackup` or `BadKey` */
+export async function verifyBackup(location: string, options: VerifyOptions = {}): Promise<Verification> {
+  const scans = await scanHistories(await openAccess(location, options));
+  const histories = scans.map((scan) => scan.catalog);
+  const catalog = chooseHistory(location, histories, options.history);
+  const { dir, access } = catalog;
+  const problems = scans[histories.indexOf(catalog)]!.damage.map(({ message }) => message);
   const total = [...catalog.snapshots, ...catalog.segments].reduce((sum, { bytes }) => sum + bytes, 0);
-  let done = 0;
-  const advance = (bytes: number): void => {
-    done += bytes;
-    onProgress?.(done, total);
+  let [done, isStale] = [0, false];
+  const reading: Reading = {
+    advance(bytes) {
+      done += bytes;
+      options.onProgress?.(done, total);
+    },
+    note(name, error) {
+      if (hasCode(error, "BadKey")) throw error;
+      if (hasCode(error, "Missing")) isStale = true;
+      else if (error instanceof BackupError || access.store.kind === "bucket") problems.push(messageOf(error));
+      else problems.push(`${access.store.pathOf(name)} cannot be read: ${messageOf(error)}`);
+    },
   };
-  let isStale = false;
-  const note = (name: string, error: unknown): void => {
-    if (hasCode(error, "Missing")) isStale = true;
-    else if (error instanceof BackupError) problems.push(error.message);
-    else problems.push(`${join(dir, name)} cannot be read: ${messageOf(error)}`);
-  };
-  const snapshots: Snapshot[] = [];
-  for (const snapshot of catalog.snapshots) {
+  const snapshots = await intactSnapshots(catalog, reading);
+  const segments = await intactSegments(catalog, reading);
+  // The retention of a running backup may have removed files meanwhile. That is a problem only if the rest needs them.
+  const listed = isStale ? (await scanFolder(access))?.catalog : catalog;
+  const kept = snapshots.filter(({ name }) => listed?.snapshots.some((one) => one.name === name));
+  problems.push(...(listed?.missing ?? []).map((span) => `${dir} lacks the file with ${describeSpan(span)}`));
+  if (!listed?.snapshots.length) problems.push(`${dir} has no snapshot, so nothing can be restored`);
+  return { catalog: catalogOf({ ...catalog, snapshots: kept, segments }), problems, histories };
+}
+
+async function intactSnapshots({ access, snapshots }: Catalog, { advance, note }: Reading): Promise<Snapshot[]> {
+  const intact: Snapshot[] = [];
+  for (const snapshot of snapshots) {
     try {
-      await checkSnapshot(dir, snapshot, advance);
-      snapshots.push(snapshot);
+      await checkSnapshot(access, snapshot, advance);
+      intact.push(snapshot);
     } catch (error) {
       note(snapshot.name, error);
     }
   }
-  const segments: Segment[] = [];
-  for (const segment of catalog.segments) {
+  return intact;
+}
+
+async function intactSegments({ access, segments }: Catalog, { advance, note }: Reading): Promise<Segment[]> {
+  const intact: Segment[] = [];
+  for await (const { segment, blocks } of findSegments(access, segments)) {
     let last: ReadBlock | undefined;
     try {
-      for await (const read of readSegment(dir, segment)) {
+      for await (const read of blocks) {
         advance(read.end - (last?.end ?? 0));
         last = read;
       }
     } catch (error) {
       note(segment.name, error);
     }
-    if (last !== undefined) segments.push({ ...segment, ...last.extent, bytes: last.end });
+    if (last !== undefined) intact.push({ ...segment, ...last.extent, bytes: last.end });
   }
-  // The retention of a running backup may have removed files meanwhile. That is a problem only if the rest needs them.
-  const listed = isStale ? await readCatalog(dir) : catalog;
-  const kept = snapshots.filter(({ name }) => listed.snapshots.some((one) => one.name === name));
-  problems.push(...listed.missing.map((span) => `${dir} lacks the file with ${describeSpan(span)}`));
-  if (listed.snapshots.length === 0) problems.push(`${dir} has no snapshot, so nothing can be restored`);
-  return { catalog: catalogOf({ ...catalog, snapshots: kept, segments }), problems };
+  return intact;
 }

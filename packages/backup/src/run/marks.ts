@@ -7,7 +7,7 @@ import type { Mark } from "../folder/block.ts";
 /** While the log is far behind, further marks are dropped, and their times cannot be restored. */
 const MAX_WAITING = 1_200;
 /** An idle cluster gets a mark this often. */
-const IDLE_INTERVAL_MS = 5_000;
+export const IDLE_INTERVAL_MS = 5_000;
 
 /** `newest` may have been left out of `marks`. The log is as recent as `newest` once they are written. */
 export type DueMarks<M> = { readonly marks: readonly Mark[]; readonly newest: M | undefined };

@@ -3,6 +3,17 @@ import { Exposition } from "@quorate/telemetry";
 
 export type Task = "changes" | "snapshot" | "retention" | "auth";
 
+/** Without the private key, only the checksums of an encrypted backup can be verified. */
+export type VerifyMethod = "restore" | "checksums";
+
+export type VerifyStatus = {
+  readonly method: VerifyMethod;
+  readonly failures: number;
+  /** Of the last test, if there has been one. */
+  readonly hasPassed?: boolean;
+  readonly passedMs?: number;
+};
+
 /** Ages do not depend on the wall clock while the backup runs. One that is not known is infinite. */
 export type BackupStatus = {
   /** The newest revision that can be restored; 0 if there is none. */
@@ -26,7 +37,38 @@ export type BackupStatus = {
   /** Since the start, like `failures`. */
   readonly gaps: number;
   readonly failures: Readonly<Record<Task, number>>;
+  /** Undefined if no restores are tested. */
+  readonly verify?: VerifyStatus | undefined;
 };
+
+/** Before the location has been read. */
+export const NOT_STARTED: BackupStatus = {
+  revision: 0,
+  ageMs: Infinity,
+  lastSnapshotMs: 0,
+  snapshotAgeMs: Infinity,
+  snapshotIntervalMs: 0,
+  authAgeMs: Infinity,
+  bytes: 0,
+  gapAgeMs: Infinity,
+  missingRevisions: 0,
+  damagedFiles: 0,
+  failingTasks: 0,
+  gaps: 0,
+  failures: { changes: 0, snapshot: 0, retention: 0, auth: 0 },
+};
+
+/** Counters continue through a new history. */
+export function addCounters(status: BackupStatus, earlier: BackupStatus): BackupStatus {
+  const sum = (task: Task): number => status.failures[task] + earlier.failures[task];
+  const failures = {
+    changes: sum("changes"),
+    snapshot: sum("snapshot"),
+    retention: sum("retention"),
+    auth: sum("auth"),
+  };
+  return { ...status, gaps: status.gaps + earlier.gaps, failures };
+}
 
 export function renderBackupMetrics(status: BackupStatus): string {
   const metrics = new Exposition()
@@ -48,5 +90,14 @@ export function renderBackupMetrics(status: BackupStatus): string {
     .counter("quorate_backup_gaps_total", "Changes that were compacted, or too large to send.", status.gaps)
     .family("quorate_backup_failures_total", "counter", "Failed attempts, which are repeated.");
   for (const [task, count] of Object.entries(status.failures)) metrics.sample(count, ["task", task]);
+  if (status.verify !== undefined) addVerifyMetrics(metrics, status.verify);
   return metrics.text();
+}
+
+function addVerifyMetrics(metrics: Exposition, { method, failures, hasPassed, passedMs }: VerifyStatus): void {
+  metrics.counter("quorate_backup_verify_failures_total", "Tests of a restore that have failed.", failures);
+  metrics.family("quorate_backup_verify_success", "gauge", "Whether the last test of a restore has passed.");
+  if (hasPassed !== undefined) metrics.sample(Number(hasPassed), ["method", method]);
+  metrics.family("quorate_backup_last_verified_timestamp_seconds", "gauge", "When a test of a restore last passed.");
+  if (passedMs !== undefined) metrics.sample(passedMs / 1000);
 }

@@ -1,39 +1,45 @@
 /**
- * A running backup: four tasks that do not wait for each other save the changes, take snapshots, poll the auth status
- * and apply the retention. A task that fails is reported and repeated, unless repeating cannot help.
+ * A running backup. It holds the lock of its location, continues the newest history there, and begins another when the
+ * cluster was restored or the recipients have changed.
  */
 import { EventEmitter, once } from "node:events";
-import { rm } from "node:fs/promises";
-import { join } from "node:path";
+import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, InvariantViolation, messageOf } from "@quorate/base";
 import type { Client } from "@quorate/client";
+import { type Encryption, encryptionFor } from "../age/node-keys.ts";
 import { BackupError } from "../errors.ts";
-import { type Catalog, describeSpan } from "../folder/catalog.ts";
-import type { Span } from "../folder/names.ts";
-import { authOfSnapshot, checkSnapshot } from "../folder/node-snapshot-file.ts";
-import { monotonicOf, NEVER } from "./clock.ts";
+import { type HistoryFolder, historyFolder, historyFolders, scanHistories } from "../folder/node-histories.ts";
+import { openStore } from "../store/node-open-store.ts";
+import { type OpenStore, REFUSED } from "../store/store.ts";
 import { TaskFailures } from "./failures.ts";
-import type { BackupStatus, Task } from "./metrics.ts";
-import { downloadSnapshot } from "./node-download.ts";
+import { addCounters, type BackupStatus, NOT_STARTED } from "./metrics.ts";
 import { FolderWriter } from "./node-folder-writer.ts";
-import { follow } from "./node-follower.ts";
+import { HistoryBackup, type HistoryOptions } from "./node-history-backup.ts";
+import { removeHistory } from "./node-remove.ts";
+import { RestoreTest, type VerifyOptions } from "./node-restore-test.ts";
+import { type WriterLock, writerLock } from "./node-writer-lock.ts";
 import { now } from "./now.ts";
-import type { Probe } from "./probe.ts";
-import { expiryOf } from "./retention.ts";
-import { isRestorable } from "./schedule.ts";
-import { type Due, type SavedSnapshot, SnapshotSchedule, timeForName } from "./snapshot-schedule.ts";
+import { observeCluster } from "./probe.ts";
+import { ADVICE, judgeSuccession } from "./succession.ts";
 
 export type BackupOptions = {
   /** With root's rights, if auth is enabled. The caller closes it. */
   readonly client: Client;
+  /** A folder, or s3://bucket/prefix. */
   readonly dir: string;
+  /** The age recipients; none for a backup in the clear. */
+  readonly recipients?: readonly string[] | undefined;
   readonly snapshotIntervalMs?: number | undefined;
   /** A segment with changes is finished after this long. */
   readonly segmentIntervalMs?: number | undefined;
+  /** How long changes are gathered for one write. */
+  readonly flushIntervalMs?: number | undefined;
   readonly retentionMs?: number | undefined;
   /** A watch or snapshot that delivers nothing for this long is started again, and then gets twice as long. */
   readonly stallTimeoutMs?: number | undefined;
+  /** Undefined: no restore is tested. */
+  readonly verify?: VerifyOptions | undefined;
   /** Gets a line for each event that an operator should know of. */
   readonly report?: ((message: string) => void) | undefined;
   /** Called often during long work. */
@@ -41,12 +47,12 @@ export type BackupOptions = {
 };
 
 export type RunningBackup = {
-  /** Resolves after `stop`, and rejects if the backup cannot continue. The folder is released then. */
+  /** Resolves after `stop`, and rejects if the backup cannot continue. The location is released then. */
   readonly done: Promise<void>;
   /** Saves what has been received, and returns `done`. */
   stop(): Promise<void>;
   status(): BackupStatus;
-  /** Resolves when this revision or a later one can be restored. */
+  /** Resolves when this revision or a later one can be restored from the newest history. */
   saved(revision: number): Promise<void>;
 };
 
@@ -57,67 +63,65 @@ const DEFAULTS = {
   retentionMs: 7 * 24 * 60 * MINUTE_MS,
   stallTimeoutMs: 30_000,
 };
-/** Auth has no watch. On etcd each request is an entry of the raft log. */
-const AUTH_POLL_MS = 1_000;
-const ACTIONS: Record<Task, string> = {
-  changes: "save changes",
-  snapshot: "take a snapshot",
-  retention: "remove old files",
-  auth: "check for changes of users and roles",
-};
-const REASONS: Record<Due["reason"], string> = {
-  missing: "",
-  interval: "",
-  clock: ", because the clock was set back",
-  auth: ", because auth has changed",
-};
-const LOGIN_CODES = ["AuthFailed", "Unauthenticated"];
+/** Each encrypted block costs a restore a key exchange, and each block in a bucket is a request that is paid for. */
+const FLUSH_INTERVAL_MS = { clear: 200, encrypted: 1_000, bucket: 4_000 };
+/** After a stop, a bucket has this long for the last changes. */
+const STOP_MS = 10_000;
+const MAX_RETRY_MS = 5_000;
+/** Endpoints that alternate between two clusters must not cost a snapshot each second. */
+const MAX_HISTORY_PAUSE_MS = 5 * MINUTE_MS;
+const REFUSALS = [REFUSED, "AuthFailed", "Unauthenticated", "PermissionDenied"];
 
-/** Resolves when the folder is locked, before the cluster is reached. @throws BackupError */
+/** Why a history cannot continue. */
+type HistoryChange = { readonly reason: string };
+
+/** Resolves when a folder is locked, and before a bucket or the cluster is reached. @throws BackupError */
 export async function startBackup(options: BackupOptions): Promise<RunningBackup> {
-  const { dir, segmentIntervalMs = DEFAULTS.segmentIntervalMs, report = () => {} } = options;
-  return new Backup(options, await FolderWriter.open(dir, { segmentIntervalMs, report }));
+  const encryption = await encryptionFor(options.recipients ?? []);
+  const root = await openStore(options.dir);
+  const backup = new Backup(options, root, encryption);
+  if (root.kind === "folder") await Promise.race([backup.opened, backup.done]);
+  return backup;
 }
 
 class Backup implements RunningBackup {
   readonly done: Promise<void>;
-  readonly #options: BackupOptions;
-  readonly #snapshotIntervalMs: number;
-  readonly #stallTimeoutMs: number;
-  readonly #folder: FolderWriter;
-  readonly #schedule: SnapshotSchedule;
+  /** Resolves when the newest history has been read. */
+  readonly opened: Promise<unknown>;
+  readonly #options: HistoryOptions & { readonly segmentIntervalMs: number };
+  readonly #root: OpenStore;
+  readonly #encryption: Encryption | undefined;
+  readonly #lock: WriterLock;
+  readonly #test: RestoreTest | undefined;
   readonly #stop = new AbortController();
-  /** Emits "change" when the folder has changed, or a snapshot may have become due. */
+  /** Emits "change" when the status may have changed. */
   readonly #events = new EventEmitter().setMaxListeners(0);
-  /** A failed snapshot may have cost the cluster much work, so it waits longer. */
-  readonly #tasks: Record<Task, TaskFailures> = {
-    changes: new TaskFailures(1_000),
-    snapshot: new TaskFailures(MINUTE_MS),
-    retention: new TaskFailures(MINUTE_MS),
-    auth: new TaskFailures(5_000),
-  };
-  /** Then a refusal means that auth was enabled meanwhile, and not that the backup was started without rights. */
-  #hasSeenAuthDisabled = false;
-  /** The newest mark that the log has reached in this run, and how many it has reached. */
-  #mark: Probe | undefined;
-  #markCount = 0;
-  /** Monotonic, like `#gapMs`. */
-  #restorableMs: number;
-  #gapMs: number;
-  #gaps = 0;
+  /** Of what precedes a history's own tasks. */
+  readonly #opening = new TaskFailures(MAX_RETRY_MS);
+  #current: HistoryBackup | undefined;
+  /** Has the counters of the histories before `#current`. */
+  #earlier = NOT_STARTED;
+  #hasFollowed = false;
 
-  constructor(options: BackupOptions, folder: FolderWriter) {
-    this.#options = options;
-    this.#snapshotIntervalMs = options.snapshotIntervalMs ?? DEFAULTS.snapshotIntervalMs;
-    this.#stallTimeoutMs = options.stallTimeoutMs ?? DEFAULTS.stallTimeoutMs;
-    this.#folder = folder;
-    const start = now();
-    this.#schedule = new SnapshotSchedule(this.#snapshotIntervalMs, this.#lastSnapshot(), start);
-    const savedMs = this.#isRestorable() ? folder.recoveredMarkMs : folder.catalog?.ranges.at(-1)?.toMs;
-    this.#restorableMs = monotonicOf(savedMs, start);
-    // A gap that is dated in the future may be a recent one.
-    const gap = folder.catalog?.gaps.at(-1);
-    this.#gapMs = gap === undefined ? NEVER : monotonicOf(Math.min(gap.timeMs, start.wallMs), start);
+  constructor(options: BackupOptions, root: OpenStore, encryption: Encryption | undefined) {
+    const { client, verify, progress, report = () => {} } = options;
+    const kind = root.kind === "bucket" ? "bucket" : encryption ? "encrypted" : "clear";
+    this.#options = {
+      client,
+      report,
+      progress,
+      snapshotIntervalMs: options.snapshotIntervalMs ?? DEFAULTS.snapshotIntervalMs,
+      segmentIntervalMs: options.segmentIntervalMs ?? DEFAULTS.segmentIntervalMs,
+      flushIntervalMs: options.flushIntervalMs ?? FLUSH_INTERVAL_MS[kind],
+      retentionMs: options.retentionMs ?? DEFAULTS.retentionMs,
+      stallTimeoutMs: options.stallTimeoutMs ?? DEFAULTS.stallTimeoutMs,
+      onChange: () => this.#events.emit("change"),
+    };
+    this.#root = root;
+    this.#encryption = encryption;
+    this.#lock = writerLock(root, this.#options);
+    this.#test = verify && new RestoreTest(verify, { client, report, current: () => this.#current?.currentCatalog });
+    this.opened = once(this.#events, "change");
     this.done = this.#run();
     // A caller may look only after `saved` or `stop`.
     this.done.catch(() => {});
@@ -125,227 +129,144 @@ class Backup implements RunningBackup {
 
   stop(): Promise<void> {
     this.#stop.abort();
+    setTimeout(() => this.#root.close(), STOP_MS).unref();
     return this.done;
   }
 
   status(): BackupStatus {
-    const { ranges = [], snapshots = [], segments = [], missing = [] } = this.#folder.catalog ?? {};
-    const { changes, snapshot, retention, auth } = this.#tasks;
-    const { monotonicMs: nowMs } = now();
-    return {
-      revision: ranges.at(-1)?.last ?? 0,
-      ageMs: nowMs - (ranges.length === 0 ? NEVER : this.#restorableMs),
-      lastSnapshotMs: snapshots.length === 0 ? 0 : this.#schedule.last.wallMs,
-      snapshotAgeMs: nowMs - this.#schedule.last.monotonicMs,
-      snapshotIntervalMs: this.#snapshotIntervalMs,
-      authAgeMs: nowMs - this.#schedule.authSavedMs,
-      bytes: [...snapshots, ...segments].reduce((sum, { bytes }) => sum + bytes, 0),
-      gapAgeMs: nowMs - this.#gapMs,
-      missingRevisions: missing.reduce((sum, { after, last }) => sum + last - after, 0),
-      damagedFiles: this.#folder.damagedFiles,
-      failingTasks: Object.values(this.#tasks).filter(({ isFailing }) => isFailing).length,
-      gaps: this.#gaps,
-      failures: { changes: changes.total, snapshot: snapshot.total, retention: retention.total, auth: auth.total },
-    };
+    const { snapshotIntervalMs } = this.#options;
+    const status = addCounters(this.#current?.status() ?? { ...NOT_STARTED, snapshotIntervalMs }, this.#earlier);
+    const failingTasks = status.failingTasks + Number(this.#opening.isFailing);
+    const failures = { ...status.failures, changes: status.failures.changes + this.#opening.total };
+    return { ...status, failingTasks, failures, verify: this.#test?.status };
   }
 
   async saved(revision: number): Promise<void> {
-    await this.#until(() => this.status().revision >= revision).catch(async () => {
-      await this.done;
-      if (this.status().revision < revision) throw new Error(`the backup stopped before revision ${revision}`);
-    });
+    const { signal } = this.#stop;
+    while (this.status().revision < revision && !signal.aborted)
+      await once(this.#events, "change", { signal }).catch(() => {});
+    if (this.status().revision >= revision) return;
+    await this.done;
+    if (this.status().revision < revision) throw new Error(`the backup stopped before revision ${revision}`);
   }
 
   async #run(): Promise<void> {
-    const tasks = [
-      this.#repeat("changes", () => this.#saveChanges()),
-      this.#repeat("snapshot", () => this.#takeSnapshot()),
-      this.#repeat("retention", () => this.#applyRetention()),
-      this.#repeat("auth", () => this.#pollAuth()),
-    ];
-    const lagCheck = setInterval(() => this.#reportLag(), 2 * this.#stallTimeoutMs);
+    const { signal } = this.#stop;
+    const tests = this.#test?.run(signal);
     try {
-      await Promise.all(tasks);
+      while (!signal.aborted) await this.#holdLock();
+    } catch (error) {
+      if (!signal.aborted || error instanceof BackupError) throw error;
     } finally {
-      clearInterval(lagCheck);
       this.#stop.abort();
-      await Promise.allSettled(tasks);
-      await this.#folder.close().catch((error: unknown) => this.#report(`Warning: ${messageOf(error)}`));
+      await tests;
+      await this.#lock.release().catch((error: unknown) => this.#options.report(`Warning: ${messageOf(error)}`));
+      this.#root.close();
     }
   }
 
-  async #repeat(task: Task, work: () => Promise<void>): Promise<void> {
+  /** Returns after a stop, or when another process has taken over the bucket. */
+  async #holdLock(): Promise<void> {
+    try {
+      await this.#retry(() => this.#lock.acquire(this.#stop.signal));
+      await this.#saveHistories();
+    } catch (error) {
+      if (this.#root.kind === "folder" || !hasCode(error, "Locked")) throw error;
+      this.#options.report(`Warning: ${error.message}`);
+      this.#leaveHistory();
+    }
+  }
+
+  async #saveHistories(): Promise<void> {
     const { signal } = this.#stop;
-    while (!signal.aborted) {
+    const pauses = new TaskFailures(MAX_HISTORY_PAUSE_MS);
+    let folder = (await this.#retry(() => historyFolders(this.#root)))[0]!;
+    for (;;) {
+      const startMs = now().monotonicMs;
+      const change = await this.#saveHistory(folder);
+      if (change === undefined) return;
+      await this.#checkSuccession(change);
+      folder = historyFolder(this.#root, folder.number + 1);
+      this.#options.report(`Beginning a new history in ${folder.store.location}, because ${change.reason}`);
+      if (now().monotonicMs - startMs < MAX_HISTORY_PAUSE_MS)
+        await sleep(pauses.failed(change, now().monotonicMs).retryMs, undefined, { signal });
+    }
+  }
+
+  /** Resolves after a stop, or to why the history cannot continue. */
+  async #saveHistory({ number, store }: HistoryFolder): Promise<HistoryChange | undefined> {
+    const { signal } = this.#stop;
+    const tempDirs = [tmpdir(), "."];
+    const options = { ...this.#options, encryption: this.#encryption, tempDirs, checkLock: () => this.#lock.check() };
+    const writer = await this.#retry(() => FolderWriter.open(store, options));
+    const change = this.#changeOfRecipients(writer);
+    if (change !== undefined) {
+      this.#events.emit("change");
+      return change;
+    }
+    const removeEarlier = number === 1 ? undefined : () => this.#removeHistoriesBefore(number);
+    const backup = await this.#retry(() => HistoryBackup.start({ ...this.#options, removeEarlier }, writer, signal));
+    this.#current = backup;
+    this.#events.emit("change");
+    try {
+      await backup.done;
+      return undefined;
+    } catch (error) {
+      if (!hasCode(error, "OtherHistory")) throw error;
+      this.#leaveHistory();
+      return { reason: error.message };
+    }
+  }
+
+  #leaveHistory(): void {
+    if (this.#current === undefined) return;
+    this.#hasFollowed ||= this.#current.hasFollowed;
+    this.#earlier = addCounters(this.#current.status(), this.#earlier);
+    this.#current = undefined;
+  }
+
+  /** One history has one set of keys. @throws BackupError `BadKey` */
+  #changeOfRecipients({ catalog, dir }: FolderWriter): HistoryChange | undefined {
+    const recipients = this.#encryption?.recipients;
+    if (catalog === undefined || catalog.recipients?.join() === recipients?.join()) return undefined;
+    if (recipients === undefined)
+      throw new BackupError("BadKey", `${dir} is encrypted: give --encrypt-to, or use a new location`);
+    return { reason: `${dir} is ${catalog.recipients ? "encrypted to other recipients" : "not encrypted"}` };
+  }
+
+  /** @throws BackupError `OtherHistory` */
+  async #checkSuccession({ reason }: HistoryChange): Promise<void> {
+    const cluster = await this.#retry(() => observeCluster(this.#options.client, this.#stop.signal), "cluster");
+    const histories = (await this.#retry(() => scanHistories({ store: this.#root }))).map(({ catalog }) => catalog);
+    const verdict = judgeSuccession({ ...cluster, isAtSameEndpoints: this.#hasFollowed }, histories);
+    if (verdict !== "successor") throw new BackupError("OtherHistory", `${reason}\n${ADVICE[verdict]}`);
+  }
+
+  async #removeHistoriesBefore(number: number): Promise<void> {
+    for (const folder of (await historyFolders(this.#root)).filter((one) => one.number < number).reverse()) {
+      const name = await removeHistory(folder, this.#stop.signal);
+      if (name !== undefined) this.#options.report(`Removed the history ${name}, which is older than the retention`);
+    }
+  }
+
+  /** Waits for a bucket or the cluster. A refusal ends the backup only at its start, when somebody is watching. */
+  async #retry<T>(work: () => Promise<T>, what: "cluster" | "bucket" | "folder" = this.#root.kind): Promise<T> {
+    const { signal } = this.#stop;
+    for (;;) {
       try {
-        await work();
+        const result = await work();
+        if (this.#opening.isFailing) this.#opening.worked();
+        return result;
       } catch (error) {
-        if (signal.aborted) return;
-        await sleep(this.#failed(task, error), undefined, { signal }).catch(() => {});
+        const isAtStart = this.#current === undefined && this.#earlier === NOT_STARTED;
+        const isRefusal = what === "folder" || REFUSALS.some((code) => hasCode(error, code));
+        const isFatal = error instanceof BackupError || error instanceof InvariantViolation || (isAtStart && isRefusal);
+        if (isFatal || signal.aborted) throw error;
+        const { retryMs, shouldReport } = this.#opening.failed(error, now().monotonicMs);
+        const message = `Warning: cannot use the ${what}, and will keep trying: ${messageOf(error)}`;
+        if (shouldReport) this.#options.report(message);
+        await sleep(retryMs, undefined, { signal });
       }
     }
   }
-
-  /** Returns the time until the next attempt. Throws the error if there should be none. */
-  #failed(task: Task, error: unknown): number {
-    const failures = this.#tasks[task];
-    const hadRights = failures.hasWorked || this.#hasSeenAuthDisabled || task === "auth";
-    // A token can expire in an outage. The next snapshot may be the first of this run, hours after its start.
-    const cannotLogIn = !this.#tasks.changes.hasWorked && LOGIN_CODES.some((code) => hasCode(error, code));
-    const lacksRights = !hadRights && (cannotLogIn || hasCode(error, "PermissionDenied"));
-    if (lacksRights || error instanceof BackupError || error instanceof InvariantViolation) throw error;
-    const { retryMs, shouldReport } = failures.failed(error, now().monotonicMs);
-    if (shouldReport) this.#report(`Warning: cannot ${ACTIONS[task]}, and will keep trying: ${messageOf(error)}`);
-    this.#events.emit("change");
-    return retryMs;
-  }
-
-  /** For what is slow without failing, such as a disk that hangs or a cluster that writes faster. */
-  #reportLag(): void {
-    const { ageMs } = this.status();
-    if (ageMs <= 2 * this.#stallTimeoutMs || this.#tasks.changes.isFailing) return;
-    const age = Number.isFinite(ageMs) ? `${Math.round(ageMs / 1000)} s` : "an unknown time";
-    this.#report(`Warning: the backup is behind the cluster by ${age}`);
-  }
-
-  async #saveChanges(): Promise<void> {
-    const { client, progress } = this.#options;
-    const [folder, task] = [this.#folder, this.#tasks.changes];
-    const onGap = (span: Span, cause: string): void => {
-      this.#gaps++;
-      this.#gapMs = now().monotonicMs;
-      this.#report(`Warning: ${cause}, so the log lacks ${describeSpan(span)}`);
-    };
-    const onSaved = (mark: Probe | undefined): void => {
-      if (task.worked()) this.#report(`Saving changes to ${folder.dir}, now at revision ${folder.end?.revision}`);
-      if (mark !== undefined) [this.#mark, this.#markCount] = [mark, this.#markCount + 1];
-      this.#changed();
-    };
-    const onBehind = (revision: number, last: number): void =>
-      progress?.(`catching up: revision ${revision} of ${last}`);
-    const stallTimeoutMs = task.stallTimeoutMs(this.#stallTimeoutMs);
-    const interruption = await follow({ client, folder, stallTimeoutMs, onGap, onSaved, onBehind }, this.#stop.signal);
-    if (interruption !== undefined && task.interrupted(now().monotonicMs)) throw new Error(interruption);
-  }
-
-  async #pollAuth(): Promise<void> {
-    const { signal } = this.#stop;
-    const sentMs = now().monotonicMs;
-    const auth = await this.#options.client.auth.status({ signal });
-    this.#hasSeenAuthDisabled ||= !auth.enabled;
-    this.#schedule.observeAuth(auth, sentMs);
-    this.#tasks.auth.worked();
-    this.#changed();
-    await sleep(AUTH_POLL_MS, undefined, { signal });
-  }
-
-  async #takeSnapshot(): Promise<void> {
-    const [folder, task] = [this.#folder, this.#tasks.snapshot];
-    const due = await this.#until(() => this.#dueSnapshot());
-    try {
-      const taken = await downloadSnapshot(this.#options.client, folder, {
-        attempt: task.total,
-        stallTimeoutMs: task.stallTimeoutMs(this.#stallTimeoutMs),
-        signal: this.#stop.signal,
-        onProgress: (received, total) => this.#options.progress?.(`taking a snapshot: ${percent(received, total)}`),
-      });
-      await this.#confirm(taken.revision);
-      const name = await folder.addSnapshot(taken.revision, timeForName(taken, this.#lastSnapshot()));
-      this.#schedule.saved(name, taken, due);
-      this.#report(`Saved a snapshot of revision ${taken.revision}${REASONS[due.reason]}`);
-    } finally {
-      await rm(folder.downloadPath, { force: true });
-    }
-    this.#changed();
-    // The next one is due at once, and must not follow without a pause.
-    if (!this.#isRestorable()) throw new Error("the change log does not continue the last one");
-    task.worked();
-  }
-
-  #dueSnapshot(): Due | undefined {
-    const { hasWorked, isFailing } = this.#tasks.changes;
-    // Only a cluster that has been checked may add files to the folder, and only the log can confirm a snapshot.
-    if (!hasWorked || isFailing) return undefined;
-    return this.#schedule.due(this.#folder.catalog?.snapshots ?? [], this.#isRestorable(), now());
-  }
-
-  /** The one that a restore of the newest revision uses. */
-  #lastSnapshot(): SavedSnapshot | undefined {
-    const last = this.#folder.catalog?.snapshots.at(-1);
-    if (last === undefined) return undefined;
-    const path = join(this.#folder.dir, last.name);
-    try {
-      return { ...last, auth: authOfSnapshot(path) };
-    } catch (error) {
-      this.#report(`Warning: cannot read ${path}: ${messageOf(error)}`);
-      this.#folder.markDamaged(last.name);
-      return { ...last, auth: undefined };
-    }
-  }
-
-  /** Waits until the log has passed the snapshot, which shows that both are of the same history. */
-  async #confirm(revision: number): Promise<void> {
-    const [count, failures] = [this.#markCount, this.#tasks.changes.total];
-    const isConfirmed = (): boolean => this.#markCount > count && (this.#mark?.revision ?? 0) >= revision;
-    // If the disk is full, the log needs the space more.
-    const hasFailed = (): boolean => this.#tasks.changes.total > failures;
-    await this.#until(() => isConfirmed() || hasFailed());
-    if (!isConfirmed()) throw new Error("the change log has not reached its revision");
-  }
-
-  async #applyRetention(): Promise<void> {
-    const { retentionMs = DEFAULTS.retentionMs } = this.#options;
-    const { signal } = this.#stop;
-    // Also while the disk is full. A new folder has nothing to remove.
-    if (this.#folder.catalog !== undefined) {
-      await this.#folder.refresh();
-      await this.#removeExpired(this.#folder.catalog, retentionMs);
-      this.#tasks.retention.worked();
-    }
-    await sleep(Math.min(MINUTE_MS, Math.max(1_000, retentionMs)), undefined, { signal });
-  }
-
-  async #removeExpired(catalog: Catalog, retentionMs: number): Promise<void> {
-    const expiry = expiryOf(catalog, { retentionMs, snapshotIntervalMs: this.#snapshotIntervalMs }, now().wallMs);
-    if (expiry === undefined) return;
-    const { base, names } = expiry;
-    const hasOlder = base !== catalog.snapshots[0];
-    try {
-      // If this one is damaged, an older one is needed instead.
-      if (hasOlder) await checkSnapshot(catalog.dir, base, () => this.#stop.signal.throwIfAborted());
-    } catch (error) {
-      if (!(error instanceof BackupError)) throw error;
-      this.#folder.markDamaged(base.name);
-      throw new Error(error.message);
-    }
-    await this.#folder.remove(names);
-    if (hasOlder) this.#report(`Removed the files before revision ${base.revision}`);
-  }
-
-  /** Whether the end of the log can be restored. */
-  #isRestorable(): boolean {
-    const { catalog, end } = this.#folder;
-    return catalog !== undefined && end !== undefined && isRestorable(catalog, end.revision);
-  }
-
-  #changed(): void {
-    if (this.#mark !== undefined && this.#isRestorable()) this.#restorableMs = this.#mark.monotonicMs;
-    this.#events.emit("change");
-  }
-
-  async #until<T>(find: () => T | false | undefined): Promise<T> {
-    for (;;) {
-      const found = find();
-      if (found) return found;
-      await once(this.#events, "change", { signal: this.#stop.signal });
-    }
-  }
-
-  #report(message: string): void {
-    this.#options.report?.(message);
-  }
-}
-
-function percent(done: number, total: number): string {
-  return `${Math.floor((100 * done) / total)}% of ${Math.ceil(total / 1e6)} MB`;
 }

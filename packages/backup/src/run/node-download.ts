@@ -1,16 +1,18 @@
 /** Downloads a snapshot over a connection of its own, so that it does not delay the watch. */
-import { type Client, saveSnapshot } from "@quorate/client";
+import type { Client } from "@quorate/client";
 import { freeBytes } from "@quorate/storage";
-import { authOfSnapshot, revisionOfSnapshot } from "../folder/node-snapshot-file.ts";
+import { authOfSnapshot, revisionOfSnapshot } from "../folder/node-snapshot-image.ts";
 import type { Instant } from "./clock.ts";
 import { StallError } from "./failures.ts";
 import type { FolderWriter } from "./node-folder-writer.ts";
+import type { StagedSnapshot } from "./node-staged-snapshot.ts";
 import { now } from "./now.ts";
 import { checkHistoryId, checkProbe, probe } from "./probe.ts";
 import { spaceForSnapshot } from "./schedule.ts";
 import type { TakenSnapshot } from "./snapshot-schedule.ts";
 
 export type DownloadOptions = {
+  readonly staged: StagedSnapshot;
   /** Chooses the endpoint, so that a failed attempt is repeated at another one. */
   readonly attempt: number;
   /** The download fails if nothing arrives for this long. */
@@ -19,13 +21,13 @@ export type DownloadOptions = {
   readonly onProgress: (receivedBytes: number, totalBytes: number) => void;
 };
 
-/** Leaves the verified file at the folder's `downloadPath`. */
+/** Leaves the verified file in `staged`. */
 export async function downloadSnapshot(
   client: Client,
   folder: FolderWriter,
   options: DownloadOptions,
 ): Promise<TakenSnapshot> {
-  const { attempt, signal } = options;
+  const { staged, attempt, signal } = options;
   const voters = client.endpoints.filter(({ state, isLearner }) => state === "ready" && !isLearner);
   const url = voters[attempt % voters.length]?.url;
   if (url === undefined) throw new Error("no member is available");
@@ -35,16 +37,16 @@ export async function downloadSnapshot(
     // After a linearizable read the member has all that the log has, so the log continues its snapshot.
     checkProbe(await probe(member, signal), saved);
     await checkHistoryId(member, folder, signal);
-    const at = await receive(member, folder, options);
-    return { revision: revisionOfSnapshot(folder.downloadPath), auth: authOfSnapshot(folder.downloadPath), at };
+    const at = await receive(member, options);
+    return { revision: revisionOfSnapshot(staged.path), auth: authOfSnapshot(staged.path), at };
   } finally {
     await member.close({ force: true });
   }
 }
 
 /** Resolves to the time of the first bytes. The snapshot has nothing that happened later. */
-async function receive(member: Client, folder: FolderWriter, options: DownloadOptions): Promise<Instant> {
-  const { signal, stallTimeoutMs } = options;
+async function receive(member: Client, options: DownloadOptions): Promise<Instant> {
+  const { staged, signal, stallTimeoutMs } = options;
   let at: Instant | undefined;
   let total = 0;
   const onProgress = (received: number, totalBytes: number): void => {
@@ -58,13 +60,13 @@ async function receive(member: Client, folder: FolderWriter, options: DownloadOp
       if (done) return;
       if (at === undefined) {
         at = now();
-        await checkSpace(folder.dir, total);
+        for (const dir of staged.dirs) await checkSpace(dir, total);
       }
       yield value;
     }
   }
   try {
-    await saveSnapshot(folder.downloadPath, chunks());
+    await staged.receive(chunks());
   } finally {
     // It may wait for a read that only closing the member's client ends.
     stream.return().catch(() => {});

@@ -1,81 +1,81 @@
 /**
- * The only writer of a backup folder. It appends to the open segment, and otherwise only adds and removes whole files.
- * Its operations run one at a time. After a failed one the folder is still valid, and the operation can be repeated.
+ * The only writer of one history's folder, on a disk or in a bucket. It appends to the open segment, and otherwise only
+ * adds and removes whole files. After a failed operation the folder is still valid, and the operation can be repeated.
  */
 import { randomBytes } from "node:crypto";
-import { copyFile, type FileHandle, open, readdir, rename, rm, stat, truncate, writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import { promisify } from "node:util";
-import { constants, deflateRaw } from "node:zlib";
+import { mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
 import { assert, hasCode, messageOf } from "@quorate/base";
-import { type DataDirLock, lockDataDir, renameDurably, syncPath } from "@quorate/storage";
+import { syncPath } from "@quorate/storage";
+import type { Encryption } from "../age/node-keys.ts";
 import { BackupError } from "../errors.ts";
-import { type Block, encodePayload, extend, frame, NO_FINGERPRINT } from "../folder/block.ts";
+import { type Block, type Change, extend, fingerprintOf, NO_FINGERPRINT, shapeFingerprintOf } from "../folder/block.ts";
 import { type Catalog, catalogOf, describeSpan, type Files, withoutFiles } from "../folder/catalog.ts";
 import {
+  decodeIdentity,
   encodeIdentity,
   gapName,
   IDENTITY_NAME,
   type Identity,
-  openSegmentName,
-  PARTIAL,
   type Segment,
   type Span,
   segmentName,
   snapshotName,
 } from "../folder/names.ts";
+import { packBlock } from "../folder/node-block.ts";
 import { listFiles, readIdentity } from "../folder/node-catalog.ts";
-import { readSegment, scanOpenSegment } from "../folder/node-segment-file.ts";
+import { encodeSummary, summaryName } from "../folder/summary.ts";
+import { readText } from "../store/node-open-store.ts";
+import type { Store } from "../store/store.ts";
+import { findLogEnd, finishOpenSegments, type LogEnd } from "./node-log-end.ts";
+import { removeFiles } from "./node-remove.ts";
+import { FileSink, PieceSink, type SegmentSink } from "./node-segment-sinks.ts";
+import { type StagedSnapshot, stageSnapshot } from "./node-staged-snapshot.ts";
 import { followsSilence, isSegmentFull } from "./schedule.ts";
+import type { TakenSnapshot } from "./snapshot-schedule.ts";
 
-/** The last revision that is saved, or is in a recorded gap. */
-export type LogEnd = { readonly revision: number; readonly fingerprint: number };
-
-export type WriterOptions = { readonly segmentIntervalMs: number; readonly report: (message: string) => void };
-
-/** The files have all values, and snapshots the hashes of passwords. */
-const FILE_MODE = 0o600;
-const DOWNLOAD_NAME = `snapshot${PARTIAL}`;
-const SMALL_FILE_NAME = `file${PARTIAL}`;
-/** Our temporary files, and those of `saveSnapshot`. The folder may have other files too. */
-const TEMPORARY = /^(\.?snapshot\.part(\.[\da-f]{8}\.part)?|file\.part)$/;
+export type WriterOptions = {
+  readonly segmentIntervalMs: number;
+  readonly report: (message: string) => void;
+  /** Of a new history. An existing one must have the same recipients before anything is added. */
+  readonly encryption?: Encryption | undefined;
+  /** For snapshots that are encrypted or uploaded. */
+  readonly tempDirs?: readonly string[];
+  /** For a bucket. @throws BackupError `Locked` if another process has taken over. */
+  readonly checkLock?: (() => Promise<void>) | undefined;
+};
 
 export class FolderWriter {
+  readonly store: Store;
   readonly dir: string;
   readonly #options: WriterOptions;
-  readonly #lock: DataDirLock;
-  /** Of the finished files. Undefined until the cluster has been reached for the first time. */
+  readonly #sink: SegmentSink;
+  /** Without the open segment. Undefined until the cluster has been reached for the first time. */
   #finished: Catalog | undefined;
   #end: LogEnd | undefined;
-  #historyId: bigint | undefined;
   #recoveredMarkMs: number | undefined;
   #sequence = 1;
-  #file: FileHandle | undefined;
-  /** The synced part of `#file`. */
+  /** The durable part of the open segment. */
   #open: Segment | undefined;
   #damaged: readonly string[] = [];
+  /** The files that others had replaced at the last listing. */
+  #replaced: readonly string[] = [];
   #queue: Promise<unknown> = Promise.resolve();
 
-  private constructor(dir: string, lock: DataDirLock, options: WriterOptions) {
-    this.dir = dir;
-    this.#lock = lock;
+  private constructor(store: Store, options: WriterOptions) {
+    this.store = store;
+    this.dir = store.location;
     this.#options = options;
+    this.#sink = store.kind === "folder" ? new FileSink(store) : new PieceSink(store);
   }
 
-  /** Creates and locks the folder, and finishes what a killed process has left. @throws BackupError */
-  static async open(dir: string, options: WriterOptions): Promise<FolderWriter> {
-    const lock = await lockDataDir(dir).catch((error: unknown) => {
-      if (hasCode(error, "Locked")) throw new BackupError("Locked", `${dir} is in use by another process`);
-      throw new BackupError("NotABackup", messageOf(error).replace("a data directory", "a backup folder"), error);
-    });
-    const writer = new FolderWriter(dir, lock, options);
-    try {
-      await writer.#recover();
-      return writer;
-    } catch (error) {
-      await lock.release();
-      throw error;
-    }
+  /** Creates the folder, and finishes what a killed process has left. The caller has the lock. @throws BackupError */
+  static async open(store: Store, options: WriterOptions): Promise<FolderWriter> {
+    if (store.kind === "folder" && (await mkdir(store.location, { recursive: true, mode: 0o700 })) !== undefined)
+      await syncPath(dirname(store.location));
+    const writer = new FolderWriter(store, options);
+    await writer.#recover();
+    return writer;
   }
 
   /** With the open segment. */
@@ -90,7 +90,7 @@ export class FolderWriter {
 
   /** Undefined until the cluster has had one. */
   get historyId(): bigint | undefined {
-    return this.#historyId;
+    return this.#finished?.historyId;
   }
 
   /** Undefined while the folder is empty. */
@@ -108,45 +108,43 @@ export class FolderWriter {
     return this.#damaged.length;
   }
 
-  /** Where a snapshot waits for `addSnapshot`. */
-  get downloadPath(): string {
-    return join(this.dir, DOWNLOAD_NAME);
+  fingerprintOf(change: Change): number {
+    return this.#options.encryption === undefined ? fingerprintOf(change) : shapeFingerprintOf(change);
   }
 
   /** Makes an empty folder the backup of this cluster, with a log that starts after `revision`. */
-  begin(clusterId: bigint, revision: number): Promise<void> {
+  begin(cluster: Pick<Identity, "clusterId" | "historyId" | "peerUrls">, revision: number): Promise<void> {
     return this.#inTurn(async () => {
-      if (this.#finished === undefined) {
-        const identity = { history: randomBytes(4).toString("hex"), clusterId };
-        await this.#writeSmallFile(IDENTITY_NAME, encodeIdentity(identity));
-        await this.#list(identity);
-      }
+      const history = this.#finished?.history ?? randomBytes(4).toString("hex");
+      const identity = { ...cluster, history, recipients: this.#options.encryption?.recipients };
+      await this.#writeText(IDENTITY_NAME, encodeIdentity(identity));
+      await this.#list(identity);
       this.#end = { revision, fingerprint: NO_FINGERPRINT };
     });
   }
 
-  /** Records the ID of the history that the log continues. */
-  setHistoryId(historyId: bigint): Promise<void> {
+  /** Records what has been learned about the cluster that the log continues. */
+  describeCluster(known: Pick<Identity, "historyId" | "peerUrls">): Promise<void> {
     return this.#inTurn(async () => {
-      const { history, clusterId } = this.#files;
-      await stat(join(this.dir, IDENTITY_NAME));
-      await this.#writeSmallFile(IDENTITY_NAME, encodeIdentity({ history, clusterId, historyId }));
-      this.#historyId = historyId;
+      const text = encodeIdentity({ ...this.#files, ...known });
+      if (text === encodeIdentity(this.#files)) return;
+      await this.#checkIdentity();
+      await this.#writeText(IDENTITY_NAME, text);
+      this.#finished = { ...this.#files, ...known };
     });
   }
 
-  /** Resolves when the block is synced. */
+  /** Resolves when the block is durable. */
   append(block: Block): Promise<void> {
     return this.#inTurn(async () => {
       assert(block.after === this.#end?.revision, "a block continues the log");
-      const payload = encodePayload(block);
-      const bytes = frame(await promisify(deflateRaw)(payload, { level: constants.Z_BEST_SPEED }), payload.length);
-      if (this.#open !== undefined && followsSilence(this.#open, block)) await this.#finishSegment();
-      const name = openSegmentName(this.#files.history, this.#sequence);
-      const at = this.#open?.bytes ?? 0;
-      await this.#write(name, bytes, at);
+      const bytes = await packBlock(block, this.#options.encryption?.encrypt);
+      if (this.#open !== undefined && (this.#sink.isFull || followsSilence(this.#open, block)))
+        await this.#finishSegment();
+      const [{ history }, sequence, at] = [this.#files, this.#sequence, this.#open?.bytes ?? 0];
+      const name = await this.#sink.append({ history, sequence, at, bytes, extent: extend(undefined, block) });
       const extent = extend(this.#open, block);
-      this.#open = { ...extent, name, sequence: this.#sequence, bytes: at + bytes.length, isOpen: true };
+      this.#open = { ...extent, name, sequence, bytes: at + bytes.length, isOpen: true };
       this.#end = { revision: extent.last, fingerprint: block.fingerprint };
       if (isSegmentFull(this.#open, this.#options.segmentIntervalMs)) await this.#finishSegment();
     });
@@ -157,30 +155,46 @@ export class FolderWriter {
     return this.#inTurn(async () => {
       await this.#finishSegment();
       const name = gapName(this.#files.history, span, timeMs);
-      await this.#writeSmallFile(name, `The log lacks ${describeSpan(span)}: ${cause}.\n`);
+      await this.#writeText(name, `The log lacks ${describeSpan(span)}: ${cause}.\n`);
       this.#finished = catalogOf({ ...this.#files, gaps: [...this.#files.gaps, { ...span, name, timeMs }] });
       this.#end = { revision: span.last, fingerprint: NO_FINGERPRINT };
     });
   }
 
-  /** Returns its name. Finishes the segment first, so that the finished files alone have no hole before it. */
-  addSnapshot(revision: number, timeMs: number): Promise<string> {
-    return this.#inTurn(async () => {
-      await this.#finishSegment();
-      const name = snapshotName(this.#files.history, revision, timeMs);
-      const { size: bytes } = await stat(this.downloadPath);
-      await renameDurably(this.downloadPath, join(this.dir, name), this.dir);
-      const snapshots = [...this.#files.snapshots, { name, bytes, revision, timeMs }];
-      this.#finished = catalogOf({ ...this.#files, snapshots });
-      return name;
+  /** A place for a download. The caller closes it. */
+  stageSnapshot(): StagedSnapshot {
+    const { encryption, tempDirs = [] } = this.#options;
+    return stageSnapshot(this.store, encryption?.encrypt, tempDirs);
+  }
+
+  /** Returns its name. Appends do not wait for the upload. */
+  async addSnapshot(
+    staged: StagedSnapshot,
+    { revision, auth, timeMs }: TakenSnapshot & { readonly timeMs: number },
+    signal: AbortSignal,
+  ): Promise<string> {
+    // The finished files alone must have no hole before the snapshot.
+    await this.#inTurn(() => this.#finishSegment());
+    const name = snapshotName(this.#files, revision, timeMs);
+    const { bytes, sha256 } = await staged.storeAs(name, signal);
+    await this.#inTurn(async () => {
+      if (sha256 !== undefined) await this.#writeText(summaryName(name), encodeSummary({ sha256, auth }));
+      const others = this.#files.snapshots.filter((snapshot) => snapshot.name !== name);
+      this.#finished = catalogOf({ ...this.#files, snapshots: [...others, { name, bytes, revision, timeMs }] });
     });
+    return name;
   }
 
   /** Removes finished files, in order. Appends do not wait for that. */
-  async remove(names: readonly string[]): Promise<void> {
+  async remove(names: readonly string[], signal: AbortSignal): Promise<void> {
     this.#finished = withoutFiles(this.#files, names);
-    for (const name of names) await rm(join(this.dir, name), { force: true });
+    await removeFiles(this.store, names, signal);
     await this.refresh();
+  }
+
+  /** Removes the pieces that had been replaced at the last listing. A reader's listing since then has their segments. */
+  sweep(signal: AbortSignal): Promise<void> {
+    return removeFiles(this.store, this.#replaced, signal);
   }
 
   /** Leaves a file out of the catalog, so that nothing relies on it. It stays in the folder. */
@@ -191,15 +205,18 @@ export class FolderWriter {
 
   /** Lists the folder again, in case somebody has removed files. */
   refresh(): Promise<void> {
-    return this.#inTurn(() => this.#list(this.#files));
+    return this.#inTurn(async () => {
+      await this.#checkIdentity();
+      await this.#list(this.#files);
+    });
   }
 
   async close(): Promise<void> {
     try {
-      await this.#inTurn(() => this.#finishSegment());
+      await this.#queue;
+      if (this.#open !== undefined) await this.#inTurn(() => this.#finishSegment());
     } finally {
-      await this.#file?.close();
-      await this.#lock.release();
+      await this.#sink.close();
     }
   }
 
@@ -208,19 +225,35 @@ export class FolderWriter {
     return this.#finished;
   }
 
+  /** Operations run one at a time. A bucket has no lock that holds by itself, so each checks it first. */
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#queue.then(work).catch(async (error: unknown) => {
-      // Nothing that this process writes could be restored any more.
-      if (hasCode(error, "ENOENT") && (await this.#isRemoved())) throw this.#removed();
-      throw error;
-    });
+    const result = this.#queue
+      .then(async () => {
+        if (this.store.kind === "bucket") await Promise.all([this.#options.checkLock?.(), this.#checkIdentity()]);
+        return work();
+      })
+      .catch(async (error: unknown) => {
+        // Nothing that this process writes could be restored any more.
+        if (hasCode(error, "ENOENT") && (await this.#isRemoved())) throw this.#removed();
+        throw error;
+      });
     this.#queue = result.catch(() => {});
     return result;
   }
 
+  /** Two processes that start at once on an empty bucket both write an identity. */
+  async #checkIdentity(): Promise<void> {
+    if (this.#finished === undefined) return;
+    const text = await readText(this.store, IDENTITY_NAME);
+    if (text === undefined) throw this.#removed();
+    if (decodeIdentity(text, this.store.pathOf(IDENTITY_NAME)).history !== this.#files.history)
+      throw new BackupError("Locked", `another process has begun a backup in ${this.dir}`);
+  }
+
   async #isRemoved(): Promise<boolean> {
-    const names = await readdir(this.dir).catch((): string[] => []);
-    return ![IDENTITY_NAME, this.#open?.name ?? IDENTITY_NAME].every((name) => names.includes(name));
+    if (this.store.kind === "bucket") return false;
+    const names = await this.store.list().catch(() => new Map<string, number>());
+    return ![IDENTITY_NAME, this.#open?.name ?? IDENTITY_NAME].every((name) => names.has(name));
   }
 
   #removed(): BackupError {
@@ -228,96 +261,50 @@ export class FolderWriter {
   }
 
   async #list(identity: Identity): Promise<void> {
-    await stat(join(this.dir, IDENTITY_NAME));
-    const listing = await listFiles(this.dir, identity);
-    const listed = new Set(namesOf(listing));
-    const [lost, ...others] = namesOf(this.#finished ?? listing).filter((name) => !listed.has(name));
+    const all = await listFiles({ store: this.store }, identity);
+    const listed = new Set(namesOf(all));
+    const [lost, ...others] = namesOf(this.#finished ?? all).filter((name) => !listed.has(name));
     const more = others.length === 0 ? "" : ` and ${others.length} more`;
-    if (lost !== undefined) this.#options.report(`Warning: something else has removed ${join(this.dir, lost)}${more}`);
+    if (lost !== undefined)
+      this.#options.report(`Warning: something else has removed ${this.store.pathOf(lost)}${more}`);
     this.#damaged = this.#damaged.filter((name) => listed.has(name));
-    this.#finished = withoutFiles(listing, this.#damaged);
-  }
-
-  async #write(name: string, bytes: Uint8Array, at: number): Promise<void> {
-    const path = join(this.dir, name);
-    this.#file ??= await open(path, "a", FILE_MODE);
-    // By its name, to notice that it was removed. A failed write or sync leaves bytes that cannot be trusted.
-    if ((await stat(path)).size !== at) await truncate(path, at);
-    await this.#file.writeFile(bytes);
-    await this.#file.datasync();
-    if (at === 0) await syncPath(this.dir);
+    const files = { ...all, segments: all.segments.filter(({ sequence }) => sequence !== this.#open?.sequence) };
+    this.#finished = withoutFiles(files, this.#damaged);
+    const kept = new Set([...namesOf(this.#finished), ...this.#damaged]);
+    this.#replaced = files.segments.map(({ name }) => name).filter((name) => !kept.has(name));
   }
 
   async #finishSegment(): Promise<void> {
-    await this.#file?.close();
-    this.#file = undefined;
     const segment = this.#open;
     if (segment === undefined) return;
     const name = segmentName(this.#files.history, segment.sequence, segment);
-    const from = join(this.dir, segment.name);
-    await truncate(from, segment.bytes);
-    await syncPath(from);
-    await rename(from, join(this.dir, name));
+    await this.#sink.finish(segment, name);
     const segments = [...this.#files.segments, { ...segment, name, isOpen: false }];
     this.#finished = catalogOf({ ...this.#files, segments });
     this.#open = undefined;
-    this.#sequence = Math.max(this.#sequence, segment.sequence + 1);
-    await syncPath(this.dir);
+    this.#sequence++;
   }
 
-  async #writeSmallFile(name: string, text: string): Promise<void> {
-    const temporary = join(this.dir, SMALL_FILE_NAME);
-    await writeFile(temporary, text, { mode: FILE_MODE });
-    await renameDurably(temporary, join(this.dir, name), this.dir);
+  #writeText(name: string, text: string): Promise<void> {
+    return this.store.write(name, Buffer.from(text));
   }
 
   async #recover(): Promise<void> {
-    const identity = await readIdentity(this.dir);
-    for (const name of await readdir(this.dir)) if (TEMPORARY.test(name)) await rm(join(this.dir, name));
+    const { report } = this.#options;
+    const identity = await readIdentity(this.store);
+    // That takes rights which a bucket's policy may lack.
+    await this.store.removeUnfinished().catch((error: unknown) => report(`Warning: ${messageOf(error)}`));
     if (identity === undefined) return;
-    this.#historyId = identity.historyId;
-    const listing = await listFiles(this.dir, identity);
-    this.#finished = catalogOf(listing);
-    this.#sequence = Math.max(this.#files.segments.at(-1)?.sequence ?? 0, ...listing.open) + 1;
-    for (const sequence of listing.open) await this.#recoverSegment(sequence);
-    const { segments, gaps, snapshots } = this.#files;
-    for (const span of this.#files.missing)
-      this.#options.report(`Warning: ${this.dir} lacks the file with ${describeSpan(span)}`);
-    const segment = segments.at(-1);
-    const revision = Math.max(segment?.last ?? 0, gaps.at(-1)?.last ?? 0, snapshots.at(-1)?.revision ?? 0);
-    const fingerprint = segment === undefined ? NO_FINGERPRINT : await this.#readLastSegment(segment);
-    if (revision > 0) this.#end = { revision, fingerprint: revision === segment?.last ? fingerprint : NO_FINGERPRINT };
-  }
-
-  async #recoverSegment(sequence: number): Promise<void> {
-    const name = openSegmentName(this.#files.history, sequence);
-    const path = join(this.dir, name);
-    const { last, damage } = await scanOpenSegment(path);
-    if (damage !== undefined) {
-      await copyFile(path, `${path}.damaged`);
-      this.#options.report(`Warning: ${damage.message}; continuing before the damage, and keeping a copy`);
-    }
-    if (last === undefined) return rm(path);
-    this.#open = { ...last.extent, name, sequence, bytes: last.end, isOpen: true };
-    await this.#finishSegment();
-  }
-
-  /** Notes its last mark, and returns its last fingerprint. */
-  async #readLastSegment(segment: Segment): Promise<number> {
-    let fingerprint = NO_FINGERPRINT;
-    try {
-      for await (const { block } of readSegment(this.dir, segment)) {
-        fingerprint = block.fingerprint;
-        this.#recoveredMarkMs = block.marks.at(-1)?.sentMs ?? this.#recoveredMarkMs;
-      }
-      return fingerprint;
-    } catch (error) {
-      if (!(error instanceof BackupError)) throw error;
-      this.#options.report(`Warning: ${error.message}`);
-      // A new snapshot is then due.
-      this.markDamaged(segment.name);
-      return NO_FINGERPRINT;
-    }
+    const listing = await listFiles({ store: this.store }, identity);
+    const sequences = [...listing.segments, ...listing.open].map(({ sequence }) => sequence);
+    this.#sequence = sequences.reduce((most, sequence) => Math.max(most, sequence), 0) + 1;
+    await finishOpenSegments(listing, report);
+    await this.#list(identity);
+    for (const span of this.#files.missing) report(`Warning: ${this.dir} lacks the file with ${describeSpan(span)}`);
+    const { end, markMs, damaged } = await findLogEnd(this.#files, report);
+    [this.#end, this.#recoveredMarkMs] = [end, markMs];
+    // A new snapshot is then due.
+    if (damaged !== undefined) this.markDamaged(damaged);
   }
 }
 

@@ -7,17 +7,28 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, messageOf } from "@quorate/base";
 import type { Client, ClientError, WatchBatch, WatchEvent } from "@quorate/client";
 import { newKeyValue } from "@quorate/proto";
-import { type Change, type ChangeEvent, fingerprintOf, NO_FINGERPRINT, sizeOfChange } from "../folder/block.ts";
+import { type Change, type ChangeEvent, NO_FINGERPRINT, sizeOfChange } from "../folder/block.ts";
 import type { Span } from "../folder/names.ts";
 import { StallError } from "./failures.ts";
 import { LeaseTtls } from "./lease-ttls.ts";
 import { MarkQueue } from "./marks.ts";
 import type { FolderWriter } from "./node-folder-writer.ts";
-import { checkHistoryId, checkProbe, grantedTtl, isCompacted, otherHistory, type Probe, probe } from "./probe.ts";
+import {
+  checkHistoryId,
+  checkProbe,
+  grantedTtl,
+  isCompacted,
+  otherHistory,
+  type Probe,
+  peerUrlsOf,
+  probe,
+} from "./probe.ts";
 
 export type FollowerDeps = {
   readonly client: Client;
   readonly folder: FolderWriter;
+  /** A change waits at most for this, for the TTLs of its leases, and for the write. */
+  readonly flushIntervalMs: number;
   /** The follower fails if the watch delivers nothing for this long, although the cluster has more. */
   readonly stallTimeoutMs: number;
   readonly onGap: (span: Span, cause: string) => void;
@@ -26,8 +37,8 @@ export type FollowerDeps = {
   readonly onBehind: (revision: number, clusterRevision: number) => void;
 };
 
-/** A change waits at most for this, for the TTLs of its leases, and for the disk. */
-const FLUSH_INTERVAL_MS = 200;
+/** After an interruption the backup is behind already. */
+const FIRST_FLUSH_MS = 200;
 const PROBE_INTERVAL_MS = 500;
 const HISTORY_ID_INTERVAL_MS = 10_000;
 /** A block ends with the revision that reaches this size. */
@@ -48,12 +59,11 @@ export async function follow(deps: FollowerDeps, signal: AbortSignal): Promise<s
   const saved = folder.end?.revision;
   checkProbe(first, { dir: folder.dir, clusterId: folder.clusterId, revision: saved ?? 0 });
   const historyId = await checkHistoryId(client, folder, signal);
-  if (saved === undefined) {
-    await folder.begin(first.clusterId, first.revision);
-    if (historyId !== undefined) await folder.setHistoryId(historyId);
-  }
+  const peerUrls = await peerUrlsOf(client, signal);
+  if (saved === undefined) await folder.begin({ clusterId: first.clusterId, historyId, peerUrls }, first.revision);
   // Also if the next revision is exactly the compacted one: etcd before 3.5.16 has lost its deletions.
   else if (await isCompacted(client, saved, signal)) return skipGap(deps, COMPACTED, signal);
+  if (peerUrls !== undefined) await folder.describeCluster({ peerUrls });
   const { cause, isGap } = await new Follower(deps, first).run(signal);
   return isGap ? skipGap(deps, cause, signal) : cause;
 }
@@ -188,7 +198,7 @@ class Follower {
 
   /** A cluster that was restored has the same id, and may have passed the saved revision again. */
   async #compare(first: Change): Promise<void> {
-    const fingerprint = first.revision === this.#position ? fingerprintOf(first) : NO_FINGERPRINT;
+    const fingerprint = first.revision === this.#position ? this.#deps.folder.fingerprintOf(first) : NO_FINGERPRINT;
     const isKnown = this.#fingerprint !== NO_FINGERPRINT;
     if ((!isKnown || fingerprint !== this.#fingerprint) && !(await this.#isCompacted(this.#position - 1))) {
       if (isKnown)
@@ -244,7 +254,7 @@ class Follower {
       await sleep(waitMs, undefined, { signal });
       if (folder.historyId !== undefined || !this.#isCompared) continue;
       const historyId = await checkHistoryId(client, folder, signal);
-      if (historyId !== undefined && this.#interruption === undefined) await folder.setHistoryId(historyId);
+      if (historyId !== undefined && this.#interruption === undefined) await folder.describeCluster({ historyId });
     }
   }
 
@@ -258,8 +268,10 @@ class Follower {
   }
 
   async #flushRegularly(): Promise<never> {
-    for (;;) {
-      await sleep(FLUSH_INTERVAL_MS, undefined, { signal: this.#stop.signal });
+    const { flushIntervalMs } = this.#deps;
+    for (let waitMs = Math.min(FIRST_FLUSH_MS, flushIntervalMs); ; ) {
+      await sleep(waitMs, undefined, { signal: this.#stop.signal });
+      if (this.#isCompared) waitMs = flushIntervalMs;
       await this.#flush(false);
     }
   }
@@ -276,7 +288,7 @@ class Follower {
     const { changes, error } = await this.#leases.addTo(pending);
     const { marks, newest } = this.#marks.take(after + changes.length, isFinal);
     const last = changes.at(-1);
-    if (last !== undefined) this.#fingerprint = fingerprintOf(last);
+    if (last !== undefined) this.#fingerprint = this.#deps.folder.fingerprintOf(last);
     if (changes.length + marks.length > 0)
       await this.#deps.folder.append({ after, fingerprint: this.#fingerprint, changes, marks });
     if (last !== undefined || newest !== undefined) this.#deps.onSaved(newest);

@@ -1,10 +1,11 @@
 /** The reads with which a backup observes its cluster, and the checks that the cluster is still the same one. */
 import { hasCode, idToHex } from "@quorate/base";
 import type { Client } from "@quorate/client";
-import { KVService, LeaseService, MaintenanceService, newRangeRequest } from "@quorate/proto";
+import { ClusterService, KVService, LeaseService, MaintenanceService, newRangeRequest } from "@quorate/proto";
 import { BackupError } from "../errors.ts";
 import type { Mark } from "../folder/block.ts";
 import { now } from "./now.ts";
+import type { ObservedCluster } from "./succession.ts";
 
 /** `clusterId` is 0 if a proxy has left it out. `monotonicMs` is when it was sent. */
 export type Probe = Mark & { readonly clusterId: bigint; readonly monotonicMs: number };
@@ -36,6 +37,24 @@ export async function grantedTtl(client: Client, lease: bigint): Promise<number 
   return grantedTTL > 0 ? grantedTTL : undefined;
 }
 
+/** Sorted. Undefined if they are not known: the backup can do without them. */
+export async function peerUrlsOf(client: Client, signal: AbortSignal): Promise<string[] | undefined> {
+  const response = await client.call(ClusterService.memberList, { linearizable: false }, { signal }).catch(() => {});
+  const urls = response?.members.flatMap(({ peerURLs }) => peerURLs) ?? [];
+  return urls.length === 0 ? undefined : urls.sort();
+}
+
+export async function observeCluster(
+  client: Client,
+  signal: AbortSignal,
+): Promise<Omit<ObservedCluster, "isAtSameEndpoints">> {
+  const { clusterId, revision } = await probe(client, signal);
+  // With an ID in the request, a member that is about to get its own fails instead of reporting none.
+  const status = await client.call(MaintenanceService.status, { history: { knownId: 1n } }, { signal });
+  const history = status.historyId ? { id: status.historyId, hasStartedEmpty: status.hasStartedEmpty } : undefined;
+  return { clusterId, revision, history, peerUrls: (await peerUrlsOf(client, signal)) ?? [] };
+}
+
 /** What the folder had when a probe was sent. */
 export type Saved = { readonly dir: string; readonly clusterId: bigint; readonly revision: number };
 
@@ -63,7 +82,5 @@ export async function checkHistoryId(
 }
 
 export function otherHistory(dir: string, evidence: string): BackupError {
-  const advice =
-    "If it was restored or replaced, move that folder aside or use a new one. Otherwise check the endpoints.";
-  return new BackupError("OtherHistory", `${dir} holds the history of another cluster: ${evidence}\n${advice}`);
+  return new BackupError("OtherHistory", `${dir} holds the history of another cluster: ${evidence}`);
 }

@@ -15,7 +15,7 @@ export function expiryOf(catalog: Catalog, policy: RetentionPolicy, nowMs: numbe
   const { snapshots, segments, gaps } = catalog;
   // A snapshot is no newer than those that follow it, whatever its name says.
   const expired = snapshots.findLastIndex(({ timeMs }) => timeMs <= nowMs - policy.retentionMs);
-  const index = Math.min(expired, floorOf(snapshots, policy));
+  const index = Math.min(expired, floorOf(snapshots, policy).index);
   const base = snapshots[index];
   if (base === undefined) return undefined;
   const baseMs = snapshots.slice(index).reduce((least, { timeMs }) => Math.min(least, timeMs), base.timeMs);
@@ -33,13 +33,22 @@ export function expiryOf(catalog: Catalog, policy: RetentionPolicy, nowMs: numbe
   return files.length === 0 ? undefined : { base, names: files.map(({ name }) => name) };
 }
 
+/** Whether the history needs no earlier one for a restore of any time within the retention. */
+export function coversRetention({ snapshots }: Catalog, policy: RetentionPolicy, nowMs: number): boolean {
+  const hasExpired = snapshots.some(({ timeMs }) => timeMs <= nowMs - policy.retentionMs);
+  return hasExpired && floorOf(snapshots, policy).spanMs >= policy.retentionMs;
+}
+
 /**
  * The index of the oldest snapshot that stays whatever the time is. The kept ones span the retention, and the distance
  * between two counts as one interval at most, so neither an outage nor a jump of the clock uses up the retention.
  */
-function floorOf(snapshots: readonly Snapshot[], { retentionMs, snapshotIntervalMs }: RetentionPolicy): number {
-  let index = snapshots.length - 1;
-  for (let spanMs = 0; index > 0 && spanMs < retentionMs; index--)
+function floorOf(
+  snapshots: readonly Snapshot[],
+  { retentionMs, snapshotIntervalMs }: RetentionPolicy,
+): { readonly index: number; readonly spanMs: number } {
+  let [index, spanMs] = [snapshots.length - 1, 0];
+  for (; index > 0 && spanMs < retentionMs; index--)
     spanMs += Math.min(Math.max(0, snapshots[index]!.timeMs - snapshots[index - 1]!.timeMs), snapshotIntervalMs);
-  return index;
+  return { index, spanMs };
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { type AuthState, SnapshotSchedule, timeForName } from "./snapshot-schedule.ts";
+import type { AuthState } from "../folder/summary.ts";
+import { SnapshotSchedule, timeForName } from "./snapshot-schedule.ts";
 
 const HOUR = 3_600;
 const AUTH = { enabled: false, revision: 1 };

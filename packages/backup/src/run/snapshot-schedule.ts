@@ -1,12 +1,10 @@
 /** Decides when a snapshot is due, and which time its name gets. */
 import type { Snapshot } from "../folder/names.ts";
+import type { AuthState } from "../folder/summary.ts";
 import { type Instant, monotonicOf, NEVER } from "./clock.ts";
 
-/** Every change to users, roles or passwords raises `revision`. Enabling auth does not. */
-export type AuthState = { readonly enabled: boolean; readonly revision: number };
-
 /** A snapshot of the folder. `auth` is undefined if the file cannot be read. */
-export type SavedSnapshot = Snapshot & { readonly auth: AuthState | undefined };
+export type SavedSnapshot = Omit<Snapshot, "bytes"> & { readonly auth: AuthState | undefined };
 
 /** `at` is when its first bytes arrived. */
 export type TakenSnapshot = { readonly revision: number; readonly auth: AuthState; readonly at: Instant };

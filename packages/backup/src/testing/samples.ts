@@ -3,6 +3,7 @@ import { bytesFromLatin1 } from "@quorate/base";
 import { newKeyValue } from "@quorate/proto";
 import { type Block, type Change, fingerprintOf, type Mark } from "../folder/block.ts";
 import { type Catalog, catalogOf } from "../folder/catalog.ts";
+import { FolderStore } from "../store/node-folder-store.ts";
 
 export function changeAt(revision: number, receivedMs: number): Change {
   const [key, value] = [bytesFromLatin1(`k\xff${revision}`), bytesFromLatin1("v".repeat(revision))];
@@ -35,5 +36,14 @@ export function catalogWith(names: string): Catalog {
   const [snapshots = [], segments = [], gaps = []] = [..."scg"].map((kind) =>
     files.filter(({ name }) => name.startsWith(kind)),
   );
-  return catalogOf({ dir: "DIR", history: "00000000", clusterId: 1n, foreign: [], snapshots, segments, gaps });
+  return catalogOf({
+    dir: "DIR",
+    access: { store: new FolderStore("DIR") },
+    history: "00000000",
+    clusterId: 1n,
+    foreign: [],
+    snapshots,
+    segments,
+    gaps,
+  });
 }

@@ -6,12 +6,17 @@ import { describe, it } from "node:test";
 import { tempFolder } from "@quorate/testkit";
 import { type Change, planRestore, readCatalog, readChanges, revisionAt, verifyBackup } from "../index.ts";
 import { FolderWriter } from "../run/node-folder-writer.ts";
+import { writerLock } from "../run/node-writer-lock.ts";
+import { FolderStore } from "../store/node-folder-store.ts";
 import { restoredKeys } from "../testing/node-restored.ts";
 import { blockOf } from "../testing/samples.ts";
 
 /** Never rewrite it: every later version must read it. */
 const SAMPLE = join(import.meta.dirname, "../../testdata/format-1");
-const OPTIONS = { segmentIntervalMs: 60_000, report: () => {} };
+
+function openWriter(dir: string): Promise<FolderWriter> {
+  return FolderWriter.open(new FolderStore(dir), { segmentIntervalMs: 60_000, report() {} });
+}
 
 function copyOf(dir: string): string {
   const copy = tempFolder();
@@ -46,7 +51,7 @@ async function verified(dir: string): Promise<{ ranges: string; problems: string
 
 /** The folder as a killed process leaves it: the sample, and an open segment with revisions 12-13 and 14-15. */
 async function killed(): Promise<{ dir: string; open: string; ends: number[] }> {
-  const writer = await FolderWriter.open(copyOf(SAMPLE), OPTIONS);
+  const writer = await openWriter(copyOf(SAMPLE));
   const ends: number[] = [];
   for (const after of [11, 13]) {
     await writer.append(blockOf(after, after + 2, writer.catalog!.segments.at(-1)!.toMs));
@@ -92,7 +97,7 @@ describe("backup/node-folder", () => {
       truncateSync(open, tear(ends[1]!));
       writeFileSync(join(dir, "snapshot.part"), "half");
       assert.deepEqual(await verified(dir), { ranges: "2-5 9-13", problems: "" });
-      const writer = await FolderWriter.open(dir, OPTIONS);
+      const writer = await openWriter(dir);
       assert.deepEqual(writer.end, { revision: 13, fingerprint: blockOf(11, 13, 0).fingerprint });
       await writer.append(blockOf(13, 16, 0));
       await writer.close();
@@ -114,7 +119,7 @@ describe("backup/node-folder", () => {
         problems: `${open} is damaged: the block at byte 0 has a wrong checksum`,
       });
       const bytes = readFileSync(open);
-      await (await FolderWriter.open(dir, OPTIONS)).close();
+      await (await openWriter(dir)).close();
       assert.deepEqual(readFileSync(`${open}.damaged`), bytes);
     }
   });
@@ -151,14 +156,14 @@ describe("backup/node-folder", () => {
     });
     rmSync(join(dir, "backup.json"));
     await assert.rejects(readCatalog(dir), { code: "Missing", message: /backup\.json is missing/ });
-    await assert.rejects(FolderWriter.open(dir, OPTIONS), { code: "Missing" });
+    await assert.rejects(openWriter(dir), { code: "Missing" });
   });
 
   it("reads a segment that is finished meanwhile, and ignores what a sync tool leaves", async () => {
     const { dir, open, ends } = await killed();
     const plan = planRestore(await readCatalog(dir), 15);
     const stale = readFileSync(open).subarray(0, ends[0]);
-    await (await FolderWriter.open(dir, OPTIONS)).close();
+    await (await openWriter(dir)).close();
     const revisions: number[] = [];
     for await (const changes of readChanges(plan)) revisions.push(...changes.map(({ revision }) => revision));
     assert.deepEqual(revisions, [10, 11, 12, 13, 14, 15]);
@@ -173,10 +178,11 @@ describe("backup/node-folder", () => {
   it("refuses a newer format, a damaged identity and other folders", async () => {
     const dir = tempFolder();
     await assert.rejects(readCatalog(dir), { code: "NotABackup" });
-    writeFileSync(join(dir, "backup.json"), '{"format":2}');
-    await assert.rejects(FolderWriter.open(dir, OPTIONS), /has format 2, and this version reads 1/);
+    writeFileSync(join(dir, "backup.json"), '{"format":3}');
+    await assert.rejects(openWriter(dir), /has format 3, and this version reads 2/);
     writeFileSync(join(dir, "backup.json"), "null");
     await assert.rejects(readCatalog(dir), { code: "Damaged" });
-    await assert.rejects(FolderWriter.open(join(dir, "backup.json"), OPTIONS), /cannot be used as a backup folder/);
+    const lock = writerLock(new FolderStore(join(dir, "backup.json")), { flushIntervalMs: 1, report() {} });
+    await assert.rejects(lock.acquire(new AbortController().signal), /cannot be used as a backup folder/);
   });
 });

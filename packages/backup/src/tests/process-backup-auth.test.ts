@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Client } from "@quorate/client";
 import { LabCluster } from "@quorate/harness";
 import { until, waitUntil } from "@quorate/testkit";
-import { authOfSnapshot } from "../folder/node-snapshot-file.ts";
+import { authOfSnapshot } from "../folder/node-snapshot-image.ts";
 import { readCatalog } from "../index.ts";
 import { type Fault, relayedClient } from "../testing/node-method-relay.ts";
 import { clientOf, FLAGS, runBackup, SERVERS } from "../testing/node-running.ts";

@@ -6,7 +6,7 @@ import { after, before, describe, it, type TestContext } from "node:test";
 import type { Client } from "@quorate/client";
 import { LabCluster } from "@quorate/harness";
 import { tempFolder, until } from "@quorate/testkit";
-import { authOfSnapshot } from "../folder/node-snapshot-file.ts";
+import { authOfSnapshot } from "../folder/node-snapshot-image.ts";
 import { type RunningBackup, readCatalog, renderBackupMetrics } from "../index.ts";
 import { relayedClient } from "../testing/node-method-relay.ts";
 import { clientOf, FLAGS, runBackup } from "../testing/node-running.ts";

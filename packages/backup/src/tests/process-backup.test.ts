@@ -8,6 +8,7 @@ import { LabCluster } from "@quorate/harness";
 import { tempFolder, until } from "@quorate/testkit";
 import {
   type BackupOptions,
+  openBackups,
   planRestore,
   type RunningBackup,
   readCatalog,
@@ -123,7 +124,7 @@ for (const { name, lab, skip } of SERVERS)
       assert.deepEqual([snapshots.map((one) => one.revision), gaps], [[revision], []]);
     });
 
-    it("refuses a cluster that has gone back, also once it has passed the saved revision again", async (t) => {
+    it("begins a new history for a cluster that has gone back, also once it has passed the saved revision again", async (t) => {
       const [member] = cluster.members;
       const { dataDir } = member!.place;
       const restart = async (change: () => void): Promise<void> => {
@@ -133,31 +134,35 @@ for (const { name, lab, skip } of SERVERS)
         await db.count();
       };
       await restart(() => cpSync(dataDir, `${dataDir}.old`, { recursive: true }));
-      const dir = tempFolder();
-      const running = await start(t, dir);
+      const { backup, dir, reports } = await runBackup(t, db);
+      await backup.saved(1);
       const saved = await put("history", "first");
-      await running.saved(saved);
+      await backup.saved(saved);
+      const [stopped, firstKeys] = [tempFolder(), await clusterKeys(db, saved)];
+      cpSync(dir, stopped, { recursive: true });
       await restart(() => {
         rmSync(dataDir, { recursive: true });
         renameSync(`${dataDir}.old`, dataDir);
       });
-      await assert.rejects(running.done, {
-        code: "OtherHistory",
-        message: /is at revision \d+, but \d+ has been saved/,
-      });
+      await reports(/^Beginning a new history .*is at revision \d+, but \d+ has been saved/);
 
-      const names = readdirSync(dir);
       assert.equal(await put("history", "second"), saved);
-      await put("history", "third");
-      await assert.rejects((await start(t, dir)).done, { code: "OtherHistory", message: /differs from the saved one/ });
-      assert.deepEqual(readdirSync(dir), names);
+      const last = await put("history", "third");
+      const later = await runBackup(t, db, { dir: stopped });
+      await later.reports(/^Beginning a new history .*differs from the saved one/);
+      await Promise.all([backup.saved(last), later.backup.saved(last)]);
+      for (const folder of [dir, stopped]) {
+        await assertRestores(folder, last);
+        const [, { history } = { history: "" }] = await openBackups(folder);
+        assert.deepEqual(await restoredKeys(folder, saved, { history }), firstKeys);
+      }
     });
 
     if (name !== "Quorate") return;
 
     for (const hasId of [true, false]) {
       const folder = hasId ? "a new folder" : "a folder from before history IDs";
-      it(`refuses another history for ${folder}, also if that has compacted the saved revisions`, async (t) => {
+      it(`recognizes another history for ${folder}, also if that has compacted the saved revisions`, async (t) => {
         const [member] = cluster.members;
         const dir = tempFolder();
         await saveOnce(t, dir);
@@ -175,10 +180,11 @@ for (const { name, lab, skip } of SERVERS)
         await put("history");
         await db.compact(await put("history"));
         const names = readdirSync(dir);
-        const backup = await start(t, dir);
-        const outcome = Promise.race([backup.done, backup.saved(await put("history"))]);
-        await assert.rejects(outcome, { code: "OtherHistory", message: /history ID is \w+, not \w+/ });
-        assert.deepEqual(readdirSync(dir), names);
+        const { backup, reports } = await runBackup(t, db, { dir });
+        await reports(/^Beginning a new history .*history ID is \w+, not \w+/);
+        await backup.saved(await put("history"));
+        await backup.stop();
+        assert.deepEqual(readdirSync(dir), [...names, "history-0002"].sort());
       });
     }
 
@@ -234,6 +240,19 @@ for (const { name, lab, skip } of SERVERS)
       rmSync(join(dir, replaced));
       await reports(/something else has removed .*snapshot-/);
       await reports(new RegExp(`^Saved a snapshot of revision ${revision}$`));
+    });
+
+    it("refuses its cluster if that has started again without data", async (t) => {
+      const single = await LabCluster.startFor(t, { mode: "inside", size: 1, flags: FLAGS });
+      const [member, client] = [single.members[0]!, await clientOf(single)];
+      t.after(() => client.close({ force: true }));
+      const { backup, dir } = await runBackup(t, client);
+      await backup.saved((await client.put("k", "v")).revision);
+      await member.stop();
+      rmSync(member.place.dataDir, { recursive: true });
+      await single.boot(member);
+      await assert.rejects(backup.done, { code: "OtherHistory", message: /started without its data/ });
+      assert.equal((await openBackups(dir)).length, 1);
     });
 
     it("stays recent while the cluster is idle, and stops if its folder is removed", async (t) => {

@@ -1,36 +1,62 @@
 /** `backup run`: connects the flags, the signals and the metrics endpoint to a running backup. */
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import { formatTime, type RunningBackup, renderBackupMetrics, startBackup } from "@quorate/backup";
+import {
+  type BackupOptions,
+  formatTime,
+  type RunningBackup,
+  readIdentityFile,
+  renderBackupMetrics,
+  startBackup,
+} from "@quorate/backup";
 import { messageOf } from "@quorate/base";
 import { createClient, type TlsOptions } from "@quorate/client";
 import { quote } from "@quorate/flags";
 import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
 import { type Command, command } from "../ctl/command.ts";
 import { Failure, usageError } from "../ctl/failure.ts";
-import { duration, option, text } from "../ctl/values.ts";
+import { duration, list, option, text } from "../ctl/values.ts";
+import { identityFileOf, READ_FLAGS, variable } from "./flags.ts";
+import { testRestoreApart } from "./node-test-restore.ts";
 
 type Address = { readonly host: string | undefined; readonly port: number };
 
 const DAY_MS = 24 * 60 * 60 * 1000;
+const MAX_WRITE_INTERVAL_MS = 5 * 60 * 1000;
 
 export const run: Command = command({
   name: "run",
   summary: "save snapshots and every change, until stopped",
   about:
-    "Keeps periodic snapshots and a log of all changes in a folder, at most a second behind the cluster. It waits " +
-    "for a cluster that is down, and continues where an earlier run stopped. With auth it needs the role root. A " +
-    "change of users or roles gets a snapshot of its own.",
-  examples: ["quorate backup run --endpoints 10.0.0.1:2379,10.0.0.2:2379 --to /srv/backup"],
+    "Keeps periodic snapshots and a log of all changes in a folder, at most a second behind the cluster, or in an " +
+    "S3 bucket, at most ten. It waits for a cluster that is down, and continues where an earlier run stopped. With " +
+    "auth it needs the role root. A change of users or roles gets a snapshot of its own.",
+  examples: [
+    "quorate backup run --endpoints 10.0.0.1:2379,10.0.0.2:2379 --to /srv/backup",
+    "quorate backup run --to s3://bucket/prefix --encrypt-to $(age-keygen -y key.txt)",
+  ],
   flags: {
-    to: option("DIR", "the folder; it is created if necessary", text),
+    to: option("LOCATION", "a folder, which is created, or s3://BUCKET/PREFIX; default $QUORATE_BACKUP_TO", text),
+    encryptTo: option("RECIPIENTS", "age public keys; default $QUORATE_BACKUP_ENCRYPT_TO", list),
+    identity: { ...READ_FLAGS.identity, about: "the age identity, to test restores; default $QUORATE_BACKUP_IDENTITY" },
     retention: option("DURATION", "how far back a restore can go; default 7d", longDuration),
     snapshotInterval: option("DURATION", "time between snapshots; default 6h", longDuration),
     segmentInterval: option("DURATION", "finish a file of changes after this long; default 5m", longDuration),
+    writeInterval: option(
+      "DURATION",
+      "write changes this often; default 200ms, encrypted 1s, to a bucket 4s",
+      writeInterval,
+    ),
+    verifyInterval: option("DURATION", "test a restore this often; default 24h, and 0 for never", intervalOrNever),
     listenMetrics: option("HOST:PORT", "serve /metrics and /livez there", address),
   },
   async run({ out, connectOptions, readTls, interruption }, _, flags) {
-    if (!flags.to) throw usageError("--to is missing: name the folder for the backup");
+    const dir = flags.to ?? variable("TO");
+    if (!dir) throw usageError("--to is missing: name the folder or bucket for the backup");
+    const recipients = flags.encryptTo ?? list((variable("ENCRYPT_TO") ?? "").replaceAll(/\s+/g, ","));
+    // An unset variable in a script must not turn the encryption off.
+    if (flags.encryptTo?.length === 0) throw usageError("--encrypt-to is empty: give an age public key");
+    const verify = await verifyOptions(dir, flags, recipients.length > 0);
     const options = await connectOptions();
     const tls = typeof options.tls === "object" ? renewing(options.tls, readTls) : options.tls;
     // Like other commands that keep running, it also uses the other members of the cluster.
@@ -42,7 +68,10 @@ export const run: Command = command({
     try {
       backup = await startBackup({
         client,
-        dir: flags.to,
+        dir,
+        recipients,
+        verify,
+        flushIntervalMs: flags.writeInterval,
         retentionMs: flags.retention,
         snapshotIntervalMs: flags.snapshotInterval,
         segmentIntervalMs: flags.segmentInterval,
@@ -61,6 +90,24 @@ export const run: Command = command({
     await backup.done;
   },
 });
+
+async function verifyOptions(
+  location: string,
+  flags: { readonly identity: string | undefined; readonly verifyInterval: number | undefined },
+  isEncrypted: boolean,
+): Promise<BackupOptions["verify"]> {
+  const [identityFile, intervalMs] = [identityFileOf(flags), flags.verifyInterval ?? DAY_MS];
+  if (intervalMs === 0) return undefined;
+  // A wrong file is reported now, and not at the first test.
+  if (identityFile !== undefined) await readIdentityFile(identityFile);
+  const identity = identityFile === undefined ? [] : [`--identity=${identityFile}`];
+  return {
+    intervalMs,
+    method: isEncrypted && identityFile === undefined ? "checksums" : "restore",
+    run: (history, revision, signal) =>
+      testRestoreApart(location, [`--history=${history}`, `--revision=${revision}`, ...identity], signal),
+  };
+}
 
 /** Each connection uses the current files. If they cannot be read, as in the middle of a renewal, it uses the last. */
 function renewing(first: TlsOptions, read: () => TlsOptions | undefined): () => TlsOptions {
@@ -91,6 +138,17 @@ async function serveMetrics({ host, port }: Address, backup: RunningBackup): Pro
 /** Go's syntax has no days. */
 function longDuration(given: string, name: string): number {
   return /^[1-9]\d{0,4}d$/.test(given) ? Number.parseInt(given, 10) * DAY_MS : duration(given, name);
+}
+
+function intervalOrNever(given: string, name: string): number {
+  return /^0[smhd]?$/.test(given) ? 0 : longDuration(given, name);
+}
+
+/** Changes wait in memory for that long. */
+function writeInterval(given: string, name: string): number {
+  const intervalMs = duration(given, name);
+  if (intervalMs > MAX_WRITE_INTERVAL_MS) throw usageError(`${name} must be at most 5m, not ${quote(given)}`);
+  return intervalMs;
 }
 
 function address(given: string, name: string): Address {

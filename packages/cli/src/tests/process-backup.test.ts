@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { readCatalog } from "@quorate/backup";
@@ -144,7 +144,7 @@ describe("cli/process-backup", () => {
     const member = single.members[0]!;
     const { name, dataDir, clientPort } = member.place;
     const dir = tempFolder();
-    const run = (): Running => local.start("backup", "run", "--to", dir, "--endpoints", urlOf(clientPort));
+    const run = (to = dir): Running => local.start("backup", "run", "--to", to, "--endpoints", urlOf(clientPort));
     const first = run();
     await saved(dir, 1);
     await first.stop("SIGTERM");
@@ -163,19 +163,37 @@ describe("cli/process-backup", () => {
     );
     assert.equal(restored.code, 0, restored.err);
     await single.boot(member);
-    assert.match((await run().ended).err, /the cluster's history ID is \w+, not \w+/);
+    const copy = tempFolder();
+    cpSync(dir, copy, { recursive: true });
     // As the folder of an etcd, which has no such ID.
-    const identity = join(dir, "backup.json");
+    const identity = join(copy, "backup.json");
     writeFileSync(identity, readFileSync(identity, "utf8").replace(/,"historyId":"\w+"/, ""));
-    const { code, err } = await run().ended;
-    assert.equal(code, 4);
-    assert.match(err, /its revision has jumped from 1 to 1000000/);
+    for (const [folder, evidence] of [
+      [dir, /new history .* the cluster's history ID is \w+, not \w+/],
+      [copy, /new history .* its revision has jumped from 1 to 1000000/],
+    ] as const) {
+      const running = run(folder);
+      await running.shows(evidence);
+      await saved(folder, 1_000_000);
+      assert.equal((await running.stop("SIGTERM")).code, 0);
+    }
+    const listed = await local.run("backup", "list", dir, "--json");
+    const { restorable, otherHistories } = JSON.parse(listed.out);
+    assert.deepEqual([restorable[0].first, otherHistories[0].restorable[0].first], [1_000_000, 1]);
+    const restore = ["backup", "restore", dir, "--revision=1", "--data-dir", tempFolder()];
+    const { history } = otherHistories[0];
+    assert.match(
+      (await local.run(...restore)).err,
+      new RegExp(`--history chooses another:\\s+${history}, with revision 1 `),
+    );
+    assert.equal((await local.run(...restore, "--history", history)).code, 0);
   });
 
   it("refuses wrong flags", async () => {
     for (const [words, message] of [
       [[], /--to is missing/],
       [["--to", "x", "--retention", "0d"], /--retention must be a duration/],
+      [["--to", "x", "--encrypt-to", ""], /--encrypt-to is empty/],
       [["--to", "x", "--listen-metrics", "2381"], /--listen-metrics must be an address/],
     ] as const) {
       const { code, err } = await local.run("backup", "run", ...words);

@@ -113,6 +113,11 @@ export class HistoryKeeper implements HistoryView {
     return this.id === 0n && !this.#hasGivenUp;
   }
 
+  get hasStartedEmpty(): boolean {
+    const { history } = this.#label;
+    return history.kind === "known" && history.origin === "bootstrap";
+  }
+
   get #lacksId(): boolean {
     return this.#label.history.kind !== "known";
   }

@@ -211,7 +211,7 @@ export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
   DowngradeResponse: "1 ResponseHeader header, 2 string version",
   DowngradeInfo: "1 bool enabled, 2 string targetVersion",
   StatusRequest: "1000 HistoryQuery history",
-  StatusResponse: "1 ResponseHeader header, 2 string version, 3 int64 dbSize int, 4 uint64 leader, 5 uint64 raftIndex number, 6 uint64 raftTerm number, 7 uint64 raftAppliedIndex number, 8 string* errors, 9 int64 dbSizeInUse int, 10 bool isLearner, 11 string storageVersion, 12 int64 dbSizeQuota int, 13 DowngradeInfo downgradeInfo, 1000 uint64 history_id",
+  StatusResponse: "1 ResponseHeader header, 2 string version, 3 int64 dbSize int, 4 uint64 leader, 5 uint64 raftIndex number, 6 uint64 raftTerm number, 7 uint64 raftAppliedIndex number, 8 string* errors, 9 int64 dbSizeInUse int, 10 bool isLearner, 11 string storageVersion, 12 int64 dbSizeQuota int, 13 DowngradeInfo downgradeInfo, 1000 uint64 history_id, 1001 bool has_started_empty",
   DefragmentRequest: "",
   DefragmentResponse: "1 ResponseHeader header",
   MoveLeaderRequest: "1 uint64 targetID",

@@ -637,6 +637,8 @@ export type StatusResponse = {
   downgradeInfo: DowngradeInfo | undefined;
   /** Ours: only if the request has `history`. */
   historyId: bigint;
+  /** Ours, like `history_id`: the history began with a bootstrap, not with a restore or a forced cluster. */
+  hasStartedEmpty: boolean;
 };
 
 /** A StatusResponse with defaults for what `init` leaves out. */
@@ -656,6 +658,7 @@ export function newStatusResponse(init: Partial<StatusResponse> = {}): StatusRes
     dbSizeQuota: init.dbSizeQuota ?? 0,
     downgradeInfo: init.downgradeInfo,
     historyId: init.historyId ?? 0n,
+    hasStartedEmpty: init.hasStartedEmpty ?? false,
   };
 }
 
@@ -682,6 +685,7 @@ export function sizeStatusResponse(x: StatusResponse): number {
     size += 1 + sizeNumber(length) + length;
   }
   if (x.historyId !== 0n) size += 2 + sizeId(x.historyId);
+  if (x.hasStartedEmpty) size += 3;
   return size;
 }
 
@@ -745,9 +749,13 @@ export function writeStatusResponse(w: Writer, x: StatusResponse): void {
     w.number(8000);
     w.id(x.historyId);
   }
+  if (x.hasStartedEmpty) {
+    w.number(8008);
+    w.bool(x.hasStartedEmpty);
+  }
 }
 
-const statusResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 1000];
+const statusResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 1000, 1001];
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readStatusResponse(r: Reader): StatusResponse {
@@ -765,6 +773,7 @@ export function readStatusResponse(r: Reader): StatusResponse {
   let dbSizeQuota = 0;
   let downgradeInfo: DowngradeInfo | undefined;
   let historyId = 0n;
+  let hasStartedEmpty = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10: {
@@ -815,6 +824,9 @@ export function readStatusResponse(r: Reader): StatusResponse {
       case 8000:
         historyId = r.id();
         break;
+      case 8008:
+        hasStartedEmpty = r.bool();
+        break;
       default:
         r.skip(tag, statusResponseNumbers.includes(tag >>> 3) ? tag >>> 3 : 0);
     }
@@ -834,6 +846,7 @@ export function readStatusResponse(r: Reader): StatusResponse {
     dbSizeQuota,
     downgradeInfo,
     historyId,
+    hasStartedEmpty,
   };
 }
 

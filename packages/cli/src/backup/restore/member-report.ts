@@ -1,5 +1,5 @@
 /** The sentences that say how a member restored from a backup differs from what the cluster had. Does no I/O. */
-import { formatTime, type RestorePlan, type Snapshot } from "@quorate/backup";
+import { type AuthState, formatTime, type RestorePlan, type Snapshot } from "@quorate/backup";
 import { type Contents, describeAuth, describeSize } from "../../snapshot/contents.ts";
 import { describeCompaction, type HistorySizes } from "./history.ts";
 
@@ -17,7 +17,7 @@ export type MemberReport = {
   readonly timeMs: number | undefined;
   readonly contents: Contents;
   /** The snapshot after the plan's. */
-  readonly next: { readonly snapshot: Snapshot; readonly contents: Contents } | undefined;
+  readonly next: { readonly snapshot: Snapshot; readonly auth: AuthState | undefined } | undefined;
   readonly sizes: HistorySizes;
   readonly isCompacted: boolean;
   readonly options: MemberOptions;
@@ -44,9 +44,9 @@ export function notesOf(
 
 /** Changes of auth have no revision, so they may be from before the restored one. */
 function laterAuth({ contents, next }: MemberReport): string[] {
-  if (next === undefined) return [];
-  const { isAuthEnabled, authRevision } = next.contents;
-  if (isAuthEnabled === contents.isAuthEnabled && authRevision === contents.authRevision) return [];
+  if (next?.auth === undefined) return [];
+  const { enabled: isAuthEnabled, revision: authRevision } = next.auth;
+  if (isAuthEnabled === contents.isAuthEnabled && BigInt(authRevision) === contents.authRevision) return [];
   const state = isAuthEnabled ? "enabled" : "disabled";
   const change = isAuthEnabled === contents.isAuthEnabled ? "users or roles were changed" : `auth was ${state}`;
   const { timeMs, revision } = next.snapshot;

@@ -4,6 +4,7 @@ import { type Command, type Context, command, type Flag, flagName } from "../../
 import { usageError } from "../../ctl/failure.ts";
 import { option, seconds, text, toggle, whole } from "../../ctl/values.ts";
 import { RESTORE_FLAGS, type RestoreRequest, readSnapshotCommand } from "../../snapshot/command.ts";
+import { READ_FLAGS, type ReadFlags } from "../flags.ts";
 import { UNKNOWN_TTL_SECONDS } from "./node-lease-ttls.ts";
 import { restoreMember } from "./node-member.ts";
 import { restorePrefix } from "./node-prefix.ts";
@@ -42,12 +43,13 @@ export const restore: Command = command({
     "--time; by default the newest. Run it for every member with the same revision and --initial-cluster.\n\n" +
     "With --prefix, puts only those keys back into the running cluster at --endpoints, after a preview. A key that " +
     "changes after the preview is skipped.",
-  args: "<dir>",
+  args: "<location>",
   flags: {
     revision: option("N", "the revision to restore", whole),
     time: option("TIME", 'such as 2026-03-01T14:05:00Z or "10m ago"', moment),
     prefix: option("PREFIX", "put the keys with this prefix back into a running cluster", text),
     unknownTtl: option("TTL", `for a lease whose TTL the backup lacks; default ${UNKNOWN_TTL_SECONDS}`, seconds),
+    ...READ_FLAGS,
     ...PREFIX_FLAGS,
     ...HISTORY_FLAGS,
     ...MEMBER_FLAGS,
@@ -69,7 +71,11 @@ export const restore: Command = command({
   },
 });
 
-async function runForMember({ out, givenFlags }: Context, dir: string, flags: Target & Own & Values): Promise<void> {
+async function runForMember(
+  { out, givenFlags }: Context,
+  dir: string,
+  flags: Target & ReadFlags & Own & Values,
+): Promise<void> {
   const [misplaced] = givenOf({ ...PREFIX_FLAGS, endpoints: undefined }, { ...givenFlags, ...flags });
   if (misplaced !== undefined)
     throw usageError(`--${flagName(misplaced)} needs --prefix; without it the command creates a data directory`);

@@ -1,5 +1,4 @@
 /** Searches a backup for the TTLs of leases whose puts were saved without one, and reports those that it lacks. */
-import { join } from "node:path";
 import { BackupError } from "@quorate/backup";
 import { idToHex } from "@quorate/base";
 import { decodeLease } from "@quorate/proto";
@@ -28,10 +27,14 @@ export async function findTtls(source: Source, leases: ReadonlySet<bigint>): Pro
   const searchSnapshot = async (): Promise<void> => {
     const next = source.nextSnapshot;
     if (next === undefined) return;
-    await source.checkFile(next);
-    for (const { value } of bucketRows(join(source.plan.dir, next.name), "lease")) {
-      const { ID, TTL } = decodeLease(value);
-      add(ID, TTL);
+    const file = await source.fetchOther(next);
+    try {
+      for (const { value } of bucketRows(file.path, "lease")) {
+        const { ID, TTL } = decodeLease(value);
+        add(ID, TTL);
+      }
+    } finally {
+      file.close();
     }
   };
   for (const search of [searchChanges, searchSnapshot])

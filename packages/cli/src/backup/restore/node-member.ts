@@ -3,13 +3,13 @@
  * keys is built, so the memory does not depend on the size of the data.
  */
 import { existsSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
-import { formatTime, type Snapshot } from "@quorate/backup";
+import { dirname, resolve } from "node:path";
+import { formatTime, readSnapshotAuth } from "@quorate/backup";
 import { AlarmType } from "@quorate/proto";
 import type { Output } from "../../ctl/output.ts";
 import { tempDirs } from "../../node-temp-file.ts";
 import type { RestoreRequest } from "../../snapshot/command.ts";
-import { type Contents, contentsOf } from "../../snapshot/contents.ts";
+import { contentsOf } from "../../snapshot/contents.ts";
 import { checkDirs, describeMember, type Restored, restoreSnapshot } from "../../snapshot/node-restore.ts";
 import { shouldCompact } from "./history.ts";
 import { type MemberOptions, type MemberReport, notesOf } from "./member-report.ts";
@@ -23,10 +23,12 @@ type Request = RestoreRequest & MemberOptions;
 
 export async function restoreMember(source: Source, request: Request, out: Output): Promise<void> {
   checkDirs(request);
-  if (!request.skipHashCheck) await source.checkSnapshot();
-  const contents = readContents(source, source.plan.snapshot);
   const current = new CurrentRows([nearestExisting(request.dataDir), ...tempDirs()]);
+  // Except on Linux, a copy of the snapshot has a name, and the data directory must stay empty.
+  const volume = nearestExisting(process.platform === "linux" ? request.dataDir : dirname(resolve(request.dataDir)));
   try {
+    await source.fetch({ tempDirs: [volume, ...tempDirs()], skipHashCheck: request.skipHashCheck });
+    const contents = contentsOf((bucket) => bucketRows(source.snapshotFile, bucket));
     const sizes = await current.read(source);
     const isCompacted = shouldCompact(sizes, {
       keepHistory: request.keepHistory,
@@ -36,10 +38,20 @@ export async function restoreMember(source: Source, request: Request, out: Outpu
     const rows = new MemberRows(source, { ...request, current, isCompacted, bytes: sizes.changeBytes });
     const restored = await createMember(source, request, rows, out);
     const { plan, peers, timeMs } = source;
-    const report = { plan, peers, timeMs, contents, next: readNext(source), sizes, isCompacted, options: request };
+    const report = {
+      plan,
+      peers,
+      timeMs,
+      contents,
+      next: await readNext(source),
+      sizes,
+      isCompacted,
+      options: request,
+    };
     print(report, restored, [...rows.withoutTtl], out);
   } finally {
     current.close();
+    source.close();
   }
 }
 
@@ -85,18 +97,10 @@ function print(
   if (leasesWithoutTtl.length > 0) out.note(describeUnknownTtls(leasesWithoutTtl, unknownTtl));
 }
 
-function readContents({ plan }: Source, { name }: Snapshot): Contents {
-  return contentsOf((bucket) => bucketRows(join(plan.dir, name), bucket));
-}
-
 /** The restore does not need that snapshot, which may be damaged or just removed. */
-function readNext(source: Source): MemberReport["next"] {
-  const snapshot = source.nextSnapshot;
-  try {
-    return snapshot && { snapshot, contents: readContents(source, snapshot) };
-  } catch {
-    return undefined;
-  }
+async function readNext({ plan, nextSnapshot: snapshot }: Source): Promise<MemberReport["next"]> {
+  const auth = snapshot && (await readSnapshotAuth(plan.access.store, snapshot).catch(() => undefined));
+  return snapshot && { snapshot, auth };
 }
 
 /** The data directory's volume is writable and large, unlike some temporary directories. */

@@ -44,13 +44,13 @@ export async function restorePrefix(context: Context, source: Source, options: P
   const db = await context.connect({ follow: true });
   // A missing permission is reported before the long read.
   await db.count({ prefix: options.prefix });
-  if (!options.skipHashCheck) await source.checkSnapshot();
-  const dirs = [...tempDirs(), source.plan.dir];
+  const dirs = [...tempDirs(), ...source.localDirs];
+  await source.fetch({ tempDirs: dirs, skipHashCheck: options.skipHashCheck });
   const saved = new SavedPrefix(encodeUtf8(options.prefix), dirs);
   const leases = new PrefixLeases(db, (lease) => saved.ttlOf(lease) ?? options.unknownTtl);
   const work = { db, revision: source.plan.revision, saved, leases, writes: new Spool(dirs) };
   try {
-    await work.saved.read(source);
+    await work.saved.read(source).finally(() => source.close());
     const counts = await preview(work, options, out);
     const total = counts.create + counts.change + counts.delete;
     summarize(work, counts, options, out);

@@ -1,48 +1,62 @@
 /** Chooses the revision to restore, and reads the files that lead to it with progress. */
 
-import { join } from "node:path";
 import {
-  BackupError,
   type Catalog,
   type Change,
-  checkSnapshot,
+  chooseHistory,
+  fetchSnapshot,
   formatTime,
+  type LocalFile,
+  needsIdentity,
+  openBackups,
   planRestore,
   type RestorePlan,
-  readCatalog,
   readChanges,
   revisionAt,
   type Snapshot,
   withoutFiles,
 } from "@quorate/backup";
-import { formatBytes } from "@quorate/base";
+import { assert, formatBytes, hasCode } from "@quorate/base";
 import { Failure, usageError } from "../../ctl/failure.ts";
 import type { Output } from "../../ctl/output.ts";
+import { identityFileOf, type ReadFlags } from "../flags.ts";
+import { defaultHistory, describeChoice } from "./choose-history.ts";
 import type { Moment } from "./time.ts";
+
+export type Notes = Pick<Output, "note" | "progress">;
 
 /** With neither, the newest revision. */
 export type Target = { readonly revision: number | undefined; readonly time: Moment | undefined };
 
+export type FetchOptions = { readonly tempDirs: readonly string[]; readonly skipHashCheck?: boolean };
+
 export class Source {
   readonly plan: RestorePlan;
-  readonly snapshotFile: string;
   /** The value of --time. */
   readonly timeMs: number | undefined;
   readonly #catalog: Catalog;
-  readonly #out: Output;
+  readonly #out: Notes;
+  #fetched: (FetchOptions & { readonly file: LocalFile }) | undefined;
 
-  private constructor(catalog: Catalog, plan: RestorePlan, out: Output, timeMs?: number) {
+  private constructor(catalog: Catalog, plan: RestorePlan, out: Notes, timeMs?: number) {
     this.plan = plan;
-    this.snapshotFile = join(catalog.dir, plan.snapshot.name);
     this.timeMs = timeMs;
     this.#catalog = catalog;
     this.#out = out;
   }
 
   /** `use` is what the restore takes from the snapshot. */
-  static async open(dir: string, { revision, time }: Target, use: "keys" | "all", out: Output): Promise<Source> {
+  static async open(location: string, flags: Target & ReadFlags, use: "keys" | "all", out: Notes): Promise<Source> {
+    const { revision, time } = flags;
     if (revision !== undefined && time !== undefined) throw usageError("give only one of --revision and --time");
-    const catalog = await readCatalog(dir);
+    const histories = await openBackups(location, { identityFile: identityFileOf(flags) });
+    const catalog = chooseHistory(location, histories, flags.history ?? defaultHistory(histories, time?.ms));
+    if (histories.length > 1) out.note(describeChoice(catalog, histories));
+    return Source.of(catalog, flags, use, out);
+  }
+
+  /** Like `open`, for one of the histories of `openBackups`. */
+  static async of(catalog: Catalog, { revision, time }: Target, use: "keys" | "all", out: Notes): Promise<Source> {
     if (time === undefined) {
       const plan = planRestore(catalog, revision ?? newestRevision(catalog));
       if (revision === undefined)
@@ -65,18 +79,41 @@ export class Source {
     return this.#laterSnapshots[0];
   }
 
-  async checkSnapshot(): Promise<void> {
+  /** False if it is encrypted, and there is no identity. */
+  get isReadable(): boolean {
+    return this.#catalog.recipients === undefined || this.plan.access.decrypt !== undefined;
+  }
+
+  /** The backup's folder, as a last resort for temporary files, unless it must hold nothing in the clear. */
+  get localDirs(): string[] {
+    return this.plan.access.store.kind === "folder" && this.#catalog.recipients === undefined ? [this.plan.dir] : [];
+  }
+
+  /** The plan's snapshot as a local file, between `fetch` and `close`. */
+  get snapshotFile(): string {
+    assert(this.#fetched !== undefined, "the snapshot has been fetched");
+    return this.#fetched.file.path;
+  }
+
+  /** Downloads, decrypts and checks the plan's snapshot, as far as it needs that. */
+  async fetch(options: FetchOptions): Promise<void> {
+    if (!this.isReadable) throw needsIdentity(this.plan.dir);
     try {
-      await this.checkFile(this.plan.snapshot);
+      this.#fetched = { ...options, file: await this.#fetch(this.plan.snapshot, options) };
     } catch (error) {
-      if (!(error instanceof BackupError) || !this.#hasOlderSnapshot()) throw error;
+      if (!(hasCode(error, "Damaged") || hasCode(error, "Missing")) || !this.#hasOlderSnapshot()) throw error;
       throw new Failure(`${error.message}\nMove it out of the folder to restore this revision from an older snapshot.`);
     }
   }
 
-  /** @throws BackupError */
-  checkFile(snapshot: Snapshot): Promise<void> {
-    return checkSnapshot(this.plan.dir, snapshot, this.#counter("checking the snapshot", snapshot.bytes));
+  /** Another snapshot, checked. The caller closes it. @throws BackupError */
+  fetchOther(snapshot: Snapshot): Promise<LocalFile> {
+    return this.#fetch(snapshot, { tempDirs: this.#fetched?.tempDirs ?? [] });
+  }
+
+  close(): void {
+    this.#fetched?.file.close();
+    this.#fetched = undefined;
   }
 
   /** The changes after the snapshot, in blocks. */
@@ -99,6 +136,11 @@ export class Source {
   get #laterSnapshots(): Snapshot[] {
     const { snapshots } = this.#catalog;
     return snapshots.slice(snapshots.findIndex(({ name }) => name === this.plan.snapshot.name) + 1);
+  }
+
+  #fetch(snapshot: Snapshot, options: FetchOptions): Promise<LocalFile> {
+    const onProgress = this.#counter("checking the snapshot", snapshot.bytes);
+    return fetchSnapshot(this.plan.access, snapshot, { ...options, onProgress });
   }
 
   #read(plan: RestorePlan): AsyncIterable<readonly Change[]> {

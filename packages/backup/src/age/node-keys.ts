@@ -1,0 +1,60 @@
+/** Checks the recipients and reads the identities that a user gives. No message repeats a private key. */
+import { readFile } from "node:fs/promises";
+import { messageOf } from "@quorate/base";
+import { BackupError } from "../errors.ts";
+import type * as Age from "./node-age.ts";
+
+export type Cipher = Age.Cipher;
+/** `recipients` are sorted. */
+export type Encryption = { readonly recipients: readonly string[]; readonly encrypt: Cipher };
+
+/** Not a literal in `import`, which the bundler would follow. */
+const AGE_MODULE = "./node-age.js";
+const PRIVATE_KEY = /AGE-SECRET-KEY-/i;
+
+/** Undefined if there are no recipients. @throws BackupError `BadKey` */
+export async function encryptionFor(given: readonly string[]): Promise<Encryption | undefined> {
+  if (given.length === 0) return undefined;
+  const age = (await import(AGE_MODULE)) as typeof Age;
+  const recipients = [...new Set(given)].sort();
+  if (recipients.some((recipient) => PRIVATE_KEY.test(recipient)))
+    throw new BackupError("BadKey", "a recipient is a private key: `age-keygen -y FILE` prints its public key");
+  for (const recipient of recipients) {
+    try {
+      for await (const _ of age.encryptTo([recipient])([]));
+    } catch {
+      throw new BackupError("BadKey", `${JSON.stringify(recipient)} is not an age recipient, such as age1ql3z7…`);
+    }
+  }
+  return { recipients, encrypt: age.encryptTo(recipients) };
+}
+
+/** Reads a file as `age-keygen` writes it: a key on each line, and comments. @throws BackupError `BadKey` */
+export async function readIdentityFile(path: string): Promise<Cipher> {
+  if (PRIVATE_KEY.test(path)) throw new BackupError("BadKey", "the identity must be the name of a file, not the key");
+  const bytes = await readFile(path).catch((error: unknown) => {
+    throw new BackupError("BadKey", `cannot read the identity file: ${messageOf(error)}`);
+  });
+  const age = (await import(AGE_MODULE)) as typeof Age;
+  // Windows PowerShell saves the output of a command as UTF-16.
+  const lines = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes).split(/\r\n?|\n/);
+  const keys = lines.map((line) => line.trim()).map((line) => (line.startsWith("#") ? "" : line));
+  for (const [index, key] of keys.entries()) {
+    try {
+      if (key !== "") age.decryptWith([key]);
+    } catch {
+      const problem = "is not an age identity (AGE-SECRET-KEY-1…); SSH keys, plugins and passphrases are not supported";
+      throw new BackupError("BadKey", `line ${index + 1} of ${path} ${problem}`);
+    }
+  }
+  const identities = keys.filter((key) => key !== "");
+  if (identities.length === 0) throw new BackupError("BadKey", `${path} has no age identity`);
+  return age.decryptWith(identities);
+}
+
+/** The error for a file that a cipher has refused. */
+export function decryptionError(path: string, error: unknown): BackupError {
+  if (!messageOf(error).includes("no identity matched"))
+    return new BackupError("Damaged", `${path} is damaged: it cannot be decrypted: ${messageOf(error)}`);
+  return new BackupError("BadKey", `the identity does not fit ${path}: backup.json beside it lists the recipients`);
+}

@@ -1,0 +1,74 @@
+/**
+ * Finds the histories at the location of a backup. The first is in the location itself, and each later one in a numbered
+ * folder below it.
+ */
+import { messageOf } from "@quorate/base";
+import { readIdentityFile } from "../age/node-keys.ts";
+import { BackupError } from "../errors.ts";
+import { openStore } from "../store/node-open-store.ts";
+import type { Store } from "../store/store.ts";
+import type { Access, Catalog } from "./catalog.ts";
+import { historyFolderName, IDENTITY_NAME, parseHistoryFolder } from "./names.ts";
+import { type Scan, scanFolder } from "./node-catalog.ts";
+
+export type ReadOptions = {
+  /** A file of age identities, for an encrypted backup. */
+  readonly identityFile?: string | undefined;
+};
+
+/** The first history has the number 1. Its folder may hold none. */
+export type HistoryFolder = { readonly number: number; readonly store: Store };
+
+export function historyFolder(root: Store, number: number): HistoryFolder {
+  return { number, store: number === 1 ? root : root.child(historyFolderName(number)) };
+}
+
+/** Newest first. There is at least one. */
+export async function historyFolders(root: Store): Promise<HistoryFolder[]> {
+  const names = await root.list().catch((error: unknown) => {
+    if (root.kind === "bucket") throw error;
+    throw new BackupError("NotABackup", `cannot read the folder ${root.location}: ${messageOf(error)}`, error);
+  });
+  const numbers = [1, ...[...names.keys()].flatMap((name) => parseHistoryFolder(name) ?? [])];
+  return numbers.sort((a, b) => b - a).map((number) => historyFolder(root, number));
+}
+
+/** Newest first. One that cannot be read is left out only if a newer one can be restored. */
+export async function scanHistories({ store: root, decrypt }: Access): Promise<Scan[]> {
+  const scans: Scan[] = [];
+  for (const { store } of await historyFolders(root)) {
+    try {
+      const scan = await scanFolder({ store, decrypt });
+      if (scan !== undefined) scans.push(scan);
+    } catch (error) {
+      if (!(error instanceof BackupError && scans.some(({ catalog }) => catalog.ranges.length > 0))) throw error;
+    }
+  }
+  return scans;
+}
+
+/** @throws BackupError `NotABackup` or `BadKey` */
+export async function openAccess(location: string, { identityFile }: ReadOptions): Promise<Access> {
+  const decrypt = identityFile === undefined ? undefined : await readIdentityFile(identityFile);
+  return { store: await openStore(location), decrypt };
+}
+
+/** The histories, newest first; none if the location has no backup. @throws if it cannot be read. */
+export async function openBackups(location: string, options: ReadOptions = {}): Promise<Catalog[]> {
+  return (await scanHistories(await openAccess(location, options))).map(({ catalog }) => catalog);
+}
+
+/** The history with this name, or else the newest. @throws BackupError `NotABackup` */
+export function chooseHistory(location: string, histories: readonly Catalog[], name?: string): Catalog {
+  if (histories.length === 0)
+    throw new BackupError("NotABackup", `${location} is not a backup: it has no ${IDENTITY_NAME}`);
+  const found = histories.find(({ history }) => name === undefined || history === name);
+  if (found !== undefined) return found;
+  const names = histories.map(({ history }) => history).join(", ");
+  throw new BackupError("NotABackup", `${location} has no history ${JSON.stringify(name)}; it has ${names}`);
+}
+
+/** Of the newest history. @throws BackupError */
+export async function readCatalog(location: string, options: ReadOptions = {}): Promise<Catalog> {
+  return chooseHistory(location, await openBackups(location, options));
+}

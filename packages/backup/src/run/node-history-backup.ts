@@ -1,0 +1,367 @@
+/**
+ * Saves one history: four tasks that do not wait for each other save the changes, take snapshots, poll the auth status
+ * and apply the retention. A task that fails is reported and repeated, unless repeating cannot help.
+ */
+import { EventEmitter, once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
+import { hasCode, InvariantViolation, messageOf } from "@quorate/base";
+import type { Client } from "@quorate/client";
+import { BackupError } from "../errors.ts";
+import { type Catalog, describeSpan } from "../folder/catalog.ts";
+import type { Snapshot, Span } from "../folder/names.ts";
+import { checkSnapshot, readSnapshotAuth } from "../folder/node-snapshot-file.ts";
+import { monotonicOf, NEVER } from "./clock.ts";
+import { TaskFailures } from "./failures.ts";
+import type { BackupStatus, Task } from "./metrics.ts";
+import { downloadSnapshot } from "./node-download.ts";
+import type { FolderWriter } from "./node-folder-writer.ts";
+import { follow } from "./node-follower.ts";
+import { now } from "./now.ts";
+import type { Probe } from "./probe.ts";
+import { coversRetention, expiryOf } from "./retention.ts";
+import { isRestorable } from "./schedule.ts";
+import { type Due, type SavedSnapshot, SnapshotSchedule, timeForName } from "./snapshot-schedule.ts";
+
+/** The times are those of `BackupOptions`. */
+export type HistoryOptions = {
+  readonly client: Client;
+  readonly snapshotIntervalMs: number;
+  readonly flushIntervalMs: number;
+  readonly retentionMs: number;
+  readonly stallTimeoutMs: number;
+  readonly report: (message: string) => void;
+  readonly progress: ((message: string) => void) | undefined;
+  /** The status may have changed. */
+  readonly onChange: () => void;
+  /** Called when this history alone covers the retention. */
+  readonly removeEarlier?: (() => Promise<void>) | undefined;
+};
+
+const MINUTE_MS = 60_000;
+/** Auth has no watch. On etcd each request is an entry of the raft log. */
+const AUTH_POLL_MS = 1_000;
+const ACTIONS: Record<Task, string> = {
+  changes: "save changes",
+  snapshot: "take a snapshot",
+  retention: "remove old files",
+  auth: "check for changes of users and roles",
+};
+const REASONS: Record<Due["reason"], string> = {
+  missing: "",
+  interval: "",
+  clock: ", because the clock was set back",
+  auth: ", because auth has changed",
+};
+const LOGIN_CODES = ["AuthFailed", "Unauthenticated"];
+
+export class HistoryBackup {
+  /** Resolves after a stop, and rejects if the history cannot continue. The folder is closed then. */
+  readonly done: Promise<void>;
+  readonly #options: HistoryOptions;
+  readonly #folder: FolderWriter;
+  readonly #schedule: SnapshotSchedule;
+  readonly #stop = new AbortController();
+  /** Emits "change" when the folder has changed, or a snapshot may have become due. */
+  readonly #events = new EventEmitter().setMaxListeners(0);
+  /** A failed snapshot may have cost the cluster much work, so it waits longer. */
+  readonly #tasks: Record<Task, TaskFailures> = {
+    changes: new TaskFailures(1_000),
+    snapshot: new TaskFailures(MINUTE_MS),
+    retention: new TaskFailures(MINUTE_MS),
+    auth: new TaskFailures(5_000),
+  };
+  /** Then a refusal means that auth was enabled meanwhile, and not that the backup was started without rights. */
+  #hasSeenAuthDisabled = false;
+  /** The newest mark that the log has reached in this run, and how many it has reached. */
+  #mark: Probe | undefined;
+  #markCount = 0;
+  /** Monotonic, like `#gapMs`. */
+  #restorableMs: number;
+  #gapMs: number;
+  #gaps = 0;
+  /** The one that a restore of the newest revision uses. */
+  #lastSnapshot: SavedSnapshot | undefined;
+  #removeEarlier: HistoryOptions["removeEarlier"];
+
+  /** It stops when `signal` fires, and saves what has been received. */
+  static async start(options: HistoryOptions, folder: FolderWriter, signal: AbortSignal): Promise<HistoryBackup> {
+    return new HistoryBackup(options, folder, await readLastSnapshot(folder, options.report), signal);
+  }
+
+  private constructor(
+    options: HistoryOptions,
+    folder: FolderWriter,
+    last: SavedSnapshot | undefined,
+    stop: AbortSignal,
+  ) {
+    this.#options = options;
+    this.#lastSnapshot = last;
+    this.#removeEarlier = options.removeEarlier;
+    this.#folder = folder;
+    const start = now();
+    this.#schedule = new SnapshotSchedule(this.#options.snapshotIntervalMs, last, start);
+    const savedMs = this.#isRestorable() ? folder.recoveredMarkMs : folder.catalog?.ranges.at(-1)?.toMs;
+    this.#restorableMs = monotonicOf(savedMs, start);
+    // A gap that is dated in the future may be a recent one.
+    const gap = folder.catalog?.gaps.at(-1);
+    this.#gapMs = gap === undefined ? NEVER : monotonicOf(Math.min(gap.timeMs, start.wallMs), start);
+    if (stop.aborted) this.#stop.abort();
+    else stop.addEventListener("abort", () => this.#stop.abort(), { signal: this.#stop.signal });
+    this.done = this.#run();
+  }
+
+  /** Whether it has saved anything of this cluster. */
+  get hasFollowed(): boolean {
+    return this.#tasks.changes.hasWorked;
+  }
+
+  /** Undefined unless the backup is up to date. */
+  get currentCatalog(): Catalog | undefined {
+    const { flushIntervalMs, stallTimeoutMs } = this.#options;
+    return this.hasFollowed && this.status().ageMs < flushIntervalMs + stallTimeoutMs
+      ? this.#folder.catalog
+      : undefined;
+  }
+
+  status(): BackupStatus {
+    const { ranges = [], snapshots = [], segments = [], missing = [] } = this.#folder.catalog ?? {};
+    const { changes, snapshot, retention, auth } = this.#tasks;
+    const { monotonicMs: nowMs } = now();
+    return {
+      revision: ranges.at(-1)?.last ?? 0,
+      ageMs: nowMs - (ranges.length === 0 ? NEVER : this.#restorableMs),
+      lastSnapshotMs: snapshots.length === 0 ? 0 : this.#schedule.last.wallMs,
+      snapshotAgeMs: nowMs - this.#schedule.last.monotonicMs,
+      snapshotIntervalMs: this.#options.snapshotIntervalMs,
+      authAgeMs: nowMs - this.#schedule.authSavedMs,
+      bytes: [...snapshots, ...segments].reduce((sum, { bytes }) => sum + bytes, 0),
+      gapAgeMs: nowMs - this.#gapMs,
+      missingRevisions: missing.reduce((sum, { after, last }) => sum + last - after, 0),
+      damagedFiles: this.#folder.damagedFiles,
+      failingTasks: Object.values(this.#tasks).filter(({ isFailing }) => isFailing).length,
+      gaps: this.#gaps,
+      failures: { changes: changes.total, snapshot: snapshot.total, retention: retention.total, auth: auth.total },
+    };
+  }
+
+  async #run(): Promise<void> {
+    const tasks = [
+      this.#repeat("changes", () => this.#saveChanges()),
+      this.#repeat("snapshot", () => this.#takeSnapshot()),
+      this.#repeat("retention", () => this.#applyRetention()),
+      this.#repeat("auth", () => this.#pollAuth()),
+    ];
+    const lagCheck = setInterval(() => this.#reportLag(), 2 * this.#options.stallTimeoutMs);
+    try {
+      await Promise.all(tasks);
+    } finally {
+      clearInterval(lagCheck);
+      this.#stop.abort();
+      await Promise.allSettled(tasks);
+      await this.#folder.close().catch((error: unknown) => this.#report(`Warning: ${messageOf(error)}`));
+    }
+  }
+
+  async #repeat(task: Task, work: () => Promise<void>): Promise<void> {
+    const { signal } = this.#stop;
+    while (!signal.aborted) {
+      try {
+        await work();
+      } catch (error) {
+        if (signal.aborted) return;
+        await sleep(this.#failed(task, error), undefined, { signal }).catch(() => {});
+      }
+    }
+  }
+
+  /** Returns the time until the next attempt. Throws the error if there should be none. */
+  #failed(task: Task, error: unknown): number {
+    const failures = this.#tasks[task];
+    const hadRights = failures.hasWorked || this.#hasSeenAuthDisabled || task === "auth";
+    // A token can expire in an outage. The next snapshot may be the first of this run, hours after its start.
+    const cannotLogIn = !this.#tasks.changes.hasWorked && LOGIN_CODES.some((code) => hasCode(error, code));
+    const lacksRights = !hadRights && (cannotLogIn || hasCode(error, "PermissionDenied"));
+    if (lacksRights || error instanceof BackupError || error instanceof InvariantViolation) throw error;
+    const { retryMs, shouldReport } = failures.failed(error, now().monotonicMs);
+    if (shouldReport) this.#report(`Warning: cannot ${ACTIONS[task]}, and will keep trying: ${messageOf(error)}`);
+    this.#notify();
+    return retryMs;
+  }
+
+  /** For what is slow without failing, such as a disk that hangs or a cluster that writes faster. */
+  #reportLag(): void {
+    const { ageMs } = this.status();
+    const { flushIntervalMs, stallTimeoutMs } = this.#options;
+    if (ageMs <= flushIntervalMs + 2 * stallTimeoutMs || this.#tasks.changes.isFailing) return;
+    const age = Number.isFinite(ageMs) ? `${Math.round(ageMs / 1000)} s` : "an unknown time";
+    this.#report(`Warning: the backup is behind the cluster by ${age}`);
+  }
+
+  async #saveChanges(): Promise<void> {
+    const { client, progress, flushIntervalMs } = this.#options;
+    const [folder, task] = [this.#folder, this.#tasks.changes];
+    const onGap = (span: Span, cause: string): void => {
+      this.#gaps++;
+      this.#gapMs = now().monotonicMs;
+      this.#report(`Warning: ${cause}, so the log lacks ${describeSpan(span)}`);
+    };
+    const onSaved = (mark: Probe | undefined): void => {
+      if (task.worked()) this.#report(`Saving changes to ${folder.dir}, now at revision ${folder.end?.revision}`);
+      if (mark !== undefined) [this.#mark, this.#markCount] = [mark, this.#markCount + 1];
+      this.#changed();
+    };
+    const onBehind = (revision: number, last: number): void =>
+      progress?.(`catching up: revision ${revision} of ${last}`);
+    const stallTimeoutMs = task.stallTimeoutMs(this.#options.stallTimeoutMs);
+    const deps = { client, folder, flushIntervalMs, stallTimeoutMs, onGap, onSaved, onBehind };
+    const interruption = await follow(deps, this.#stop.signal);
+    if (interruption !== undefined && task.interrupted(now().monotonicMs)) throw new Error(interruption);
+  }
+
+  async #pollAuth(): Promise<void> {
+    const { signal } = this.#stop;
+    const sentMs = now().monotonicMs;
+    const auth = await this.#options.client.auth.status({ signal });
+    this.#hasSeenAuthDisabled ||= !auth.enabled;
+    this.#schedule.observeAuth(auth, sentMs);
+    this.#tasks.auth.worked();
+    this.#changed();
+    await sleep(AUTH_POLL_MS, undefined, { signal });
+  }
+
+  async #takeSnapshot(): Promise<void> {
+    const [folder, task] = [this.#folder, this.#tasks.snapshot];
+    const due = await this.#until(() => this.#dueSnapshot());
+    // A failed upload may have left parts.
+    if (task.isFailing && folder.store.kind === "bucket") await folder.store.removeUnfinished().catch(() => {});
+    const staged = folder.stageSnapshot();
+    try {
+      const taken = await downloadSnapshot(this.#options.client, folder, {
+        staged,
+        attempt: task.total,
+        stallTimeoutMs: task.stallTimeoutMs(this.#options.stallTimeoutMs),
+        signal: this.#stop.signal,
+        onProgress: (received, total) => this.#options.progress?.(`taking a snapshot: ${percent(received, total)}`),
+      });
+      await this.#confirm(taken.revision);
+      const timeMs = timeForName(taken, this.#lastSnapshot);
+      const name = await folder.addSnapshot(staged, { ...taken, timeMs }, this.#stop.signal);
+      this.#lastSnapshot = { ...taken, name, timeMs };
+      this.#schedule.saved(name, taken, due);
+      this.#report(`Saved a snapshot of revision ${taken.revision}${REASONS[due.reason]}`);
+    } finally {
+      await staged.close();
+    }
+    this.#changed();
+    // The next one is due at once, and must not follow without a pause.
+    if (!this.#isRestorable()) throw new Error("the change log does not continue the last one");
+    task.worked();
+  }
+
+  #dueSnapshot(): Due | undefined {
+    const { hasWorked, isFailing } = this.#tasks.changes;
+    // Only a cluster that has been checked may add files to the folder, and only the log can confirm a snapshot.
+    if (!hasWorked || isFailing) return undefined;
+    return this.#schedule.due(this.#folder.catalog?.snapshots ?? [], this.#isRestorable(), now());
+  }
+
+  /** Waits until the log has passed the snapshot, which shows that both are of the same history. */
+  async #confirm(revision: number): Promise<void> {
+    const [count, failures] = [this.#markCount, this.#tasks.changes.total];
+    const isConfirmed = (): boolean => this.#markCount > count && (this.#mark?.revision ?? 0) >= revision;
+    // If the disk is full, the log needs the space more.
+    const hasFailed = (): boolean => this.#tasks.changes.total > failures;
+    await this.#until(() => isConfirmed() || hasFailed());
+    if (!isConfirmed()) throw new Error("the change log has not reached its revision");
+  }
+
+  async #applyRetention(): Promise<void> {
+    const { retentionMs } = this.#options;
+    const { signal } = this.#stop;
+    // Also while the disk is full. A new folder has nothing to remove.
+    if (this.#folder.catalog !== undefined) {
+      await this.#folder.sweep(signal);
+      await this.#folder.refresh();
+      await this.#removeExpired(this.#folder.catalog);
+      await this.#removeEarlierHistories(this.#folder.catalog);
+      this.#tasks.retention.worked();
+    }
+    await sleep(Math.min(MINUTE_MS, Math.max(1_000, retentionMs)), undefined, { signal });
+  }
+
+  async #removeExpired(catalog: Catalog): Promise<void> {
+    const expiry = expiryOf(catalog, this.#options, now().wallMs);
+    if (expiry === undefined) return;
+    const { base, names } = expiry;
+    const hasOlder = base !== catalog.snapshots[0];
+    if (hasOlder) await this.#checkBase(catalog, base);
+    await this.#folder.remove(names, this.#stop.signal);
+    if (hasOlder) this.#report(`Removed the files before revision ${base.revision}`);
+  }
+
+  async #removeEarlierHistories(catalog: Catalog): Promise<void> {
+    if (this.#removeEarlier === undefined || !coversRetention(catalog, this.#options, now().wallMs)) return;
+    await this.#checkBase(catalog, catalog.snapshots[0]!);
+    await this.#removeEarlier();
+    this.#removeEarlier = undefined;
+  }
+
+  /** If the oldest snapshot that stays is damaged, an older one is needed instead. */
+  async #checkBase({ access }: Catalog, base: Snapshot): Promise<void> {
+    try {
+      await checkSnapshot(access, base, () => this.#stop.signal.throwIfAborted());
+    } catch (error) {
+      if (!(error instanceof BackupError)) throw error;
+      this.#folder.markDamaged(base.name);
+      throw new Error(error.message);
+    }
+  }
+
+  /** Whether the end of the log can be restored. */
+  #isRestorable(): boolean {
+    const { catalog, end } = this.#folder;
+    return catalog !== undefined && end !== undefined && isRestorable(catalog, end.revision);
+  }
+
+  #changed(): void {
+    if (this.#mark !== undefined && this.#isRestorable()) this.#restorableMs = this.#mark.monotonicMs;
+    this.#notify();
+  }
+
+  #notify(): void {
+    this.#events.emit("change");
+    this.#options.onChange();
+  }
+
+  async #until<T>(find: () => T | false | undefined): Promise<T> {
+    for (;;) {
+      const found = find();
+      if (found) return found;
+      await once(this.#events, "change", { signal: this.#stop.signal });
+    }
+  }
+
+  #report(message: string): void {
+    this.#options.report(message);
+  }
+}
+
+async function readLastSnapshot(
+  folder: FolderWriter,
+  report: HistoryOptions["report"],
+): Promise<SavedSnapshot | undefined> {
+  const last = folder.catalog?.snapshots.at(-1);
+  if (last === undefined) return undefined;
+  try {
+    return { ...last, auth: await readSnapshotAuth(folder.store, last) };
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error;
+    report(`Warning: ${error.message}`);
+    folder.markDamaged(last.name);
+    return { ...last, auth: undefined };
+  }
+}
+
+function percent(done: number, total: number): string {
+  return `${Math.floor((100 * done) / total)}% of ${Math.ceil(total / 1e6)} MB`;
+}

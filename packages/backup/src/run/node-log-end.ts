@@ -1,0 +1,60 @@
+/** Finds where an earlier run has left the log of a history, and finishes its open segment. */
+import { copyFile } from "node:fs/promises";
+import { BackupError } from "../errors.ts";
+import { NO_FINGERPRINT } from "../folder/block.ts";
+import type { Catalog } from "../folder/catalog.ts";
+import { type Segment, segmentName } from "../folder/names.ts";
+import type { Listing } from "../folder/node-catalog.ts";
+import { readSegment, scanOpenSegment } from "../folder/node-segment-file.ts";
+import { FileSink } from "./node-segment-sinks.ts";
+
+/** The last revision that is saved, or is in a recorded gap. */
+export type LogEnd = { readonly revision: number; readonly fingerprint: number };
+
+export type Recovered = {
+  /** Undefined if there is no file yet. */
+  readonly end: LogEnd | undefined;
+  /** When the earlier run last had all changes of the cluster, if its last segment says so. */
+  readonly markMs?: number | undefined;
+  /** The name of the last segment, if it is damaged. */
+  readonly damaged?: string;
+};
+
+type Report = (message: string) => void;
+
+/** Pieces stay as they are. So does an open file in a bucket, to which a folder was copied: its changes are saved again. */
+export async function finishOpenSegments({ access: { store }, history, open }: Listing, report: Report): Promise<void> {
+  if (store.kind === "bucket") return;
+  const sink = new FileSink(store);
+  for (const { name, sequence, bytes } of open) {
+    const { last, damage } = await scanOpenSegment(store, name, bytes);
+    if (damage !== undefined) {
+      await copyFile(store.pathOf(name), store.pathOf(`${name}.damaged`));
+      report(`Warning: ${damage.message}; continuing before the damage, and keeping a copy`);
+    }
+    const segment: Segment | undefined = last && { ...last.extent, name, sequence, bytes: last.end, isOpen: true };
+    if (segment === undefined) await store.remove(name);
+    else await sink.finish(segment, segmentName(history, sequence, segment));
+  }
+  if (open.length > 0) await sink.close();
+}
+
+export async function findLogEnd(catalog: Catalog, report: Report): Promise<Recovered> {
+  const { access, segments, gaps, snapshots } = catalog;
+  const segment = segments.at(-1);
+  const revision = Math.max(segment?.last ?? 0, gaps.at(-1)?.last ?? 0, snapshots.at(-1)?.revision ?? 0);
+  if (segment === undefined) return { end: revision > 0 ? { revision, fingerprint: NO_FINGERPRINT } : undefined };
+  let fingerprint = NO_FINGERPRINT;
+  let markMs: number | undefined;
+  try {
+    for await (const { block } of readSegment(access, segment)) {
+      if (revision === segment.last) fingerprint = block.fingerprint;
+      markMs = block.marks.at(-1)?.sentMs ?? markMs;
+    }
+    return { end: { revision, fingerprint }, markMs };
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error;
+    report(`Warning: ${error.message}`);
+    return { end: { revision, fingerprint: NO_FINGERPRINT }, markMs, damaged: segment.name };
+  }
+}

@@ -1,0 +1,30 @@
+/** Removes files of a history, and whole histories, so that an interruption leaves a smaller backup. */
+import { rmdir } from "node:fs/promises";
+import { IDENTITY_NAME, parseName } from "../folder/names.ts";
+import { listFiles, readIdentity } from "../folder/node-catalog.ts";
+import type { HistoryFolder } from "../folder/node-histories.ts";
+import { summaryName } from "../folder/summary.ts";
+import type { Store } from "../store/store.ts";
+
+/** In order. A snapshot takes its summary with it. */
+export async function removeFiles(store: Store, names: readonly string[], signal: AbortSignal): Promise<void> {
+  for (const name of names) {
+    signal.throwIfAborted();
+    if (parseName(name, 0)?.kind === "snapshot") await store.remove(summaryName(name));
+    await store.remove(name);
+  }
+}
+
+/** Resolves to its name, unless it was gone already. Files that are not its own stay. */
+export async function removeHistory(
+  { number, store }: HistoryFolder,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const identity = await readIdentity(store);
+  if (identity === undefined) return undefined;
+  const { snapshots, segments, gaps, open } = await listFiles({ store }, identity);
+  const names = [...snapshots, ...segments, ...gaps, ...open].map(({ name }) => name);
+  await removeFiles(store, [...names, IDENTITY_NAME], signal);
+  if (store.kind === "folder" && number > 1) await rmdir(store.location).catch(() => {});
+  return identity.history;
+}

@@ -1,0 +1,32 @@
+/** Takes exact numbers of bytes from a stream of chunks. */
+import type { Chunks } from "./store.ts";
+
+export class ChunkReader {
+  readonly #chunks: AsyncIterator<Uint8Array>;
+  #rest: Uint8Array = new Uint8Array(0);
+
+  constructor(chunks: Chunks) {
+    this.#chunks = chunks[Symbol.asyncIterator]();
+  }
+
+  /** Fewer only at the end of the stream. The result has its own memory. */
+  async take(length: number): Promise<Buffer> {
+    const parts: Uint8Array[] = [];
+    for (let missing = length; missing > 0; ) {
+      if (this.#rest.length === 0) {
+        const { done, value } = await this.#chunks.next();
+        if (done) break;
+        this.#rest = value;
+      }
+      const part = this.#rest.subarray(0, missing);
+      parts.push(part);
+      this.#rest = this.#rest.subarray(part.length);
+      missing -= part.length;
+    }
+    return Buffer.concat(parts);
+  }
+
+  async close(): Promise<void> {
+    await this.#chunks.return?.();
+  }
+}

@@ -1,0 +1,92 @@
+/** A folder of the file system as a store. */
+import { createReadStream } from "node:fs";
+import { open, readdir, rm, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { renameDurably } from "@quorate/storage";
+import type { Chunks, OpenStore } from "./store.ts";
+
+/** The files have all values, and snapshots the hashes of passwords. */
+export const FILE_MODE = 0o600;
+/** Where a snapshot is written before it gets its name. */
+export const LARGE_PART_NAME = "snapshot.part";
+const SMALL_PART_NAME = "file.part";
+/** Our temporary files, and those of `saveSnapshot`. The folder may have other files too. */
+const TEMPORARY = /^(\.?snapshot\.part(\.[\da-f]{8}\.part)?|file\.part)$/;
+const READ_BYTES = 1024 * 1024;
+/** A single sync of gigabytes at the end would delay the syncs of the change log. */
+const SYNC_BYTES = 32 * 1024 * 1024;
+
+/** One small and one large write may run at a time. */
+export class FolderStore implements OpenStore {
+  readonly kind = "folder";
+  readonly location: string;
+
+  constructor(path: string) {
+    this.location = path;
+  }
+
+  pathOf(name: string): string {
+    return join(this.location, name);
+  }
+
+  child(name: string): FolderStore {
+    return new FolderStore(this.pathOf(name));
+  }
+
+  async list(needsSize?: (name: string) => boolean): Promise<Map<string, number>> {
+    const entryOf = async (name: string): Promise<[string, number]> => [
+      name,
+      needsSize?.(name) === true ? (await stat(this.pathOf(name))).size : 0,
+    ];
+    return new Map(await Promise.all((await readdir(this.location)).map(entryOf)));
+  }
+
+  read(name: string, from = 0): AsyncGenerator<Uint8Array, void> {
+    return readFileChunks(this.pathOf(name), from);
+  }
+
+  write(name: string, bytes: Uint8Array): Promise<void> {
+    return this.#write(SMALL_PART_NAME, name, [bytes]);
+  }
+
+  writeLarge(name: string, chunks: Chunks): Promise<void> {
+    return this.#write(LARGE_PART_NAME, name, chunks);
+  }
+
+  remove(name: string): Promise<void> {
+    return rm(this.pathOf(name), { force: true });
+  }
+
+  async removeUnfinished(): Promise<void> {
+    for (const name of await readdir(this.location)) if (TEMPORARY.test(name)) await this.remove(name);
+  }
+
+  close(): void {}
+
+  async #write(partName: string, name: string, chunks: Chunks | readonly Uint8Array[]): Promise<void> {
+    try {
+      await writeFileChunks(this.pathOf(partName), chunks);
+      await renameDurably(this.pathOf(partName), this.pathOf(name), this.location);
+    } finally {
+      await this.remove(partName);
+    }
+  }
+}
+
+export async function* readFileChunks(path: string, start = 0): AsyncGenerator<Uint8Array, void> {
+  yield* createReadStream(path, { start, highWaterMark: READ_BYTES });
+}
+
+export async function writeFileChunks(path: string, chunks: Chunks | readonly Uint8Array[]): Promise<void> {
+  const file = await open(path, "w", FILE_MODE);
+  try {
+    let size = 0;
+    for await (const chunk of chunks) {
+      await file.writeFile(chunk);
+      size += chunk.length;
+      if (size % SYNC_BYTES < chunk.length) await file.datasync();
+    }
+  } finally {
+    await file.close();
+  }
+}

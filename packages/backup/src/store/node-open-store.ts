@@ -1,0 +1,34 @@
+/** Opens the store of a location. The S3 library is loaded only for a bucket. */
+import { fileURLToPath } from "node:url";
+import { hasCode } from "@quorate/base";
+import { parseLocation } from "./location.ts";
+import { FolderStore } from "./node-folder-store.ts";
+import type * as S3 from "./node-s3.ts";
+import type { OpenStore, Store } from "./store.ts";
+
+/** Not a literal in `import`, which the bundler would follow. */
+const S3_MODULE = "./node-s3.js";
+/** Small files have a few hundred bytes. */
+const MAX_TEXT_BYTES = 1024 * 1024;
+
+/** Makes no request. @throws BackupError `NotABackup` */
+export async function openStore(text: string): Promise<OpenStore> {
+  const location = parseLocation(text);
+  if (location.kind === "bucket") return ((await import(S3_MODULE)) as typeof S3).openBucket(location);
+  return new FolderStore(typeof location.path === "string" ? location.path : fileURLToPath(location.path));
+}
+
+/** Undefined if there is no such file. */
+export async function readText(store: Store, name: string): Promise<string | undefined> {
+  let bytes = Buffer.alloc(0);
+  try {
+    for await (const chunk of store.read(name)) {
+      bytes = Buffer.concat([bytes, chunk]);
+      if (bytes.length > MAX_TEXT_BYTES) break;
+    }
+    return bytes.toString();
+  } catch (error) {
+    if (hasCode(error, "ENOENT")) return undefined;
+    throw error;
+  }
+}

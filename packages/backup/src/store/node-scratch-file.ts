@@ -1,0 +1,36 @@
+/**
+ * A temporary file for a snapshot in the clear. On Linux it is deleted while it is open, so that not even a crash
+ * leaves it behind, and is used through its descriptor's path.
+ */
+import { closeSync, existsSync, mkdtempSync, openSync, rmSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { messageOf } from "@quorate/base";
+import { FILE_MODE } from "./node-folder-store.ts";
+
+export type LocalFile = { readonly path: string; close(): void };
+
+/** In the first of `dirs` that allows it, which is `dir` of the result. */
+export function createScratchFile(dirs: readonly string[]): LocalFile & { readonly dir: string } {
+  const errors: unknown[] = [];
+  for (const dir of dirs) {
+    try {
+      return { ...createIn(mkdtempSync(resolve(dir, "quorate-"))), dir };
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  throw new Error(`cannot create a temporary file; set TMPDIR to a folder with space: ${messageOf(errors[0])}`);
+}
+
+function createIn(folder: string): LocalFile {
+  const path = join(folder, "snapshot");
+  const fd = openSync(path, "wx+", FILE_MODE);
+  const remove = (): void => rmSync(folder, { recursive: true, force: true });
+  const unnamed = `/proc/self/fd/${fd}`;
+  if (process.platform === "linux" && existsSync(unnamed)) {
+    remove();
+    return { path: unnamed, close: () => closeSync(fd) };
+  }
+  closeSync(fd);
+  return { path, close: remove };
+}

@@ -1,0 +1,19 @@
+/** The flags that the commands of `quorate backup` share, and the variables that stand in for some. */
+import type { Flag } from "../ctl/command.ts";
+import { option, text } from "../ctl/values.ts";
+
+export type ReadFlags = { readonly identity: string | undefined; readonly history: string | undefined };
+
+export const READ_FLAGS: { readonly [Name in keyof ReadFlags]: Flag<string | undefined> } = {
+  identity: option("FILE", "the age identity for an encrypted backup; default $QUORATE_BACKUP_IDENTITY", text),
+  history: option("NAME", "an earlier history, as `backup list` names it", text),
+};
+
+/** An empty variable counts as none, as Compose and Kubernetes often set it. */
+export function variable(name: "TO" | "ENCRYPT_TO" | "IDENTITY"): string | undefined {
+  return process.env[`QUORATE_BACKUP_${name}`]?.trim() || undefined;
+}
+
+export function identityFileOf({ identity }: Pick<ReadFlags, "identity">): string | undefined {
+  return identity ?? variable("IDENTITY");
+}

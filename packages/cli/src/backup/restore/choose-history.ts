@@ -1,0 +1,22 @@
+/** Chooses the history of a restore, where a backup has several. They come newest first. Does no I/O. */
+import { type Catalog, describeSpan, formatTime } from "@quorate/backup";
+
+/** The one that the cluster had at that time, or else the newest that can be restored. */
+export function defaultHistory(histories: readonly Catalog[], timeMs: number | undefined): string | undefined {
+  const restorable = histories.filter(({ ranges }) => ranges.length > 0);
+  const hadBegun = ({ ranges }: Catalog): boolean => timeMs === undefined || ranges[0]!.fromMs <= timeMs;
+  return (restorable.find(hadBegun) ?? restorable.at(-1))?.history;
+}
+
+/** A revision may be in several histories, so the user must see which one is used. */
+export function describeChoice(chosen: Catalog, histories: readonly Catalog[]): string {
+  const others = histories.filter((one) => one.history !== chosen.history).map((one) => `\n  ${describeHistory(one)}`);
+  return `This is the history ${describeHistory(chosen)}. --history chooses another:${others.join("")}`;
+}
+
+function describeHistory({ history, ranges }: Catalog): string {
+  const [first, last] = [ranges[0], ranges.at(-1)];
+  if (first === undefined || last === undefined) return `${history}, without a snapshot`;
+  const revisions = describeSpan({ after: first.first - 1, last: last.last });
+  return `${history}, with ${revisions} (${formatTime(first.fromMs)} to ${formatTime(last.toMs)})`;
+}
