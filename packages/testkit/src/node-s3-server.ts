@@ -13,7 +13,7 @@ export type S3Server = {
   readonly port: number;
   /** `s3://` and the name of an empty bucket. */
   readonly url: string;
-  /** The bucket's objects. */
+  /** The bucket's objects. The server caches names, so add files only before its first request. */
   readonly dir: string;
   /** Credentials and the endpoint. With these, no profile is read and no other host is asked for credentials. */
   readonly env: Readonly<Record<string, string>>;
@@ -37,8 +37,7 @@ export async function startS3(): Promise<S3Server> {
   const [root, port, secret] = [tempFolder(), await freePort(), randomBytes(16).toString("hex")];
   const [data, none] = [join(root, "data"), join(root, "none")];
   mkdirSync(join(data, BUCKET), { recursive: true });
-  // Without a cache of names, it sees what a test does to the files.
-  const flags = [`--addr=127.0.0.1:${port}`, `--auth-key=test,${secret}`, `--config=${none}`, "--dir-cache-time=0s"];
+  const flags = [`--addr=127.0.0.1:${port}`, `--auth-key=test,${secret}`, `--config=${none}`];
   const server = spawnLogged([RCLONE, "serve", "s3", data, ...flags], join(root, "rclone.log"));
   await waitUntil("the S3 server listens", 60_000, () => accepts(port));
   return {

@@ -246,7 +246,7 @@ export class HistoryBackup {
       await this.#confirm(taken.revision);
       const timeMs = timeForName(taken, this.#lastSnapshot);
       const name = await folder.addSnapshot(staged, { ...taken, timeMs }, this.#stop.signal);
-      this.#lastSnapshot = { ...taken, name, timeMs };
+      if (folder.catalog?.snapshots.at(-1)?.name === name) this.#lastSnapshot = { ...taken, name, timeMs };
       this.#schedule.saved(name, taken, due);
       this.#report(`Saved a snapshot of revision ${taken.revision}${REASONS[due.reason]}`);
     } finally {

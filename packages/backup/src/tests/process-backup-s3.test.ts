@@ -1,7 +1,7 @@
 /** A running backup and its readers on a real S3 server, with faults between them. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, afterEach, before, describe, it, type TestContext } from "node:test";
 import type { Client } from "@quorate/client";
@@ -20,6 +20,11 @@ describe("backup/s3", { skip: skipWithoutS3() }, () => {
   let [s3, relay, cluster, db] = [] as unknown as [S3Server, S3Relay, LabCluster, Client];
   before(async () => {
     [s3, cluster] = await Promise.all([startS3(), LabCluster.start({ mode: "inside", size: 1, flags: FLAGS })]);
+    const copy = join(s3.dir, "copy");
+    mkdirSync(copy);
+    // These sort first.
+    for (let i = 0; i < 1_001; i++) writeFileSync(join(copy, `a${i}`), "");
+    cpSync(join(import.meta.dirname, "../../testdata/format-1"), copy, { recursive: true });
     [relay, db] = [await startS3Relay(s3.port), await clientOf(cluster)];
     Object.assign(process.env, s3.env, { AWS_ENDPOINT_URL_S3: relay.url, AWS_MAX_ATTEMPTS: "2" });
   });
@@ -152,14 +157,8 @@ describe("backup/s3", { skip: skipWithoutS3() }, () => {
   });
 
   it("reads a folder of format 1 that was copied to a bucket, through several pages of its listing", async () => {
-    const copy = join(s3.dir, "copy");
-    mkdirSync(copy);
-    // These sort first.
-    for (let i = 0; i < 1_001; i++) writeFileSync(join(copy, `a${i}`), "");
-    cpSync(join(import.meta.dirname, "../../testdata/format-1"), copy, { recursive: true });
     assert.deepEqual(await restoredKeys(`${s3.url}/copy`, 11), ["c=5 7 11 5 0"]);
     assert.ok(relay.requests.some((request) => request.includes("continuation-token")));
-    assert.equal(JSON.parse(readFileSync(join(copy, "backup.json"), "utf8")).format, 1);
   });
 
   it("tells a prefix without a backup from a missing bucket and from wrong credentials", async (t) => {

@@ -31,7 +31,7 @@ export type MemberSource = { readonly file: string; readonly dir: DataDir; reado
 
 /** Undefined if the file itself is the data: it is outside our data directory, is a snapshot, or etcd wrote it last. */
 export function findMemberSource(file: string): MemberSource | undefined {
-  const path = existsSync(file) ? realpathSync(file) : resolve(file);
+  const path = realPathOf(file);
   const snap = dirname(path);
   if (basename(path) !== "db" || basename(snap) !== "snap") return undefined;
   if (existsSync(path) && hasDigest(statSync(path).size)) return undefined;
@@ -41,6 +41,15 @@ export function findMemberSource(file: string): MemberSource | undefined {
   const etcd = findEtcdBackend(dir);
   const member = { file, dir, backend };
   return etcd === undefined || hasMoreThan(member, etcd.applied.index) ? member : undefined;
+}
+
+/** A missing file has none, and neither has the descriptor of a deleted one. */
+function realPathOf(file: string): string {
+  try {
+    return realpathSync(file);
+  } catch {
+    return resolve(file);
+  }
 }
 
 /** An etcd that was started after a crash may have exited before it caught up with the WAL. */

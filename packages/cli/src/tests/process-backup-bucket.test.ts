@@ -24,6 +24,7 @@ describe("cli/process-backup-bucket", { skip: skipWithoutS3() }, () => {
     const running = ctl
       .with({ QUORATE_BACKUP_TO: url, QUORATE_BACKUP_ENCRYPT_TO: RECIPIENT, QUORATE_BACKUP_IDENTITY: KEY_FILE })
       .start("backup", "run", ...flags);
+    t.after(() => running.stop("SIGKILL"));
     const metrics = async (): Promise<string> => (await fetch(`${urlOf(port)}/metrics`)).text();
     await running.shows(/Saved a snapshot/);
     await db.put("c", "v");
@@ -35,7 +36,8 @@ describe("cli/process-backup-bucket", { skip: skipWithoutS3() }, () => {
     const refused = await ctl.run("backup", "restore", url, "--data-dir", dataDir);
     assert.match(refused.err, /s3:\/\/backups\/prod is encrypted: an identity file/);
     const restored = await ctl.run("backup", "restore", url, "--data-dir", dataDir, "--identity", KEY_FILE, "--json");
-    assert.deepEqual([JSON.parse(restored.out).revision, readdirSync(dataDir)], [revision, ["member"]], restored.err);
+    assert.equal(restored.code, 0, restored.err);
+    assert.deepEqual([JSON.parse(restored.out).revision, readdirSync(dataDir)], [revision, ["member"]]);
 
     const snapshot = readdirSync(join(s3.dir, "prod")).find((name) => name.endsWith(".db.age"))!;
     const bytes = readFileSync(join(s3.dir, "prod", snapshot));
