@@ -1,10 +1,12 @@
 /**
- * `npm run test:restores [-- --count N --kills N --seed N --sources quorate,etcd]`: backs up three members of Quorate,
- * then of etcd, under random writes and compactions, while the leader and the backup are killed. Restores N random
- * revisions of each, and compares a member on the result with what the cluster returned for that revision.
+ * `npm run test:restores [-- --count N --kills N --seed N --sources quorate,etcd,s3]`: backs up three members of
+ * Quorate, of etcd, and of Quorate to an encrypted bucket, under random writes and compactions, while the leader and the
+ * backup are killed. Restores N random revisions of each, and compares a member on the result with what the cluster
+ * returned for that revision.
  */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { readCatalog } from "@quorate/backup";
@@ -21,17 +23,18 @@ import {
   spawnMember,
   urlOf,
 } from "@quorate/harness";
-import { drawSeed, etcdBinary, type Spawned } from "@quorate/testkit";
+import { drawSeed, etcdBinary, type Spawned, skipWithoutS3, startS3 } from "@quorate/testkit";
 
 const WRITERS = 4;
 /** Written in each phase of a round: before the kills, without a backup, and after both have returned. */
 const PHASE_REVISIONS = 100;
 /** Every tenth restore is of three members. */
 const CLUSTER_EVERY = 10;
+const KEY_FILE = join(import.meta.dirname, "../../packages/backup/testdata/format-2.key");
 
 const text = (initial: string) => ({ type: "string", default: initial }) as const;
 const { values } = parseArgs({
-  options: { count: text("100"), kills: text("5"), seed: text(`${drawSeed()}`), sources: text("quorate,etcd") },
+  options: { count: text("100"), kills: text("5"), seed: text(`${drawSeed()}`), sources: text("quorate,etcd,s3") },
 });
 const [count = 0, kills = 0, seed = 0] = [values.count, values.kills, values.seed].map(Number);
 if (![count, kills].every((n) => Number.isSafeInteger(n) && n > 0)) throw new Error("--count and --kills need numbers");
@@ -47,8 +50,8 @@ class Run {
   readonly #writes: RandomWrites;
   #backup: Spawned;
 
-  constructor(cluster: LabCluster, db: Client, prng: Prng) {
-    this.dir = join(cluster.root, "backup");
+  constructor(cluster: LabCluster, db: Client, prng: Prng, dir: string) {
+    this.dir = dir;
     this.#cluster = cluster;
     this.#db = db;
     this.#prng = prng;
@@ -123,8 +126,10 @@ class Run {
 
   #startBackup(): Spawned {
     const flags = [`--to=${this.dir}`, "--snapshot-interval=5s", "--segment-interval=1s"];
+    if (this.dir.startsWith("s3:"))
+      flags.push("--write-interval=300ms", `--encrypt-to=${/age1\w+/.exec(readFileSync(KEY_FILE, "utf8"))?.[0]}`);
     const endpoints = `--endpoints=${endpointsOf(this.#cluster.members).join()}`;
-    return spawnMember(["backup", "run", endpoints, ...flags], `${this.dir}.log`);
+    return spawnMember(["backup", "run", endpoints, ...flags], join(this.#cluster.root, "backup.log"));
   }
 }
 
@@ -144,7 +149,14 @@ async function checkRestore(dir: string, { revision, keys }: Sample, size: numbe
     for (const { place, peerUrl } of members) {
       const own = [`--name=${place.name}`, `--data-dir=${place.dataDir}`, `--initial-advertise-peer-urls=${peerUrl}`];
       const flags = [`--revision=${revision}`, initialCluster(members.map((member) => member.place)), ...own];
-      await promisify(execFile)(process.execPath, [SERVER_MAIN, "backup", "restore", dir, ...flags]);
+      await promisify(execFile)(process.execPath, [
+        SERVER_MAIN,
+        "backup",
+        "restore",
+        dir,
+        `--identity=${KEY_FILE}`,
+        ...flags,
+      ]);
     }
     await Promise.all(members.map((member) => cluster.boot(member)));
     const hashes = new Set<number>();
@@ -168,11 +180,15 @@ async function checkRestore(dir: string, { revision, keys }: Sample, size: numbe
 async function trial(source: string): Promise<void> {
   const etcd = etcdBinary();
   if (source === "etcd" && etcd === undefined) return say("etcd: skipped; set QUORATE_ETCD to its binary");
+  const noS3 = source === "s3" && skipWithoutS3();
+  if (noS3) return say(`s3: skipped; ${noS3}`);
+  const s3 = source === "s3" ? await startS3() : undefined;
+  Object.assign(process.env, s3?.env);
   const program = source === "etcd" ? { program: [etcd!] } : {};
   const cluster = await LabCluster.start({ mode: "spawned", size: 3, ...program });
   try {
     const db = await connectTo(cluster.members);
-    const run = new Run(cluster, db, new Prng(seed).fork(source));
+    const run = new Run(cluster, db, new Prng(seed).fork(source), s3?.url ?? join(cluster.root, "backup"));
     const samples = await run.sample();
     for (const member of cluster.members) await member.kill();
     const { snapshots, segments, ranges } = await readCatalog(run.dir);
@@ -184,7 +200,7 @@ async function trial(source: string): Promise<void> {
     await Promise.all([worker(), worker()]);
     say(`${source}: ${samples.length} restores equal the reads at their revisions, after ${kills} leader kills`);
   } finally {
-    await cluster.stop();
+    await Promise.all([cluster.stop(), s3?.stop()]);
   }
 }
 

@@ -36,6 +36,8 @@ jobs:
           cache: npm
       - if: runner.os == 'Linux'
         uses: ./.github/actions/install-etcd
+      - if: runner.os == 'Linux'
+        uses: ./.github/actions/install-s3
       - run: npm install
       - run: npm test
 

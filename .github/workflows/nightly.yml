@@ -40,5 +40,6 @@ jobs:
           go-version: stable
           cache-dependency-path: conformance/clientv3/go.sum
       - uses: ./.github/actions/install-etcd
+      - uses: ./.github/actions/install-s3
       - run: npm ci
       - run: npm run ${{ matrix.script }}
