@@ -1,11 +1,12 @@
 /** The bundled commands with an encrypted bucket, and the scheduled test of a restore. */
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { connect } from "@quorate/client";
 import { LabCluster, urlOf } from "@quorate/harness";
-import { freePort, skipWithoutS3, startS3, tempFolder } from "@quorate/testkit";
+import { freePort, listenOnLoopback, skipWithoutS3, startS3, tempFolder } from "@quorate/testkit";
 import { Ctl } from "../testing/node-ctl.ts";
 
 const KEY_FILE = join(import.meta.dirname, "../../../backup/testdata/format-2.key");
@@ -48,5 +49,34 @@ describe("cli/process-backup-bucket", { skip: skipWithoutS3() }, () => {
     assert.ok(!existsSync(join(s3.dir, "prod/writer.json")));
     const withoutKey = await ctl.run("backup", "verify", url, "--revision", `${revision}`);
     assert.match(withoutKey.err, /its SHA-256 is not that of its summary/);
+  });
+
+  it("finds its credentials in a profile and by web identity, and says when it has none", async (t) => {
+    const s3 = await startS3();
+    t.after(() => s3.stop());
+    const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_ENDPOINT_URL_S3: endpoint, ...rest } = s3.env;
+    const list = async (env: Record<string, string>): Promise<string> =>
+      (await new Ctl({ ...rest, ...env }).run("backup", "list", s3.url)).err;
+    const [config, token] = [join(tempFolder(), "config"), join(tempFolder(), "token")];
+    const profile = [`endpoint_url = ${endpoint}`, `aws_access_key_id = ${id}`, `aws_secret_access_key = ${secret}`];
+    writeFileSync(config, ["[profile p]", ...profile].join("\r\n"));
+    writeFileSync(token, "the-pod's-token");
+    const credentials =
+      `<AccessKeyId>${id}</AccessKeyId><SecretAccessKey>${secret}</SecretAccessKey>` +
+      "<SessionToken>session</SessionToken><Expiration>2100-01-01T00:00:00Z</Expiration>";
+    const sts = createServer((_, response) => {
+      const tag = "AssumeRoleWithWebIdentity";
+      response.end(`<${tag}Response><${tag}Result><Credentials>${credentials}</Credentials></${tag}Result></${tag}Response>`);
+    });
+    t.after(() => sts.close().closeAllConnections());
+    const webIdentity = {
+      AWS_ENDPOINT_URL_S3: endpoint!,
+      AWS_ENDPOINT_URL_STS: urlOf(await listenOnLoopback(sts)),
+      AWS_ROLE_ARN: "arn:aws:iam::000000000000:role/backup",
+      AWS_WEB_IDENTITY_TOKEN_FILE: token,
+    };
+    for (const env of [{ AWS_CONFIG_FILE: config, AWS_PROFILE: "p" }, webIdentity])
+      assert.equal(await list(env), "Error: s3://backups is not a backup: it has no backup.json\n");
+    assert.match(await list({ AWS_ENDPOINT_URL_S3: endpoint! }), /^Error: cannot list s3:.*; set AWS_ACCESS_KEY_ID/);
   });
 });
