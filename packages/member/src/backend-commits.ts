@@ -31,6 +31,8 @@ export class BackendCommits {
   readonly #backendBytes: () => number;
   readonly #maxDeferredBytes: number;
   #startedMs = 0;
+  /** The index and the start of the last commit, whether it was due or forced. */
+  #last = { index: 0, startedMs: 0 };
 
   /** @param backendBytes as they count against the quota. */
   constructor(options: BackendCommitOptions, backendBytes: () => number) {
@@ -43,7 +45,19 @@ export class BackendCommits {
   step(backend: HostBackend, applied: AppliedPosition, nowMs: number): void {
     // A compaction removes rows long after its entry: the buffer counts, not only the index.
     if (applied.index <= backend.committed.index && backend.bufferedChanges === 0) return;
-    if (this.#isDue(backend, nowMs - this.#startedMs) && backend.startCommit(applied)) this.#startedMs = nowMs;
+    if (this.#isDue(backend, nowMs - this.#startedMs) && this.start(backend, applied, nowMs)) this.#startedMs = nowMs;
+  }
+
+  /** Starts a commit, due or not. Returns false if one is in progress. */
+  start(backend: HostBackend, applied: AppliedPosition, nowMs: number): boolean {
+    if (!backend.startCommit(applied)) return false;
+    this.#last = { index: applied.index, startedMs: nowMs };
+    return true;
+  }
+
+  /** When the commit in progress began; undefined if there is none, or if it holds no new entry. */
+  inProgressSinceMs(backend: HostBackend): number | undefined {
+    return backend.committed.index < this.#last.index ? this.#last.startedMs : undefined;
   }
 
   #isDue({ bufferedChanges, bufferedBytes = 0, isCommitRequested }: HostBackend, elapsedMs: number): boolean {

@@ -1,4 +1,5 @@
 /** The periodic work at the end of a step: backend commits, raft snapshots, and the slices of a compaction. */
+import type { HostBackend } from "@quorate/base";
 import type { ConfState, SnapshotMetadata } from "@quorate/proto";
 import type { Applier } from "./applier.ts";
 import { BackendCommits } from "./backend-commits.ts";
@@ -42,8 +43,12 @@ export class Maintenance {
     effects.saveSnapshot = this.#snapshots.takeSavable(backend.committed);
     // Much of a compaction removes nothing. Commits of a few changes are left to the interval.
     const commit = (): boolean =>
-      backend.bufferedChanges < this.#minCompactionCommit || backend.startCommit({ index, term });
+      backend.bufferedChanges < this.#minCompactionCommit || this.#commits.start(backend, { index, term }, nowMs);
     return this.#compaction.step(store, nowMs, effects, commit);
+  }
+
+  commitStartedMs(backend: HostBackend): number | undefined {
+    return this.#commits.inProgressSinceMs(backend);
   }
 
   /** A snapshot file is durable. */

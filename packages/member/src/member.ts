@@ -71,6 +71,16 @@ export class Member<W> {
     return this.#parts.proposals.size;
   }
 
+  /** How long the log has had appends without finishing one, in whole ticks. */
+  get logWaitMs(): number {
+    return this.#parts.raft.logWaitTicks * this.#parts.options.tickMs;
+  }
+
+  /** When the backend's commit in progress began; undefined without one. */
+  get commitStartedMs(): number | undefined {
+    return this.#parts.maintenance.commitStartedMs(this.backend);
+  }
+
   /** Counters for metrics. */
   get figures(): { readonly proposalsFailed: number; readonly leaderChanges: number; readonly applyFailures: number } {
     const { changes: leaderChanges } = this.#parts.leadership;

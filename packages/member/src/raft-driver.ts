@@ -117,6 +117,11 @@ export class RaftDriver {
     return { first: this.#log.firstIndex(), last: this.#log.lastIndex() };
   }
 
+  /** The whole ticks for which the log has had appends without finishing one. */
+  get logWaitTicks(): number {
+    return Math.max(0, this.#backlog.idleTicks - 1);
+  }
+
   lastStoredEntries(count: number): Entry[] {
     const [first, last] = [this.#log.firstResidentIndex, this.#log.lastIndex()];
     return last < first ? [] : this.#log.entries(Math.max(first, last + 1 - count), last + 1, Number.POSITIVE_INFINITY);

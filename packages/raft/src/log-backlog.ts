@@ -33,6 +33,11 @@ export class LogBacklog {
     if (this.#appends > 0) this.#idleTicks++;
   }
 
+  /** The ticks for which appends have waited while none became durable. */
+  get idleTicks(): number {
+    return this.#appends > 0 ? this.#idleTicks : 0;
+  }
+
   get isLong(): boolean {
     return this.#appends >= MAX_APPENDS;
   }
