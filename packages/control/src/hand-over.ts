@@ -22,6 +22,8 @@ export type HandOverDeps = {
   readonly heartbeatMs: number;
   /** Whether a member is known to have free disk space. Those are tried first, because the others may refuse. */
   readonly hasDiskSpace: (id: bigint) => boolean;
+  /** Of members with equal logs, the one with the highest value is tried first. */
+  readonly preferenceFor?: (id: bigint) => number;
   /** When a peer last forwarded a proposal to this member. */
   readonly lastForwardedMs: () => number;
   readonly timers: Pick<Timers, "after">;
@@ -32,7 +34,7 @@ export type HandOverDeps = {
 export function handOver(member: StoppingMember, deps: HandOverDeps, done: () => void): void {
   const { hasDiskSpace, logger } = deps;
   const status = member.raft.status();
-  const ranked = rankSuccessors(status, (id) => member.activeSince(id) !== undefined);
+  const ranked = rankSuccessors(status, (id) => member.activeSince(id) !== undefined, deps.preferenceFor);
   const attempt = ([target, ...rest]: readonly bigint[]): void => {
     if (target === undefined || !member.raft.isLeader) return done();
     const fields = { "local-member-id": idToHex(status.id), "transferee-member-id": idToHex(target) };

@@ -3,6 +3,7 @@
  * never receive it.
  */
 import { latin1FromBytes } from "@quorate/base";
+import type { LeadershipReport } from "./leadership/report.ts";
 import type { PeerResponse } from "./ports.ts";
 
 export const STATUS_PATH = "/quorate/status";
@@ -16,6 +17,8 @@ export type MemberStatus = {
   readonly memory: MemoryLevel;
   /** The member is defragmenting, or is checking whether it may. */
   readonly claimsDefrag: boolean;
+  /** Read with `parseReport`. Older releases lack it. */
+  readonly leadership?: LeadershipReport;
 };
 
 /** The status of a member without the endpoint, which never defragments by itself. */

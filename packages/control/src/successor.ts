@@ -6,11 +6,18 @@ export type LeaderProgress = {
   readonly progress: ReadonlyMap<bigint, { readonly match: number; readonly isLearner: boolean }>;
 };
 
-/** Returns the connected voters, longest log first: a voter that has the whole log can campaign at once. */
-export function rankSuccessors(status: LeaderProgress, isConnected: (id: bigint) => boolean): bigint[] {
+/**
+ * Returns the connected voters, longest log first: a voter that has the whole log can campaign at once. The preference
+ * decides only between equal logs, so it costs no wait.
+ */
+export function rankSuccessors(
+  status: LeaderProgress,
+  isConnected: (id: bigint) => boolean,
+  preferenceFor: (id: bigint) => number = () => 0,
+): bigint[] {
   return [...status.progress]
     .filter(([id, { isLearner }]) => id !== status.id && !isLearner && isConnected(id))
-    .sort(([, a], [, b]) => b.match - a.match)
+    .sort(([aId, a], [bId, b]) => b.match - a.match || preferenceFor(bId) - preferenceFor(aId))
     .map(([id]) => id);
 }
 

@@ -1,0 +1,126 @@
+/**
+ * Measures a member's own delays. It is given durations and ticks, and reads no clock.
+ *
+ * Each signal yields one value for each slot in which it had work, and the last ten values are kept. A single stall of
+ * the process, however long, is one value. Two figures follow: `sustained`, which seven of the ten reach, is evidence
+ * against this member; `recent`, which a quarter of them reach, is what its peers compare themselves with.
+ */
+import { type Delays, type LeaderPolicyOptions, SIGNALS, type Signal } from "./options.ts";
+
+const KEPT_VALUES = 10;
+const SUSTAINED_VALUES = 7;
+/** An idle disk yields no values, so its last ones expire. */
+const EXPIRY_SLOTS = 60;
+
+export const NO_DELAYS: Delays = { loop: 0, wal: 0, commit: 0, apply: 0 };
+
+/** The member's unfinished work, read at each tick. */
+export type PendingWork = {
+  readonly commitIndex: number;
+  readonly appliedIndex: number;
+  /** How long the WAL has had appends without finishing one. */
+  readonly logWaitMs: number;
+  /** When the backend's commit in progress began; undefined without one. */
+  readonly commitStartedMs: number | undefined;
+};
+
+class Series {
+  #sum = 0;
+  #weight = 0;
+  #atLeastMs = 0;
+  #values: { readonly slot: number; readonly ms: number }[] = [];
+
+  add(ms: number, weight: number): void {
+    this.#sum += ms * weight;
+    this.#weight += weight;
+  }
+
+  /** Sets a lower bound for the value of this slot. */
+  raise(ms: number): void {
+    this.#atLeastMs = Math.max(this.#atLeastMs, ms);
+  }
+
+  discardSlot(): void {
+    this.#sum = this.#weight = this.#atLeastMs = 0;
+  }
+
+  /** Ends a slot. Returns the kept values, largest first. */
+  close(slot: number): number[] {
+    const meanMs = this.#weight > 0 ? this.#sum / this.#weight : 0;
+    if (this.#weight > 0 || this.#atLeastMs > 0) this.#values.push({ slot, ms: Math.max(meanMs, this.#atLeastMs) });
+    this.discardSlot();
+    this.#values = this.#values.slice(-KEPT_VALUES).filter((value) => slot - value.slot < EXPIRY_SLOTS);
+    return this.#values.map(({ ms }) => Math.round(ms)).sort((a, b) => b - a);
+  }
+}
+
+export class DelayMeter {
+  sustained: Delays = NO_DELAYS;
+  recent: Delays = NO_DELAYS;
+  readonly #options: Pick<LeaderPolicyOptions, "tickMs" | "slotMs" | "floorsMs">;
+  readonly #series: Readonly<Record<Signal, Series>> = {
+    loop: new Series(),
+    wal: new Series(),
+    commit: new Series(),
+    apply: new Series(),
+  };
+  #tickedMs: number | undefined;
+  /** The commit index at an earlier tick, and the time of that tick. */
+  #applyGoal = 0;
+  #applyGoalMs = 0;
+
+  constructor(options: Pick<LeaderPolicyOptions, "tickMs" | "slotMs" | "floorsMs">) {
+    this.#options = options;
+  }
+
+  /** A sync of the WAL has finished. */
+  synced(ms: number): void {
+    this.#series.wal.add(ms, 1);
+  }
+
+  /** A commit of the backend has finished. */
+  committed(ms: number): void {
+    this.#series.commit.add(ms, 1);
+  }
+
+  /** Forgets the disk's delays of the current slot, because the member itself keeps the disk busy. */
+  excuseDisk(): void {
+    this.#series.wal.discardSlot();
+    this.#series.commit.discardSlot();
+  }
+
+  /** Samples the work in progress. Returns true if a slot is over; `closeSlot` must follow. */
+  tick(nowMs: number, work: PendingWork): boolean {
+    const { tickMs, slotMs, floorsMs } = this.#options;
+    const { loop, wal, commit, apply } = this.#series;
+    const beforeMs = this.#tickedMs ?? nowMs;
+    this.#tickedMs = nowMs;
+    // Weighted by time, as a request that arrives at a random moment meets it.
+    loop.add(Math.max(0, nowMs - beforeMs - tickMs), nowMs - beforeMs);
+    // An operation that has just begun says nothing yet.
+    if (work.logWaitMs >= floorsMs.wal) wal.raise(work.logWaitMs);
+    const commitMs = nowMs - (work.commitStartedMs ?? nowMs);
+    if (commitMs >= floorsMs.commit) commit.raise(commitMs);
+    if (work.appliedIndex >= this.#applyGoal) {
+      this.#applyGoal = work.commitIndex;
+      this.#applyGoalMs = nowMs;
+    }
+    apply.add(0, 1);
+    apply.raise(nowMs - this.#applyGoalMs);
+    return Math.floor(nowMs / slotMs) > Math.floor(beforeMs / slotMs);
+  }
+
+  /** Updates the figures. */
+  closeSlot(nowMs: number): void {
+    const slot = Math.floor(nowMs / this.#options.slotMs);
+    const sustained = { ...NO_DELAYS };
+    const recent = { ...NO_DELAYS };
+    for (const signal of SIGNALS) {
+      const values = this.#series[signal].close(slot);
+      sustained[signal] = values[SUSTAINED_VALUES - 1] ?? 0;
+      recent[signal] = values[Math.floor(values.length / 4)] ?? 0;
+    }
+    this.sustained = sustained;
+    this.recent = recent;
+  }
+}

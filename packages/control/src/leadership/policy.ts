@@ -1,0 +1,230 @@
+/**
+ * Moves the leadership off a member that is much slower than its peers, and to one with a higher priority. It uses
+ * raft's normal transfer and takes no part in elections, so an absent member never blocks one.
+ *
+ * Every member measures itself, and asks its peers only while its own delays are above a floor. Only the leader
+ * decides. It also asks each voter once in a term, which tells it the priorities and the transfers before its time.
+ */
+import { idToHex } from "@quorate/base";
+import { DelayMeter } from "./delay-meter.ts";
+import type { LeaderPolicyOptions } from "./options.ts";
+import { PeerReports } from "./peer-reports.ts";
+import type { LeaderPolicyDeps } from "./ports.ts";
+import type { LeadershipReport } from "./report.ts";
+import { type Finding, findSlowness, isAboveFloor, isNoWorse, type Slowness } from "./slowness.ts";
+import { type LeaderView, targetsForPriority, targetsForSlowness } from "./target.ts";
+import { TransferHistory, type TransferReason } from "./transfer-history.ts";
+
+/** A failed transfer holds writes for an election timeout, so the pause before the next doubles, from 2 to 64 slots. */
+const MAX_RETRY_DOUBLINGS = 6;
+
+/** The last transfer that this member started in its term. A slow member may see it succeed after it has timed out. */
+type Attempt = {
+  readonly reason: TransferReason;
+  readonly target: bigint;
+  readonly term: number;
+  /** 1 for the first of its term. */
+  readonly number: number;
+  /** Until then a new term counts as its result, and no other transfer starts. */
+  untilMs: number;
+};
+
+export class LeaderPolicy {
+  /** Takes the durations of the disk's operations. */
+  readonly meter: DelayMeter;
+  /** How often this member has given up its leadership. */
+  readonly counts: Record<TransferReason, number> = { slow: 0, priority: 0 };
+  readonly #options: LeaderPolicyOptions;
+  readonly #deps: LeaderPolicyDeps;
+  readonly #peers: PeerReports;
+  readonly #history: TransferHistory;
+  #finding: Finding | undefined;
+  /** The term in which this member leads, since when, and whether it was slow then. */
+  #tenure: { readonly term: number; readonly sinceMs: number; readonly wasSlow: boolean } | undefined;
+  #attempt: Attempt | undefined;
+  /** The commit index at the end of the last slot, and of the one before. */
+  #slotIndex = 0;
+  #settledIndex = 0;
+  #isStopped = false;
+
+  constructor(options: LeaderPolicyOptions, deps: LeaderPolicyDeps) {
+    this.#options = options;
+    this.#deps = deps;
+    this.meter = new DelayMeter(options);
+    this.#history = new TransferHistory(options);
+    this.#peers = new PeerReports({
+      ...deps,
+      slotMs: options.slotMs,
+      onResponse: (report, requestedMs) => {
+        if (report !== undefined) this.#history.merge(report.transfers, requestedMs);
+        this.#decide();
+      },
+    });
+  }
+
+  get priority(): number {
+    return this.#options.priority;
+  }
+
+  /** Undefined unless this member is much slower than its peers. */
+  get slowness(): Slowness | undefined {
+    const finding = this.#finding;
+    return finding && { cause: finding.cause, ownMs: finding.ownMs, peersMs: finding.peersMs };
+  }
+
+  /** The field `leadership` of this member's status. */
+  report(): LeadershipReport {
+    const { member, canLead, isDefragmenting } = this.#deps;
+    this.#settleAttempt();
+    return {
+      priority: this.priority,
+      canLead: !this.#isStopped && canLead() && !isDefragmenting(),
+      appliedIndex: member.raft.appliedIndex,
+      reaches: this.#stableVoters().map(idToHex),
+      delaysMs: this.meter.recent,
+      transfers: this.#history.report(member.now()),
+    };
+  }
+
+  /** A peer's priority for the hand-over at a stop: 0 if it is unknown, or if health speaks against it. */
+  preferenceFor(id: bigint): number {
+    const report = this.#peers.lastOf(id);
+    if (report === undefined || this.#history.isAfterSlowness(this.#deps.member.now())) return 0;
+    return isNoWorse(report.delaysMs, this.meter.recent, this.#options.floorsMs) ? report.priority : 0;
+  }
+
+  /** An operator has asked this member to transfer its leadership. */
+  noteManualTransfer(): void {
+    const { member } = this.#deps;
+    if (member.raft.isLeader) this.#history.record("manual", member.now());
+  }
+
+  /** Call it every `tickMs`, from a timer of the member's event loop. */
+  tick(): void {
+    const { member, isDefragmenting } = this.#deps;
+    const nowMs = member.now();
+    if (this.#isStopped) return;
+    this.#settleAttempt();
+    const isSlotOver = this.meter.tick(nowMs, member.raft);
+    // Members defragment in turn, so the leadership would be passed around.
+    if (isDefragmenting()) this.meter.excuseDisk();
+    if (isSlotOver) this.#endSlot(nowMs);
+  }
+
+  /** The member is about to stop: it starts no more transfers, and is no target for one. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  #endSlot(nowMs: number): void {
+    const { isLeader, term, commitIndex } = this.#deps.member.raft;
+    this.meter.closeSlot(nowMs);
+    this.#settledIndex = this.#slotIndex;
+    this.#slotIndex = commitIndex;
+    if (!isLeader) this.#tenure = undefined;
+    else if (this.#tenure?.term !== term) this.#tenure = { term, sinceMs: nowMs, wasSlow: this.#finding !== undefined };
+    this.#peers.updateVoters();
+    if (this.#isAboveFloor || this.#seeksPreferred()) this.#peers.requestAll();
+    else if (isLeader) this.#peers.requestUnknown();
+    this.#decide();
+  }
+
+  get #isAboveFloor(): boolean {
+    return isAboveFloor(this.meter.sustained, this.#options.floorsMs);
+  }
+
+  #mayTransfer(): boolean {
+    const { member } = this.#deps;
+    const { transfers, stableMs } = this.#options;
+    const tenure = this.#tenure;
+    if (!transfers || !member.raft.isLeader || tenure?.term !== member.raft.term) return false;
+    return member.now() - tenure.sinceMs >= stableMs && member.now() >= (this.#attempt?.untilMs ?? 0);
+  }
+
+  #seeksPreferred(): boolean {
+    if (!this.#mayTransfer() || !this.#history.allowsPriority(this.#deps.member.now())) return false;
+    return this.#stableVoters().some((id) => (this.#peers.lastOf(id)?.priority ?? 0) > this.priority);
+  }
+
+  #decide(): void {
+    if (this.#isStopped) return;
+    if (!this.#isAboveFloor) this.#setFinding(undefined);
+    if (!this.#isAboveFloor && !this.#seeksPreferred()) return;
+    const reports = this.#peers.fresh();
+    if (reports === undefined) return;
+    const delays = [...reports.values()].map(({ delaysMs }) => delaysMs);
+    this.#setFinding(findSlowness(this.meter.sustained, delays, this.#options.floorsMs));
+    if (this.#mayTransfer()) this.#chooseTarget(reports);
+  }
+
+  #chooseTarget(reports: ReadonlyMap<bigint, LeadershipReport>): void {
+    const { member } = this.#deps;
+    const leader: LeaderView = {
+      id: member.memberId,
+      priority: this.priority,
+      voters: member.raft.confState.voters,
+      reaches: this.#stableVoters(),
+      settledIndex: this.#settledIndex,
+      delaysMs: this.meter.recent,
+      floorsMs: this.#options.floorsMs,
+    };
+    const candidates = [...reports].map(([id, report]) => ({ id, report, match: member.raft.matchOf(id) ?? 0 }));
+    if (this.#finding === undefined) {
+      if (this.#history.allowsPriority(member.now()))
+        this.#transfer("priority", targetsForPriority(leader, candidates));
+    } else if (this.#history.allowsSlow(member.now(), this.#tenure?.wasSlow === true)) {
+      this.#transfer("slow", targetsForSlowness(leader, this.#finding, candidates));
+    }
+  }
+
+  #transfer(reason: TransferReason, targets: readonly bigint[]): void {
+    const { member, moveLeader, logger } = this.#deps;
+    const failed = this.#attempt;
+    const target = targets.find((id) => id !== failed?.target) ?? targets[0];
+    if (target === undefined) return;
+    const number = (failed?.number ?? 0) + 1;
+    const attempt = { reason, target, term: member.raft.term, number, untilMs: Number.POSITIVE_INFINITY };
+    this.#attempt = attempt;
+    logger.info("automatic leadership transfer starting", fieldsOf(attempt));
+    moveLeader(target, (failure) => {
+      attempt.untilMs = member.now() + this.#options.slotMs * 2 ** Math.min(number, MAX_RETRY_DOUBLINGS);
+      this.#settleAttempt();
+      if (this.#attempt === attempt)
+        logger.warn("automatic leadership transfer did not finish", { ...fieldsOf(attempt), error: failure });
+    });
+  }
+
+  /** Records the attempt as a transfer once its term is over. */
+  #settleAttempt(): void {
+    const { member, logger } = this.#deps;
+    const attempt = this.#attempt;
+    if (attempt === undefined || attempt.term === member.raft.term) return;
+    this.#attempt = undefined;
+    if (member.now() > attempt.untilMs) return;
+    this.#history.record(attempt.reason, member.now());
+    this.counts[attempt.reason]++;
+    logger.info("automatic leadership transfer finished", fieldsOf(attempt));
+  }
+
+  #setFinding(finding: Finding | undefined): void {
+    const { logger } = this.#deps;
+    const before = this.#finding;
+    this.#finding = finding;
+    if (finding?.cause === before?.cause) return;
+    if (finding === undefined) return logger.info("this member is no longer much slower than its peers");
+    const { cause, signal, ownMs, peersMs } = finding;
+    logger.warn("this member is much slower than its peers", { cause, signal, "own-ms": ownMs, "peers-ms": peersMs });
+  }
+
+  #stableVoters(): bigint[] {
+    const { member } = this.#deps;
+    const latestMs = member.now() - this.#options.stableMs;
+    return member.raft.confState.voters.filter(
+      (id) => id !== member.memberId && (member.activeSince(id) ?? Number.POSITIVE_INFINITY) <= latestMs,
+    );
+  }
+}
+
+function fieldsOf({ reason, target }: Attempt): Record<string, string> {
+  return { reason, "transferee-member-id": idToHex(target) };
+}

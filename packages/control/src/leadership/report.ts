@@ -1,0 +1,55 @@
+/** What a member tells its peers about its fitness to lead: the field `leadership` of its status. */
+import { latin1FromBytes } from "@quorate/base";
+import type { PeerResponse } from "../ports.ts";
+import { type Delays, SIGNALS } from "./options.ts";
+import { type RecentTransfers, TRANSFER_KINDS } from "./transfer-history.ts";
+
+/** Sent as JSON. */
+export type LeadershipReport = {
+  readonly priority: number;
+  /** Nothing but its delays can speak against this member as the leader. */
+  readonly canLead: boolean;
+  readonly appliedIndex: number;
+  /** The voters with which it has had a connection for a while, as hexadecimal ids. */
+  readonly reaches: readonly string[];
+  readonly delaysMs: Delays;
+  readonly transfers: RecentTransfers;
+};
+
+/** Returns "unsupported" for etcd and older releases, and undefined if the response says nothing. */
+export function parseReport(response: PeerResponse | undefined): LeadershipReport | "unsupported" | undefined {
+  if (response?.status === 404) return "unsupported";
+  if (response?.status !== 200) return undefined;
+  try {
+    const { leadership } = fieldsOf(JSON.parse(latin1FromBytes(response.body)));
+    return isReport(leadership) ? leadership : "unsupported";
+  } catch {
+    return undefined;
+  }
+}
+
+function isReport(value: unknown): value is LeadershipReport {
+  const { priority, canLead, appliedIndex, reaches, delaysMs, transfers } = fieldsOf(value);
+  return (
+    isCount(priority) &&
+    typeof canLead === "boolean" &&
+    isCount(appliedIndex) &&
+    Array.isArray(reaches) &&
+    SIGNALS.every((signal) => isCount(fieldsOf(delaysMs)[signal])) &&
+    fieldsOf(transfers) === transfers &&
+    TRANSFER_KINDS.every((kind) => isStreakOrAbsent(fieldsOf(transfers)[kind]))
+  );
+}
+
+function isStreakOrAbsent(value: unknown): boolean {
+  const { count, agoMs } = fieldsOf(value);
+  return value === undefined || (isCount(count) && isCount(agoMs));
+}
+
+function isCount(value: unknown): boolean {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
+}
+
+function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null ? (value as Record<string, unknown>) : {};
+}

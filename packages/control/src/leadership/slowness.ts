@@ -1,0 +1,48 @@
+/** Compares the delays of members. */
+import { type Delays, SIGNALS, type Signal } from "./options.ts";
+
+/** A member is much slower than another if its delay is this many times as long. */
+const SLOW_RATIO = 4;
+/** A delay above the floor is tolerated in a new leader up to this multiple of the old leader's. */
+const TOLERATED_RATIO = 2;
+
+export const SLOW_CAUSES = ["disk", "event_loop", "apply"] as const;
+export type SlowCause = (typeof SLOW_CAUSES)[number];
+
+const CAUSES: Readonly<Record<Signal, SlowCause>> = { loop: "event_loop", wal: "disk", commit: "disk", apply: "apply" };
+
+/** Why a member is much slower than its peers: its own delay, and the median of theirs. */
+export type Slowness = { readonly cause: SlowCause; readonly ownMs: number; readonly peersMs: number };
+
+export type Finding = Slowness & { readonly signal: Signal };
+
+export function isAboveFloor(delays: Delays, floorsMs: Delays): boolean {
+  return SIGNALS.some((signal) => delays[signal] >= floorsMs[signal]);
+}
+
+/** Returns the first signal in which `own` is above the floor, and much slower than at least half of the peers. */
+export function findSlowness(own: Delays, peers: readonly Delays[], floorsMs: Delays): Finding | undefined {
+  for (const signal of SIGNALS) {
+    const ownMs = own[signal];
+    const sorted = peers.map((peer) => comparableMs(peer, signal)).sort((a, b) => a - b);
+    const peersMs = sorted[(sorted.length - 1) >> 1];
+    if (peersMs !== undefined && ownMs >= floorsMs[signal] && ownMs >= SLOW_RATIO * peersMs)
+      return { signal, cause: CAUSES[signal], ownMs, peersMs };
+  }
+  return undefined;
+}
+
+/** Whether a peer is free of the slowness that was found. */
+export function isMuchFaster(peer: Delays, { signal, ownMs }: Finding): boolean {
+  return ownMs >= SLOW_RATIO * comparableMs(peer, signal);
+}
+
+/** Whether a peer would be clearly worse than the leader in no signal. */
+export function isNoWorse(peer: Delays, leader: Delays, floorsMs: Delays): boolean {
+  return SIGNALS.every((signal) => peer[signal] < Math.max(floorsMs[signal], TOLERATED_RATIO * leader[signal]));
+}
+
+/** A stalled event loop delays everything, and a slow WAL delays what follows it, though not on all members alike. */
+function comparableMs(peer: Delays, signal: Signal): number {
+  return signal === "loop" ? peer.loop : Math.max(peer.loop, peer.wal, peer[signal]);
+}

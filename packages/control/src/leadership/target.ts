@@ -1,0 +1,58 @@
+/** Chooses the member that takes over from a leader. A member that sends no report, such as etcd, is never chosen. */
+import { idToHex } from "@quorate/base";
+import type { Delays } from "./options.ts";
+import type { LeadershipReport } from "./report.ts";
+import { type Finding, isMuchFaster, isNoWorse } from "./slowness.ts";
+
+/** Another voter, with the end of its log as the leader knows it. */
+export type Candidate = { readonly id: bigint; readonly match: number; readonly report: LeadershipReport };
+
+export type LeaderView = {
+  readonly id: bigint;
+  readonly priority: number;
+  readonly voters: readonly bigint[];
+  /** The other voters with which the leader has had a connection for a while. */
+  readonly reaches: readonly bigint[];
+  /** What was committed a moment ago. A member that has it all is caught up. */
+  readonly settledIndex: number;
+  readonly delaysMs: Delays;
+  readonly floorsMs: Delays;
+};
+
+/** The targets for a slow leader, best first. Each must have a quorum that does not depend on that leader. */
+export function targetsForSlowness(leader: LeaderView, finding: Finding, candidates: readonly Candidate[]): bigint[] {
+  const others = leader.voters.filter((id) => id !== leader.id);
+  const isBetter = (candidate: Candidate): boolean =>
+    isMuchFaster(candidate.report.delaysMs, finding) && 2 * countReached(candidate, others) > leader.voters.length;
+  return ranked(leader, candidates.filter(isBetter));
+}
+
+/** The targets with a higher priority, best first. Each must have a quorum, and leave no member without a leader. */
+export function targetsForPriority(leader: LeaderView, candidates: readonly Candidate[]): bigint[] {
+  const isPreferred = (candidate: Candidate): boolean =>
+    candidate.report.priority > leader.priority &&
+    2 * countReached(candidate, leader.voters) > leader.voters.length &&
+    countReached(candidate, leader.reaches) === leader.reaches.length;
+  return ranked(leader, candidates.filter(isPreferred));
+}
+
+function ranked(leader: LeaderView, candidates: readonly Candidate[]): bigint[] {
+  return candidates
+    .filter((candidate) => isReady(leader, candidate))
+    .sort((a, b) => b.report.priority - a.report.priority || b.match - a.match)
+    .map(({ id }) => id);
+}
+
+function isReady(leader: LeaderView, { id, match, report }: Candidate): boolean {
+  return (
+    report.canLead &&
+    leader.reaches.includes(id) &&
+    Math.min(match, report.appliedIndex) >= leader.settledIndex &&
+    isNoWorse(report.delaysMs, leader.delaysMs, leader.floorsMs)
+  );
+}
+
+/** A member reaches itself. */
+function countReached({ id, report }: Candidate, members: readonly bigint[]): number {
+  return members.filter((member) => member === id || report.reaches.includes(idToHex(member))).length;
+}
