@@ -23,6 +23,11 @@ export { checkHistory, HISTORY_PATH, isOpenToOtherHistories } from "./history/su
 export { Founding, type FoundingVerdict } from "./join/founding.ts";
 export { type Admission, finishJoin, type JoinDeps, type JoinedMember, join } from "./join/join.ts";
 export type { JoinRuntime } from "./join/ports.ts";
+export { DEFAULT_LEADER_TUNING, type LeaderPolicyOptions, type LeaderTuning } from "./leadership/options.ts";
+export { LeaderPolicy } from "./leadership/policy.ts";
+export type { LeaderPolicyDeps } from "./leadership/ports.ts";
+export { SLOW_CAUSES, type SlowCause, type Slowness } from "./leadership/slowness.ts";
+export { TRANSFER_REASONS, type TransferReason } from "./leadership/transfer-history.ts";
 export { membershipAfter, votersInLog } from "./log-membership.ts";
 export type { BlankLogGate } from "./lost-disk/blank-log-gate.ts";
 export { blankLogGateOf, checkFirstStart, checkRestart, isBlankLog, type LostDiskDeps } from "./lost-disk/guard.ts";
