@@ -5,6 +5,7 @@
 import { randomInt } from "node:crypto";
 import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
 import type {
+  Confirmed,
   EtcdServer,
   Failed,
   LeaderRequest,
@@ -20,14 +21,13 @@ import {
   DEFAULT_DEFRAG_OPTIONS,
   DiskGuard,
   type DiskMonitor,
-  type HandOverDeps,
   type HistoryKeeper,
-  handOver,
   type PeerAckTracker,
   type RepairMode,
   RepairMonitor,
   type RepairRequest,
   type RepairStatus,
+  type Slowness,
   STATUS_PATH,
 } from "@quorate/control";
 import { type HostEvents, MemberHost, ServedMember, type Waiter } from "@quorate/host";
@@ -49,6 +49,7 @@ import { discardDamaged } from "../repair/node-damaged-backend.ts";
 import { NodeBackends, readerOf } from "./node-backends.ts";
 import { NodeHistory, type NodeHistoryDeps } from "./node-history.ts";
 import { IndexCheckpoints } from "./node-index-checkpoints.ts";
+import { type LeadershipOptions, NodeLeadership } from "./node-leadership.ts";
 import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
 import { TickTimers } from "./tick-timers.ts";
 
@@ -72,6 +73,7 @@ export type MemberServerOptions = PeerLinksOptions & {
   readonly priorityRequests: boolean;
   readonly initialElectionTickAdvance: boolean;
   readonly autoDefrag: boolean;
+  readonly leadership: LeadershipOptions;
   readonly autoRepair: RepairMode;
   readonly etcdCopy: EtcdCopyMode;
   /** As `--memory-limit-bytes`. */
@@ -109,6 +111,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   readonly observer: ServiceTimes;
   readonly memory: NodeMemory;
   readonly controller: Controller;
+  readonly leadership: NodeLeadership;
   readonly repairMonitor: RepairMonitor;
   readonly etcdCopy: EtcdCopy;
   readonly #options: MemberServerOptions;
@@ -155,6 +158,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.memory = new NodeMemory(() => this.machine, options.memoryLimitBytes);
     host.watchable.maxRevisionEvents = this.memory.maxRevisionEvents;
     this.controller = this.#newController();
+    this.leadership = this.#newLeadership();
     this.repairMonitor = new RepairMonitor(options.autoRepair, {
       server: this,
       history: () => this.history.label,
@@ -199,10 +203,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
         random: { below: (bound) => randomInt(bound) },
         logger: this.#deps.logger,
         memory: this.memory,
-        cluster: clusterPortOf(this, (id, done) => {
-          if (this.activeSince(id) === undefined) done(undefined);
-          else void this.#askPeer(id, { method: "GET", path: STATUS_PATH }).then(done, () => done(undefined));
-        }),
+        cluster: clusterPortOf(this, (id, done) => this.#requestStatus(id, done)),
         backend: {
           size: () => this.backendSize,
           isCompacting: () => this.machine.parts.store.compacting,
@@ -211,6 +212,20 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
         },
       },
     );
+  }
+
+  #newLeadership(): NodeLeadership {
+    const { logger, metrics } = this.#deps;
+    return new NodeLeadership(this.#options.leadership, this.#options.member.tickMs, {
+      member: this,
+      requestStatus: (id, done) => this.#requestStatus(id, done),
+      moveLeader: (target, done) => super.moveLeader(target, done),
+      canLead: () => this.disk.level === "enough" && !this.isAway && !this.repairMonitor.hasBegun,
+      isDefragmenting: () => metrics.disk.defragInflight > 0,
+      hasDiskSpace: (id) => this.#guard.hasSpace(id),
+      lastForwardedMs: () => this.#links.lastForwardedMs,
+      logger,
+    });
   }
 
   /** Connects to the known peers and starts ticking. @param steps observes every step. */
@@ -246,6 +261,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       const isLate = lines.ticked({ nowMs: performance.now(), isLeader, slowReads: readFigures.slow, alarms });
       if (isLate) metrics.server.heartbeatSendFailuresTotal++;
       this.host.push({ kind: "tick" });
+      this.leadership.policy.tick();
       this.etcdCopy.tick();
       this.housekeeping.tick();
     }, member.tickMs);
@@ -346,6 +362,11 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     return this.controller.isMemoryLow;
   }
 
+  /** Undefined unless this member is much slower than its peers. */
+  get slowness(): Slowness | undefined {
+    return this.leadership.policy.slowness;
+  }
+
   get repairs(): RepairStatus {
     return this.#deps.repairs();
   }
@@ -356,14 +377,13 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
 
   /** If this member is the leader, transfers leadership, preferably to a member with free disk space. */
   handOver(): Promise<void> {
-    const deps: HandOverDeps = {
-      heartbeatMs: this.#options.member.tickMs,
-      hasDiskSpace: (id) => this.#guard.hasSpace(id),
-      lastForwardedMs: () => this.#links.lastForwardedMs,
-      timers: nodeTimers,
-      logger: this.#deps.logger,
-    };
-    return new Promise((done) => handOver(this, deps, done));
+    return this.leadership.handOver();
+  }
+
+  /** An operator's request, which the leader policy respects for a while. */
+  override moveLeader(target: bigint, confirmed: Confirmed): void {
+    this.leadership.policy.noteManualTransfer();
+    super.moveLeader(target, confirmed);
   }
 
   protected override timed(kind: InternalRaftRequestBody["kind"], settle: Waiter): Waiter {
@@ -425,6 +445,11 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   /** Called when the backend has finished a commit. */
   committed(): void {
     this.#backends.maintenance.committed();
+  }
+
+  #requestStatus(id: bigint, done: (response: PeerResponse | undefined) => void): void {
+    if (this.activeSince(id) === undefined) done(undefined);
+    else void this.#askPeer(id, { method: "GET", path: STATUS_PATH }).then(done, () => done(undefined));
   }
 
   async #askPeer(id: bigint, request: Omit<PeerRequest, "url" | "timeoutMs">): Promise<PeerResponse | undefined> {

@@ -1,6 +1,7 @@
 /** Observers that record the timings of the member, storage and the transport in the metrics. */
 
 import type { ImageExport } from "@quorate/api";
+import type { LeaderPolicy } from "@quorate/control";
 import { formatGoDuration } from "@quorate/flags";
 import type { MemberFigures } from "@quorate/member";
 import type { PeerObserver, SnapshotStore } from "@quorate/rafthttp";
@@ -17,19 +18,28 @@ import {
 
 const MS = 1_000;
 
-export function logObserver({ disk }: Metrics, slow: SlowLog): LogObserver {
+/** The leader policy's meter; undefined while the storage is being opened. */
+type Meter = () => LeaderPolicy["meter"] | undefined;
+
+export function logObserver({ disk }: Metrics, slow: SlowLog, meter: Meter): LogObserver {
   return {
     written: (seconds) => disk.walWriteSeconds.observe(seconds),
     synced: (seconds) => {
       disk.walFsyncSeconds.observe(seconds);
       slow.synced(seconds * MS, performance.now());
+      meter()?.synced(seconds * MS);
     },
     snapshotSaved: (seconds) => disk.snapSaveSeconds.observe(seconds),
   };
 }
 
-export function backendObserver({ disk }: Metrics): BackendObserver {
-  return { committed: (seconds) => disk.backendCommitSeconds.observe(seconds) };
+export function backendObserver({ disk }: Metrics, meter: Meter): BackendObserver {
+  return {
+    committed: (seconds) => {
+      disk.backendCommitSeconds.observe(seconds);
+      meter()?.committed(seconds * MS);
+    },
+  };
 }
 
 /** Wraps `store` to time the fsync of a received snapshot. */

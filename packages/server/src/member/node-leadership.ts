@@ -1,0 +1,46 @@
+/** Connects a running member to the two decisions that give up its leadership: the leader policy and the hand-over. */
+import {
+  DEFAULT_LEADER_TUNING,
+  type HandOverDeps,
+  handOver,
+  LeaderPolicy,
+  type LeaderPolicyDeps,
+  type LeaderPolicyOptions,
+  type StoppingMember,
+} from "@quorate/control";
+import { nodeTimers } from "@quorate/http";
+
+export type LeadershipOptions = Pick<LeaderPolicyOptions, "transfers" | "priority">;
+
+export type NodeLeadershipDeps = LeaderPolicyDeps &
+  Pick<HandOverDeps, "hasDiskSpace" | "lastForwardedMs"> & { readonly member: Omit<StoppingMember, "moveLeader"> };
+
+export class NodeLeadership {
+  readonly policy: LeaderPolicy;
+  readonly #deps: NodeLeadershipDeps;
+  readonly #tickMs: number;
+
+  constructor(options: LeadershipOptions, tickMs: number, deps: NodeLeadershipDeps) {
+    this.policy = new LeaderPolicy({ ...DEFAULT_LEADER_TUNING, ...options, tickMs }, deps);
+    this.#deps = deps;
+    this.#tickMs = tickMs;
+  }
+
+  handOver(): Promise<void> {
+    const { member, moveLeader } = this.#deps;
+    // The member's own `moveLeader` would count as an operator's request.
+    const stopping: StoppingMember = {
+      raft: member.raft,
+      now: () => member.now(),
+      activeSince: (id) => member.activeSince(id),
+      moveLeader,
+    };
+    const deps: HandOverDeps = {
+      ...this.#deps,
+      heartbeatMs: this.#tickMs,
+      preferenceFor: (id) => this.policy.preferenceFor(id),
+      timers: nodeTimers,
+    };
+    return new Promise((done) => handOver(stopping, deps, done));
+  }
+}
