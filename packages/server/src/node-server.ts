@@ -232,7 +232,7 @@ class QuorateServer implements RunningServer {
       keepSegments: options.maxWals,
       keepSnapshots: options.maxSnapshots,
       defragThresholdBytes: options.bootstrapDefragThresholdMegabytes * MEGABYTE,
-      logObserver: logObserver(this.#metrics, this.#slow),
+      logObserver: logObserver(this.#metrics, this.#slow, () => this.#member?.leadership.policy.meter),
       logger,
     });
   }
@@ -252,7 +252,7 @@ class QuorateServer implements RunningServer {
       },
       storeCounts: this.#metrics.mvcc,
       tokens: this.#tokens,
-      observer: backendObserver(this.#metrics),
+      observer: backendObserver(this.#metrics, () => this.#member?.leadership.policy.meter),
       onCommitted: () => this.#member?.committed(),
       onFailure: (error) =>
         isDamage(error) && this.#member ? this.#member.fail(error) : this.#end({ kind: "failed", error }),
@@ -309,6 +309,7 @@ class QuorateServer implements RunningServer {
       dir,
       backend: this.#backendOptions(),
       autoDefrag: options.autoDefrag ?? true,
+      leadership: { transfers: options.autoLeaderTransfer ?? true, priority: options.leaderPriority ?? 0 },
       autoRepair: options.autoRepair ?? "all",
       etcdCopy: options.etcdCopy ?? "stop",
       memoryLimitBytes: options.memoryLimitBytes ?? 0,
@@ -446,6 +447,7 @@ class QuorateServer implements RunningServer {
   async #drain({ transfersLeadership, graceMs }: ShutdownOptions): Promise<void> {
     clearInterval(this.#readyTimer);
     this.#corruptionChecker?.stop();
+    this.#member?.leadership.policy.stop();
     const closed = this.#ports.closeForClients(graceMs);
     // A member that fails during the transfer never reports its end.
     if (transfersLeadership) {

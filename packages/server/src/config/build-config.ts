@@ -148,6 +148,8 @@ function limits(values: FlagValues) {
     compactionBatchLimit: values.number("compaction-batch-limit") || 1_000,
     bootstrapDefragThresholdMegabytes: values.number("bootstrap-defrag-threshold-megabytes"),
     autoDefrag: values.isOn("auto-defrag"),
+    autoLeaderTransfer: values.isOn("auto-leader-transfer"),
+    leaderPriority: values.number("leader-priority"),
     memoryLimitBytes: values.number("memory-limit-bytes"),
     maxLearners: values.number("max-learners"),
   } satisfies Partial<Config>;

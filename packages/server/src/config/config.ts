@@ -113,6 +113,10 @@ export type Config = {
   readonly bootstrapDefragThresholdMegabytes: number;
   /** On unless false. */
   readonly autoDefrag?: boolean;
+  /** On unless false. */
+  readonly autoLeaderTransfer?: boolean;
+  /** Absent: 0. */
+  readonly leaderPriority?: number;
   /** Absent: "all". */
   readonly autoRepair?: RepairMode;
   /** When `member/snap/db` is written. Absent: "stop". */

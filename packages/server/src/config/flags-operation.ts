@@ -173,6 +173,12 @@ const UNSAFE: readonly FlagRow[] = [
 const QUORATE: readonly FlagRow[] = [
   ["advertise-version", "word", "3.5.30", "The etcd version to report, N.N.N; if not set, the cluster version."],
   ["auto-defrag", "bool", "true", "Defragment online, one member at a time, when much of the database is free."],
+  [
+    "auto-leader-transfer",
+    "bool",
+    "true",
+    "Give up leadership when much slower than the peers, or to a preferred member.",
+  ],
   ["auto-repair", "bool", "true", "Replace a damaged or diverged backend with the state of a healthy member."],
   [
     "dashboard",
@@ -188,6 +194,7 @@ const QUORATE: readonly FlagRow[] = [
     "When member/snap/db is written for etcd and its tools: at a clean stop, or continuous, which rewrites it after writes.",
     { choices: ["stop", "continuous"] },
   ],
+  ["leader-priority", "uint", "0", "The healthy member with the highest priority becomes the leader."],
   [
     "memory-limit-bytes",
     "int",

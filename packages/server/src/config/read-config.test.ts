@@ -114,6 +114,8 @@ describe("server/config/read-config, accepted settings", () => {
         watchProgressNotifyIntervalMs: 600_000,
         bootstrapDefragThresholdMegabytes: 0,
         autoDefrag: true,
+        autoLeaderTransfer: true,
+        leaderPriority: 0,
         autoRepair: "all",
         memoryLimitBytes: 0,
         peerSkipClientSanVerification: false,

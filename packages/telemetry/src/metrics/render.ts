@@ -1,9 +1,16 @@
 /** Renders /metrics. */
-import { MEMORY_KINDS, MEMORY_LEVELS, REPAIR_CAUSES, type RepairStatus } from "@quorate/control";
+import {
+  MEMORY_KINDS,
+  MEMORY_LEVELS,
+  REPAIR_CAUSES,
+  type RepairStatus,
+  SLOW_CAUSES,
+  TRANSFER_REASONS,
+} from "@quorate/control";
 import { Exposition } from "./exposition.ts";
 import type { Metrics } from "./metrics.ts";
 import { writeMemberId, writePeerFamilies, writeServerFamilies } from "./server-families.ts";
-import type { ControlStats, MetricsSources, ProcessStats } from "./sources.ts";
+import type { ControlStats, LeadershipStats, MetricsSources, ProcessStats } from "./sources.ts";
 import { writeStoreFamilies } from "./store-families.ts";
 
 /** Returns the exposition. All values are read in the same turn. */
@@ -14,6 +21,7 @@ export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: 
   writePeerFamilies(out, metrics, sources);
   metrics.grpc.writeTo(out);
   if (sources.control !== undefined) writeControlFamilies(out, sources.control());
+  if (sources.leadership !== undefined) writeLeadershipFamilies(out, sources.leadership());
   if (sources.repairs !== undefined) writeRepairFamilies(out, sources.repairs());
   writeProcessFamilies(out, stats);
   writeScrapeFamilies(out, metrics);
@@ -79,6 +87,14 @@ function writeControlFamilies(
   out.gauge("quorate_memory_refusing_writes", "1 while this member or another voter lacks memory.", Number(isRefusing));
   out.family("quorate_auto_defrag_total", "counter", "Automatic defragmentations by result.");
   out.sample(autoDefrags.succeeded, ["result", "success"]).sample(autoDefrags.failed, ["result", "failure"]);
+}
+
+function writeLeadershipFamilies(out: Exposition, { slowness, counts, priority }: LeadershipStats): void {
+  out.family("quorate_server_slow", "gauge", "1 while this member is much slower than its peers, by cause.");
+  for (const cause of SLOW_CAUSES) out.sample(Number(slowness?.cause === cause), ["cause", cause]);
+  out.family("quorate_server_leader_transfers_total", "counter", "Automatic transfers of this member's leadership.");
+  for (const reason of TRANSFER_REASONS) out.sample(counts[reason], ["reason", reason]);
+  out.gauge("quorate_server_leader_priority", "The value of --leader-priority.", priority);
 }
 
 function writeRepairFamilies(out: Exposition, { isInProgress, totals, recent, lastEndedMs }: RepairStatus): void {

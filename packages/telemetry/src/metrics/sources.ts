@@ -1,5 +1,5 @@
 /** The values that a scrape reads from the server. All are synchronous and come from memory. */
-import type { MemoryLevel, MemorySample, RepairStatus } from "@quorate/control";
+import type { LeaderPolicy, MemoryLevel, MemorySample, RepairStatus } from "@quorate/control";
 
 export type PeerSample = {
   readonly id: bigint;
@@ -38,6 +38,7 @@ export interface MetricsSources {
   /** Free space on the fullest disk that this member writes to; undefined before the first check. */
   diskFreeBytes?(): number | undefined;
   control?(): ControlStats;
+  leadership?(): LeadershipStats;
   repairs?(): RepairStatus;
   backendSizeBytes(): number;
   backendSizeInUseBytes(): number;
@@ -82,6 +83,8 @@ export type EventLoopDelay = {
   readonly sum: number;
   readonly count: number;
 };
+
+export type LeadershipStats = Pick<LeaderPolicy, "slowness" | "counts" | "priority">;
 
 export type ControlStats = {
   readonly memory: MemorySample;
