@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { buildSlowSync } from "@quorate/harness";
 import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { bytesWritten, deviceName } from "./block-device.ts";
 import { probeDisk } from "./disk.ts";
-import { buildSlowSync } from "./slow-sync.ts";
 
 test("a device's numbers may exceed a byte", () => {
   assert.equal(deviceName(0xfe00n), "254:0");
