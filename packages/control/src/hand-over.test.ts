@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { silentLogger } from "@quorate/base";
 import { type HandOverDeps, handOver, type StoppingMember } from "./hand-over.ts";
-import { chooseSuccessor } from "./successor.ts";
+import { chooseSuccessor, rankSuccessors } from "./successor.ts";
 
 /** Member 1 leads, 5 is a learner, and 6 is not connected. */
 const STATUS = {
@@ -25,6 +25,15 @@ describe("control/hand-over", () => {
   it("tries every connected voter, those with free disk space first", () => {
     assert.deepEqual(run(undefined, {}), ["3", "4", "2", "done"]);
     assert.deepEqual(run(undefined, { hasDiskSpace: (id) => id !== 3n }), ["4", "2", "3", "done"]);
+  });
+
+  it("prefers a member only if its log is as long as any", () => {
+    const preferring = (preferred: bigint) => (id: bigint) => Number(id === preferred);
+    assert.deepEqual(run(undefined, { preferenceFor: preferring(4n) }), ["3", "4", "2", "done"]);
+    assert.deepEqual(
+      rankSuccessors(STATUS, () => true, preferring(6n)),
+      [6n, 3n, 4n, 2n],
+    );
   });
 
   it("stays after the transfer while peers forward proposals, for ten heartbeats at most", () => {

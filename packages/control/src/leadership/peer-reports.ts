@@ -41,16 +41,13 @@ export class PeerReports {
   }
 
   requestAll(): void {
-    for (const [id, peer] of this.#peers) this.#request(id, peer);
+    this.#requestWhere(() => true);
   }
 
   /** Asks those that have not responded in this term and on this connection: a priority changes only with a restart. */
   requestUnknown(): void {
-    const { member } = this.#deps;
-    for (const [id, peer] of this.#peers) {
-      const { last } = peer;
-      if (last?.term !== member.raft.term || last.activeSince !== member.activeSince(id)) this.#request(id, peer);
-    }
+    const { term } = this.#deps.member.raft;
+    this.#requestWhere(({ last }, activeSince) => last?.term !== term || last.activeSince !== activeSince);
   }
 
   /** The last report of a peer, however old. */
@@ -71,13 +68,23 @@ export class PeerReports {
     return reports;
   }
 
-  #request(id: bigint, peer: PeerState): void {
+  #requestWhere(isWanted: (peer: PeerState, activeSince: number) => boolean): void {
+    const { member } = this.#deps;
+    const due: [id: bigint, peer: PeerState, activeSince: number][] = [];
+    for (const [id, peer] of this.#peers) {
+      const activeSince = member.activeSince(id);
+      if (activeSince === undefined || peer.requestedMs !== undefined || !isWanted(peer, activeSince)) continue;
+      peer.requestedMs = member.now();
+      due.push([id, peer, activeSince]);
+    }
+    // All are marked first, so that even an immediate response finds the others outstanding.
+    for (const request of due) this.#request(...request);
+  }
+
+  #request(id: bigint, peer: PeerState, activeSince: number): void {
     const { member, requestStatus, onResponse } = this.#deps;
-    const activeSince = member.activeSince(id);
-    if (activeSince === undefined || peer.requestedMs !== undefined) return;
     const { term } = member.raft;
     const requestedMs = member.now();
-    peer.requestedMs = requestedMs;
     requestStatus(id, (response) => {
       peer.requestedMs = undefined;
       const parsed = parseReport(response);

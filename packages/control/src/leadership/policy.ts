@@ -78,7 +78,7 @@ export class LeaderPolicy {
     this.#settleAttempt();
     return {
       priority: this.priority,
-      canLead: !this.#isStopped && canLead() && !isDefragmenting(),
+      canLead: !this.#isStopped && canLead() && !isDefragmenting() && this.#finding === undefined,
       appliedIndex: member.raft.appliedIndex,
       reaches: this.#stableVoters().map(idToHex),
       delaysMs: this.meter.recent,
@@ -90,7 +90,7 @@ export class LeaderPolicy {
   preferenceFor(id: bigint): number {
     const report = this.#peers.lastOf(id);
     if (report === undefined || this.#history.isAfterSlowness(this.#deps.member.now())) return 0;
-    return isNoWorse(report.delaysMs, this.meter.recent, this.#options.floorsMs) ? report.priority : 0;
+    return isNoWorse(report.delaysMs, this.meter.sustained, this.#options.floorsMs) ? report.priority : 0;
   }
 
   /** An operator has asked this member to transfer its leadership. */
@@ -165,7 +165,8 @@ export class LeaderPolicy {
       voters: member.raft.confState.voters,
       reaches: this.#stableVoters(),
       settledIndex: this.#settledIndex,
-      delaysMs: this.meter.recent,
+      // A short stall of a healthy leader must not make a slow member look as good.
+      delaysMs: this.#finding === undefined ? this.meter.sustained : this.meter.recent,
       floorsMs: this.#options.floorsMs,
     };
     const candidates = [...reports].map(([id, report]) => ({ id, report, match: member.raft.matchOf(id) ?? 0 }));

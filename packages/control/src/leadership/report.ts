@@ -7,7 +7,7 @@ import { type RecentTransfers, TRANSFER_KINDS } from "./transfer-history.ts";
 /** Sent as JSON. */
 export type LeadershipReport = {
   readonly priority: number;
-  /** Nothing but its delays can speak against this member as the leader. */
+  /** It has disk space, has not found itself slow, and is not stopping, defragmenting or being repaired. */
   readonly canLead: boolean;
   readonly appliedIndex: number;
   /** The voters with which it has had a connection for a while, as hexadecimal ids. */
