@@ -26,6 +26,7 @@ jobs:
           - sim:mutants
           - damage
           - test:repair
+          - test:overload
           - test:restores
           - fuzz
     steps:
