@@ -12,6 +12,7 @@ export const LONG_TESTS: readonly string[] = [
   "packages/server/src/tests/process-dns.test.ts",
   "packages/server/src/tests/process-index-checkpoint.test.ts",
   "packages/server/src/tests/process-memory.test.ts",
+  "packages/server/src/tests/process-slow-leader.test.ts",
   "packages/sim/src/client/workload.test.ts",
   "packages/sim/src/live/explain.test.ts",
 ];

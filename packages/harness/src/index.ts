@@ -18,7 +18,9 @@ export {
 } from "./node-lab-member.ts";
 export { LabProxy } from "./node-lab-proxy.ts";
 export { ETCD_RELEASES, type LiveEtcd, startEtcd } from "./node-live-etcd.ts";
+export { automaticTransfers, metricSum } from "./node-metrics.ts";
 export { MixedCluster } from "./node-mixed-cluster.ts";
+export { buildSlowSync, type Wrapper } from "./node-slow-sync.ts";
 export { detachedKeys, keysAt, RandomWrites } from "./random-writes.ts";
 export * from "./requests.ts";
 export { stateOf, writeSome } from "./some-state.ts";
