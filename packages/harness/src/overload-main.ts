@@ -44,8 +44,7 @@ async function repeat(untilMs: number, call: () => Promise<Answered<unknown>>): 
 function overload(member: LabMember, untilMs: number): Promise<unknown> {
   let key = 0;
   const count = getPrefix("k", { countOnly: true, minModRevision: 1 });
-  return LabClient.with(member.place.clientPort, async (client) => {
-    await client.ok(KVService.range, count);
+  return LabClient.with(member.place.clientPort, (client) => {
     const write = (): Promise<Answered<unknown>> => client.call(KVService.put, put(`k${key++ % KEYS}`, VALUE));
     const read = (): Promise<Answered<unknown>> => client.call(KVService.range, count);
     return Promise.all(
