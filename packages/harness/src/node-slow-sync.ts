@@ -1,6 +1,7 @@
 /**
- * Builds the wrapper that delays a program's fsync and fdatasync, as a cloud disk does. The wrapper replaces itself with
- * the program, so the process ID, and with it the measured CPU and memory, is the member's. A child serves the delays.
+ * Builds the wrapper that delays a program's fsync and fdatasync, as a cloud disk does. The wrapper replaces itself
+ * with the program, so the process ID, and with it the measured CPU and memory, is the member's. A child serves the
+ * delays.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
