@@ -21,6 +21,7 @@ export { ETCD_RELEASES, type LiveEtcd, startEtcd } from "./node-live-etcd.ts";
 export { automaticTransfers, metricSum } from "./node-metrics.ts";
 export { MixedCluster } from "./node-mixed-cluster.ts";
 export { buildSlowSync, type Wrapper } from "./node-slow-sync.ts";
+export { starve } from "./node-starve.ts";
 export { detachedKeys, keysAt, RandomWrites } from "./random-writes.ts";
 export * from "./requests.ts";
 export { stateOf, writeSome } from "./some-state.ts";
