@@ -65,7 +65,9 @@ export function* call<Req, Res>(
       // A request that is sent at its deadline could only end with an unknown outcome.
       if (retries.remainingMs === 0) throw timedOut(timeoutMs);
       const options = { timeoutMs: Math.min(limitMs, retries.remainingMs), isRepeatable, onStuck: leaveWindow };
+      const sentMs = deps.pool.slow.sending(path, kind === "write", route.headers);
       const end = yield* perform(send(route, method, request, options));
+      deps.pool.slow.ended(path, kind === "write", sentMs, end);
       if (end.kind === "ok") return end.response;
       const failure = classify(path, end.status);
       const isTimeout = end.status.code === StatusCode.DeadlineExceeded;

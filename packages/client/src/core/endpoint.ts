@@ -23,6 +23,8 @@ export type EndpointStatus = {
   readonly isLearner: boolean;
   /** Why it is not ready; empty if it is. */
   readonly problem: string;
+  /** Present while it is much slower than the others, and gets requests only if they fail. */
+  readonly isSlow?: true;
 };
 
 export type EndpointDeps<C extends Channel> = {

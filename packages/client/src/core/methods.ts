@@ -2,10 +2,13 @@
 import {
   AlarmAction,
   type AlarmRequest,
+  type DeleteRangeResponse,
   type MemberListRequest,
   type RangeRequest,
+  type RangeResponse,
   type RequestOp,
   type TxnRequest,
+  type TxnResponse,
 } from "@quorate/proto";
 
 export type RequestKind =
@@ -19,6 +22,18 @@ export type RequestKind =
 const READS =
   /\/(LeaseKeepAlive|LeaseTimeToLive|LeaseLeases|Authenticate|AuthStatus|UserGet|UserList|RoleGet|RoleList|Leader)$/;
 const LOCAL = /\/(Status|Hash|HashKV|Defragment|Snapshot|Report|ReportByPassword)$/;
+const ROUTINE = /\/(Range|Put|DeleteRange|Txn|LeaseGrant|LeaseKeepAlive)$/;
+
+/** Whether a healthy member responds at once, unless there are many keys. A Lock or a Defragment may take any time. */
+export function isRoutine(path: string): boolean {
+  return ROUTINE.test(path);
+}
+
+/** How many keys the ranges and deletions of a routine call have covered. */
+export function keysIn(response: unknown): number {
+  const { count, deleted, responses = [] } = response as Partial<RangeResponse & DeleteRangeResponse & TxnResponse>;
+  return count ?? deleted ?? responses.reduce((sum, op) => sum + keysIn(op.response?.value ?? {}), 0);
+}
 
 export function kindOf(path: string, request: unknown): RequestKind {
   switch (path) {

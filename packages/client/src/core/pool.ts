@@ -3,12 +3,16 @@ import { assert, type Cancel } from "@quorate/base";
 import { Endpoint, type EndpointDeps, type EndpointStatus, type HistoryLink, TICK_MS } from "./endpoint.ts";
 import { HistoryTracker } from "./history-tracker.ts";
 import type { Channel } from "./ports.ts";
+import { SlowMembers } from "./slow-members.ts";
 import { DONE, ignore, type Operation, Waiters } from "./task.ts";
 
 export type Picked<C extends Channel = Channel> = { readonly endpoint: Endpoint<C>; readonly channel: C };
 
+const Rank = { Preferred: 0, Slow: 1, Avoided: 2, Learner: 3 } as const;
+
 export class EndpointPool<C extends Channel = Channel> {
   readonly history: HistoryTracker;
+  readonly slow: SlowMembers;
   readonly #deps: EndpointDeps<C>;
   readonly #link: HistoryLink;
   readonly #changes = new Waiters();
@@ -38,6 +42,7 @@ export class EndpointPool<C extends Channel = Channel> {
       () => this.#changes.wake(DONE),
     );
     this.history = history;
+    this.slow = new SlowMembers(deps.host, () => this.#endpoints);
     this.#link = {
       knownId: () => history.current.historyId,
       isDisputed: () => history.isDisputed,
@@ -49,7 +54,7 @@ export class EndpointPool<C extends Channel = Channel> {
   }
 
   get statuses(): EndpointStatus[] {
-    return this.#endpoints.map(({ status }) => status);
+    return this.#endpoints.map((one) => (this.slow.has(one) ? { ...one.status, isSlow: true } : one.status));
   }
 
   get isClosed(): boolean {
@@ -79,27 +84,35 @@ export class EndpointPool<C extends Channel = Channel> {
   }
 
   /**
-   * The next ready voter. One that recently failed a request, or a learner if it is accepted, is the last resort.
-   * `accepts` can rule out connections.
+   * The next ready voter. The last resorts are a slow one, then one that recently failed a request, then a learner if it
+   * is accepted. `accepts` can rule out connections.
    */
   pick(acceptsLearner: boolean, accepts?: (channel: C) => boolean): Picked<C> | undefined {
     if (this.history.isDisputed) return undefined;
     const endpoints = this.#endpoints;
     const nowMs = this.#deps.host.now();
-    let lastResort: Picked<C> | undefined;
-    for (let i = 1; i <= endpoints.length; i++) {
-      const turn = (this.#turn + i) % endpoints.length;
+    const lastTurn = this.#turn;
+    let best: Picked<C> | undefined;
+    let bestRank = Number.POSITIVE_INFINITY;
+    for (let i = 1; i <= endpoints.length && bestRank > Rank.Preferred; i++) {
+      const turn = (lastTurn + i) % endpoints.length;
       const endpoint = endpoints[turn]!;
       const channel = endpoint.channel();
       if (channel === undefined || (endpoint.isLearner && !acceptsLearner) || accepts?.(channel) === false) continue;
-      if (!endpoint.isLearner && !endpoint.isAvoided(nowMs)) {
-        this.#turn = turn;
-        return { endpoint, channel };
-      }
-      if (lastResort === undefined || lastResort.endpoint.isLearner) lastResort = { endpoint, channel };
+      const rank = this.#rankOf(endpoint, nowMs);
+      if (rank >= bestRank) continue;
+      best = { endpoint, channel };
+      bestRank = rank;
+      this.#turn = turn;
     }
-    if (lastResort !== undefined) this.#turn = endpoints.indexOf(lastResort.endpoint);
-    return lastResort;
+    return best;
+  }
+
+  /** Whether the endpoint is slow, and `pick` would find a quick one. */
+  hasQuickerThan(endpoint: Endpoint): boolean {
+    if (!this.slow.has(endpoint)) return false;
+    const nowMs = this.#deps.host.now();
+    return this.#endpoints.some((other) => this.#rankOf(other, nowMs) === Rank.Preferred && other.channel());
   }
 
   /** Why `pick` finds nothing, for an error message. */
@@ -118,7 +131,14 @@ export class EndpointPool<C extends Channel = Channel> {
   close(): void {
     this.refuseRequests();
     this.#cancelTick();
+    this.slow.close();
     for (const endpoint of [...this.#endpoints, ...this.#retired]) endpoint.close();
+  }
+
+  #rankOf(endpoint: Endpoint, nowMs: number): number {
+    if (endpoint.isLearner) return Rank.Learner;
+    if (endpoint.isAvoided(nowMs)) return Rank.Avoided;
+    return this.slow.has(endpoint) ? Rank.Slow : Rank.Preferred;
   }
 
   #scheduleTick(): void {

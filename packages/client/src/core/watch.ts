@@ -68,6 +68,7 @@ const ENDED: Status = { code: StatusCode.Unavailable, message: "the member ended
 const FIRST_CREATE_LIMIT_MS = 5_000;
 const NOT_CREATED: Status = { code: StatusCode.Unavailable, message: "the member did not create the watch in time" };
 const BEHIND: Status = { code: StatusCode.Unavailable, message: "the member is behind the watch" };
+const SLOW: Status = { code: StatusCode.Unavailable, message: "the member is slow" };
 const LOWEST_KEY = new Uint8Array(1);
 const NEEDS = { isLocal: false, isAnonymous: false, timeoutMs: Number.POSITIVE_INFINITY } as const;
 
@@ -137,6 +138,7 @@ export class ResumingWatch implements WatchControl {
       const route = yield* this.#route();
       const status = yield* perform(race(this.#createLimit(), this.#stream(route)));
       if (this.#fatal !== undefined) throw this.#fatal;
+      if (status === SLOW) continue;
       if (status === BEHIND) yield* this.#checkRevision();
       if (status === NOT_CREATED) this.#deps.login.doubt();
       const failure = failureOf(status);
@@ -168,9 +170,14 @@ export class ResumingWatch implements WatchControl {
     return this.#slot.open(route, {
       method: WatchService.watch,
       request: { requestUnion: { kind: "createRequest", value } },
-      onMessage: (response) => this.#receive(response),
+      onMessage: (response) => this.#receive(response) ?? this.#leaveIfSlow(route, response),
       isMovable: true,
     });
+  }
+
+  /** Only right after events: the revision of an idle watch may have been compacted, and then it could not resume. */
+  #leaveIfSlow({ endpoint }: Route, { events, fragment }: WatchResponse): Status | undefined {
+    return events.length > 0 && !fragment && this.#deps.pool.hasQuickerThan(endpoint) ? SLOW : undefined;
   }
 
   /** Tells a member that lags from a cluster that went back. Whoever may watch a key may read it. */

@@ -31,6 +31,8 @@ export class ScriptedMembers {
   readonly received: Received[] = [];
   readonly core: ClientCore;
   nowMs = 0;
+  /** Called for each addition to `received`. It must not respond at once. */
+  onReceived: ((call: Received) => void) | undefined;
   readonly #timers = new Set<{ readonly atMs: number; readonly wake: () => void }>();
 
   constructor(conditions: Readonly<Record<string, Condition>>, options: Partial<CoreOptions> = {}) {
@@ -100,7 +102,10 @@ export class ScriptedMembers {
       };
       calls.push(call);
       if (call.method === "MemberList" && !headers.requiresLeader) this.#after(0, () => this.#answerProbe(call));
-      else this.received.push(call);
+      else {
+        this.received.push(call);
+        this.onReceived?.(call);
+      }
       return call;
     };
     const close = (): void => {
