@@ -49,6 +49,7 @@ function stateOf({ version, report }: ReportedMember): MemberState | undefined {
     quota: store.quota || undefined,
     memory: MEMORY_LEVELS.find((level) => level === store.memory),
     repair: report?.repair,
+    slowness: report?.slowness,
   };
 }
 

@@ -22,6 +22,8 @@ export type MemberState = {
   readonly memory: "ok" | "high" | "exhausted" | undefined;
   /** From Quorate only. `recent` counts the last 24 hours. During a repair the other fields are empty. */
   readonly repair?: { readonly isInProgress: boolean; readonly recent: number } | undefined;
+  /** From Quorate only, while the member is much slower than its peers. */
+  readonly slowness?: { readonly cause: string; readonly ownMs: number; readonly peersMs: number } | undefined;
 };
 
 export type ObservedCertificate = {
@@ -73,6 +75,7 @@ export type Problem = {
     | "MemberNotStarted"
     | "MemberCutOff"
     | "MemberLags"
+    | "MemberSlow"
     | "Learner"
     | "NoSpace"
     | "NearQuota"
@@ -110,6 +113,7 @@ export function diagnose(cluster: Observations): Problem[] {
     ...checkSpace(cluster),
     ...cluster.members.flatMap((member) => [
       ...checkMember(member, cluster),
+      ...checkSlowness(member),
       ...checkRepair(member),
       ...checkMemory(member),
     ]),
@@ -258,6 +262,25 @@ function checkSpace({ alarms = [], members }: Observations): Problem[] {
   const cause = usage || "a database reached its quota, or a disk was full";
   const summary = `The NOSPACE alarm blocks all writes except deletions: ${cause}`;
   return [{ code: "NoSpace", severity: "error", summary, advice: [...free, DISARM, more] }];
+}
+
+const CHECK_CPU = "Check its CPU limit, other load on its machine, and whether it is swapping";
+const SLOW_CAUSES: ReadonlyMap<string, readonly [what: string, advice: string]> = new Map([
+  ["disk", ["its disk takes", "Check its disk for errors, throttling and other load, or move it to a faster one"]],
+  ["event_loop", ["its event loop is delayed by", CHECK_CPU]],
+  ["apply", ["applying entries takes", `${CHECK_CPU}. Its log names slow requests`]],
+]);
+
+function checkSlowness(member: ObservedMember): Problem[] {
+  const { slowness, isLeader } = member.state ?? {};
+  if (slowness === undefined) return [];
+  const { cause, ownMs, peersMs } = slowness;
+  // A later release may have further causes.
+  const [what, text] = SLOW_CAUSES.get(cause) ?? [`${cause} takes`, "Check its disk and CPU"];
+  const times = `${Math.round(ownMs)} ms, against ${Math.round(peersMs)} ms at its peers`;
+  const summary = `${labelOf(member)} is slow: ${what} ${times}`;
+  const move = { text: "It is the leader, so it can delay all requests. If it stays the leader, move the leadership" };
+  return [{ code: "MemberSlow", severity: "warning", summary, advice: [{ text }, ...(isLeader ? [move] : [])] }];
 }
 
 function checkRepair(member: ObservedMember): Problem[] {

@@ -55,6 +55,8 @@ export class MemberReporter {
       load: loadOf(this.#deps.metrics),
       certificates: this.#deps.certificates(),
       repair: { ...repairs, total: totals.damage + totals.divergence },
+      slowness: undefined,
+      leaderPriority: 0,
     };
   }
 

@@ -564,6 +564,10 @@ export type MemberReport = {
   load: LoadReport | undefined;
   certificates: CertificateReport[];
   repair: RepairReport | undefined;
+  /** Only while the member is much slower than its peers. */
+  slowness: SlownessReport | undefined;
+  /** Its --leader-priority; 0 by default. */
+  leaderPriority: number;
 };
 
 /** A MemberReport with defaults for what `init` leaves out. */
@@ -576,6 +580,8 @@ export function newMemberReport(init: Partial<MemberReport> = {}): MemberReport 
     load: init.load,
     certificates: init.certificates ?? [],
     repair: init.repair,
+    slowness: init.slowness,
+    leaderPriority: init.leaderPriority ?? 0,
   };
 }
 
@@ -604,6 +610,11 @@ export function sizeMemberReport(x: MemberReport): number {
     const length = sizeRepairReport(x.repair);
     size += 1 + sizeNumber(length) + length;
   }
+  if (x.slowness !== undefined) {
+    const length = sizeSlownessReport(x.slowness);
+    size += 1 + sizeNumber(length) + length;
+  }
+  if (x.leaderPriority !== 0) size += 1 + sizeInt(x.leaderPriority);
   return size;
 }
 
@@ -642,6 +653,15 @@ export function writeMemberReport(w: Writer, x: MemberReport): void {
     w.number(sizeRepairReport(x.repair));
     writeRepairReport(w, x.repair);
   }
+  if (x.slowness !== undefined) {
+    w.number(66);
+    w.number(sizeSlownessReport(x.slowness));
+    writeSlownessReport(w, x.slowness);
+  }
+  if (x.leaderPriority !== 0) {
+    w.number(72);
+    w.int(x.leaderPriority);
+  }
 }
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
@@ -653,6 +673,8 @@ export function readMemberReport(r: Reader): MemberReport {
   let load: LoadReport | undefined;
   const certificates: CertificateReport[] = [];
   let repair: RepairReport | undefined;
+  let slowness: SlownessReport | undefined;
+  let leaderPriority = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -691,8 +713,17 @@ export function readMemberReport(r: Reader): MemberReport {
         r.leave(outer);
         break;
       }
+      case 66: {
+        const outer = r.enter();
+        slowness = readSlownessReport(r);
+        r.leave(outer);
+        break;
+      }
+      case 72:
+        leaderPriority = r.int();
+        break;
       default:
-        r.skip(tag, 7);
+        r.skip(tag, 9);
     }
   }
   return {
@@ -703,6 +734,8 @@ export function readMemberReport(r: Reader): MemberReport {
     load,
     certificates,
     repair,
+    slowness,
+    leaderPriority,
   };
 }
 
@@ -716,6 +749,87 @@ export function encodeMemberReport(x: MemberReport): Uint8Array {
 /** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
 export function decodeMemberReport(bytes: Uint8Array): MemberReport {
   return readMemberReport(new Reader(bytes));
+}
+
+export type SlownessReport = {
+  /** "disk", "event_loop" or "apply". */
+  cause: string;
+  /** The delay from this cause, at the member and at its peers. */
+  ownMs: number;
+  peersMs: number;
+};
+
+/** A SlownessReport with defaults for what `init` leaves out. */
+export function newSlownessReport(init: Partial<SlownessReport> = {}): SlownessReport {
+  return {
+    cause: init.cause ?? "",
+    ownMs: init.ownMs ?? 0,
+    peersMs: init.peersMs ?? 0,
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeSlownessReport(x: SlownessReport): number {
+  let size = 0;
+  if (x.cause !== "") size += 1 + sizeString(x.cause);
+  if (x.ownMs !== 0) size += 1 + sizeInt(x.ownMs);
+  if (x.peersMs !== 0) size += 1 + sizeInt(x.peersMs);
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeSlownessReport` bytes. */
+export function writeSlownessReport(w: Writer, x: SlownessReport): void {
+  if (x.cause !== "") {
+    w.number(10);
+    w.string(x.cause);
+  }
+  if (x.ownMs !== 0) {
+    w.number(16);
+    w.int(x.ownMs);
+  }
+  if (x.peersMs !== 0) {
+    w.number(24);
+    w.int(x.peersMs);
+  }
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readSlownessReport(r: Reader): SlownessReport {
+  let cause = "";
+  let ownMs = 0;
+  let peersMs = 0;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10:
+        cause = r.string();
+        break;
+      case 16:
+        ownMs = r.int();
+        break;
+      case 24:
+        peersMs = r.int();
+        break;
+      default:
+        r.skip(tag, 3);
+    }
+  }
+  return {
+    cause,
+    ownMs,
+    peersMs,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeSlownessReport(x: SlownessReport): Uint8Array {
+  const bytes = new Uint8Array(sizeSlownessReport(x));
+  writeSlownessReport(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeSlownessReport(bytes: Uint8Array): SlownessReport {
+  return readSlownessReport(new Reader(bytes));
 }
 
 /** Of this member's data, by the member itself. */
