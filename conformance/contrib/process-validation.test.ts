@@ -84,7 +84,10 @@ describe("conformance/contrib/validation", () => {
       assert.ok(tests.includes(`alertname: ${alert}\n`), `${alert} has no test`);
       const named = expr.match(/quorate_\w+(\{.*?\})?/g) ?? [];
       assert.ok(named.length > 0, alert);
-      for (const series of named) assert.ok(metrics.includes(`\n${series} `), `${alert}: there is no ${series}`);
+      // A name alone selects a whole family, which may have labels, or no sample yet.
+      const exists = (series: string): boolean =>
+        [`\n${series} `, `# TYPE ${series} `].some((s) => metrics.includes(s));
+      for (const series of named) assert.ok(exists(series), `${alert}: there is no ${series}`);
     }
   });
 });
