@@ -56,6 +56,24 @@ tests:
           - exp_labels: { severity: warning, quantile: "0.99" }
             exp_annotations:
               summary: Work waits over 100 ms for the event loop, which can cause elections. The member needs more CPU.
+  # m1 recovers for a moment, and m3 is slow for only a moment.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_server_slow{instance="m1",cause="disk"}', values: 0x9 1x2 0 1x20 }
+      - { series: 'quorate_server_slow{instance="m1",cause="apply"}', values: 0x30 }
+      - { series: 'quorate_server_slow{instance="m2",cause="event_loop"}', values: 0x9 1x20 }
+      - { series: 'quorate_server_slow{instance="m3",cause="disk"}', values: 0x11 1 1 0x20 }
+    alert_rule_test:
+      - { alertname: QuorateMemberSlow, eval_time: 13m }
+      - alertname: QuorateMemberSlow
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: m1, cause: disk }
+            exp_annotations:
+              summary: "m1 is much slower than its peers. Cause: disk. Check its disk."
+          - exp_labels: { severity: warning, instance: m2, cause: event_loop }
+            exp_annotations:
+              summary: "m2 is much slower than its peers. Cause: event_loop. Check its CPU and memory."
   - interval: 1m
     input_series:
       - { series: 'quorate_auto_defrag_total{result="failure"}', values: 0x9 1x20 }
@@ -158,6 +176,13 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: Changes were compacted before they were saved, or were too large to send, so some revisions cannot be restored.
+  # A backup in a bucket is up to 10 s old, and older during a short outage of the service.
+  - interval: 1m
+    input_series:
+      - { series: "quorate_backup_age_seconds", values: 10x9 70 130 10x20 }
+    alert_rule_test:
+      - { alertname: QuorateBackupBehind, eval_time: 9m }
+      - { alertname: QuorateBackupBehind, eval_time: 16m }
   # A process that keeps exiting.
   - interval: 1m
     input_series:
@@ -257,3 +282,37 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: Files of the backup are missing or damaged. `quorate backup verify` names them.
+  - interval: 1m
+    input_series:
+      - { series: "quorate_backup_verify_success", values: _x5 1x4 0x9 1x5 }
+    alert_rule_test:
+      - { alertname: QuorateBackupVerifyFailed, eval_time: 9m }
+      - { alertname: QuorateBackupVerifyFailed, eval_time: 20m }
+      - alertname: QuorateBackupVerifyFailed
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: The last scheduled test restore of the backup failed. Its log says why, and `quorate backup verify` repeats the test.
+  # Job a passes no further test. Jobs b and c are restarted, and only c passes one. Job d does not verify.
+  # The first timestamps are two days old after ten minutes.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_backup_last_verified_timestamp_seconds{job="a",instance="1"}', values: -172200x50 }
+      - { series: 'quorate_backup_last_verified_timestamp_seconds{job="b",instance="2"}', values: -172200x9 stale }
+      - { series: 'quorate_backup_age_seconds{job="b",instance="3"}', values: _x10 1x40 }
+      - { series: 'quorate_backup_last_verified_timestamp_seconds{job="c",instance="4"}', values: -172200x9 stale }
+      - { series: 'quorate_backup_last_verified_timestamp_seconds{job="c",instance="5"}', values: _x20 1200x30 }
+      - { series: 'quorate_backup_age_seconds{job="c",instance="5"}', values: _x10 1x40 }
+      - { series: 'quorate_backup_age_seconds{job="d",instance="6"}', values: 1x50 }
+    alert_rule_test:
+      - { alertname: QuorateBackupVerifyOverdue, eval_time: 40m }
+      - alertname: QuorateBackupVerifyOverdue
+        eval_time: 42m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a, instance: "1" }
+            exp_annotations:
+              summary: No test restore of the backup has passed for two days.
+          - exp_labels: { severity: warning, job: b }
+            exp_annotations:
+              summary: No test restore of the backup has passed for two days.

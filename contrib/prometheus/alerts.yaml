@@ -33,6 +33,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Work waits over 100 ms for the event loop, which can cause elections. The member needs more CPU.
+      - alert: QuorateMemberSlow
+        # For most of five minutes, so that a short recovery does not restart the wait.
+        expr: avg_over_time(quorate_server_slow[5m]) > 0.5
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $labels.instance }} is much slower than its peers. Cause: {{ $labels.cause }}.
+            Check its {{ if eq $labels.cause "disk" }}disk{{ else }}CPU and memory{{ end }}.
       - alert: QuorateDefragFailed
         expr: increase(quorate_auto_defrag_total{result="failure"}[2h]) > 0
         labels: { severity: warning }
@@ -117,3 +126,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Files of the backup are missing or damaged. `quorate backup verify` names them.
+      - alert: QuorateBackupVerifyFailed
+        expr: last_over_time(quorate_backup_verify_success[15m]) == 0
+        labels: { severity: critical }
+        annotations:
+          summary: The last scheduled test restore of the backup failed. Its log says why, and `quorate backup verify` repeats the test.
+      - alert: QuorateBackupVerifyOverdue
+        # Two default intervals; raise both limits for a longer one. The second part is for a process that has been
+        # restarted, and has no timestamp until a test passes.
+        expr: >-
+          time() - quorate_backup_last_verified_timestamp_seconds > 2 * 86400
+          or (
+            time() - max by (job) (last_over_time(quorate_backup_last_verified_timestamp_seconds[7d])) > 2 * 86400
+            unless on (job) quorate_backup_last_verified_timestamp_seconds
+          ) and on (job) quorate_backup_age_seconds
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: No test restore of the backup has passed for two days.
