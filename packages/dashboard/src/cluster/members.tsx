@@ -29,10 +29,12 @@ export function Members({ report, cluster, actionsOf }: MembersProps) {
     },
   });
   const status = (member: ReportedMember) => {
-    const repair = member.report?.repair;
+    const { repair, slowness, leaderPriority = 0 } = member.report ?? {};
     return (
       <span class="row cluster-badges">
         <Role member={member} isLeader={member === leaderOf(report)} />
+        {slowness !== undefined && <Badge tone="warn">Slow</Badge>}
+        {leaderPriority > 0 && <Badge>Priority {formatCount(leaderPriority)}</Badge>}
         {repair !== undefined && repair.recent > 0 && <Badge tone="warn">{plural(repair.recent, "repair")}</Badge>}
       </span>
     );
