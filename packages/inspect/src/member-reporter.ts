@@ -47,6 +47,7 @@ export class MemberReporter {
     const server = this.#server;
     const nowMs = server.now();
     const { totals, ...repairs } = server.repairs;
+    const { slowness, priority } = server.leadership.policy;
     return {
       version: server.version,
       uptimeMs: Math.round(nowMs - this.#startedMs),
@@ -55,8 +56,8 @@ export class MemberReporter {
       load: loadOf(this.#deps.metrics),
       certificates: this.#deps.certificates(),
       repair: { ...repairs, total: totals.damage + totals.divergence },
-      slowness: undefined,
-      leaderPriority: 0,
+      slowness: slowness && { ...slowness, ownMs: Math.round(slowness.ownMs), peersMs: Math.round(slowness.peersMs) },
+      leaderPriority: priority,
     };
   }
 

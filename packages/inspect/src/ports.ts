@@ -1,12 +1,13 @@
 /** What an inspector needs of its member, and of the connections to the other members. */
 import type { EtcdServer, PeerResponse } from "@quorate/api";
-import type { Controller, PeerGet, RepairStatus } from "@quorate/control";
+import type { Controller, LeaderPolicy, PeerGet, RepairStatus } from "@quorate/control";
 import type { Waiter } from "@quorate/host";
 import type { Member } from "@quorate/member";
 
 export type InspectedMember = EtcdServer & {
   readonly raft: Member<Waiter>;
   readonly controller: Pick<Controller, "status">;
+  readonly leadership: { readonly policy: Pick<LeaderPolicy, "slowness" | "priority"> };
   readonly repairs: RepairStatus;
 };
 

@@ -3,7 +3,9 @@ import { createHash } from "node:crypto";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { it } from "node:test";
+import { starve } from "@quorate/harness";
 import { AlarmAction, AlarmType, MaintenanceService } from "@quorate/proto";
+import { skipWithoutLinux } from "@quorate/testkit";
 import type { Locator, Page } from "playwright-core";
 import { describeInBrowser, logIn, STEADY_LEADER } from "../testing/node-browser-lab.ts";
 
@@ -99,6 +101,24 @@ describeInBrowser("dashboard/cluster/process-cluster", { flags: ["--auto-defrag=
     assert.deepEqual(await lab.db.maintenance.alarms(), []);
   });
 
+  it("names a starved member and the cause, until it recovers", { skip: skipWithoutLinux("SIGSTOP") }, async (t) => {
+    const [member] = await lab.cluster.followers();
+    const { name } = member!.place;
+    const page = await lab.open(t, "", { member: await lab.cluster.leader() });
+    const badge = rowOf(page, name).getByText("Slow", { exact: true });
+    const recover = starve(member!.process.child);
+    try {
+      await badge.waitFor();
+      await page.getByText(new RegExp(`^${name} is slow: its event loop is delayed by [1-9]\\d+ ms`)).waitFor();
+      await page.getByText("Check its CPU limit").first().waitFor();
+      await lab.check(page, "cluster-slow");
+    } finally {
+      recover();
+    }
+    await rowOf(page, name).getByText("Follower", { exact: true }).waitFor();
+    await badge.waitFor({ state: "detached" });
+  });
+
   it("shows a repair while it lasts, and afterwards", async (t) => {
     const [member] = await lab.cluster.followers();
     const page = await lab.open(t, "", { member: await lab.cluster.leader() });
@@ -138,9 +158,10 @@ describeInBrowser("dashboard/cluster/process-cluster", { flags: ["--auto-defrag=
     await statusIs(own, "Unknown");
     await lab.check(own, "cluster-stale");
 
-    await lab.restart(leader, [`--name=${MARKUP}`]);
+    await lab.restart(leader, [`--name=${MARKUP}`, "--leader-priority=7"]);
     await rowOf(own, SHOWN).waitFor();
-    await rowOf(page, SHOWN).waitFor();
+    await rowOf(page, SHOWN).getByText("Priority 7").waitFor();
+    assert.equal(await page.getByText("Priority").count(), 1);
     await leader.kill();
     await page.getByRole("alert").getByText(`${SHOWN} cannot be reached`).waitFor();
     await lab.check(page, "cluster-degraded");
