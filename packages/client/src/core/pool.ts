@@ -84,8 +84,8 @@ export class EndpointPool<C extends Channel = Channel> {
   }
 
   /**
-   * The next ready voter. The last resorts are a slow one, then one that recently failed a request, then a learner if it
-   * is accepted. `accepts` can rule out connections.
+   * The next ready voter. The last resorts are a slow one, then one that recently failed a request, then a learner if
+   * it is accepted. `accepts` can rule out connections.
    */
   pick(acceptsLearner: boolean, accepts?: (channel: C) => boolean): Picked<C> | undefined {
     if (this.history.isDisputed) return undefined;

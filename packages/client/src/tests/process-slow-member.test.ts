@@ -11,9 +11,12 @@ const CALLS = 12;
 describe("client/slow-member", () => {
   it("leaves a starved member, and returns when it has recovered", { skip: skipWithoutLinux("SIGSTOP") }, async (t) => {
     const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, flags: ["--election-timeout=3000"] });
+    // The client disconnects from a member that does not know the history ID yet, and a starved one reconnects slowly.
+    await Promise.all(cluster.members.map((one) => one.logged("this member holds history")));
     const member = (await cluster.followers())[0]!;
     const id = (await member.ready()).header!.memberId;
-    const db = await connect({ endpoints: cluster.members.map(endpointOf), timeoutMs: PATIENT_MS });
+    const endpoints = cluster.members.map(endpointOf);
+    const db = await connect({ endpoints, timeoutMs: PATIENT_MS, connectTimeoutMs: PATIENT_MS });
     t.after(() => db.close({ force: true }));
     await until(() => db.endpoints.every(({ state }) => state === "ready"), "three ready endpoints");
     // Members take turns, so each has one.
