@@ -96,6 +96,7 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
       etcdCopy: values.text("etcd-copy") === "continuous" ? "continuous" : "stop",
       enablePprof: values.isOn("enable-pprof") || log.value.level === "debug",
       forceNewCluster: values.isOn("force-new-cluster"),
+      forceNewClusterIgnoresQuorum: values.isOn("force-new-cluster-ignore-quorum"),
       hasGivenPeerUrls: values.isGiven("initial-advertise-peer-urls"),
       advertiseVersion: values.isGiven("advertise-version") ? values.text("advertise-version") : undefined,
     },
@@ -150,6 +151,7 @@ function limits(values: FlagValues) {
     autoDefrag: values.isOn("auto-defrag"),
     autoLeaderTransfer: values.isOn("auto-leader-transfer"),
     leaderPriority: values.number("leader-priority"),
+    autoDisarmNospace: values.isOn("auto-disarm-nospace"),
     memoryLimitBytes: values.number("memory-limit-bytes"),
     maxLearners: values.number("max-learners"),
   } satisfies Partial<Config>;

@@ -117,6 +117,8 @@ export type Config = {
   readonly autoLeaderTransfer?: boolean;
   /** Absent: 0. */
   readonly leaderPriority?: number;
+  /** On unless false. */
+  readonly autoDisarmNospace?: boolean;
   /** Absent: "all". */
   readonly autoRepair?: RepairMode;
   /** When `member/snap/db` is written. Absent: "stop". */
@@ -125,6 +127,7 @@ export type Config = {
   readonly memoryLimitBytes?: number;
   readonly maxLearners: number;
   readonly forceNewCluster: boolean;
+  readonly forceNewClusterIgnoresQuorum?: boolean;
   /** `initialAdvertisePeerUrls` were set explicitly. */
   readonly hasGivenPeerUrls?: boolean;
   /** The etcd version (N.N.N) that this member reports. Undefined: the cluster version. */

@@ -166,7 +166,7 @@ const FEATURES: readonly FlagRow[] = [
 ];
 
 const UNSAFE: readonly FlagRow[] = [
-  ["force-new-cluster", "bool", "false", "Restart as a new cluster with only this member."],
+  ["force-new-cluster", "bool", "false", "Restart as a new cluster with only this member, if the quorum is lost."],
   ["unsafe-no-fsync", "bool", "false", "Do not sync the disk.", { noEffect: ALWAYS_SYNCED }],
 ];
 
@@ -179,6 +179,7 @@ const QUORATE: readonly FlagRow[] = [
     "true",
     "Give up leadership when much slower than the peers, or to a preferred member.",
   ],
+  ["auto-disarm-nospace", "bool", "true", "Disarm the NOSPACE alarm once every member is well below its quota."],
   ["auto-repair", "bool", "true", "Replace a damaged or diverged backend with the state of a healthy member."],
   [
     "dashboard",
@@ -195,6 +196,12 @@ const QUORATE: readonly FlagRow[] = [
     { choices: ["stop", "continuous"] },
   ],
   ["leader-priority", "uint", "0", "The healthy member with the highest priority becomes the leader."],
+  [
+    "force-new-cluster-ignore-quorum",
+    "bool",
+    "false",
+    "Let --force-new-cluster proceed although the old cluster may have a quorum, as for a copy of a data directory.",
+  ],
   [
     "memory-limit-bytes",
     "int",
