@@ -28,6 +28,8 @@ export type TracingConfig = {
 /** The cluster that a member without data joins. */
 export type JoinConfig = RemoteCluster & {
   readonly replaces: boolean;
+  /** The learner of another join is removed once it has been dead for this long. */
+  readonly learnerTimeoutMs: number;
   /** Whether it bootstraps `initialCluster` instead, if none of those members has data. */
   readonly mayBootstrap: boolean;
 };

@@ -84,6 +84,7 @@ const CLUSTERING: readonly FlagRow[] = [
 const JOIN: readonly FlagRow[] = [
   ["join", "strings", "", "Client endpoints of the cluster to join, if this member has no data."],
   ["replace", "bool", "false", "With --join, first remove the dead member of the same name."],
+  ["join-learner-timeout", "duration", "2m0s", "With --join, remove the learner of a join that is dead for this long."],
   ["join-user", "string", "", "User with the root role, for --join."],
   ["join-password", "string", "", "Password of --join-user. Prefer ETCD_JOIN_PASSWORD, which ps does not show."],
   ["join-cacert", "string", "", "CA of the endpoints of --join."],

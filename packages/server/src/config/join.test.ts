@@ -48,6 +48,7 @@ describe("server/config/join", () => {
 
   for (const [line, message] of [
     ["--replace", /--replace needs --join/],
+    ["--join=a:1 --join-learner-timeout=1s", /must be at least 5s/],
     ["--join=a", /--join: /],
     ["--join=a:1 --join-cert=c", /--join-cert and --join-key must both be present/],
     ["--join=a:1 --join-password=p", /needs --join-user/],

@@ -4,6 +4,8 @@ import type { Config } from "./config.ts";
 import { accessOf } from "./remote-cluster.ts";
 
 const TIMEOUTS = { dialTimeoutMs: 2_000, requestTimeoutMs: 10_000, keepaliveTimeMs: 10_000, keepaliveTimeoutMs: 6_000 };
+/** Several renewals of a learner's lease. */
+const MIN_LEARNER_TIMEOUT_MS = 5_000;
 
 type Cluster = Pick<Config, "initialCluster" | "initialClusterState" | "discovery">;
 
@@ -16,7 +18,10 @@ export function joinOf(values: FlagValues, name: string, cluster: Cluster): Pars
   if ("problem" in access) return access;
   const { initialCluster, initialClusterState } = cluster;
   if (access.value.password !== "" && access.value.user === "") return { problem: "--join-password needs --join-user" };
+  const learnerTimeoutMs = values.number("join-learner-timeout");
+  if (learnerTimeoutMs < MIN_LEARNER_TIMEOUT_MS) return { problem: "--join-learner-timeout must be at least 5s" };
   // A member that is listed alone has nobody to confirm that the cluster is new.
   const mayBootstrap = initialClusterState === "new" && initialCluster.has(name) && initialCluster.size > 1;
-  return { value: { join: { ...access.value, ...TIMEOUTS, skipsVerification: false, replaces, mayBootstrap } } };
+  const own = { skipsVerification: false, replaces, learnerTimeoutMs, mayBootstrap };
+  return { value: { join: { ...access.value, ...TIMEOUTS, ...own } } };
 }
