@@ -35,6 +35,11 @@ export function peerUrlsInLog({ hardState, snapshot, entries }: StoredLog, own: 
   const memberships = [committed, entries].map((some) => membershipAfter(snapshot?.metadata.confState, some));
   const ids = new Set(memberships.flatMap(({ voters, learners }) => [...voters, ...learners]));
   if (ids.delete(own) && ids.size === 0) return undefined;
+  return [...urlsInLog({ snapshot, entries })].flatMap(([id, peerUrls]) => (ids.has(id) ? [peerUrls] : []));
+}
+
+/** The latest peer URLs of every member that the log mentions, removed or not. */
+export function urlsInLog({ snapshot, entries }: Pick<StoredLog, "snapshot" | "entries">): Map<bigint, string[]> {
   const urls = urlsInSnapshot(snapshot);
   for (const entry of entries) {
     const found = confChangeOfEntry(entry);
@@ -44,7 +49,7 @@ export function peerUrlsInLog({ hardState, snapshot, entries }: StoredLog, own: 
     const given = textsOf(fieldsOf(context && decodeUtf8(context))["peerURLs"]);
     if (given.length > 0) urls.set(nodeId, given);
   }
-  return [...urls].flatMap(([id, peerUrls]) => (ids.has(id) ? [peerUrls] : []));
+  return urls;
 }
 
 /** The data of a snapshot is a tree in the format of etcd's v2 store. */
