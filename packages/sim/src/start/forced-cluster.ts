@@ -1,14 +1,22 @@
 /**
  * The fault `forceNewCluster`: a copy of one member's disk is started with control's --force-new-cluster, in a cluster
  * and on a timeline of its own, so the run continues undisturbed. Checks that the survivor leads alone, has the effects
- * of its whole log, and can be joined by a new member that ends with the same data.
+ * of its whole log, and can be joined by a new member that ends with the same data. The copy ignores the quorum; without
+ * that, it must be refused if a quorum responds, and must not be refused if nobody does.
  */
-import { messageOf, silentLogger } from "@quorate/base";
-import { forcedHistory, forceNewCluster, membershipAfter } from "@quorate/control";
+import { EMPTY_BYTES, idToHex, messageOf, silentLogger } from "@quorate/base";
+import {
+  checkForcedStart,
+  forcedHistory,
+  forceNewCluster,
+  membershipAfter,
+  type PeerGet,
+  UNMARKED,
+} from "@quorate/control";
 import { encodeContext, newMember } from "@quorate/machine";
 import { confStateOf, type FoundLog, hardStateOf, lastIndexOf } from "@quorate/member";
 import { ConfChangeType, newConfChange } from "@quorate/proto";
-import { encodeBatch, MemberStorage } from "@quorate/storage";
+import { encodeBatch, MemberStorage, type Restored } from "@quorate/storage";
 import { checkConvergence, type MemberDump } from "../check/convergence-check.ts";
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import { openState } from "../member/open-state.ts";
@@ -16,6 +24,7 @@ import type { DiskCopy, SimMember } from "../member/sim-member.ts";
 import type { Cluster } from "../run/cluster.ts";
 import { liveDump, rebuiltDump } from "../run/rebuild.ts";
 import { branchOf, isSettled, MAX_WAIT_MS, runUntil } from "./branch.ts";
+import { responder } from "./checks.ts";
 
 const FORCED_ID = 0xf04cedn;
 const NEW_URL = "http://survivor:2380";
@@ -25,7 +34,7 @@ const JOINER = newMember({ id: 0x10a1n, peerUrls: ["http://joiner:2380"] });
 export function tryForcedCluster(cluster: Cluster, member: SimMember | undefined): boolean {
   if (member?.isUp !== true || cluster.atlas.isDamaged(member.id) || !member.disk.hasPower) return false;
   const copy = member.copyOfDisk();
-  const lastIndex = forceOnDisk(member, copy);
+  const lastIndex = forceOnDisk(cluster, member, copy);
   if (lastIndex === undefined) return false;
   cluster.tell(member, "member", `a copy of its directory, with entries up to ${lastIndex}, forces a new cluster`);
   const forced = branchOf(
@@ -43,7 +52,8 @@ export function tryForcedCluster(cluster: Cluster, member: SimMember | undefined
 }
 
 /** Rewrites the log as a server does. Returns the last index before that, or undefined if the copy is of no use. */
-function forceOnDisk({ id, options }: SimMember, { disk, backend }: DiskCopy): number | undefined {
+function forceOnDisk(cluster: Cluster, member: SimMember, { disk, backend }: DiskCopy): number | undefined {
+  const { id, options } = member;
   const storage = new MemberStorage(disk.files, {
     dir: disk.dir,
     metadata: new Uint8Array(0),
@@ -64,6 +74,7 @@ function forceOnDisk({ id, options }: SimMember, { disk, backend }: DiskCopy): n
     entries.filter(({ index }) => index > appliedIndex),
   );
   if (!state.machine.parts.cluster.members.has(id) || !(voters.has(id) || learners.has(id))) return undefined;
+  checkGuard(cluster, member, storage.restored, voters);
   const hardState = hardStateOf(log, state);
   const forced = forceNewCluster({
     id,
@@ -78,6 +89,35 @@ function forceOnDisk({ id, options }: SimMember, { disk, backend }: DiskCopy): n
   storage.sync();
   storage.close();
   return lastIndexOf(log);
+}
+
+/** @param knownVoters According to the copy. */
+function checkGuard(cluster: Cluster, member: SimMember, log: Restored, knownVoters: ReadonlySet<bigint>): void {
+  const { roster, configuration } = cluster;
+  const peers = cluster.current.flatMap(({ id }) => {
+    const running = responder(cluster, member, id);
+    const listed = running?.host.machine.parts.cluster.members.get(id);
+    return running === undefined || listed === undefined ? [] : { ...listed, running };
+  });
+  const headers = { "x-etcd-cluster-id": idToHex(roster.clusterId) };
+  const get: PeerGet = ({ url, path }, done) => {
+    const server = peers.find(({ peerUrls }) => peerUrls.includes(url))?.running.server;
+    if (server === undefined) return done(undefined);
+    server.servePeer({ method: "GET", path, contentType: "", body: EMPTY_BYTES }, (reply) =>
+      done({ ...reply, headers }),
+    );
+  };
+  const votersUp = [member, ...peers].filter(({ id }) => configuration.voters.has(id));
+  // The copy may be too old to find the quorum.
+  const isInformed = peers.some(
+    ({ id, running }) => knownVoters.has(id) && running.host.member.appliedIndex === configuration.index,
+  );
+  const label = { clusterId: roster.clusterId, memberId: member.id, history: UNMARKED };
+  checkForcedStart({ label, log, otherUrls: [], forcedIndex: undefined }, get, (refusal) => {
+    if (refusal !== undefined && peers.length === 0) broke(`nobody responds, but ${refusal.message}`);
+    const evictsQuorum = 2 * votersUp.length > configuration.voters.size && votersUp.some(({ id }) => id !== member.id);
+    if (refusal === undefined && isInformed && evictsQuorum) broke("it is not refused, although a quorum responds");
+  });
 }
 
 function checkAlone(forced: Cluster, survivor: SimMember, expected: MemberDump): void {

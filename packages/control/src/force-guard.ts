@@ -1,0 +1,120 @@
+/**
+ * Decides whether --force-new-cluster may proceed. It is for a lost quorum; anywhere else it evicts healthy members or
+ * splits the cluster. The check only reads: the member's log, and /members of its peers, which etcd serves too.
+ */
+import { idFromHex, idToHex, StartError } from "@quorate/base";
+import { type ClusterMember, newMember, parseMembers } from "@quorate/machine";
+import { decodeUtf8 } from "@quorate/proto";
+import { gather } from "./gather.ts";
+import { formatLabel, HISTORY_HEADER, type HistoryLabel } from "./history/label.ts";
+import { membershipAfter, votersInLog } from "./log-membership.ts";
+import type { PeerGet } from "./ports.ts";
+import { type StoredLog, urlsInLog } from "./repair/stored-log.ts";
+
+/** There are at most two rounds of requests, so unreachable peers delay the start by four seconds at most. */
+const CONNECT_MS = 1_000;
+const TIMEOUT_MS = 2_000;
+export const IGNORE_QUORUM_FLAG = "--force-new-cluster-ignore-quorum";
+const FOR_A_COPY = `If this is a copy of a data directory that must become a separate cluster, add ${IGNORE_QUORUM_FLAG}`;
+
+export type ForcedStart = {
+  readonly label: HistoryLabel;
+  readonly log: Pick<StoredLog, "snapshot" | "entries">;
+  /** Where to look for peers if the log lacks their URLs, as the snapshots of etcd 3.7 do. */
+  readonly otherUrls: readonly string[];
+  /** The last index of the log after the previous start, if that had the flag too. */
+  readonly forcedIndex: number | undefined;
+};
+
+type MemberList = readonly ClusterMember[];
+/** For each peer URL that was asked, the list of the member there, if it belongs to this cluster and history. */
+type Responses = ReadonlyMap<string, MemberList | undefined>;
+
+/** Calls back with the reason to exit, or with undefined if the member may continue alone. */
+export function checkForcedStart(
+  start: ForcedStart,
+  get: PeerGet,
+  done: (refusal: StartError | undefined) => void,
+): void {
+  const { label, log, otherUrls } = start;
+  const own = membersInLog(log);
+  const urlsOf = (list: MemberList): string[] =>
+    list.flatMap(({ id, peerUrls }) => (id === label.memberId ? [] : peerUrls));
+  const lacksUrls = own.some(({ id, peerUrls }) => id !== label.memberId && peerUrls.length === 0);
+  askNew(label, get, new Map(), [...urlsOf(own), ...(lacksUrls ? otherUrls : [])], (first) =>
+    // The cluster may have changed while this member was down.
+    askNew(label, get, first, listsIn(first).flatMap(urlsOf), (responses) => {
+      const quorums = [...listsIn(responses), own].map((list) => othersInQuorum(label.memberId, list, responses));
+      const others = quorums.find(({ length }) => length > 0);
+      if (others !== undefined) return done(quorumResponds(others));
+      done(hasGrownSinceForced(start) ? flagWasLeft() : undefined);
+    }),
+  );
+}
+
+function membersInLog(log: ForcedStart["log"]): MemberList {
+  const { voters, learners } = membershipAfter(log.snapshot?.metadata.confState, log.entries);
+  const urls = urlsInLog(log);
+  return [...voters, ...learners].map((id) =>
+    newMember({ id, peerUrls: urls.get(id) ?? [], isLearner: learners.has(id) }),
+  );
+}
+
+/** Asks those of `urls` that were not asked before, all at once. A member of another history responds with 412. */
+function askNew(
+  label: HistoryLabel,
+  get: PeerGet,
+  before: Responses,
+  urls: readonly string[],
+  done: (all: Responses) => void,
+): void {
+  const headers = { [HISTORY_HEADER]: formatLabel(label) };
+  gather<string, readonly [string, MemberList | undefined]>(
+    [...new Set(urls)].filter((url) => !before.has(url)),
+    (url, replied) =>
+      get({ url, path: "/members", headers, connectMs: CONNECT_MS, timeoutMs: TIMEOUT_MS }, (response) => {
+        const isOurs =
+          response?.status === 200 && idFromHex(String(response.headers["x-etcd-cluster-id"])) === label.clusterId;
+        replied([url, isOurs ? parseMembers(decodeUtf8(response.body) ?? "") : undefined]);
+      }),
+    (replies) => done(new Map([...before, ...replies])),
+  );
+}
+
+function listsIn(responses: Responses): MemberList[] {
+  return [...responses.values()].filter((list) => list !== undefined);
+}
+
+/** Returns the other members that respond, if they and this one include a majority of the voters; otherwise none. */
+function othersInQuorum(ownId: bigint, list: MemberList, responses: Responses): MemberList {
+  const up = list.filter(({ id, peerUrls }) => id === ownId || peerUrls.some((url) => responses.get(url)));
+  const voters = (members: MemberList): number => members.filter(({ isLearner }) => !isLearner).length;
+  return 2 * voters(up) > voters(list) ? up.filter(({ id }) => id !== ownId) : [];
+}
+
+/** Covers a reboot of all machines, in which nobody responds yet. */
+function hasGrownSinceForced({ label, log, forcedIndex }: ForcedStart): boolean {
+  if (forcedIndex === undefined) return false;
+  // The log also has additions that were rejected, and so never removed.
+  const before = forcedIndex < (log.snapshot?.metadata.index ?? 0) ? undefined : votersInLog(log, forcedIndex);
+  return [...votersInLog(log, Number.POSITIVE_INFINITY)].some((id) => id !== label.memberId && !before?.has(id));
+}
+
+function quorumResponds(others: MemberList): StartError {
+  const names = others.map(({ id, name, peerUrls }) => `${name || "member"} (${idToHex(id)} at ${peerUrls.join(",")})`);
+  return new StartError(
+    "BadCluster",
+    "--force-new-cluster is refused: a quorum of the cluster, counting this member, responds: " +
+      `${names.join(", ")}. To run with them, remove the flag, also from unit and configuration files. ` +
+      `To give them up, stop them first. ${FOR_A_COPY}`,
+  );
+}
+
+function flagWasLeft(): StartError {
+  return new StartError(
+    "BadCluster",
+    "--force-new-cluster is refused: it has been set at every start since it last took effect, and would evict " +
+      "the members that were added since. Remove the flag, also from unit and configuration files. " +
+      `If the quorum is lost again, or this is a copy of a data directory, add ${IGNORE_QUORUM_FLAG} for one start`,
+  );
+}
