@@ -1,5 +1,6 @@
 /**
  * Carries out --join for a member without data: removes its predecessor, adds it as a learner, and later promotes it.
+ * On the way it removes the learners of joins that were abandoned.
  * It waits while the cluster is unreachable or refuses a change for now, and fails only if waiting cannot help.
  */
 import { type Cancel, idToHex, StartError } from "@quorate/base";
@@ -7,6 +8,7 @@ import { type ClusterMember, newMember } from "@quorate/machine";
 import { ClusterService, type Member, type MemberListResponse } from "@quorate/proto";
 import { gather } from "../gather.ts";
 import { claimVersion, runningClusterVersion, type VersionResponse } from "../version-claim.ts";
+import { askIdleMs, grantLearnerLease, holdLearnerLease, revokeLearnerLease } from "./learner-lease.ts";
 import { type Joiner, type JoinStep, nextStep } from "./next-step.ts";
 import { type CallError, isDenied, type JoinRuntime } from "./ports.ts";
 import { type Retry, retrier } from "./retry.ts";
@@ -53,6 +55,8 @@ class Join {
   readonly #retry: Retry;
   /** When each member was first probed. A predecessor that responds ends the join, so it has been silent since. */
   readonly #probedSinceMs = new Map<bigint, number>();
+  /** When each member last responded. A learner that was started without --join does not renew its lease. */
+  readonly #respondedMs = new Map<bigint, number>();
 
   constructor(options: JoinOptions, deps: JoinDeps, done: (to: Admission) => void, failed: (error: unknown) => void) {
     this.#options = options;
@@ -76,9 +80,24 @@ class Join {
       const responding = new Set(members.filter((_, i) => responses[i] !== undefined).map(({ id }) => id));
       for (const { id } of members) if (!this.#probedSinceMs.has(id)) this.#probedSinceMs.set(id, now());
       const silentMs = (id: bigint): number => now() - (this.#probedSinceMs.get(id) ?? now());
-      const step = nextStep(this.#options, { members, responding, silentMs });
-      this.#take(step, runningClusterVersion(responses.filter((response) => response !== undefined)));
+      for (const id of responding) this.#respondedMs.set(id, now());
+      this.#askIdleTimes(members, (idleMs) => {
+        const step = nextStep(this.#options, { members, responding, silentMs, idleMs });
+        this.#take(step, runningClusterVersion(responses.filter((response) => response !== undefined)));
+      });
     });
+  }
+
+  #askIdleTimes(members: readonly ClusterMember[], done: (idleMs: ReadonlyMap<bigint, number>) => void): void {
+    const found = new Map<bigint, number>();
+    const ask = ({ id }: ClusterMember, asked: () => void): void =>
+      askIdleMs(id, this.#deps, (idleMs) => {
+        const silentMs = this.#deps.now() - (this.#respondedMs.get(id) ?? Number.NEGATIVE_INFINITY);
+        if (idleMs !== undefined) found.set(id, Math.min(idleMs, silentMs));
+        asked();
+      });
+    const learners = members.filter(({ isLearner }) => isLearner);
+    gather<ClusterMember, void>(learners, ask, () => done(found));
   }
 
   #take(step: JoinStep, clusterVersion: string | undefined): void {
@@ -92,16 +111,18 @@ class Join {
     } catch (error) {
       return this.#failed(error);
     }
-    if (step.kind === "remove") this.#remove(step.member);
+    if (step.kind === "remove") this.#remove(step);
     else this.#add(version);
   }
 
-  #remove({ id, peerUrls }: ClusterMember): void {
+  #remove({ member: { id, peerUrls, isLearner }, why }: Extract<JoinStep, { readonly kind: "remove" }>): void {
     const { call, logger } = this.#deps;
+    const who = why === "abandoned" ? "the learner of an abandoned join" : "the member that this one replaces";
     call(ClusterService.memberRemove, { ID: id }, ({ error }) => {
-      if (error !== undefined) return this.#callFailed("the old member is not removed yet", error);
-      logger.info("removed the member that this one replaces", { "member-id": idToHex(id), "peer-urls": peerUrls });
-      this.list();
+      if (error !== undefined) return this.#callFailed(`${who} is not removed yet`, error);
+      logger.info(`removed ${who}`, { "member-id": idToHex(id), "peer-urls": peerUrls });
+      if (isLearner) revokeLearnerLease(id, this.#deps, () => this.list());
+      else this.list();
     });
   }
 
@@ -111,8 +132,12 @@ class Join {
       if (result.error !== undefined) return this.#callFailed("this member is not added yet", result.error);
       const { header, member, members } = result.value;
       if (header === undefined || member === undefined) return this.#refuse("the response to MemberAdd has no ids");
-      logger.info("added this member as a learner", { "local-member-id": idToHex(member.ID) });
-      this.#done({ id: member.ID, clusterId: header.clusterId, members: members.map(fromWire), version });
+      grantLearnerLease(member.ID, this.#deps, (error) => {
+        // The join works without the lease, and tries again later.
+        if (error !== undefined) logger.warn("cannot mark this learner as joining yet", { error: error.message });
+        logger.info("added this member as a learner", { "local-member-id": idToHex(member.ID) });
+        this.#done({ id: member.ID, clusterId: header.clusterId, members: members.map(fromWire), version });
+      });
     });
   }
 
@@ -138,16 +163,19 @@ export type JoinedMember = {
 /** Promotes the learner once it has caught up, and calls back when it knows that it is a voter. */
 export function finishJoin(member: JoinedMember, deps: JoinRuntime, done: () => void): Cancel {
   const { memberId: id } = member;
+  const lease = holdLearnerLease(id, deps);
   let isCancelled = false;
+  const finish = (): void => {
+    if (isCancelled) return;
+    deps.logger.info("joined the cluster as a voter", { "local-member-id": idToHex(id) });
+    done();
+  };
   const attempt = (): void => {
     if (isCancelled) return;
     // It publishes through the log, so by then it has applied all entries from before its start.
     const own = member.raft.isPublished ? member.machine.parts.cluster.members.get(id) : undefined;
     if (own === undefined) return void deps.timers.after(CATCH_UP_POLL_MS, attempt);
-    if (!own.isLearner) {
-      deps.logger.info("joined the cluster as a voter", { "local-member-id": idToHex(id) });
-      return done();
-    }
+    if (!own.isLearner) return lease.release(finish);
     deps.call(ClusterService.memberPromote, { ID: id }, ({ error }) => {
       if (isCancelled) return;
       if (error === undefined) deps.timers.after(CATCH_UP_POLL_MS, attempt);
@@ -159,6 +187,7 @@ export function finishJoin(member: JoinedMember, deps: JoinRuntime, done: () => 
   attempt();
   return () => {
     isCancelled = true;
+    lease.cancel();
   };
 }
 

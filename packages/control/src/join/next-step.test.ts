@@ -13,11 +13,16 @@ const [A, B, C] = [member(1, "a"), member(2, "b"), member(3, "c")];
 const MOVED = member(3, "c", { peerUrls: ["http://old:2380"] });
 const UNSTARTED = member(3, "", { peerUrls: [OWN_URL] });
 
-type Given = { readonly replaces?: boolean; readonly up?: readonly number[]; readonly silentMs?: number };
+const LEARNER = member(4, "d", { isLearner: true });
 
-function step(members: readonly ClusterMember[], { replaces = true, up = [1, 2], silentMs = 0 }: Given = {}): string {
-  const view = { members, responding: new Set(up.map(BigInt)), silentMs: () => silentMs };
-  const next = nextStep({ name: "c", peerUrls: [OWN_URL], replaces }, view);
+/** `idleMs` is that of member 4, if a --join has added it. */
+type Given = { replaces?: boolean; up?: readonly number[]; silentMs?: number; idleMs?: number; maxLearners?: number };
+
+function step(members: readonly ClusterMember[], given: Given = {}): string {
+  const { replaces = true, up = [1, 2], silentMs = 0, maxLearners = 1 } = given;
+  const idleMs = new Map(given.idleMs === undefined ? [] : [[4n, given.idleMs]]);
+  const view = { members, responding: new Set(up.map(BigInt)), silentMs: () => silentMs, idleMs };
+  const next = nextStep({ name: "c", peerUrls: [OWN_URL], replaces, maxLearners, learnerTimeoutMs: 60_000 }, view);
   if (next.kind === "add") return "add";
   return next.kind === "remove" ? `remove ${next.member.id}` : `${next.kind}: ${next.reason}`;
 }
@@ -46,6 +51,23 @@ describe("control/join/next-step", () => {
     assert.equal(step([A, B, { ...UNSTARTED, isLearner: true }], { replaces: false }), "remove 3");
     assert.match(step([A, B, UNSTARTED], { replaces: false }), /^refuse: .* add --replace/);
     assert.equal(step([A, B, UNSTARTED]), "remove 3");
+  });
+
+  it("keeps the old member until there is room for a learner", () => {
+    assert.match(step([A, B, C, LEARNER], { silentMs: 1e9 }), /^wait: too many .* member 4 .* promote or remove it/);
+    assert.match(step([A, B, C], { maxLearners: 0 }), /^wait: too many learner members for --max-learners=0/);
+    assert.equal(step([A, B, C, LEARNER], { maxLearners: 2 }), "remove 3");
+  });
+
+  it("first removes the learner of a join that has been dead for long, and no other", () => {
+    const dead = { silentMs: 5_000, idleMs: 60_000 };
+    assert.equal(step([A, B, C, LEARNER], dead), "remove 4");
+    assert.equal(step([A, B, { ...LEARNER, name: "c" }], { ...dead, replaces: false }), "remove 4");
+    assert.match(step([A, B, C, LEARNER], { ...dead, idleMs: 59_000 }), /^wait: .* member 4 .* is joining/);
+    assert.match(step([A, B, C, LEARNER], { ...dead, up: [1, 2, 4] }), /^wait: .* member 4 .* is joining/);
+    assert.match(step([A, B, C, LEARNER], { ...dead, silentMs: 0 }), /^wait: making sure that member 4/);
+    assert.match(step([A, B, C, LEARNER], { ...dead, replaces: false }), /^refuse: .* add --replace/);
+    assert.equal(step([A, B, { ...LEARNER, isLearner: false }], dead), "add");
   });
 
   it("refuses if it cannot tell which member it replaces", () => {

@@ -2,6 +2,7 @@
  * Chooses the next membership change for a member without data, from the cluster's current members. It keeps no record
  * of earlier steps, so an interrupted join continues wherever the cluster is.
  *
+ * The predecessor is removed last, when nothing is known to stand in the way of the addition.
  * An id that is already listed is never reused: a process that had it may have voted or acknowledged entries.
  */
 import { idToHex } from "@quorate/base";
@@ -15,6 +16,10 @@ export type Joiner = {
   readonly peerUrls: readonly string[];
   /** The flag --replace. */
   readonly replaces: boolean;
+  /** The flag --max-learners, which must be the same on all members. */
+  readonly maxLearners: number;
+  /** The flag --join-learner-timeout. */
+  readonly learnerTimeoutMs: number;
 };
 
 export type ClusterView = {
@@ -24,17 +29,21 @@ export type ClusterView = {
   readonly responding: ReadonlySet<bigint>;
   /** For how long a member has not responded to this process. */
   readonly silentMs: (id: bigint) => number;
+  /** The learners that a --join has added, and for how long each has shown no sign of life. */
+  readonly idleMs: ReadonlyMap<bigint, number>;
 };
 
 export type JoinStep =
   | { readonly kind: "add" }
-  | { readonly kind: "remove"; readonly member: ClusterMember }
+  | { readonly kind: "remove"; readonly member: ClusterMember; readonly why: "replaced" | "abandoned" }
   | { readonly kind: "wait"; readonly reason: string }
   | { readonly kind: "refuse"; readonly reason: string };
 
 export function nextStep(joiner: Joiner, view: ClusterView): JoinStep {
   const { members, responding } = view;
-  const predecessors = members.filter((member) => member.name === joiner.name || sharesUrl(joiner, member));
+  const abandoned = members.filter((member) => isAbandoned(member, joiner, view));
+  const staying = members.filter((member) => !abandoned.includes(member));
+  const predecessors = staying.filter((member) => member.name === joiner.name || sharesUrl(joiner, member));
   if (predecessors.filter(({ name }) => name === joiner.name).length > 1)
     return { kind: "refuse", reason: `several members are named ${joiner.name}: remove the dead one by its id` };
   for (const member of predecessors) {
@@ -48,10 +57,34 @@ export function nextStep(joiner: Joiner, view: ClusterView): JoinStep {
     const who = silent.map(describe).join(", ");
     return { kind: "wait", reason: `a change could cost the quorum: no response on the peer URLs of ${who}` };
   }
-  const [member] = predecessors;
+  const [member] = [...abandoned, ...predecessors];
   if (member === undefined) return { kind: "add" };
-  if (sharesUrl(joiner, member) || view.silentMs(member.id) >= SILENCE_MS) return { kind: "remove", member };
+  const why = abandoned.length > 0 ? "abandoned" : "replaced";
+  const learners = staying.filter((other) => other.isLearner && !predecessors.includes(other));
+  if (why === "replaced" && learners.length >= joiner.maxLearners)
+    return { kind: "wait", reason: describeNoSlot(member, learners, joiner, view) };
+  if (sharesUrl(joiner, member) || view.silentMs(member.id) >= SILENCE_MS) return { kind: "remove", member, why };
   return { kind: "wait", reason: `making sure that ${describe(member)} stays down` };
+}
+
+function isAbandoned({ id, isLearner }: ClusterMember, joiner: Joiner, { responding, idleMs }: ClusterView): boolean {
+  const idle = idleMs.get(id);
+  return isLearner && !responding.has(id) && idle !== undefined && idle >= joiner.learnerTimeoutMs;
+}
+
+function describeNoSlot(
+  old: ClusterMember,
+  learners: readonly ClusterMember[],
+  own: Joiner,
+  view: ClusterView,
+): string {
+  const fates = learners.map((learner) =>
+    view.idleMs.has(learner.id)
+      ? `${describe(learner)} is joining, and is removed if it is dead for ${own.learnerTimeoutMs / 1_000} s`
+      : `${describe(learner)} is not known to be joining: promote or remove it`,
+  );
+  const problem = `too many learner members for --max-learners=${own.maxLearners}, so ${describe(old)} is not removed yet`;
+  return [problem, ...fates].join("; ");
 }
 
 function objectionToRemoving(

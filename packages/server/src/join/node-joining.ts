@@ -56,6 +56,8 @@ export async function seekAdmission(
       advertiseVersion,
       peerUrls: textsOf(initialAdvertisePeerUrls),
       replaces: options.join.replaces,
+      maxLearners: options.maxLearners,
+      learnerTimeoutMs: options.join.learnerTimeoutMs,
     };
     const probe: JoinDeps["askVersion"] = ({ peerUrls }, done) =>
       void askVersion(deps.client, peerUrls, PROBE_MS).then(done, () => done(undefined));

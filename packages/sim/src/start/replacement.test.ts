@@ -29,6 +29,13 @@ describe("sim/replacement", () => {
     assert.match(runs.join(), /loses its power/);
   });
 
+  it("removes the learner of an abandoned join", () => {
+    assert.match(
+      run(1, "sameUrl", 0),
+      /is abandoned[\s\S]*removed the learner of an abandoned[\s\S]*promote m\d: 3 voters/,
+    );
+  });
+
   it("leaves a running member alone", () => {
     assert.match(run(1, "duplicate", 0), /its replacement exits: .* is running/);
   });

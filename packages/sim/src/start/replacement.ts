@@ -1,12 +1,14 @@
 /**
  * Runs control's --join --replace for a process that has a member's name and no data, and kills it at random steps. It
- * checks that the process never bootstraps a cluster that has run, never removes a member that responds, and never
- * takes an id that was used before.
+ * checks that the process never bootstraps a cluster that has run, never removes a member that responds or that is not
+ * its business, and never takes an id that was used before. A process that is not to be killed is abandoned instead,
+ * once it is added, and another one starts at a new URL.
  */
 import { messageOf, type Prng, type Timers } from "@quorate/base";
 import { classify } from "@quorate/client";
 import { type Admission, Founding, finishJoin, type JoinDeps, type JoinRuntime, join } from "@quorate/control";
-import { ClusterService, type MemberRemoveRequest } from "@quorate/proto";
+import { ClusterService, LeaseService, type MemberRemoveRequest } from "@quorate/proto";
+import { MAX_LEARNERS } from "../member/open-state.ts";
 import type { Running, SimMember } from "../member/sim-member.ts";
 import type { Cluster } from "../run/cluster.ts";
 import type { Operator } from "../run/operator.ts";
@@ -22,6 +24,13 @@ const MAX_DOWN_MS = 1_000;
 const POLL_MS = 100;
 /** Of a kill after each request, while kills are left. */
 const KILL_CHANCE = 0.3;
+const LEARNER_TIMEOUT_MS = 3_000;
+const CHANGES = [
+  ClusterService.memberAdd,
+  ClusterService.memberRemove,
+  ClusterService.memberPromote,
+  LeaseService.leaseGrant,
+];
 
 /** Returns false if the member cannot be spared now. */
 export function replaceByJoin(
@@ -49,11 +58,14 @@ class Replacement {
   readonly #cluster: Cluster;
   readonly #operator: Operator;
   readonly #old: SimMember;
-  readonly #peerUrls: readonly string[];
-  readonly #mayBootstrap: boolean;
+  #peerUrls: readonly string[];
+  #mayBootstrap: boolean;
   readonly #random: Prng;
   readonly #finish: () => void;
   #killsLeft: number;
+  #isToBeAbandoned: boolean;
+  /** The learner of the abandoned process. */
+  #abandonedId: bigint | undefined;
   /** The members that responded to their latest probe. */
   readonly #responding = new Set<bigint>();
 
@@ -66,6 +78,7 @@ class Replacement {
     this.#random = cluster.randomOf("replacement");
     this.#finish = operator.standBy();
     this.#killsLeft = fault.kills;
+    this.#isToBeAbandoned = fault.kills === 0;
   }
 
   /** Starts a process without data. The healing ends it, and starts the learner that it may have added. */
@@ -98,7 +111,8 @@ class Replacement {
   }
 
   #join(runtime: JoinRuntime): void {
-    const options = { name: this.#old.lane, peerUrls: this.#peerUrls, replaces: true, advertiseVersion: undefined };
+    const limits = { maxLearners: MAX_LEARNERS, learnerTimeoutMs: LEARNER_TIMEOUT_MS, advertiseVersion: undefined };
+    const options = { name: this.#old.lane, peerUrls: this.#peerUrls, replaces: true, ...limits };
     const askVersion: JoinDeps["askVersion"] = ({ id }, done) =>
       this.#askPeer(runtime, id, (peer) => {
         if (peer === undefined) this.#responding.delete(id);
@@ -117,9 +131,19 @@ class Replacement {
   #admit({ id }: Admission): void {
     const cluster = this.#cluster;
     if (cluster.roster.byId(id) !== undefined) return violate(cluster, "C24 id reused", `${id.toString(16)} has run`);
+    if (this.#isToBeAbandoned) return this.#abandon(id);
     cluster.dismiss(this.#old.id);
     cluster.admit(this.#old.slot, id);
     this.#supervise(cluster.roster.byId(id)!, undefined);
+  }
+
+  #abandon(id: bigint): void {
+    this.#cluster.tell(this.#old, "crash", "its replacement is abandoned", "kill");
+    this.#isToBeAbandoned = false;
+    this.#abandonedId = id;
+    this.#peerUrls = [this.#cluster.roster.peerUrl(this.#old.slot)];
+    this.#mayBootstrap = false;
+    this.start();
   }
 
   /** Every process of the learner continues the join, until one is a voter. */
@@ -160,6 +184,12 @@ class Replacement {
       call: (method, request, done) => {
         if (!isAlive()) return;
         if (method.path === ClusterService.memberRemove.path) this.#checkRemoval(request as MemberRemoveRequest);
+        // As under --max-learners=1. The two could not share their slot.
+        if (
+          method.path === ClusterService.memberAdd.path &&
+          cluster.configuration.learners.has(this.#abandonedId ?? 0n)
+        )
+          return void after(0, () => done({ error: { reason: "FailedPrecondition", message: "too many learners" } }));
         const via = this.#operator.connection();
         if (via === undefined) return void after(0, () => done({ error: { reason: "Unavailable", message: "down" } }));
         via.unary(method, request, CALL_TIMEOUT_MS, (end) =>
@@ -169,7 +199,7 @@ class Replacement {
           }),
         );
         // The request is on its way, and nobody will see the response.
-        if (method.path !== ClusterService.memberList.path && this.#drawKill()) after(0, kill);
+        if (CHANGES.some(({ path }) => path === method.path) && this.#drawKill()) after(0, kill);
       },
     };
   }
@@ -183,5 +213,9 @@ class Replacement {
   #checkRemoval({ ID }: MemberRemoveRequest): void {
     if (this.#responding.has(ID))
       violate(this.#cluster, "C24 running member removed", `${ID.toString(16)} has just responded, and is removed`);
+    // The learners of killed and abandoned processes have never started.
+    const other = this.#cluster.roster.byId(ID);
+    if (other !== undefined && other !== this.#old)
+      violate(this.#cluster, "C24 other member removed", `the replacement of ${this.#old.lane} removes ${other.lane}`);
   }
 }

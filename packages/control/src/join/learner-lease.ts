@@ -1,0 +1,81 @@
+/**
+ * Marks the learner of a --join with a lease, whose id is derived from the member's. Every version of etcd keeps such a
+ * lease, and it has no keys, so revisions and watches are unaffected. The joining process renews it until it is a
+ * voter. The lease is not meant to expire: the time that it has used up tells for how long that process has been dead.
+ * A new leader may restart that time, which only delays a removal.
+ */
+import type { Cancel } from "@quorate/base";
+import { LeaseService } from "@quorate/proto";
+import { type CallError, isDenied, type JoinRuntime } from "./ports.ts";
+
+/** A year. It also tells the lease from a client's with the same id. */
+export const LEARNER_LEASE_SECONDS: number = 365 * 24 * 3_600;
+const RENEW_MS = 1_000;
+/** After a refusal, as under an alarm or without valid credentials. */
+const REFUSED_PAUSE_MS = 10_000;
+
+type Calls = Pick<JoinRuntime, "call">;
+
+export function grantLearnerLease(memberId: bigint, { call }: Calls, done: (error?: CallError) => void): void {
+  call(LeaseService.leaseGrant, { ID: leaseIdOf(memberId), TTL: LEARNER_LEASE_SECONDS }, ({ error }) => done(error));
+}
+
+/** A lease that stays behind does no harm, so a failure is ignored. */
+export function revokeLearnerLease(memberId: bigint, { call }: Calls, done: () => void): void {
+  call(LeaseService.leaseRevoke, { ID: leaseIdOf(memberId) }, () => done());
+}
+
+/** Calls back with the time since the last renewal, or with undefined unless a --join is known to have added it. */
+export function askIdleMs(memberId: bigint, { call }: Calls, done: (idleMs: number | undefined) => void): void {
+  call(LeaseService.leaseTimeToLive, { ID: leaseIdOf(memberId), keys: false }, (result) => {
+    if (result.error !== undefined) return done(undefined);
+    const { TTL, grantedTTL } = result.value;
+    // The remaining TTL is rounded down.
+    done(TTL > 0 && grantedTTL === LEARNER_LEASE_SECONDS ? Math.max(0, grantedTTL - TTL - 1) * 1_000 : undefined);
+  });
+}
+
+export type HeldLease = {
+  readonly cancel: Cancel;
+  /** Stops renewing, and revokes the lease. */
+  readonly release: (done: () => void) => void;
+};
+
+/** Renews the lease, and grants it if it is missing. */
+export function holdLearnerLease(memberId: bigint, deps: JoinRuntime): HeldLease {
+  let isHeld = true;
+  let isCalling = false;
+  /** A revocation must not overtake a grant. */
+  let afterCall = (): void => {};
+  const next = (pauseMs: number): void => {
+    isCalling = false;
+    if (isHeld) deps.timers.after(pauseMs, renew);
+    else afterCall();
+  };
+  const renew = (): void => {
+    if (!isHeld) return;
+    isCalling = true;
+    deps.call(LeaseService.leaseKeepAlive, { ID: leaseIdOf(memberId) }, (result) => {
+      if (result.error !== undefined) next(isDenied(result.error) ? REFUSED_PAUSE_MS : RENEW_MS);
+      else if (result.value.TTL > 0 || !isHeld) next(RENEW_MS);
+      else grantLearnerLease(memberId, deps, (error) => next(error === undefined ? RENEW_MS : REFUSED_PAUSE_MS));
+    });
+  };
+  renew();
+  return {
+    cancel() {
+      isHeld = false;
+      afterCall = () => {};
+    },
+    release(done) {
+      isHeld = false;
+      afterCall = () => revokeLearnerLease(memberId, deps, done);
+      if (!isCalling) afterCall();
+    },
+  };
+}
+
+/** Lease ids are positive and signed. */
+function leaseIdOf(memberId: bigint): bigint {
+  return BigInt.asUintN(63, memberId);
+}
