@@ -1,0 +1,160 @@
+/**
+ * Disarms the NOSPACE alarm once every member has been well below its own quota for a while. The leader decides, and
+ * needs the word of every member that has ever started. Without an alarm, nothing is sent. A wrong decision is
+ * harmless, because the next write that does not fit raises the alarm again.
+ */
+import type { EtcdServer } from "@quorate/api";
+import { type Cancel, idToHex, type Timers } from "@quorate/base";
+import { type ClusterMember, isStarted } from "@quorate/machine";
+import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
+import { gather } from "../gather.ts";
+import type { Log, PeerResponse } from "../ports.ts";
+import { parseSpaceReply, type SpaceReply, type SpaceReport, WELL_BELOW_SHARE } from "./space-report.ts";
+
+/** Tools that free space and then disarm the alarm themselves expect to find it. */
+const SETTLE_MS = 10_000;
+const POLLS_PER_SETTLING = 10;
+/** The settling time doubles with each recent disarming, at most so often. */
+const MAX_DOUBLINGS = 5;
+const RECENT_MS = 3_600_000;
+
+export type NoSpaceDeps = {
+  readonly server: Pick<EtcdServer, "memberId" | "machine" | "raft" | "limits" | "backendSize" | "now" | "propose">;
+  readonly timers: Pick<Timers, "every">;
+  /** Requests `SPACE_PATH` from a peer. Calls back exactly once, with undefined if there is no response. */
+  readonly requestSpace: (id: bigint, done: (response: PeerResponse | undefined) => void) => void;
+  readonly logger: Log;
+};
+
+type MemberReply = { readonly member: ClusterMember; readonly reply: SpaceReply };
+
+export class NoSpaceDisarmer {
+  readonly #isOn: boolean;
+  readonly #settleMs: number;
+  readonly #deps: NoSpaceDeps;
+  /** The alarm that names this member. Nothing is known of one that is older than the process. */
+  #ownAlarm: "none" | "byQuota" | "byHand" = "byQuota";
+  #isPolling = false;
+  /** Every poll since then has found no obstacle. */
+  #clearSinceMs: number | undefined;
+  #disarmedAtMs: readonly number[] = [];
+  #loggedObstacle: string | undefined;
+  #cancel: Cancel | undefined;
+
+  /** @param isOn The flag --auto-disarm-nospace. */
+  constructor(isOn: boolean, deps: NoSpaceDeps, settleMs: number = SETTLE_MS) {
+    this.#isOn = isOn;
+    this.#settleMs = settleMs;
+    this.#deps = deps;
+  }
+
+  get report(): SpaceReport {
+    const isRaisedByHand = this.#ownAlarm === "byHand";
+    return { isWellBelowQuota: this.#isWellBelowQuota, allowsDisarming: this.#isOn, isRaisedByHand };
+  }
+
+  /** Whether writes are refused until this member's file shrinks. */
+  get needsSpace(): boolean {
+    return this.#deps.server.machine.parts.alarms.has(AlarmType.NOSPACE) && !this.#isWellBelowQuota;
+  }
+
+  start(): void {
+    this.afterStep();
+    this.#cancel = this.#deps.timers.every(this.#settleMs / POLLS_PER_SETTLING, () => this.#tick());
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
+  }
+
+  /** Notes the cause of this member's alarm when it is applied, before anything can free space. */
+  afterStep(): void {
+    const { server } = this.#deps;
+    const { alarms } = server.machine.parts;
+    if (!alarms.isAnyRaised || !alarms.list(AlarmType.NOSPACE).some(({ memberID }) => memberID === server.memberId))
+      this.#ownAlarm = "none";
+    else if (this.#ownAlarm === "none") {
+      const anyRequestFits = server.backendSize.sizeBytes + server.limits.maxRequestBytes < server.limits.quotaBytes;
+      this.#ownAlarm = this.#isWellBelowQuota && anyRequestFits ? "byHand" : "byQuota";
+    }
+  }
+
+  get #isWellBelowQuota(): boolean {
+    const { backendSize, limits } = this.#deps.server;
+    return backendSize.sizeBytes <= WELL_BELOW_SHARE * limits.quotaBytes;
+  }
+
+  /** The members that NOSPACE alarms name, if it is this member's turn to decide. */
+  get #alarmed(): bigint[] {
+    const { raft, machine } = this.#deps.server;
+    if (this.#cancel === undefined || !raft.isLeader) return [];
+    return machine.parts.alarms.list(AlarmType.NOSPACE).map(({ memberID }) => memberID);
+  }
+
+  #tick(): void {
+    if (this.#isPolling) return;
+    if (this.#alarmed.length === 0) {
+      this.#clearSinceMs = undefined;
+      this.#loggedObstacle = undefined;
+      return;
+    }
+    const { server, requestSpace } = this.#deps;
+    this.#isPolling = true;
+    gather<ClusterMember, MemberReply>(
+      server.machine.parts.cluster.list().filter(({ id }) => this.#isOn || id === server.memberId),
+      (member, done) => {
+        if (member.id === server.memberId) done({ member, reply: this.report });
+        else requestSpace(member.id, (response) => done({ member, reply: parseSpaceReply(response) }));
+      },
+      (replies) => {
+        this.#isPolling = false;
+        this.#decide(replies);
+      },
+    );
+  }
+
+  #decide(replies: readonly MemberReply[]): void {
+    const { server, logger } = this.#deps;
+    const alarmed = this.#alarmed;
+    if (alarmed.length === 0) return;
+    // An alarm that names no member is an operator's. Those of removed members are disarmed elsewhere.
+    const ended = replies.filter(
+      ({ member, reply }) => alarmed.includes(member.id) && typeof reply === "object" && !reply.isRaisedByHand,
+    );
+    const obstacle =
+      replies.map(obstacleIn).find(Boolean) ?? (ended.length === 0 ? "it was raised by hand" : undefined);
+    if (obstacle !== undefined) {
+      if (obstacle !== this.#loggedObstacle) logger.warn("the NOSPACE alarm stays raised", { reason: obstacle });
+      this.#loggedObstacle = obstacle;
+      this.#clearSinceMs = undefined;
+      return;
+    }
+    const nowMs = server.now();
+    this.#clearSinceMs ??= nowMs;
+    const recent = this.#disarmedAtMs.filter((atMs) => nowMs - atMs < RECENT_MS);
+    if (nowMs - this.#clearSinceMs < this.#settleMs * 2 ** recent.length) return;
+    this.#disarmedAtMs = [...recent, nowMs].slice(-MAX_DOUBLINGS);
+    this.#clearSinceMs = undefined;
+    for (const { member } of ended) this.#disarm(member.id);
+  }
+
+  /** If the proposal is lost, later polls still find the alarm. */
+  #disarm(memberID: bigint): void {
+    const { server, logger } = this.#deps;
+    logger.info("disarming the NOSPACE alarm: every member is well below its quota", { from: idToHex(memberID) });
+    const value = newAlarmRequest({ action: AlarmAction.DEACTIVATE, memberID, alarm: AlarmType.NOSPACE });
+    server.propose(server.machine.parts.auth.ofMembers, { kind: "alarm", value }, () => {});
+  }
+}
+
+function obstacleIn({ member, reply }: MemberReply): string | undefined {
+  const who = `member ${member.name === "" ? "" : `${member.name} `}(${idToHex(member.id)})`;
+  // One that has never started has no data, and may never come.
+  if (reply === "silent") return isStarted(member) ? `${who} does not respond` : undefined;
+  if (reply === "unsupported") return `${who} runs etcd or an earlier release: disarm it with \`quorate alarm disarm\``;
+  if (!reply.allowsDisarming) return `${who} has --auto-disarm-nospace=false`;
+  return reply.isWellBelowQuota
+    ? undefined
+    : `${who} uses more than ${Math.round(100 * WELL_BELOW_SHARE)}% of its quota`;
+}

@@ -1,0 +1,68 @@
+/** The NOSPACE alarm ends by itself. Each test waits for real settling times, so they run side by side. */
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { compactAll, LabCluster, type LabMember, put } from "@quorate/harness";
+import { AlarmAction, AlarmType, KVService, MaintenanceService, newAlarmRequest } from "@quorate/proto";
+
+/** Far less than automatic defragmentation otherwise waits for. */
+const QUOTA = `--quota-backend-bytes=${4 * 1024 * 1024}`;
+const VALUE = "x".repeat(200_000);
+
+async function alarmsOf({ client }: LabMember): Promise<bigint[]> {
+  const { alarms } = await client.ok(MaintenanceService.alarm, newAlarmRequest());
+  return alarms.map(({ memberID }) => memberID);
+}
+
+/** Overwrites one key up to the quota, and discards the history. */
+async function fillAndCompact(cluster: LabCluster): Promise<void> {
+  const leader = await cluster.leader();
+  await cluster.wait("the quota is reached", async () => {
+    await leader.client.call(KVService.put, put("big", VALUE));
+    return (await alarmsOf(leader)).length > 0 || undefined;
+  });
+  await compactAll(leader.client);
+}
+
+/** Listing alarms is a proposal, so the members' own state is polled. */
+function disarmed(cluster: LabCluster): Promise<true> {
+  const isClear = ({ running }: LabMember): boolean =>
+    running.kind === "inside" && !running.server.member.machine.parts.alarms.isAnyRaised;
+  return cluster.wait("the alarm is gone", () => cluster.members.every(isClear) || undefined);
+}
+
+describe("server/nospace", { concurrency: true }, () => {
+  it("accepts writes again after a compaction, without an operator", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "inside", size: 3, flags: [QUOTA] });
+    await fillAndCompact(cluster);
+    await disarmed(cluster);
+    await (await cluster.leader()).client.ok(KVService.put, put("a", "1"));
+  });
+
+  it("leaves the alarm while a member has the flag off, and then disarms it", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "inside", size: 2, flags: [QUOTA] });
+    const [first, second] = cluster.members as [LabMember, LabMember];
+    const restart = async (member: LabMember, flags: readonly string[]): Promise<void> => {
+      await member.stop();
+      await cluster.boot(member, flags);
+    };
+    await restart(second, ["--auto-disarm-nospace=false"]);
+    await second.ready();
+    await fillAndCompact(cluster);
+    const obstacle = /stays raised.*m2.* has --auto-disarm-nospace=false/;
+    await cluster.wait("the leader says why", () => obstacle.test(first.log + second.log) || undefined);
+    // The other remedy: a higher quota.
+    for (const member of cluster.members) await restart(member, ["--quota-backend-bytes=100000000"]);
+    await cluster.leader();
+    await disarmed(cluster);
+  });
+
+  it("leaves an alarm that was raised by hand", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "inside", size: 1, flags: [QUOTA] });
+    const member = cluster.members[0]!;
+    const memberID = (await member.ready()).header!.memberId;
+    const request = newAlarmRequest({ action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.NOSPACE });
+    await member.client.ok(MaintenanceService.alarm, request);
+    await member.logged("it was raised by hand");
+    assert.deepEqual(await alarmsOf(member), [memberID]);
+  });
+});
