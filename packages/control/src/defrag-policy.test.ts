@@ -40,6 +40,18 @@ describe("control/defrag-policy", () => {
   for (const [name, fileMib, inUseAt, expected] of cases)
     it(name, () => assert.deepEqual(defragmentations(fileMib, inUseAt), expected));
 
+  it("shrinks even a small or regrown file while writes are refused, but not in vain", () => {
+    const policy = new DefragPolicy(DEFAULT_DEFRAG_OPTIONS);
+    const isDue = (fileMib: number, inUseMib: number, second: number): boolean => {
+      const size = { sizeBytes: fileMib * MIB, sizeInUseBytes: inUseMib * MIB };
+      return !policy.observe(size, second * 1_000, true) && policy.observe(size, (second + 10) * 1_000, true);
+    };
+    assert.equal(isDue(4, 3, 0), true);
+    policy.succeeded({ sizeBytes: 4 * MIB, sizeInUseBytes: 3 * MIB }, 10_000);
+    assert.equal(isDue(4, 3, 20), false);
+    assert.equal(isDue(100, 3, 40), true);
+  });
+
   it("doubles its pause after each failure, up to an hour", () => {
     const attempts = defragmentations(1_000, () => 100, true);
     assert.deepEqual(attempts, [10, 70, 190, 430, 910, 1_870, 3_790, 7_390]);

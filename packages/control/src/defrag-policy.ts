@@ -32,6 +32,8 @@ export const DEFAULT_DEFRAG_OPTIONS: DefragOptions = {
 
 /** If this share of the file is freed, the observation starts again, because the deletion would hide growth. */
 const RESTART_SHARE = 0.01;
+/** While writes are refused for lack of space, this share of the file is worth a defragmentation, however small. */
+const NEEDED_FREE_SHARE = 0.1;
 
 type TimedSize = BackendSize & { readonly atMs: number };
 
@@ -47,11 +49,18 @@ export class DefragPolicy {
     this.#options = options;
   }
 
-  /** Takes a sample from outside a compaction. Returns whether a defragmentation is due. */
-  observe(size: BackendSize, nowMs: number): boolean {
-    const { minFreeBytes, minFreeShare, horizonMs } = this.#options;
+  /**
+   * Takes a sample from outside a compaction. Returns whether a defragmentation is due.
+   * @param needsSpace Writes are refused until the file shrinks.
+   */
+  observe(size: BackendSize, nowMs: number, needsSpace = false): boolean {
+    const { minFreeBytes, minFreeShare, horizonMs, settleMs } = this.#options;
     const { sizeBytes, sizeInUseBytes } = size;
-    const surplus = sizeBytes - sizeInUseBytes - Math.max(minFreeBytes, minFreeShare * sizeBytes);
+    const usual = Math.max(minFreeBytes, minFreeShare * sizeBytes);
+    // What the last run left free cannot be reclaimed.
+    const left = this.#lastResult === undefined ? 0 : this.#lastResult.sizeBytes - this.#lastResult.sizeInUseBytes;
+    const surplus =
+      sizeBytes - sizeInUseBytes - (needsSpace ? Math.min(usual, left + NEEDED_FREE_SHARE * sizeBytes) : usual);
     if (surplus < 0) {
       this.#baseline = undefined;
       return false;
@@ -59,7 +68,9 @@ export class DefragPolicy {
     if (this.#baseline === undefined || sizeInUseBytes < this.#baseline.sizeInUseBytes - RESTART_SHARE * sizeBytes)
       this.#baseline = { ...size, atMs: nowMs };
     const elapsedMs = nowMs - this.#baseline.atMs;
-    if (nowMs < this.#notBeforeMs || elapsedMs < this.#settleMs(sizeBytes, nowMs)) return false;
+    if (nowMs < this.#notBeforeMs) return false;
+    if (needsSpace) return elapsedMs >= settleMs;
+    if (elapsedMs < this.#settleMs(sizeBytes, nowMs)) return false;
     const bytesPerMs = (sizeInUseBytes - this.#baseline.sizeInUseBytes) / elapsedMs;
     return bytesPerMs * Math.max(0, horizonMs - elapsedMs) <= surplus;
   }

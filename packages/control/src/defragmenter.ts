@@ -81,7 +81,7 @@ export class Defragmenter {
   #isDue(): boolean {
     const { backend, now } = this.#deps;
     if (this.#policy === undefined || this.#manualRuns > 0 || backend.isCompacting()) return false;
-    return this.#policy.observe(backend.size(), now());
+    return this.#policy.observe(backend.size(), now(), backend.needsSpace?.());
   }
 
   #checkPeers([id, ...rest]: readonly bigint[]): void {

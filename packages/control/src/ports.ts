@@ -49,6 +49,8 @@ export type BackendSize = { readonly sizeBytes: number; readonly sizeInUseBytes:
 export type BackendPort = {
   readonly size: () => BackendSize;
   readonly isCompacting: () => boolean;
+  /** Whether writes are refused until the file shrinks. */
+  readonly needsSpace?: () => boolean;
   /** Bytes that can be written before the disk counts as low. */
   readonly spareDiskBytes: () => number;
   readonly defragment: (done: () => void, failed: (error: unknown) => void) => void;
