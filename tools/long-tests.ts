@@ -7,6 +7,8 @@ export const LONG_TESTS: readonly string[] = [
   "conformance/node-migrate.test.ts",
   "packages/cli/src/tests/process-proxy-failover.test.ts",
   "packages/fronts/src/calls/node-bounds.test.ts",
+  "packages/server/src/tests/node-nospace.test.ts",
+  "packages/server/src/tests/process-abandoned-join.test.ts",
   "packages/server/src/tests/process-auto-defrag.test.ts",
   "packages/server/src/tests/process-descriptors.test.ts",
   "packages/server/src/tests/process-dns.test.ts",

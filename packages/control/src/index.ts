@@ -6,6 +6,7 @@ export { WHOLE_CLUSTER } from "./corruption/verdict.ts";
 export { DEFAULT_DEFRAG_OPTIONS, type DefragOptions } from "./defrag-policy.ts";
 export { DiskGuard, type DiskGuardDeps } from "./disk/guard.ts";
 export type { DiskMonitor } from "./disk/monitor.ts";
+export { checkForcedStart, IGNORE_QUORUM_FLAG } from "./force-guard.ts";
 export { forceNewCluster } from "./force-new-cluster.ts";
 export { type HandOverDeps, handOver, type StoppingMember } from "./hand-over.ts";
 export { HistoryKeeper } from "./history/keeper.ts";
@@ -22,6 +23,7 @@ export {
 export { checkHistory, HISTORY_PATH, isOpenToOtherHistories } from "./history/survey.ts";
 export { Founding, type FoundingVerdict } from "./join/founding.ts";
 export { type Admission, finishJoin, type JoinDeps, type JoinedMember, join } from "./join/join.ts";
+export { LEARNER_LEASE_SECONDS } from "./join/learner-lease.ts";
 export type { JoinRuntime } from "./join/ports.ts";
 export { DEFAULT_LEADER_TUNING, type LeaderPolicyOptions, type LeaderTuning } from "./leadership/options.ts";
 export { LeaderPolicy } from "./leadership/policy.ts";
@@ -43,6 +45,8 @@ export {
 export { clusterPortOf } from "./member-ports.ts";
 export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from "./member-status.ts";
 export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory-tuner.ts";
+export { NoSpaceDisarmer } from "./nospace/disarmer.ts";
+export { SPACE_PATH, type SpaceReport } from "./nospace/space-report.ts";
 export {
   type ClusterPort,
   MEMORY_KINDS,

@@ -310,6 +310,7 @@ class QuorateServer implements RunningServer {
       backend: this.#backendOptions(),
       autoDefrag: options.autoDefrag ?? true,
       leadership: { transfers: options.autoLeaderTransfer ?? true, priority: options.leaderPriority ?? 0 },
+      autoDisarmNospace: options.autoDisarmNospace ?? true,
       autoRepair: options.autoRepair ?? "all",
       etcdCopy: options.etcdCopy ?? "stop",
       memoryLimitBytes: options.memoryLimitBytes ?? 0,

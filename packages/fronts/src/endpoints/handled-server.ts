@@ -2,7 +2,13 @@
  * What the HTTP handlers need from the server. IDs are bigints, and failures are codes that the handlers turn into
  * messages. Each callback is called exactly once, synchronously or later: the server puts a deadline on each.
  */
-import type { MemberStatus, PeerProgressReport, RepairHttpRequest, RepairHttpResponse } from "@quorate/control";
+import type {
+  MemberStatus,
+  PeerProgressReport,
+  RepairHttpRequest,
+  RepairHttpResponse,
+  SpaceReport,
+} from "@quorate/control";
 import type { Handler } from "@quorate/http";
 import { type ClusterMember, MACHINE_ERROR_TEXTS } from "@quorate/machine";
 import { type FailureCode, MEMBER_ERROR_TEXTS } from "@quorate/member";
@@ -82,6 +88,8 @@ export interface HandledServer {
   isRoomShort?(): boolean;
   /** What peers need for their memory guard and automatic defragmentation. */
   memberStatus?(): MemberStatus;
+  /** What the leader needs to disarm the NOSPACE alarm. */
+  spaceReport?(): SpaceReport;
   /** Serves the peer endpoints of repair. */
   serveRepair?(request: RepairHttpRequest): RepairHttpResponse | undefined;
   /** Serves the peer endpoint at which members compare their histories. */

@@ -4,7 +4,14 @@
  */
 import type { LeaseKeeper, LeaseResult } from "@quorate/api";
 import { idFromHex, idToHex, UINT64_MAX } from "@quorate/base";
-import { formatProgressReport, HISTORY_PATH, PROGRESS_REPORT_PATH, REPAIR_PATH, STATUS_PATH } from "@quorate/control";
+import {
+  formatProgressReport,
+  HISTORY_PATH,
+  PROGRESS_REPORT_PATH,
+  REPAIR_PATH,
+  SPACE_PATH,
+  STATUS_PATH,
+} from "@quorate/control";
 import {
   getOnly,
   type Handler,
@@ -48,6 +55,7 @@ export type PeerHandledServer = Pick<
   | "storageVersion"
   | "members"
   | "memberStatus"
+  | "spaceReport"
   | "serveRepair"
   | "serveHistory"
   | "shortDisk"
@@ -68,6 +76,7 @@ export function peerHandlers(server: PeerHandledServer): Handler {
       ["/members/hashkv", hashKvHandler(server)],
       ["/leases", leasesHandler(server)],
       ["/leases/internal", leasesInternalHandler(server)],
+      [SPACE_PATH, getOnly((_request, respond) => respond(json(200, JSON.stringify(server.spaceReport?.() ?? {}))))],
       ["/downgrade/enabled", downgradeHandler(server)],
       [STATUS_PATH, getOnly((_request, respond) => respond(json(200, JSON.stringify(server.memberStatus?.() ?? {}))))],
     ]),

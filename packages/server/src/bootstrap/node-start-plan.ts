@@ -28,6 +28,7 @@ import { type JoiningDeps, seekAdmission } from "../join/node-joining.ts";
 import type { FirstStart } from "../member/node-open-member.ts";
 import { planFirstStart, planJoining } from "./node-cluster-plan.ts";
 import { checkDataDir, foreignFilesIn, permissionProblem } from "./node-data-checks.ts";
+import { verifyForcedStart } from "./node-forced-start.ts";
 import { checkWalHistory, removeHistoryRecord, writeHistoryRecord } from "./node-history-file.ts";
 import { askClusterVersion, askMembers } from "./node-join.ts";
 import { verifyFirstStart } from "./node-lost-disk.ts";
@@ -70,6 +71,7 @@ export async function planStart(
     for (const path of paths) await locks.take(path);
     // Another process may have started and exited there since the first look.
     if (hasLogIn(dir) !== hadLog) plan = await planFor(options, dir, deps);
+    if (options.forceNewCluster && hasLogIn(dir)) await verifyForcedStart(options, dir, deps.client);
     const problem = permissionProblem(dir);
     if (problem !== undefined) deps.logger.warn("check file permission", { error: problem });
     for (const filename of foreignFilesIn(dir)) {
@@ -147,6 +149,8 @@ async function planJoinFlag(
   dir: DataDir,
   deps: StartDeps,
 ): Promise<StartPlan | undefined> {
+  // Whatever can refuse this start comes before the cluster is changed.
+  checkAddressSpaceForMember(dir.root);
   removeJoinRecord(dir);
   const { mayBootstrap } = options.join;
   const founders = mayBootstrap ? await planFirstStart(options, sha1, warnUnknownHost(deps.logger)) : undefined;

@@ -53,6 +53,7 @@ export function handledMember(
     shortDisk: () => server.disk.shortDir,
     isRoomShort: () => server.isDiskLow || server.isAway,
     memberStatus: () => ({ ...server.controller.status, leadership: server.leadership.policy.report() }),
+    spaceReport: () => server.noSpace.report,
     serveRepair: (request) => server.repairMonitor.serve(request),
     serveHistory: (request, respond) => server.history.serve(request, respond),
     members: () => cluster().list(),

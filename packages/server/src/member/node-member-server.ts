@@ -22,12 +22,14 @@ import {
   DiskGuard,
   type DiskMonitor,
   type HistoryKeeper,
+  NoSpaceDisarmer,
   type PeerAckTracker,
   type RepairMode,
   RepairMonitor,
   type RepairRequest,
   type RepairStatus,
   type Slowness,
+  SPACE_PATH,
   STATUS_PATH,
 } from "@quorate/control";
 import { type HostEvents, MemberHost, ServedMember, type Waiter } from "@quorate/host";
@@ -74,6 +76,7 @@ export type MemberServerOptions = PeerLinksOptions & {
   readonly initialElectionTickAdvance: boolean;
   readonly autoDefrag: boolean;
   readonly leadership: LeadershipOptions;
+  readonly autoDisarmNospace: boolean;
   readonly autoRepair: RepairMode;
   readonly etcdCopy: EtcdCopyMode;
   /** As `--memory-limit-bytes`. */
@@ -113,6 +116,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   readonly controller: Controller;
   readonly leadership: NodeLeadership;
   readonly repairMonitor: RepairMonitor;
+  readonly noSpace: NoSpaceDisarmer;
   readonly etcdCopy: EtcdCopy;
   readonly #options: MemberServerOptions;
   readonly #deps: MemberServerDeps;
@@ -159,6 +163,12 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     host.watchable.maxRevisionEvents = this.memory.maxRevisionEvents;
     this.controller = this.#newController();
     this.leadership = this.#newLeadership();
+    this.noSpace = new NoSpaceDisarmer(options.autoDisarmNospace, {
+      server: this,
+      timers: this.housekeeping,
+      requestSpace: (id, done) => void this.#askPeer(id, { method: "GET", path: SPACE_PATH }).then(done),
+      logger: deps.logger,
+    });
     this.repairMonitor = new RepairMonitor(options.autoRepair, {
       server: this,
       history: () => this.history.label,
@@ -207,6 +217,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
         backend: {
           size: () => this.backendSize,
           isCompacting: () => this.machine.parts.store.compacting,
+          needsSpace: () => this.noSpace.needsSpace,
           spareDiskBytes: () => (this.disk.freeBytes ?? Number.POSITIVE_INFINITY) - LOW_DISK_BYTES,
           defragment: (done, failed) => this.#defragmentBackend(done, failed),
         },
@@ -240,6 +251,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
       afterStep: () => {
         this.afterStep();
         this.history.afterStep();
+        this.noSpace.afterStep();
         afterStep();
       },
       leadChanged: onLeadChanged,
@@ -252,6 +264,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.#guard.start();
     this.controller.start();
     this.history.start();
+    this.noSpace.start();
     this.#checkpoints.start();
     const { member, metrics, logger } = { ...this.#options, ...this.#deps };
     const lines = new TickLog(member.tickMs, logger);
@@ -290,6 +303,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.#isStopping = true;
     this.controller.stop();
     this.repairMonitor.stop();
+    this.noSpace.stop();
     const historyStopped = this.#history.stop();
     // Before a repair nothing is worth saving.
     const isAbrupt = this.#killed !== undefined || this.repairMonitor.hasBegun;

@@ -6,6 +6,7 @@
  */
 import { assert } from "@quorate/base";
 import { createNodeDisk, hasWal } from "@quorate/storage";
+import { recordStart } from "../bootstrap/node-forced-start.ts";
 import type { Config } from "../config/config.ts";
 import type { MemberServer } from "../member/node-member-server.ts";
 import { openServer } from "../node-server.ts";
@@ -69,6 +70,8 @@ class RepairingServer implements RunningServer {
   async open(): Promise<void> {
     const { pending } = this.#deps.journal.record;
     await this.#open(pending && this.#mayRepair ? new RepairNeeded(pending) : undefined);
+    const forcedIndex = this.#config.forceNewCluster ? this.#current?.member.raft.logBounds.last : undefined;
+    recordStart(dataDirOf(this.#config), forcedIndex, this.#deps.logger);
     // The flag is meant for one start. A later one would remove the members that have been added since.
     this.#config = { ...this.#config, forceNewCluster: false };
   }
