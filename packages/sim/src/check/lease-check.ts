@@ -3,6 +3,7 @@
  * keep-alive succeeds only for a lease that exists, and fails only for one that may be gone. Times are the world's: a member's own
  * clock may run faster by what the options say.
  */
+import { LEARNER_LEASE_SECONDS } from "@quorate/control";
 import type { Call, History, LogEntry, Moment, Operation, Violation } from "../history/history.ts";
 import { Findings } from "./findings.ts";
 import { inTime } from "./in-time.ts";
@@ -73,6 +74,8 @@ class LeaseCheck {
   /** Judges when a lease ended: neither before its time, nor long after it. */
   end(life: LeaseLife): void {
     const { id, revoke } = life;
+    // The calls of --join, which revokes its own lease, are not in the history.
+    if (life.ttlSeconds === LEARNER_LEASE_SECONDS) return;
     if (revoke !== undefined && this.#asked.has(revoke.requestId)) return;
     if (revoke !== undefined) {
       const { due, renewal } = this.#meantBy(life, revoke);

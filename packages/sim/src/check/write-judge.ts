@@ -2,7 +2,9 @@
  * A write against the log: that it is there where it was acknowledged, once, as it was asked for, and came to what its client was told;
  * and that a refusal left nothing behind (KV1, KV5, KV6, KV8). Time between operations is judged elsewhere.
  */
+
 import { equalBytes } from "@quorate/base";
+import { LEARNER_LEASE_SECONDS } from "@quorate/control";
 import { encodeInternalRaftRequest, type InternalRaftRequestBody, newInternalRaftRequest } from "@quorate/proto";
 import type { Answer, Call } from "../history/history.ts";
 import { queueKeyOf } from "../history/service-call.ts";
@@ -53,6 +55,7 @@ export class WriteJudge {
     const ofServices = new Set(history.serviceCalls?.flatMap(({ proposals }) => proposals));
     replay.log.forEach(({ body, requestId, index }, place) => {
       if (this.#owners.has(place) || body === undefined || requestId === 0n || !ONLY_CLIENTS.has(body.kind)) return;
+      if (body.kind === "leaseGrant" && body.value.TTL === LEARNER_LEASE_SECONDS) return;
       // queue-check.ts checks these.
       if (ofServices.has(requestId) || queueKeyOf(body) !== undefined) return;
       const text = `Log entry ${index} is a ${body.kind} with request id ${requestId}, but no client's operation was proposed under that id.`;

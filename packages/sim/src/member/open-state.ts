@@ -7,7 +7,7 @@ import { newTokens } from "./sim-auth.ts";
 import type { SimBackend } from "./sim-backend.ts";
 
 /** Learners that a cluster may have at once; must be the same on all members. */
-const MAX_LEARNERS = 3;
+export const MAX_LEARNERS = 3;
 /** A host that comes later than so many heartbeats has been away: that time does not count for leases. */
 const MAX_CLOCK_STEP_TICKS = 3;
 

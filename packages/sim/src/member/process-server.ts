@@ -19,6 +19,7 @@ import {
   type Controller,
   clusterPortOf,
   type HistoryKeeper,
+  type NoSpaceDisarmer,
   type PeerProgressReport,
   type RepairMonitor,
   STATUS_PATH,
@@ -32,6 +33,7 @@ import { type ControlWorld, controllerOf } from "./process-control.ts";
 import { type CorruptionWorld, repairMonitorOf, startCorruptionChecks } from "./process-corruption.ts";
 import { type DiskWorld, ProcessDisk } from "./process-disk.ts";
 import { type HistoryWorld, historyKeeperOf } from "./process-history.ts";
+import { disarmerOf } from "./process-nospace.ts";
 import { type AuthPorts, authPorts } from "./sim-auth.ts";
 import type { SimBackend } from "./sim-backend.ts";
 import { isSimCaller, SimCall } from "./sim-call.ts";
@@ -78,6 +80,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly #registry = new MethodRegistry(this);
   readonly #services: Services;
   readonly #controller: Controller;
+  readonly #noSpace: NoSpaceDisarmer;
   readonly #pages: ReturnType<typeof peerHandlers>;
 
   constructor(process: Process, deps: ProcessServerDeps) {
@@ -116,6 +119,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     this.disk = settings.guardsDisk === true ? new ProcessDisk(this, settings.tickMs, deps) : undefined;
     this.history = settings.keepsHistory === true ? historyKeeperOf(this, deps) : undefined;
     this.repairMonitor = repairMonitorOf(this, settings.autoRepair === true, deps);
+    this.#noSpace = disarmerOf(this, deps);
     this.#pages = peerHandlers(this.#pagesOf());
     process.clock.every(this.limits.electionTimeoutMs, () => this.#services.pollLeader());
   }
@@ -125,6 +129,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     const afterStep = (): void => {
       this.afterStep();
       this.history?.afterStep();
+      this.#noSpace.afterStep();
       this.#services.afterStep();
     };
     const askVersions = guard && (() => guard.poll((versions) => this.host.push({ kind: "versions", versions })));
@@ -135,6 +140,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     );
     guard?.start();
     this.history?.start();
+    if (this.#process.settings.quotaBytes !== undefined) this.#noSpace.start();
     const { corruptCheckMs } = this.#process.settings;
     if (corruptCheckMs !== undefined) startCorruptionChecks(this, corruptCheckMs, this.#deps);
     if (this.#process.settings.memoryBytes !== undefined) this.#controller.start();
@@ -181,6 +187,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   stop(): void {
     this.#controller.stop();
     this.history?.stop();
+    this.#noSpace.stop();
     this.endWaits();
     this.#services.stop();
     this.host.stop(() => undefined);
@@ -240,6 +247,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       memberStatus: () => this.#controller.status,
       promote: (id, _token, done) =>
         promoteMember(this, id, (code) => done(code === undefined ? { kind: "promoted" } : { kind: "failed", code })),
+      spaceReport: () => this.#noSpace.report,
       progressReportOn: this.#deps.progressReportOn,
       hashKv: (revision, done) =>
         hashKv(
