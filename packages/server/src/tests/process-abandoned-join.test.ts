@@ -1,7 +1,7 @@
 /** --join --replace while a learner is in the way. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { rmSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { describe, it } from "node:test";
 import { createClient } from "@quorate/client";
@@ -14,7 +14,8 @@ describe("server/process-abandoned-join", () => {
     ["never started", { program: undefined, skip: false }],
     ["started and died", { program: undefined, skip: false }],
     ["started and died", etcd],
-    ["never started", etcd],
+    ["received nothing and died", { program: undefined, skip: false }],
+    ["received nothing and died", etcd],
   ] as const;
   for (const [fate, { program, skip }] of cases) {
     it(`removes a learner that ${fate}, beside ${program ? "etcd" : "Quorate"}`, { skip }, async (t) => {
@@ -50,14 +51,21 @@ describe("server/process-abandoned-join", () => {
         // Its endpoint is wrong, so it cannot promote itself.
         await joiner.start([`--join=127.0.0.1:${await freePort()}`]);
         await joiner.loggedReady();
+      } else if (fate === "received nothing and died") {
+        // It knows no peer and is not reachable, so only its lease shows that it is alive.
+        writeFileSync(`${joiner.place.dataDir}/member/joining.json`, "[]");
+        await joiner.start([...flags, `--listen-peer-urls=http://127.0.0.1:${await freePort()}`]);
+        await joiner.waitAlive("it runs", () => joiner.process.output().includes("starting local member") || undefined);
       }
 
       await lost.stop();
       rmSync(lost.place.dataDir, { recursive: true });
       await successor.start([...flags, "--replace"]);
-      if (fate === "started and died") {
-        await successor.logged("too many learner members");
-        assert.deepEqual(await roles(), ["m1 voter", "m2 voter", "m3 voter", "m4 learner"]);
+      if (fate !== "never started") {
+        // The line is repeated after ten seconds, which is longer than the timeout.
+        await successor.wait("it keeps waiting", () => successor.log.split("is joining").length > 2 || undefined);
+        const learner = fate === "started and died" ? "m4 learner" : " learner";
+        assert.deepEqual(await roles(), ["m1 voter", "m2 voter", "m3 voter", learner].sort());
         await joiner.kill();
       }
       await successor.logged("joined the cluster as a voter");
