@@ -19,6 +19,7 @@ import type { MemberSettings } from "../run/plan.ts";
 import type { MemberClock } from "../world/member-clock.ts";
 import { drawExponential } from "../world/network-path.ts";
 import type { SimLog } from "../world/sim-log.ts";
+import type { Slowness } from "../world/slowness.ts";
 import { openState } from "./open-state.ts";
 import { SimBackend } from "./sim-backend.ts";
 
@@ -50,6 +51,7 @@ export type ProcessParts = {
   readonly log: SimLog;
   readonly random: Prng;
   readonly settings: MemberSettings;
+  readonly slowness: Slowness;
   readonly start: MemberStart & { readonly backend: SimBackend };
 };
 
@@ -228,9 +230,9 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
 
   /** From now on commits of this backend finish by themselves. */
   #adopt(backend: SimBackend): void {
-    const { clock, random } = this.#parts;
+    const { clock, random, slowness } = this.#parts;
     backend.onCommitStarted = () => {
-      const wait = Math.max(0, this.#commitsFrom - clock.now());
+      const wait = Math.max(0, this.#commitsFrom - clock.now()) + slowness.diskMs;
       clock.after(wait + drawExponential(random, MEAN_COMMIT_MS), () => backend.finishCommit());
     };
   }

@@ -13,6 +13,7 @@ import type { Timeline } from "../world/event-queue.ts";
 import { MemberClock } from "../world/member-clock.ts";
 import { SimDisk } from "../world/sim-disk.ts";
 import { SimLog } from "../world/sim-log.ts";
+import { Slowness } from "../world/slowness.ts";
 import { startCheckpoints } from "./index-checkpoints.ts";
 import { openState } from "./open-state.ts";
 import { Process, type SimHost, type World } from "./process.ts";
@@ -59,6 +60,7 @@ const BOOT_MS = 1_000;
 
 export class SimMember {
   readonly options: SimMemberOptions;
+  readonly slowness: Slowness = new Slowness();
   /** The flag --advertise-version. */
   advertiseVersion: string | undefined;
   /** What its latest process claimed. */
@@ -125,7 +127,8 @@ export class SimMember {
     const random = this.#random.fork(`start ${this.starts}`);
     const { timeline } = this.#deps;
     const { settings, slot } = this.options;
-    const clock = new MemberClock(timeline, { rate: settings.clockRates[slot] ?? 1, startMs: BOOT_MS });
+    const { slowness } = this;
+    const clock = new MemberClock(timeline, { rate: settings.clockRates[slot] ?? 1, startMs: BOOT_MS, slowness });
     const world = this.#deps.worldOf(this);
     if (!hasWal(this.#disk.files, this.#disk.dir)) this.history = this.#firstHistory();
     const opened = this.openLog(random, world);
@@ -142,7 +145,7 @@ export class SimMember {
     this.version = this.#deps.checkStart(start, restored.isNew);
     const process = new Process(
       this.memberOptions(random),
-      { id: this.id, clock, log: opened, random, settings, start: { ...start, backend } },
+      { id: this.id, clock, log: opened, random, settings, slowness, start: { ...start, backend } },
       world,
     );
     const { unixSeconds, askPeer, control, corruption, disk } = this.#deps;
@@ -282,6 +285,7 @@ export class SimMember {
       disk: this.#disk,
       metadata: encodeWalMetadata(newWalMetadata({ nodeId: this.id, clusterId })),
       options,
+      slowness: this.slowness,
       onFatal: (error) => world.failed(error),
       onPowerLoss: () => world.powerLost(),
     });

@@ -22,6 +22,11 @@ const ROWS: readonly (readonly [picture: string, name: string, meaning: string])
     "The process stood still and did not know it.",
   ],
   [
+    `<g class="shade" style="--colour: var(--slow)"><rect width="64" height="22"/></g>`,
+    "Slow.",
+    "Its disk was slow, or it was starved of CPU.",
+  ],
+  [
     `<g class="shade cut" style="--colour: var(--cut)"><rect x="1" y="1" width="62" height="20"/></g>`,
     "Cut off.",
     "The network kept this member from others.",

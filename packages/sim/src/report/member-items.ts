@@ -1,9 +1,9 @@
-/** From a member's events to its lane: its roles, the times in which it was down or paused, and how far it had committed and applied. */
+/** From a member's events to its lane: its roles, the times in which it was down, paused or slow, and how far it had committed and applied. */
 import type { Lane, TraceEvent } from "../trace/trace-event.ts";
 import type { Item, LaneData, RoleKind } from "./page-data.ts";
 
 /** At most one of each is open at a time. */
-type Lasting = "role" | "down" | "pause";
+type Lasting = "role" | "down" | "pause" | "slow";
 
 const ROLES: Readonly<Record<string, RoleKind>> = { leader: "leader", follower: "follower", "no leader": "leaderless" };
 
@@ -29,13 +29,15 @@ export function memberItems(name: Lane, lane: number, events: readonly TraceEven
       if (!open.has("down")) open.set("down", { ...begun, shape: "shade", kind: "down", text: `down: ${text}` });
     } else if (kind === "pause") open.set("pause", { ...begun, shape: "shade", kind: "pause" });
     else if (kind === "resume") end(ms, "pause");
+    else if (kind === "slow") open.set("slow", { ...begun, shape: "shade", kind: "slow" });
+    else if (kind === "fast") end(ms, "slow");
     else if (kind === "role") {
       end(ms, "role");
       open.set("role", { ...begun, shape: "band", kind: ROLES[what] ?? "follower", term });
     } else if (kind === "commit") step(commits, ms, index);
     else if (kind === "apply") step(applies, ms, index);
   }
-  end(endMs, "role", "down", "pause");
+  end(endMs, "role", "down", "pause", "slow");
   return { lane: { name, commits, applies }, items };
 }
 

@@ -9,7 +9,7 @@ export type Span = { readonly fromMs: number; readonly toMs: number };
 export type MessageKind = "append" | "vote" | "heartbeat" | "snap" | "read" | "other";
 export type RoleKind = "leader" | "follower" | "leaderless";
 /** Times in which a member cannot do its work. */
-export type TroubleKind = "down" | "pause" | "cut";
+export type TroubleKind = "down" | "pause" | "slow" | "cut";
 export type SignKind = "start" | "crash" | "stop" | "snapshot" | "damage" | "network" | "clock" | "member";
 
 /** Everything that is drawn, and listed, is an item. `shape` says how it is drawn; colours and filters go by `kind`. */

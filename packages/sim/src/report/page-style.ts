@@ -21,7 +21,7 @@ const DARK = `
 const SHARED = `
   --start: var(--good); --crash: var(--ink); --stop: var(--ink); --snapshot: var(--snap); --damage: var(--request);
   --network: var(--request); --clock: var(--request); --member: var(--request); --disk: var(--soft); --watch: var(--good);
-  --phase: var(--soft); --down: var(--soft); --pause: var(--soft);`;
+  --phase: var(--soft); --down: var(--soft); --pause: var(--soft); --slow: var(--request);`;
 
 const DRAWING = `
 svg text { font-size: 10.5px; fill: var(--soft); dominant-baseline: middle; pointer-events: none; }

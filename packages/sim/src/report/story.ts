@@ -16,6 +16,7 @@ const PROMISES: Readonly<Record<string, string>> = {
   C11: "Once enough members are healthy and connected, every operation ends and all agree.",
   C13: "A member goes on, unless its disk or its process was broken on purpose.",
   C14: "Only one member at a time defragments automatically.",
+  C30: "While a member is slow or a link is cut, writes complete and leases that are kept alive survive.",
 };
 const OTHER_PROMISE = "The rule holds at every moment of every run.";
 

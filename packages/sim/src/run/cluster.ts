@@ -3,11 +3,11 @@
  * what one of them does to the others and to the watchful; what happens when, the nemesis, the clients and the healing decide.
  */
 
-import { assert, idToHex, messageOf, type Prng } from "@quorate/base";
+import { idToHex, messageOf, type Prng } from "@quorate/base";
 import { isRepairSnapshot } from "@quorate/control";
 import type { Waiter } from "@quorate/host";
 import { type Effects, isDamage, requestTimeoutMs } from "@quorate/member";
-import { type Entry, EntryType, MessageType } from "@quorate/proto";
+import { type Entry, EntryType } from "@quorate/proto";
 import type { TraceLogger } from "@quorate/raft";
 import type { SimHost, World } from "../member/process.ts";
 import type { SimBackend } from "../member/sim-backend.ts";
@@ -18,11 +18,12 @@ import { VersionClaims } from "../start/version-claims.ts";
 import type { TraceKind, TraceSink } from "../trace/trace-event.ts";
 import type { EventQueue } from "../world/event-queue.ts";
 import { FaultAtlas } from "../world/fault-atlas.ts";
-import { type NetworkHost, SimNetwork } from "../world/network.ts";
+import { SimNetwork } from "../world/network.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
 import { DefragCheck } from "./defrag-check.ts";
 import { FullDiskCheck } from "./full-disk-check.ts";
 import type { MemberObserver } from "./member-observer.ts";
+import { networkHostOf } from "./network-host.ts";
 import { PeerRequests } from "./peer-requests.ts";
 import type { Loss, Plan, Slot } from "./plan.ts";
 import { Repairs } from "./repairs.ts";
@@ -96,7 +97,8 @@ export class Cluster {
     this.#random = deps.random.fork("cluster");
     const { voters, spares, network } = plan.options;
     this.roster = new Roster(voters, spares);
-    this.network = new SimNetwork(this.queue, deps.random.fork("network"), network, this.#networkHost(), deps.trace);
+    const host = networkHostOf(this, (member) => this.#removed(member));
+    this.network = new SimNetwork(this.queue, deps.random.fork("network"), network, host, deps.trace);
     this.#peerRequests = new PeerRequests(
       this,
       requestTimeoutMs(plan.options.member),
@@ -459,31 +461,6 @@ export class Cluster {
       if (member?.isUp !== true) throw error;
       this.queue.after(0, () => this.#failed(member, error));
     }
-  }
-
-  #networkHost(): NetworkHost<SimBackend> {
-    const host = (id: bigint): SimHost | undefined => this.roster.byId(id)?.running?.host;
-    return {
-      isUp: (id) => this.roster.byId(id)?.isUp === true,
-      laneOf: (id) => this.roster.byId(id)?.lane ?? id.toString(16),
-      receive: (to, message) => {
-        assert(message.type !== MessageType.MsgSnap, "a snapshot comes with its image");
-        this.lostDisks.receive(to, message);
-      },
-      receiveSnapshot: (to, message, image) => {
-        const member = this.roster.byId(to);
-        if (member?.isUp !== true) return;
-        member.keepImage(message.snapshot?.metadata.index ?? 0, image);
-        this.lostDisks.receive(to, message);
-      },
-      unreachable: (at, id) => void host(at)?.push({ kind: "unreachable", id }),
-      snapshotSent: (at, id, outcome) => void host(at)?.push({ kind: "snapshotSent", id, outcome }),
-      refuses: (to, from) => host(to)?.machine.parts.cluster.removed.has(from) === true,
-      removed: (id) => {
-        const member = this.roster.byId(id);
-        if (member?.isUp === true) this.#removed(member);
-      },
-    };
   }
 }
 

@@ -14,7 +14,7 @@ export function describeOptions({ seed, options, faults }: Plan): string[] {
   return [
     `seed ${seed}`,
     row("cluster", `${counted(options.voters, "voter")}, ${counted(options.spares, "spare")}`),
-    row("faults for", `${options.durationMs / 1000} s`),
+    row("faults for", `${options.durationMs / 1000} s${options.isSteady === true ? ", with checks of progress" : ""}`),
     ...describeMember(options),
     row(
       "network",

@@ -2,7 +2,7 @@
 import type { Prng } from "@quorate/base";
 import { between, logBetween, weighted } from "./draw.ts";
 import { FAULT_KINDS, needsOf } from "./faults.ts";
-import type { FaultKind } from "./plan.ts";
+import { type FaultKind, isLasting } from "./plan.ts";
 import { type PlanHint, SCENARIOS, type ScenarioName } from "./plan-hint.ts";
 
 export type Mix = {
@@ -49,8 +49,8 @@ const MOODS: readonly (readonly [Mood, number])[] = [
 ];
 
 /** What leaves a mark for the rest of the run comes more rarely, or nothing is left to be hurt. */
-const LASTING: ReadonlySet<FaultKind> = new Set(["damage", "wipe", "oldCopy", "removeMember", "upgrade"]);
-const LASTING_SLOWER = 2.5;
+const IRREVERSIBLE: ReadonlySet<FaultKind> = new Set(["damage", "wipe", "oldCopy", "removeMember", "upgrade"]);
+const IRREVERSIBLE_SLOWER = 2.5;
 
 /** Rarer than the others: it takes a cluster of mixed versions, which is the other half of the draw. */
 const UPGRADE_CHANCE = 0.12;
@@ -82,9 +82,10 @@ type KindsDraw = {
 function drawKinds(prng: Prng, { hint, voters, spares, kind: chance, slower }: KindsDraw): Map<FaultKind, number> {
   const meanMs = new Map<FaultKind, number>();
   for (const kind of FAULT_KINDS) {
+    if (isLasting(kind)) continue;
     const own = prng.fork(`kind ${kind}`);
     const isDrawn = own.chance(kind === "upgrade" ? Math.min(chance, UPGRADE_CHANCE) : chance);
-    const mean = logBetween(own, 4_000, 40_000) * slower * (LASTING.has(kind) ? LASTING_SLOWER : 1);
+    const mean = logBetween(own, 4_000, 40_000) * slower * (IRREVERSIBLE.has(kind) ? IRREVERSIBLE_SLOWER : 1);
     const need = needsOf(kind);
     if (voters < need.voters || spares < need.spares) continue;
     const isFavoured = hint.favour?.includes(kind) ?? false;

@@ -4,7 +4,7 @@ import { describeOptions, describePlan } from "./describe-plan.ts";
 import { quietMs } from "./draw-faults.ts";
 import { drawPlan } from "./draw-plan.ts";
 import { FAULT_KINDS } from "./faults.ts";
-import { electionMs, type Fault, type Plan, PROFILES, slotsOf } from "./plan.ts";
+import { electionMs, type Fault, isLasting, type Plan, PROFILES, slotsOf } from "./plan.ts";
 import { SCENARIOS } from "./plan-hint.ts";
 import { formatPlan, parsePlan } from "./plan-json.ts";
 
@@ -14,6 +14,10 @@ const faults = plans.flatMap((plan) => plan.faults);
 
 function check(plan: Plan, holds: boolean, what: string): void {
   assert.ok(holds, `seed ${plan.seed}: ${what}`);
+}
+
+function hasLasting({ options }: Plan): boolean {
+  return options.isSteady !== undefined;
 }
 
 function share(of: (plan: Plan) => boolean): number {
@@ -33,7 +37,7 @@ describe("sim/draw-plan", () => {
       check(plan, spares >= 0 && voters + spares <= 9, "spares");
       // In proportion less where ticks are shorter than a tenth of a second.
       const pace = Math.min(100, member.tickMs) / 100;
-      check(plan, durationMs >= 8_000 * pace && durationMs <= 60_000 * pace, "duration");
+      check(plan, durationMs >= 8_000 * pace && durationMs <= (hasLasting(plan) ? 120_000 : 60_000) * pace, "duration");
       check(plan, member.tickMs >= 5 && member.electionTicks >= 5, "timing");
       check(plan, member.snapshotCount >= 10 && member.snapshotCount <= 1_000, "snapshotCount");
       check(plan, member.catchUpEntries >= 1, "catchUpEntries");
@@ -55,7 +59,7 @@ describe("sim/draw-plan", () => {
       check(plan, disk.meanSyncMs > 0 && disk.maxSyncMs > disk.meanSyncMs, "disk latency");
       check(plan, disk.segmentBytes >= 16 * 1024 && disk.segmentBytes <= 256 * 1024, "segments");
       check(plan, workload.clients >= 2 && workload.clients <= 10, "clients");
-      check(plan, workload.rate >= 10 && workload.rate <= 200, "rate");
+      check(plan, workload.rate >= (hasLasting(plan) ? 3 : 10) && workload.rate <= 200, "rate");
       check(plan, workload.rate <= 30 || durationMs <= 15_000, "a burst is short");
       check(plan, workload.keys >= 1 && workload.timeoutMs > 0, "keys, timeout");
     }
@@ -72,9 +76,17 @@ describe("sim/draw-plan", () => {
   it("switches every kind of fault and every profile on, each in some seeds only", () => {
     for (const kind of FAULT_KINDS) {
       const has = share((plan) => plan.faults.some((fault) => fault.kind === kind));
-      assert.ok(has > 0.02 && has < 0.75, `${kind} in ${has} of the seeds`);
+      assert.ok(has > (isLasting(kind) ? 0.01 : 0.02) && has < 0.75, `${kind} in ${has} of the seeds`);
     }
     for (const profile of PROFILES) assert.ok(share(({ options }) => options.workload.profile === profile) > 0.1);
+  });
+
+  it("checks progress only where nothing but lasting faults occur", () => {
+    assert.ok(share(({ options }) => options.isSteady === true) > 0.08);
+    assert.ok(share(({ options }) => options.isSteady === false) > 0.02);
+    for (const plan of plans.filter(({ options }) => options.isSteady === true))
+      check(plan, plan.options.network.loss === 0 && plan.faults.every(({ kind }) => isLasting(kind)), "steady");
+    for (let seed = 0; seed < 50; seed++) assert.ok(!hasLasting(drawPlan(seed, { voters: 3 })));
   });
 
   it("puts faults in order, behind the first election and before the end", () => {
@@ -112,6 +124,7 @@ describe("sim/draw-plan", () => {
   it("leaves the other faults where they were when one kind is switched on", () => {
     for (let seed = 0; seed < 50; seed++) {
       const plain = drawPlan(seed);
+      if (hasLasting(plain)) continue;
       const more = drawPlan(seed, { favour: ["resetClients"] });
       const others = ({ faults: all }: Plan): Fault[] => all.filter(({ kind }) => kind !== "resetClients");
       assert.deepEqual(others(more), others(plain));

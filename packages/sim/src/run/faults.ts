@@ -13,7 +13,9 @@ import {
   type Fault,
   type FaultKind,
   type SimOptions,
+  SLOW_CAUSES,
   type Slot,
+  type SlowCause,
   slotsOf,
   type Target,
 } from "./plan.ts";
@@ -38,6 +40,7 @@ type Rules<K extends FaultKind> = {
 
 const ANY: Need = { voters: 1, spares: 0 };
 const PAIR: Need = { voters: 2, spares: 0 };
+const TRIO: Need = { voters: 3, spares: 0 };
 const SPARE: Need = { voters: 1, spares: 1 };
 
 const target = record({ who: oneOf(["slot", "leader", "follower"]), nth: whole });
@@ -51,6 +54,43 @@ const REPLACEMENTS = ["sameUrl", "sameUrl", "newUrl", "duplicate"] as const;
 const ONE_WAY = 0.3;
 
 const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
+  slowDisk: {
+    needs: TRIO,
+    fields: { target, delayMs: whole },
+    draw: (d) => ({ target: mostlyLeader(d), delayMs: drawDelay(d) }),
+    says: (f) => `${whom(f.target)} ${slow("disk", f.delayMs)}`,
+  },
+  starve: {
+    needs: TRIO,
+    fields: { target, delayMs: whole },
+    draw: (d) => ({ target: mostlyLeader(d), delayMs: drawDelay(d) }),
+    says: (f) => `${whom(f.target)} ${slow("cpu", f.delayMs)}`,
+  },
+  slowAll: {
+    needs: TRIO,
+    fields: { cause: oneOf(SLOW_CAUSES), delayMs: whole },
+    draw: (d) => ({ cause: d.prng.pick(SLOW_CAUSES), delayMs: drawDelay(d) }),
+    says: (f) => `every member ${slow(f.cause, f.delayMs)}`,
+  },
+  slowLeaders: {
+    needs: TRIO,
+    fields: { cause: oneOf(SLOW_CAUSES), delayMs: whole },
+    draw: (d) => ({ cause: d.prng.pick(SLOW_CAUSES), delayMs: drawDelay(d) }),
+    says: (f) => `whoever leads ${slow(f.cause, f.delayMs)}`,
+  },
+  cutLink: {
+    needs: TRIO,
+    fields: { target, peer: whole, oneWay: flag },
+    draw: ({ prng, target, options }) => ({ target, peer: prng.below(options.voters), oneWay: prng.chance(ONE_WAY) }),
+    says: (f) =>
+      `the link from ${whom(f.target)} to its peer no. ${f.peer + 1} stays cut${f.oneWay ? ", one way" : ""}`,
+  },
+  star: {
+    needs: TRIO,
+    fields: { target },
+    draw: ({ target }) => ({ target }),
+    says: (f) => `all links stay cut except those of ${whom(f.target)}`,
+  },
   crash: {
     needs: ANY,
     fields: { target, loss: oneOf(LOSSES), downMs: whole },
@@ -269,6 +309,15 @@ function drawTarget(prng: Prng, options: SimOptions): Target {
   return { who: prng.pick(["leader", "leader", "follower", "slot", "slot"]), nth };
 }
 
+function mostlyLeader({ prng, target }: Draw): Target {
+  return prng.chance(0.5) ? { ...target, who: "leader" } : target;
+}
+
+/** Far slower than a healthy member, yet too fast to cause an election. */
+function drawDelay({ prng }: Draw): number {
+  return between(prng, 300, 400);
+}
+
 /** Two different slots; the same twice where there is one. */
 function drawPair(prng: Prng, options: SimOptions): { readonly from: Slot; readonly to: Slot } {
   const slots = slotsOf(options);
@@ -292,6 +341,11 @@ function name(slot: Slot): string {
 function whom({ who, nth }: Target): string {
   if (who === "slot") return name(nth);
   return who === "leader" ? "the leader" : `follower no. ${nth + 1}`;
+}
+
+function slow(cause: SlowCause, delayMs: number): string {
+  if (cause === "disk") return `needs ${duration(delayMs)} more for each sync from now on`;
+  return `runs 5% of the time from now on, stopped for ${duration(delayMs)} at a time`;
 }
 
 function back(ms: number): string {

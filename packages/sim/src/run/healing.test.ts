@@ -11,13 +11,12 @@ const MAX_RUNS = 20;
 
 describe("sim/run/healing", () => {
   it("cuts off the members that stay broken, but not one in the slot of a former member", () => {
-    const plan = drawPlan(SEED_WITH_REPLACED_MEMBERS, {});
     const quiet = { clients: 1, rate: 1, watchers: 0, users: 0, lockers: 0, candidates: 0 };
-    const options = { ...plan.options, workload: { ...plan.options.workload, ...quiet } };
+    const plan = drawPlan(SEED_WITH_REPLACED_MEMBERS, { workload: quiet });
     for (let seed = plan.seed; seed < plan.seed + MAX_RUNS; seed++) {
       const events: TraceEvent[] = [];
       const trace = { active: true, emit: (event: TraceEvent) => void events.push(event) };
-      assert.deepEqual(runPlan({ ...plan, seed, options }, { trace }).violations, []);
+      assert.deepEqual(runPlan({ ...plan, seed }, { trace }).violations, []);
       const healed = events.find(({ kind, text }) => kind === "phase" && text.startsWith("heals "))?.text.split(" ");
       const cut = events.flatMap(({ kind, text }) =>
         kind === "cut" && text.endsWith(" for good") ? text.slice(0, 2) : [],

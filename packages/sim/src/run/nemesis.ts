@@ -11,8 +11,9 @@ import { restartGracefully } from "../start/graceful-restart.ts";
 import { replaceByJoin } from "../start/replacement.ts";
 import { tryRestore } from "../start/restored-cluster.ts";
 import type { Cluster } from "./cluster.ts";
+import { LastingFaults } from "./lasting-faults.ts";
 import type { Operator } from "./operator.ts";
-import type { Fault, Target } from "./plan.ts";
+import { type Fault, isLasting, type LastingFault, type Target } from "./plan.ts";
 
 type Of<K extends Fault["kind"]> = Extract<Fault, { readonly kind: K }>;
 
@@ -21,9 +22,14 @@ const DEFRAGMENT_MS = 200;
 const UPGRADE_MS = 500;
 const DISK_SPACES: readonly DiskSpace[] = ["enough", "low", "full", "away"];
 
+function lasts(fault: Fault): fault is Of<LastingFault["kind"]> {
+  return isLasting(fault.kind);
+}
+
 export class Nemesis {
   /** How often each kind hit somebody. */
   readonly hits: Partial<Record<Fault["kind"], number>> = {};
+  readonly lasting: LastingFaults;
   readonly #cluster: Cluster;
   readonly #operator: Operator;
   #isOver = false;
@@ -31,12 +37,13 @@ export class Nemesis {
   constructor(cluster: Cluster, operator: Operator) {
     this.#cluster = cluster;
     this.#operator = operator;
+    this.lasting = new LastingFaults(cluster, (target) => this.#find(target));
   }
 
   plan(faults: readonly Fault[]): void {
     for (const fault of faults) {
       this.#cluster.queue.after(fault.atMs, () => {
-        if (this.#isOver || !this.#happen(fault)) return;
+        if (this.#isOver || !(lasts(fault) ? this.lasting.begin(fault) : this.#happen(fault))) return;
         this.hits[fault.kind] = (this.hits[fault.kind] ?? 0) + 1;
       });
     }
@@ -45,10 +52,11 @@ export class Nemesis {
   /** Nothing new happens; what is to be taken back still is. */
   stop(): void {
     this.#isOver = true;
+    this.lasting.end();
   }
 
   /** Whether it hit somebody. */
-  #happen(fault: Fault): boolean {
+  #happen(fault: Exclude<Fault, LastingFault>): boolean {
     const cluster = this.#cluster;
     const operator = this.#operator;
     switch (fault.kind) {

@@ -80,6 +80,7 @@ const plan = record({
     voters: whole,
     spares: whole,
     durationMs: number,
+    isSteady: optional(flag),
     network: record(NETWORK),
     disk: record(DISK),
     member: record(MEMBER),

@@ -12,8 +12,32 @@ export type Target = { readonly who: "slot" | "leader" | "follower"; readonly nt
 /** How a process ends: killed (what was written survives the process), or the power goes (what was not synced is up to chance). */
 export type Loss = "kill" | "power";
 
-/** Each undoes itself after `ms`, so that leaving one out leaves no half behind. */
+/** Syncs and commits take `delayMs` longer; or the process runs 5% of the time, and is stopped for `delayMs` at a time. */
+export const SLOW_CAUSES = ["disk", "cpu"] as const;
+export type SlowCause = (typeof SLOW_CAUSES)[number];
+
+export const SLOW_KINDS = ["slowDisk", "starve", "slowAll", "slowLeaders"] as const;
+export const CUT_KINDS = ["cutLink", "star"] as const;
+
+/** Lasts until the recovery phase. */
+export type LastingFault =
+  | { readonly kind: "slowDisk"; readonly target: Target; readonly delayMs: number }
+  | { readonly kind: "starve"; readonly target: Target; readonly delayMs: number }
+  | { readonly kind: "slowAll"; readonly cause: SlowCause; readonly delayMs: number }
+  /** Whoever leads is slow, as under a load that no member can bear. */
+  | { readonly kind: "slowLeaders"; readonly cause: SlowCause; readonly delayMs: number }
+  /** Cuts the link to one of the other members; one way: only what the target sends is lost. */
+  | { readonly kind: "cutLink"; readonly target: Target; readonly peer: number; readonly oneWay: boolean }
+  /** Cuts all links except those of the target. */
+  | { readonly kind: "star"; readonly target: Target };
+
+export function isLasting(kind: FaultKind): kind is LastingFault["kind"] {
+  return [...SLOW_KINDS, ...CUT_KINDS].some((lasting) => lasting === kind);
+}
+
+/** A fault with `ms` undoes itself after that time, so that leaving one out leaves no half behind. */
 export type Fault = { readonly atMs: number } & (
+  | LastingFault
   | { readonly kind: "crash"; readonly target: Target; readonly loss: Loss; readonly downMs: number }
   /** The power goes inside a disk operation: the one with this number from now on. */
   | { readonly kind: "crashInDisk"; readonly target: Target; readonly operations: number; readonly downMs: number }
@@ -185,6 +209,8 @@ export type SimOptions = {
   readonly spares: number;
   /** Of the phase with faults. */
   readonly durationMs: number;
+  /** Only lasting faults occur and the network loses nothing, so progress is checked while they last. */
+  readonly isSteady?: boolean;
   readonly network: NetworkOptions;
   readonly disk: DiskOptions;
   readonly member: MemberSettings;

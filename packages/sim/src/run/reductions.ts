@@ -66,7 +66,8 @@ function fewerSlots(plan: Plan): Plan[] {
   const { voters, spares } = plan.options;
   const plans: Plan[] = [];
   if (spares > 0) plans.push(withoutSlot(plan, voters + spares - 1));
-  if (voters > 1) plans.push(withoutSlot(plan, voters - 1));
+  // With fewer than three voters a cut link leaves no quorum.
+  if (voters > (plan.options.isSteady === true ? 3 : 1)) plans.push(withoutSlot(plan, voters - 1));
   return plans;
 }
 

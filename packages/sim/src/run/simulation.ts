@@ -15,7 +15,8 @@ import { Healing, MAX_HEAL_MS } from "./healing.ts";
 import { judge } from "./judge.ts";
 import { Nemesis } from "./nemesis.ts";
 import { Operator } from "./operator.ts";
-import type { Plan } from "./plan.ts";
+import { electionMs, type Plan } from "./plan.ts";
+import { ProgressCheck } from "./progress-check.ts";
 import { observeRaft } from "./raft-observer.ts";
 import { Recorder } from "./recorder.ts";
 import type { RunOptions } from "./run-plan.ts";
@@ -42,6 +43,7 @@ class Simulation {
   readonly #clients: ClientSide;
   readonly #operator: Operator;
   readonly #nemesis: Nemesis;
+  readonly #progress: ProgressCheck;
   readonly #workload: ReturnType<typeof createWorkload>;
 
   constructor(plan: Plan, options: RunOptions) {
@@ -73,6 +75,12 @@ class Simulation {
     });
     this.#operator = new Operator(this.#cluster, (id) => this.#clients.connection(id));
     this.#nemesis = new Nemesis(this.#cluster, this.#operator);
+    this.#progress = new ProgressCheck({
+      cluster: this.#cluster,
+      clients: this.#clients,
+      lasting: this.#nemesis.lasting,
+      electionMs: electionMs(plan.options),
+    });
     this.#workload = createWorkload(this.#clients, plan.options.workload);
   }
 
@@ -110,11 +118,13 @@ class Simulation {
     }
     this.#nemesis.plan(this.#plan.faults);
     this.#workload.start();
+    if (this.#plan.options.isSteady === true) this.#progress.start();
   }
 
   /** @throws RuleBroken where it takes too long. */
   #heal(): Healing {
     this.#nemesis.stop();
+    this.#progress.stop();
     this.#operator.stop();
     this.#workload.stop();
     this.#settle();

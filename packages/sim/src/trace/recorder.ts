@@ -15,6 +15,8 @@ const IMPORTANT: ReadonlySet<TraceKind> = new Set<TraceKind>([
   "pause",
   "resume",
   "clock",
+  "slow",
+  "fast",
   "cut",
   "join",
   "clog",

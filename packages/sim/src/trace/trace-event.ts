@@ -26,6 +26,9 @@ export type TraceKind =
   | "pause"
   | "resume"
   | "clock"
+  /** A member becomes slow, and recovers. */
+  | "slow"
+  | "fast"
   /** Network: faults and their end. */
   | "cut"
   | "join"

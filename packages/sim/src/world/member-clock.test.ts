@@ -3,6 +3,7 @@ import { describe, it } from "node:test";
 import { withSeed } from "@quorate/testkit";
 import { EventQueue } from "./event-queue.ts";
 import { MemberClock } from "./member-clock.ts";
+import { Slowness } from "./slowness.ts";
 
 function runUntil(world: EventQueue, ms: number): void {
   while (world.step(ms));
@@ -25,6 +26,17 @@ describe("sim/world/member-clock", () => {
     assert.deepEqual(log, []);
     runUntil(world, 100);
     assert.deepEqual(log, ["now@0", "a@10", "b@20", "c@20"]);
+  });
+
+  it("fires only in the turns of a starved process", () => {
+    const world = new EventQueue();
+    const slowness = new Slowness();
+    slowness.starve(380, 0);
+    const clock = new MemberClock(world, { rate: 1, slowness });
+    const log: string[] = [];
+    for (const ms of [10, 30, 300, 415, 425]) clock.after(ms, note(world, log, `${ms}`));
+    runUntil(world, 1_000);
+    assert.deepEqual(log, ["10@10", "30@400", "300@400", "415@415", "425@800"]);
   });
 
   it("drifts: a fast clock fires early by the world's time", () => {

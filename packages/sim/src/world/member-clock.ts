@@ -7,17 +7,21 @@
  */
 import { assert, type Cancel } from "@quorate/base";
 import { EventQueue, type Timeline } from "./event-queue.ts";
+import type { Slowness } from "./slowness.ts";
 
 export type MemberClockOptions = {
   /** Milliseconds of this clock in one of the world's. */
   readonly rate: number;
   /** What it shows at first; 0 without it. */
   readonly startMs?: number;
+  /** While the process is starved, its timers fire late. */
+  readonly slowness?: Slowness;
 };
 
 export class MemberClock implements Timeline {
   readonly #world: Timeline;
   readonly #rate: number;
+  readonly #slowness: Slowness | undefined;
   /** The clock showed `#shownMs` when the world's time was `#atMs`. */
   #atMs: number;
   #shownMs: number;
@@ -34,6 +38,7 @@ export class MemberClock implements Timeline {
     assert(options.rate > 0, "time goes on");
     this.#world = world;
     this.#rate = options.rate;
+    this.#slowness = options.slowness;
     this.#atMs = world.nowMs;
     this.#shownMs = options.startMs ?? 0;
     this.#floorMs = this.#shownMs;
@@ -114,7 +119,9 @@ export class MemberClock implements Timeline {
     if (this.#isStopped || this.#isPaused || this.#wakesAtMs <= nextMs) return;
     this.#disarm();
     this.#wakesAtMs = nextMs;
-    this.#wake = this.#world.after(Math.max(0, (nextMs - this.now()) / this.#rate), () => this.#fire());
+    const dueInMs = Math.max(0, (nextMs - this.now()) / this.#rate);
+    const lateMs = this.#slowness?.cpuWaitMs(this.#world.nowMs + dueInMs) ?? 0;
+    this.#wake = this.#world.after(dueInMs + lateMs, () => this.#fire());
   }
 
   #disarm(): void {

@@ -19,6 +19,7 @@ import type { DiskOptions } from "../run/plan.ts";
 import type { Timeline } from "./event-queue.ts";
 import { drawExponential } from "./network-path.ts";
 import type { SimDisk } from "./sim-disk.ts";
+import type { Slowness } from "./slowness.ts";
 
 /** One quiet moment out of so many sees a piece of idle work. */
 const IDLE_ODDS = 4;
@@ -31,6 +32,7 @@ export type SimLogDeps = {
   /** What a new log is told that it belongs to. */
   readonly metadata: Uint8Array;
   readonly options: DiskOptions;
+  readonly slowness?: Slowness;
   readonly logger?: Logger;
   /** The power went inside an operation of the disk: the process is gone. Called once at most, and not with `onFatal`. */
   readonly onPowerLoss: () => void;
@@ -173,8 +175,8 @@ export class SimLog implements DurableLog {
 
   /** Exponential around the mean. */
   #drawMs(): number {
-    const { random, options } = this.#deps;
-    return Math.min(options.maxSyncMs, drawExponential(random, options.meanSyncMs));
+    const { random, options, slowness } = this.#deps;
+    return Math.min(options.maxSyncMs, drawExponential(random, options.meanSyncMs)) + (slowness?.diskMs ?? 0);
   }
 
   /** False where it failed, and all is over. */

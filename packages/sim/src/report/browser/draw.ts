@@ -13,7 +13,7 @@ const BAND_Y = 21;
 const STEPS = { top: 36, bottom: 66 };
 const REQUESTS_Y = 78;
 const ROW_HEIGHT = 13;
-const SHADE_LABEL_Y: Readonly<Record<ItemOf<"shade">["kind"], number>> = { down: 45, pause: 62, cut: 79 };
+const SHADE_LABEL_Y: Readonly<Record<ItemOf<"shade">["kind"], number>> = { down: 45, pause: 62, cut: 79, slow: 96 };
 
 const BAND_HALF: Readonly<Record<ItemOf<"band">["kind"], number>> = { leader: 9, follower: 3.5, leaderless: 3.5 };
 const TERM_COLOURS = 6;

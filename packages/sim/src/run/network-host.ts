@@ -1,0 +1,35 @@
+/** The members of a cluster as its network sees them. */
+import { assert } from "@quorate/base";
+import { MessageType } from "@quorate/proto";
+import type { SimHost } from "../member/process.ts";
+import type { SimBackend } from "../member/sim-backend.ts";
+import type { SimMember } from "../member/sim-member.ts";
+import type { NetworkHost } from "../world/network.ts";
+import type { Cluster } from "./cluster.ts";
+
+/** @param onRemoved a peer has told a running member that it was removed. */
+export function networkHostOf(cluster: Cluster, onRemoved: (member: SimMember) => void): NetworkHost<SimBackend> {
+  const { roster } = cluster;
+  const host = (id: bigint): SimHost | undefined => roster.byId(id)?.running?.host;
+  return {
+    isUp: (id) => roster.byId(id)?.isUp === true,
+    laneOf: (id) => roster.byId(id)?.lane ?? id.toString(16),
+    receive: (to, message) => {
+      assert(message.type !== MessageType.MsgSnap, "a snapshot comes with its image");
+      cluster.lostDisks.receive(to, message);
+    },
+    receiveSnapshot: (to, message, image) => {
+      const member = roster.byId(to);
+      if (member?.isUp !== true) return;
+      member.keepImage(message.snapshot?.metadata.index ?? 0, image);
+      cluster.lostDisks.receive(to, message);
+    },
+    unreachable: (at, id) => void host(at)?.push({ kind: "unreachable", id }),
+    snapshotSent: (at, id, outcome) => void host(at)?.push({ kind: "snapshotSent", id, outcome }),
+    refuses: (to, from) => host(to)?.machine.parts.cluster.removed.has(from) === true,
+    removed: (id) => {
+      const member = roster.byId(id);
+      if (member?.isUp === true) onRemoved(member);
+    },
+  };
+}
