@@ -20,6 +20,7 @@ import {
   clusterPortOf,
   type HistoryKeeper,
   type NoSpaceDisarmer,
+  type LeaderPolicy,
   type PeerProgressReport,
   type RepairMonitor,
   STATUS_PATH,
@@ -34,6 +35,7 @@ import { type CorruptionWorld, repairMonitorOf, startCorruptionChecks } from "./
 import { type DiskWorld, ProcessDisk } from "./process-disk.ts";
 import { type HistoryWorld, historyKeeperOf } from "./process-history.ts";
 import { disarmerOf } from "./process-nospace.ts";
+import { type LeadershipWorld, leaderPolicyOf } from "./process-leadership.ts";
 import { type AuthPorts, authPorts } from "./sim-auth.ts";
 import type { SimBackend } from "./sim-backend.ts";
 import { isSimCaller, SimCall } from "./sim-call.ts";
@@ -58,11 +60,12 @@ export type ProcessServerDeps = {
   readonly corruption: CorruptionWorld;
   readonly disk: DiskWorld;
   readonly history: HistoryWorld;
+  readonly leadership: LeadershipWorld;
   readonly log: MemberStart["log"];
 };
 
 const MAX_REQUEST_BYTES = 1_572_864;
-const STATUS_REQUEST: PeerRequest = { method: "GET", path: STATUS_PATH, contentType: "", body: new Uint8Array(0) };
+export const STATUS_REQUEST: PeerRequest = { method: "GET", path: STATUS_PATH, contentType: "", body: new Uint8Array(0) };
 
 export class ProcessServer extends ServedMember<SimBackend, SimBackend> implements EtcdServer {
   readonly clusterId: bigint;
@@ -75,6 +78,8 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly repairMonitor: RepairMonitor | undefined;
   /** Undefined for an etcd, and unless the plan turns it on. */
   readonly history: HistoryKeeper | undefined;
+  /** Undefined for an etcd. */
+  readonly leadership: LeaderPolicy | undefined;
   readonly #process: Process;
   readonly #deps: ProcessServerDeps;
   readonly #registry = new MethodRegistry(this);
@@ -120,6 +125,8 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     this.history = settings.keepsHistory === true ? historyKeeperOf(this, deps) : undefined;
     this.repairMonitor = repairMonitorOf(this, settings.autoRepair === true, deps);
     this.#noSpace = disarmerOf(this, deps);
+    const isEtcd = deps.corruption.isEtcd(this.memberId);
+    this.leadership = isEtcd ? undefined : leaderPolicyOf(this, process, deps.leadership);
     this.#pages = peerHandlers(this.#pagesOf());
     process.clock.every(this.limits.electionTimeoutMs, () => this.#services.pollLeader());
   }
@@ -186,6 +193,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   /** Ends in good order: who waits is told. What the log still does, the end of the process cuts off. */
   stop(): void {
     this.#controller.stop();
+    this.leadership?.stop();
     this.history?.stop();
     this.#noSpace.stop();
     this.endWaits();
@@ -235,7 +243,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   }
 
   #pagesOf(): Parameters<typeof peerHandlers>[0] {
-    const { history } = this;
+    const { history, leadership } = this;
     return {
       clusterId: this.clusterId,
       serverVersion: this.version,
@@ -244,7 +252,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       members: () => this.machine.parts.cluster.list(),
       serveRepair: (request) => this.repairMonitor?.serve(request),
       ...(history && { serveHistory: (request, respond) => history.serve(request, respond) }),
-      memberStatus: () => this.#controller.status,
+      memberStatus: () => ({ ...this.#controller.status, ...(leadership && { leadership: leadership.report() }) }),
       promote: (id, _token, done) =>
         promoteMember(this, id, (code) => done(code === undefined ? { kind: "promoted" } : { kind: "failed", code })),
       spaceReport: () => this.#noSpace.report,

@@ -55,6 +55,13 @@ export type ProcessParts = {
   readonly start: MemberStart & { readonly backend: SimBackend };
 };
 
+/** Takes a process's ticks, and the durations of its disk operations. */
+export type ProcessObserver = {
+  readonly ticked: () => void;
+  readonly synced: (ms: number) => void;
+  readonly committed: (ms: number) => void;
+};
+
 /** The longest that an event waits for the turn that takes it. */
 const MAX_TURN_MS = 0.5;
 const MEAN_COMMIT_MS = 3;
@@ -73,6 +80,7 @@ export class Process {
   readonly #parts: ProcessParts;
   readonly #world: World;
   readonly #backends: SimBackends;
+  #onTick: (() => void) | undefined;
 
   constructor(options: MemberOptions, parts: ProcessParts, world: World) {
     const { clock, log, random, start, settings } = parts;
@@ -95,7 +103,18 @@ export class Process {
       for (const id of peers.look(this.host.machine.parts.cluster.members.keys()))
         if (random.chance(REFUSED_CHANCE)) this.host.push({ kind: "down", id });
       this.host.push({ kind: "tick" });
+      this.#onTick?.();
     });
+  }
+
+  get isDefragmenting(): boolean {
+    return this.#backends.isDefragmenting;
+  }
+
+  observe({ ticked, synced, committed }: ProcessObserver): void {
+    this.#onTick = ticked;
+    this.#parts.log.onSynced = synced;
+    this.#backends.onCommitted = committed;
   }
 
   /** @param afterStep the services' part. @param askVersions replaces the world's answer. */
@@ -182,6 +201,7 @@ class SimPeers implements Peers<SimBackend> {
 
 /** Rows in memory whose commits take time, and received images that take time to be opened. */
 class SimBackends implements Backends<SimBackend, SimBackend> {
+  onCommitted: ((ms: number) => void) | undefined;
   readonly #parts: ProcessParts;
   readonly #world: World;
   readonly #host: () => SimHost;
@@ -196,6 +216,10 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
   }
 
   readonly sizeBytes = (): number => this.#host().backend.fileBytes;
+
+  get isDefragmenting(): boolean {
+    return this.#parts.clock.now() < this.#commitsFrom;
+  }
 
   /** With the rows of the last finished commit. */
   takeImage(use: (image: Image<SimBackend>) => void): void {
@@ -233,7 +257,11 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
     const { clock, random, slowness } = this.#parts;
     backend.onCommitStarted = () => {
       const wait = Math.max(0, this.#commitsFrom - clock.now()) + slowness.diskMs;
-      clock.after(wait + drawExponential(random, MEAN_COMMIT_MS), () => backend.finishCommit());
+      const ms = wait + drawExponential(random, MEAN_COMMIT_MS);
+      clock.after(ms, () => {
+        backend.finishCommit();
+        this.onCommitted?.(ms);
+      });
     };
   }
 }

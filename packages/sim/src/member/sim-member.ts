@@ -103,6 +103,11 @@ export class SimMember {
     return `m${this.slot + 1}`;
   }
 
+  /** The flag --leader-priority. */
+  get priority(): number {
+    return this.#deps.leadership.priority;
+  }
+
   get running(): Running | undefined {
     return this.#running;
   }
@@ -157,6 +162,7 @@ export class SimMember {
       askPeer,
       progressReportOn: this.#deps.progressReportOn,
       history: this.#deps.history,
+      leadership: this.#deps.leadership,
       log: start.log,
       control,
       corruption,

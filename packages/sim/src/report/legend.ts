@@ -44,7 +44,7 @@ const ROWS: readonly (readonly [picture: string, name: string, meaning: string])
   [
     `<g class="sign" style="--colour: var(--member)"><circle cx="32" cy="11" r="8"/><text x="32" y="11">M</text></g>`,
     "Signs:",
-    "S a snapshot, M a change of membership, C a clock that jumps, N a connection that breaks or clogs, D a disk that is damaged or stalls.",
+    "S a snapshot, M a change of membership or an automatic transfer, C a clock that jumps, N a connection that breaks or clogs, D a disk that is damaged or stalls.",
   ],
 ];
 

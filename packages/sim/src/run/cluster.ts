@@ -3,13 +3,14 @@
  * what one of them does to the others and to the watchful; what happens when, the nemesis, the clients and the healing decide.
  */
 
-import { idToHex, messageOf, type Prng } from "@quorate/base";
+import { fail, idToHex, messageOf, type Prng } from "@quorate/base";
 import { isRepairSnapshot } from "@quorate/control";
 import type { Waiter } from "@quorate/host";
 import { type Effects, isDamage, requestTimeoutMs } from "@quorate/member";
 import { type Entry, EntryType } from "@quorate/proto";
 import type { TraceLogger } from "@quorate/raft";
 import type { SimHost, World } from "../member/process.ts";
+import { STATUS_REQUEST } from "../member/process-server.ts";
 import type { SimBackend } from "../member/sim-backend.ts";
 import { SimMember } from "../member/sim-member.ts";
 import { Histories } from "../start/histories.ts";
@@ -67,6 +68,8 @@ export class Cluster {
   readonly fullDisk: FullDiskCheck;
   /** Told of members whose identity is to be replaced. */
   onLost: (member: SimMember) => void = () => {};
+  /** Told when the leader policy of a member starts a transfer. */
+  onTransfer: (leader: SimMember, target: SimMember) => void = () => {};
   /** Whether the operator is at work: what is decided now may not hold when its change is made. */
   isOperatorBusy: () => boolean = () => false;
   /** From now on nobody starts by itself. */
@@ -76,6 +79,8 @@ export class Cluster {
   readonly #deps: ClusterDeps;
   readonly #random: Prng;
   readonly #peerRequests: PeerRequests;
+  /** The leader policy has its own stream, so that it changes a run only if it transfers. */
+  readonly #policyRequests: PeerRequests;
   readonly #defragCheck = new DefragCheck(
     (id) => this.#configuration.voters.has(id) || this.#configuration.learners.has(id),
   );
@@ -99,11 +104,9 @@ export class Cluster {
     this.roster = new Roster(voters, spares);
     const host = networkHostOf(this, (member) => this.#removed(member));
     this.network = new SimNetwork(this.queue, deps.random.fork("network"), network, host, deps.trace);
-    this.#peerRequests = new PeerRequests(
-      this,
-      requestTimeoutMs(plan.options.member),
-      this.#random.fork("peer requests"),
-    );
+    const timeoutMs = requestTimeoutMs(plan.options.member);
+    this.#peerRequests = new PeerRequests(this, timeoutMs, this.#random.fork("peer requests"));
+    this.#policyRequests = new PeerRequests(this, timeoutMs, this.#random.fork("policy requests"));
     this.lostDisks = new LostDisks(this, plan.options.member.protectsLostDisks === true, this.#peerRequests);
     this.histories = new Histories(this, plan.options.member.keepsHistory === true);
     this.corruption = new CorruptionCheck(this, plan.options.member);
@@ -269,8 +272,8 @@ export class Cluster {
 
   /** Returns a separate cluster whose members have not started: the founders, or only one like `survivor`. */
   branch(deps: Partial<ClusterDeps>, survivor?: SimMember): Cluster {
-    // The copy may have a CORRUPT alarm whose cause the branch does not know.
-    const member = { ...this.#plan.options.member, corruptCheckMs: undefined };
+    // The copy may have a CORRUPT alarm whose cause the branch does not know. Its checks expect a stable leader.
+    const member = { ...this.#plan.options.member, corruptCheckMs: undefined, priorities: undefined };
     const options = { ...this.#plan.options, member, spares: this.#plan.options.spares + 1 };
     const branch = new Cluster({ ...this.#plan, options }, { ...this.#deps, ...deps });
     if (survivor === undefined) return branch;
@@ -324,6 +327,11 @@ export class Cluster {
         corruption: this.corruption.worldOf(() => member),
         history: this.histories.worldOf(() => member),
         disk: this.fullDisk.worldOf(() => member),
+        leadership: {
+          priority: options.member.priorities?.[slot] ?? 0,
+          requestStatus: (to, done) => this.#policyRequests.ask({ from: id, to, request: STATUS_REQUEST }, done),
+          transferring: (to) => this.#transferring(member, to),
+        },
         control: {
           memoryLimitBytes: () => (this.isHealing ? Infinity : (slot + 1) * (options.member.memoryBytes ?? Infinity)),
           defragmenting: () => this.#defragCheck.begin(member),
@@ -332,6 +340,12 @@ export class Cluster {
     );
     this.roster.place(member);
     return member;
+  }
+
+  #transferring(leader: SimMember, to: bigint): void {
+    const target = this.roster.byId(to) ?? fail("a target has sent a report");
+    this.tell(leader, "member", `the leader policy transfers to ${target.lane}`, "transfer");
+    this.onTransfer(leader, target);
   }
 
   #end(member: SimMember, end: () => void): void {

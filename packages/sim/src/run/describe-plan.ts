@@ -47,6 +47,7 @@ function describeMember({ member }: SimOptions): string[] {
     member.residentLogBytes === undefined ? "" : `${counted(member.residentLogBytes, "byte")} of the log in memory`,
     member.backendDeferMs === undefined ? "" : `small commits wait ${member.backendDeferMs} ms`,
     member.corruptCheckMs === undefined ? "" : `corruption checks every ${member.corruptCheckMs} ms`,
+    member.priorities === undefined ? "" : `leader priorities ${member.priorities.join(" ")}`,
     member.keepsHistory === true ? "history IDs" : "",
     member.autoRepair === true ? "automatic repair" : "",
     member.guardsDisk === true ? "full-disk policy" : "",

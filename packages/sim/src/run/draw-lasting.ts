@@ -18,7 +18,6 @@ export type Lasting = {
   readonly hint: PlanHint;
 };
 
-const SHARE_OF_SEEDS = 0.15;
 const STEADY_SHARE = 0.75;
 /** Faults whose own checks do not depend on how fast a member is. */
 const SHORT_KINDS: readonly FaultKind[] = ["crash", "pause", "clockJump", "partition", "clog", "diskStall", "transfer"];
@@ -41,10 +40,10 @@ const VOTERS = [
   [5, 35],
 ] as const;
 
-/** Returns undefined for a plan without lasting faults. A plan with a hint has them only if the hint names them. */
-export function drawLasting(prng: Prng, hint: PlanHint): Lasting | undefined {
+/** Returns undefined for a plan without lasting faults. @param share of the plans whose hint names none. */
+export function drawLasting(prng: Prng, hint: PlanHint, share: number): Lasting | undefined {
   const named = [...(hint.favour ?? []), ...(hint.only ?? [])];
-  const isDrawn = prng.chance(SHARE_OF_SEEDS) && Object.keys(hint).length === 0;
+  const isDrawn = prng.chance(share);
   if (!isDrawn && !named.some(isLasting)) return undefined;
   const [cut, slow] = isDrawn
     ? [weighted(prng, CUTS), weighted(prng, SLOWDOWNS)]

@@ -7,21 +7,39 @@ import { drawFaults } from "./draw-faults.ts";
 import { drawLasting, drawLastingFaults } from "./draw-lasting.ts";
 import { drawMix } from "./draw-mix.ts";
 import { drawOptions } from "./draw-options.ts";
-import type { Plan } from "./plan.ts";
+import { type Plan, slotsOf } from "./plan.ts";
 import type { PlanHint } from "./plan-hint.ts";
 
-/** The plan of a seed. The same seed and hint give the same plan, for ever within one version. */
+const LASTING_SHARE = 0.14;
+/** The shares of plans with priorities. */
+const PRIORITIES = { plain: 0.2, lasting: 0.55 };
+
+/**
+ * The plan of a seed. The same seed and hint give the same plan, for ever within one version. A hint aims at one bug,
+ * so its plans have lasting faults only if it names them, and otherwise no drawn priorities.
+ */
 export function drawPlan(seed: number, hint: PlanHint = {}): Plan {
   const prng = new Prng(seed).fork("plan");
-  const lasting = drawLasting(prng.fork("lasting"), hint);
-  if (lasting === undefined) return drawHinted(seed, prng, hint);
+  const isFree = Object.keys(hint).length === 0;
+  const lasting = drawLasting(prng.fork("lasting"), hint, isFree ? LASTING_SHARE : 0);
+  if (lasting === undefined) return withPriorities(drawHinted(seed, prng, hint), prng, isFree ? PRIORITIES.plain : 0);
   const { options, faults } = drawHinted(seed, prng, lasting.hint);
   const all = [...drawLastingFaults(prng.fork("lasting faults"), lasting, options), ...faults];
-  return { seed, options: { ...options, isSteady: lasting.isSteady }, faults: all.sort((a, b) => a.atMs - b.atMs) };
+  all.sort((a, b) => a.atMs - b.atMs);
+  const plan = { seed, options: { ...options, isSteady: lasting.isSteady }, faults: all };
+  return withPriorities(plan, prng, lasting.kinds.length === 0 ? 1 : PRIORITIES.lasting);
 }
 
 function drawHinted(seed: number, prng: Prng, hint: PlanHint): Plan {
   const mix = drawMix(prng.fork("mix"), hint);
   const options = drawOptions(prng, mix, hint);
   return { seed, options, faults: drawFaults(prng, mix, options) };
+}
+
+function withPriorities(plan: Plan, prng: Prng, share: number): Plan {
+  const { options } = plan;
+  const own = prng.fork("priorities");
+  if (!own.chance(share) || options.member.priorities !== undefined) return plan;
+  const priorities = Array.from({ length: slotsOf(options) }, () => own.pick([0, 0, 1, 2]));
+  return { ...plan, options: { ...options, member: { ...options.member, priorities } } };
 }

@@ -9,8 +9,9 @@ type Slow = { readonly cause: SlowCause; readonly delayMs: number };
 const FOLLOW_MS = 100;
 
 export class LastingFaults {
-  /** When each kind began. */
-  readonly sinceMs: Partial<Record<LastingFault["kind"], number>> = {};
+  /** When a link was last cut, and when a member last became slow. */
+  lastCutMs: number = Number.NEGATIVE_INFINITY;
+  lastSlowdownMs: number = Number.NEGATIVE_INFINITY;
   readonly #cluster: Cluster;
   readonly #find: (target: Target) => SimMember | undefined;
   #isOver = false;
@@ -18,19 +19,6 @@ export class LastingFaults {
   constructor(cluster: Cluster, find: (target: Target) => SimMember | undefined) {
     this.#cluster = cluster;
     this.#find = find;
-  }
-
-  /** When a link was last cut; -Infinity if none was. */
-  get lastCutMs(): number {
-    const { cutLink = -Infinity, star = -Infinity } = this.sinceMs;
-    return Math.max(cutLink, star);
-  }
-
-  /** Returns false if the fault finds no target. */
-  begin(fault: LastingFault): boolean {
-    const isHit = this.#inject(fault);
-    if (isHit) this.sinceMs[fault.kind] = this.#cluster.queue.nowMs;
-    return isHit;
   }
 
   /** Members are fast again. The healing restores the links. */
@@ -45,8 +33,9 @@ export class LastingFaults {
     return a === b || (network.isOpen(a.id, b.id) && network.isOpen(b.id, a.id));
   }
 
-  #inject(fault: LastingFault): boolean {
-    const { current, network } = this.#cluster;
+  /** Returns false if the fault finds no target. */
+  begin(fault: LastingFault): boolean {
+    const { current } = this.#cluster;
     if (fault.kind === "slowAll") {
       for (const member of current) this.#slowDown(member, fault);
       return true;
@@ -65,13 +54,18 @@ export class LastingFaults {
         return true;
       case "cutLink": {
         const other = others[fault.peer % others.length];
-        if (other !== undefined) network.partition(new Set([member.id]), [other], fault.oneWay);
+        if (other !== undefined) this.#cut(member.id, [other], fault.oneWay);
         return other !== undefined;
       }
       case "star":
-        for (const [i, id] of others.slice(0, -1).entries()) network.partition(new Set([id]), others.slice(i), false);
+        for (const [i, id] of others.slice(0, -1).entries()) this.#cut(id, others.slice(i + 1), false);
         return others.length > 1;
     }
+  }
+
+  #cut(from: bigint, to: readonly bigint[], isOneWay: boolean): void {
+    this.#cluster.network.partition(new Set([from]), to, isOneWay);
+    this.lastCutMs = this.#cluster.queue.nowMs;
   }
 
   #followLeader(previous: SimMember | undefined, slow: Slow): void {
@@ -86,6 +80,7 @@ export class LastingFaults {
 
   #slowDown(member: SimMember, { cause, delayMs }: Slow): void {
     const cluster = this.#cluster;
+    this.lastSlowdownMs = cluster.queue.nowMs;
     // Members that are starved together do not run at the same moments.
     if (cause === "cpu") member.slowness.starve(delayMs, cluster.queue.nowMs - cluster.randomOf("cpu").below(delayMs));
     else member.slowness.diskMs = delayMs;

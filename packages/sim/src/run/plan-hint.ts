@@ -14,7 +14,7 @@ export type PlanHint = {
   readonly durationMs?: number;
   readonly network?: Partial<NetworkOptions>;
   readonly disk?: Partial<DiskOptions>;
-  /** A list is cut, or filled with its last value, to the number of slots. */
+  /** Clock rates and versions are cut, or filled with their last value, to the number of slots. */
   readonly member?: Partial<MemberSettings>;
   readonly workload?: Partial<WorkloadOptions>;
 };

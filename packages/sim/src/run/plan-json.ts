@@ -59,6 +59,7 @@ const MEMBER = {
   corruptCheckMs: optional(whole),
   autoRepair: optional(flag),
   guardsDisk: optional(flag),
+  priorities: optional(list(whole)),
   clockRates: list(number),
   versions: list(text),
 };

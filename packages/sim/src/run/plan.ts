@@ -171,6 +171,8 @@ export type MemberSettings = {
   readonly autoRepair?: boolean | undefined;
   /** Turns on the full-disk policy. `diskFull` needs it. */
   readonly guardsDisk?: boolean | undefined;
+  /** The --leader-priority of slot i; 0 where the list has none. */
+  readonly priorities?: readonly number[] | undefined;
   /** The clock of slot i runs this much faster than the world's (1: exact). */
   readonly clockRates: readonly number[];
   /** Version of each slot's first start. */

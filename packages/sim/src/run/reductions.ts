@@ -77,7 +77,12 @@ function withoutSlot(plan: Plan, gone: Slot): Plan {
   const options = {
     voters: gone < voters ? voters - 1 : voters,
     spares: gone < voters ? spares : spares - 1,
-    member: { ...member, clockRates: rest(member.clockRates), versions: rest(member.versions) },
+    member: {
+      ...member,
+      ...(member.priorities && { priorities: rest(member.priorities) }),
+      clockRates: rest(member.clockRates),
+      versions: rest(member.versions),
+    },
   };
   const faults = plan.faults.flatMap((fault) => faultWithoutSlot(fault, gone, voters + spares) ?? []);
   return { ...withOptions(plan, options), faults };
@@ -135,6 +140,7 @@ function plainerMembers(plan: Plan): Plan[] {
     { keepsHistory: undefined },
     { autoRepair: undefined },
     { guardsDisk: undefined },
+    { priorities: undefined },
   ];
   return changed(member, plain).map((plainer) => withOptions(plan, { member: { ...member, ...plainer } }));
 }

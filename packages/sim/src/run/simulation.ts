@@ -13,6 +13,7 @@ import { Cluster } from "./cluster.ts";
 import { describePlan } from "./describe-plan.ts";
 import { Healing, MAX_HEAL_MS } from "./healing.ts";
 import { judge } from "./judge.ts";
+import { LeadershipCheck } from "./leadership-check.ts";
 import { Nemesis } from "./nemesis.ts";
 import { Operator } from "./operator.ts";
 import { electionMs, type Plan } from "./plan.ts";
@@ -43,7 +44,8 @@ class Simulation {
   readonly #clients: ClientSide;
   readonly #operator: Operator;
   readonly #nemesis: Nemesis;
-  readonly #progress: ProgressCheck;
+  /** They run while the faults of a steady plan last. */
+  readonly #steadyChecks: readonly (ProgressCheck | LeadershipCheck)[];
   readonly #workload: ReturnType<typeof createWorkload>;
 
   constructor(plan: Plan, options: RunOptions) {
@@ -75,12 +77,7 @@ class Simulation {
     });
     this.#operator = new Operator(this.#cluster, (id) => this.#clients.connection(id));
     this.#nemesis = new Nemesis(this.#cluster, this.#operator);
-    this.#progress = new ProgressCheck({
-      cluster: this.#cluster,
-      clients: this.#clients,
-      lasting: this.#nemesis.lasting,
-      electionMs: electionMs(plan.options),
-    });
+    this.#steadyChecks = plan.options.isSteady === true ? this.#newSteadyChecks() : [];
     this.#workload = createWorkload(this.#clients, plan.options.workload);
   }
 
@@ -110,6 +107,14 @@ class Simulation {
     return this.#result(violations);
   }
 
+  #newSteadyChecks(): (ProgressCheck | LeadershipCheck)[] {
+    const [cluster, clients, { lasting }] = [this.#cluster, this.#clients, this.#nemesis];
+    return [
+      new ProgressCheck({ cluster, clients, lasting, electionMs: electionMs(this.#plan.options) }),
+      new LeadershipCheck(cluster, lasting, () => this.#recorder.now()),
+    ];
+  }
+
   #begin(): void {
     this.#phase(describePlan(this.#plan).join("; "));
     const random = this.#cluster.randomOf("begin");
@@ -118,13 +123,13 @@ class Simulation {
     }
     this.#nemesis.plan(this.#plan.faults);
     this.#workload.start();
-    if (this.#plan.options.isSteady === true) this.#progress.start();
+    for (const check of this.#steadyChecks) check.start();
   }
 
   /** @throws RuleBroken where it takes too long. */
   #heal(): Healing {
     this.#nemesis.stop();
-    this.#progress.stop();
+    for (const check of this.#steadyChecks) check.stop();
     this.#operator.stop();
     this.#workload.stop();
     this.#settle();

@@ -34,7 +34,7 @@ export type TraceKind =
   | "join"
   | "clog"
   | "reset"
-  /** Membership in force. */
+  /** Membership in force, and automatic transfers of the leadership. */
   | "member"
   /** Clients: a request, its answer, a watch's delivery. */
   | "call"

@@ -44,6 +44,8 @@ export class SimLog implements DurableLog {
   readonly restored: Restored;
   readonly save: DurableLog["save"];
   readonly saveSnapshot: DurableLog["saveSnapshot"];
+  /** Takes the duration of each sync of appends. */
+  onSynced: ((ms: number) => void) | undefined;
   readonly #deps: SimLogDeps;
   readonly #storage: MemberStorage;
   readonly #requests: LogRequests;
@@ -142,7 +144,7 @@ export class SimLog implements DurableLog {
   }
 
   /** Does a step in its time, then goes on. */
-  #do({ write, sync, done }: DiskStep, then: () => void): void {
+  #do({ kind, write, sync, done }: DiskStep, then: () => void): void {
     const finish = (): void => {
       done();
       // Whoever is told may end the process.
@@ -156,9 +158,12 @@ export class SimLog implements DurableLog {
     const isSyncedFirst = isWrittenFirst && this.#deps.random.below(2) === 0;
     if (isWrittenFirst && !this.#attempt(write)) return;
     if (isSyncedFirst && !this.#attempt(sync)) return;
+    const { timeline } = this.#deps;
+    const startedMs = timeline.nowMs;
     this.#wait(this.#drawMs(), () => {
       if (!isWrittenFirst && !this.#attempt(write)) return;
       if (!isSyncedFirst && !this.#attempt(sync)) return;
+      if (kind === "append") this.onSynced?.(timeline.nowMs - startedMs);
       finish();
     });
   }

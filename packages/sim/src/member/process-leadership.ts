@@ -1,0 +1,36 @@
+/** The server's leader policy over a simulated process, with the server's thresholds. */
+import { silentLogger } from "@quorate/base";
+import { DEFAULT_LEADER_TUNING, LeaderPolicy, type LeaderPolicyDeps } from "@quorate/control";
+import type { Process } from "./process.ts";
+import type { ProcessServer } from "./process-server.ts";
+
+export type LeadershipWorld = {
+  readonly priority: number;
+  readonly requestStatus: LeaderPolicyDeps["requestStatus"];
+  /** The policy is about to transfer the leadership. */
+  readonly transferring: (target: bigint) => void;
+};
+
+export function leaderPolicyOf(server: ProcessServer, process: Process, world: LeadershipWorld): LeaderPolicy {
+  const { priority, requestStatus } = world;
+  const policy = new LeaderPolicy(
+    { ...DEFAULT_LEADER_TUNING, tickMs: process.settings.tickMs, priority, transfers: true },
+    {
+      member: server,
+      requestStatus,
+      moveLeader: (target, done) => {
+        world.transferring(target);
+        server.moveLeader(target, done);
+      },
+      canLead: () => (server.disk?.state ?? "enough") === "enough" && server.repairMonitor?.hasBegun !== true,
+      isDefragmenting: () => process.isDefragmenting,
+      logger: silentLogger,
+    },
+  );
+  process.observe({
+    ticked: () => policy.tick(),
+    synced: (ms) => policy.meter.synced(ms),
+    committed: (ms) => policy.meter.committed(ms),
+  });
+  return policy;
+}
