@@ -41,10 +41,12 @@ export function restartGracefully(
   const deps = {
     heartbeatMs: member.options.settings.tickMs,
     hasDiskSpace: () => true,
+    preferenceFor: (id: bigint) => server.leadership?.preferenceFor(id) ?? 0,
     lastForwardedMs: () => cluster.lostDisks.inboxOf(member.id).lastForwardedMs,
     timers: clock,
     logger: silentLogger,
   };
+  server.leadership?.stop();
   handOver(watched, deps, () => {
     if (server.raft.isLeader && !isTransferred && untried.size > 0) {
       violate(cluster, RULE, `${member.lane} stops as the leader, and has not tried ${untried.size} connected voters`);
