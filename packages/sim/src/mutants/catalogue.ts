@@ -7,6 +7,7 @@ import { CORRUPTION_AND_FULL_DISK_MUTANTS } from "./catalogue/corruption-and-ful
 import { DISK_MUTANTS } from "./catalogue/disk.ts";
 import { HOST_MUTANTS } from "./catalogue/host.ts";
 import { KEYSPACE_MUTANTS } from "./catalogue/keyspace.ts";
+import { LEADERSHIP_MUTANTS } from "./catalogue/leadership.ts";
 import { LEASE_MUTANTS } from "./catalogue/leases.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
 import { READ_MUTANTS } from "./catalogue/reads.ts";
@@ -19,6 +20,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DISK_MUTANTS,
   ...HOST_MUTANTS,
   ...CORRUPTION_AND_FULL_DISK_MUTANTS,
+  ...LEADERSHIP_MUTANTS,
   ...BACKEND_MUTANTS,
   ...KEYSPACE_MUTANTS,
   ...READ_MUTANTS,
