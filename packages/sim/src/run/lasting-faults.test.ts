@@ -10,13 +10,13 @@ import { runPlan } from "./simulation.ts";
 const AT_MS = 4_000;
 const LEADER = { who: "leader", nth: 0 } as const;
 
-function run(voters: number, durationMs: number, faults: readonly Fault[]): RunResult {
+function run(voters: number, durationMs: number, faults: readonly Fault[], priorities: number[] = []): RunResult {
   const plan = drawPlan(1, {
     only: ["starve"],
     voters,
     durationMs,
     network: { minDelayMs: 1, meanDelayMs: 1, duplicate: 0, replay: 0, level: "messages" },
-    member: { electionTicks: 10 },
+    member: { electionTicks: 10, priorities },
     workload: { profile: "bank", clients: 1, rate: 1, watchers: 0, users: 0, lockers: 0, candidates: 0 },
   });
   return runPlan({ ...plan, faults }, { trace: silentTraceSink });
@@ -50,6 +50,23 @@ describe("sim/lasting-faults", () => {
       assert.equal(termAt(result, 25_000), termAt(result, AT_MS));
     });
   }
+
+  for (const kind of ["slowDisk", "starve"] as const) {
+    it(`replaces the leader once after ${kind}`, () => {
+      const result = passes(3, 20_000, { kind, target: LEADER, delayMs: 380 });
+      assert.equal(termAt(result, AT_MS + 15_000), termAt(result, AT_MS)! + 1);
+    });
+  }
+
+  it("moves the leadership to a preferred member, unless that is slow", () => {
+    const transfers = (faults: readonly Fault[], priorities: number[]): number => {
+      const result = run(3, 16_000, faults, priorities);
+      assert.deepEqual(result.violations, []);
+      return termAt(result, 16_000)! - termAt(result, AT_MS)!;
+    };
+    const slow: Fault = { atMs: AT_MS, kind: "slowDisk", target: { who: "slot", nth: 0 }, delayMs: 380 };
+    assert.deepEqual([transfers([], [1, 0, 0]), transfers([slow], [1, 0, 0])], [1, 0]);
+  });
 
   it("elects the centre of a star", () => {
     const result = passes(5, 12_000, { kind: "star", target: { who: "follower", nth: 0 } });
