@@ -64,10 +64,14 @@ export function drawLasting(prng: Prng, hint: PlanHint, share: number): Lasting 
   return { kinds: [cut, slow].filter((kind) => kind !== undefined), isSteady, hint: drawn };
 }
 
-/** With tiny batches and a short log a slow member would never catch up; without pre-vote a star may never elect. */
+/**
+ * With tiny batches a slow member never catches up, nor does a follower whose entries must all be read from a slow
+ * disk. Without pre-vote a star may never elect a leader.
+ */
 const LIMITS: PlanHint["member"] = {
   preVote: true,
-  catchUpEntries: 1_000,
+  catchUpEntries: 5_000,
+  residentLogBytes: undefined,
   snapshotCount: 200,
   snapshotBytes: undefined,
   backendBatchLimit: 1_000,
