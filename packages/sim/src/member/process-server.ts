@@ -65,7 +65,12 @@ export type ProcessServerDeps = {
 };
 
 const MAX_REQUEST_BYTES = 1_572_864;
-export const STATUS_REQUEST: PeerRequest = { method: "GET", path: STATUS_PATH, contentType: "", body: new Uint8Array(0) };
+export const STATUS_REQUEST: PeerRequest = {
+  method: "GET",
+  path: STATUS_PATH,
+  contentType: "",
+  body: new Uint8Array(0),
+};
 
 export class ProcessServer extends ServedMember<SimBackend, SimBackend> implements EtcdServer {
   readonly clusterId: bigint;

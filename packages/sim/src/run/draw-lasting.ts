@@ -71,7 +71,7 @@ export function drawLasting(prng: Prng, hint: PlanHint, share: number): Lasting 
 const LIMITS: PlanHint["member"] = {
   preVote: true,
   catchUpEntries: 5_000,
-  residentLogBytes: undefined,
+  residentLogBytes: 64 * 1024,
   snapshotCount: 200,
   snapshotBytes: undefined,
   backendBatchLimit: 1_000,

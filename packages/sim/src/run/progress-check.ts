@@ -21,6 +21,8 @@ const PROBE_CLIENT = 992;
 const PROBE_KEY = encodeUtf8("zz/probe");
 /** If all members are starved, each of a write's five hops may wait for the CPU. */
 const MAX_WRITE_MS = 4_000;
+/** A member that is further behind was cut off from the last leader, and is still catching up. */
+const MAX_LAG_ENTRIES = 100;
 const MS = 1_000;
 
 export type ProgressDeps = {
@@ -67,7 +69,9 @@ export class ProgressCheck {
     const { cluster, clients, lasting } = this.#deps;
     const { current, leader } = cluster;
     const member = current[this.#probes++ % current.length]!;
-    if (!this.#isServing(member) || member.running?.host.member.lead !== leader?.id) return;
+    const [own, leaders] = [member, leader].map((each) => each?.running?.host.member);
+    if (own === undefined || leaders === undefined || !this.#isServing(member) || own.lead !== leader?.id) return;
+    if (leaders.commitIndex - own.commitIndex > MAX_LAG_ENTRIES) return;
     const calledMs = clients.nowMs;
     const request = newPutRequest({ key: PROBE_KEY, value: this.#values.next() });
     const { proposals } = clients.connection(member.id).unary(KVService.put, request, MAX_WRITE_MS, (end) => {

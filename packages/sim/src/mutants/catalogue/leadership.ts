@@ -38,6 +38,13 @@ export const LEADERSHIP_MUTANTS: readonly Mutant[] = [
     module: "control/dist/leadership/target.js",
     find: "isNoWorse(report.delaysMs, leader.delaysMs, leader.floorsMs)",
     replace: "true",
+    also: [
+      {
+        module: "control/dist/leadership/policy.js",
+        find: "!isDefragmenting() && this.#finding === undefined",
+        replace: "!isDefragmenting()",
+      },
+    ],
     hint: { only: ["slowDisk"], voters: 3, member: { priorities: [0, 0, 1] } },
   },
   {
