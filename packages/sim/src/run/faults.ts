@@ -54,43 +54,6 @@ const REPLACEMENTS = ["sameUrl", "sameUrl", "newUrl", "duplicate"] as const;
 const ONE_WAY = 0.3;
 
 const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
-  slowDisk: {
-    needs: TRIO,
-    fields: { target, delayMs: whole },
-    draw: (d) => ({ target: mostlyLeader(d), delayMs: drawDelay(d) }),
-    says: (f) => `${whom(f.target)} ${slow("disk", f.delayMs)}`,
-  },
-  starve: {
-    needs: TRIO,
-    fields: { target, delayMs: whole },
-    draw: (d) => ({ target: mostlyLeader(d), delayMs: drawDelay(d) }),
-    says: (f) => `${whom(f.target)} ${slow("cpu", f.delayMs)}`,
-  },
-  slowAll: {
-    needs: TRIO,
-    fields: { cause: oneOf(SLOW_CAUSES), delayMs: whole },
-    draw: (d) => ({ cause: d.prng.pick(SLOW_CAUSES), delayMs: drawDelay(d) }),
-    says: (f) => `every member ${slow(f.cause, f.delayMs)}`,
-  },
-  slowLeaders: {
-    needs: TRIO,
-    fields: { cause: oneOf(SLOW_CAUSES), delayMs: whole },
-    draw: (d) => ({ cause: d.prng.pick(SLOW_CAUSES), delayMs: drawDelay(d) }),
-    says: (f) => `whoever leads ${slow(f.cause, f.delayMs)}`,
-  },
-  cutLink: {
-    needs: TRIO,
-    fields: { target, peer: whole, oneWay: flag },
-    draw: ({ prng, target, options }) => ({ target, peer: prng.below(options.voters), oneWay: prng.chance(ONE_WAY) }),
-    says: (f) =>
-      `the link from ${whom(f.target)} to its peer no. ${f.peer + 1} stays cut${f.oneWay ? ", one way" : ""}`,
-  },
-  star: {
-    needs: TRIO,
-    fields: { target },
-    draw: ({ target }) => ({ target }),
-    says: (f) => `all links stay cut except those of ${whom(f.target)}`,
-  },
   crash: {
     needs: ANY,
     fields: { target, loss: oneOf(LOSSES), downMs: whole },
@@ -277,6 +240,43 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
       return { target: { who: "slot", nth }, version: CURRENT_VERSION };
     },
     says: (f) => `${whom(f.target)} starts with version ${f.version} next time`,
+  },
+  slowDisk: {
+    needs: TRIO,
+    fields: { target, delayMs: whole },
+    draw: (d) => ({ target: mostlyLeader(d), delayMs: drawDelay(d) }),
+    says: (f) => `${whom(f.target)} ${slow("disk", f.delayMs)}`,
+  },
+  starve: {
+    needs: TRIO,
+    fields: { target, delayMs: whole },
+    draw: (d) => ({ target: mostlyLeader(d), delayMs: drawDelay(d) }),
+    says: (f) => `${whom(f.target)} ${slow("cpu", f.delayMs)}`,
+  },
+  slowAll: {
+    needs: TRIO,
+    fields: { cause: oneOf(SLOW_CAUSES), delayMs: whole },
+    draw: (d) => ({ cause: d.prng.pick(SLOW_CAUSES), delayMs: drawDelay(d) }),
+    says: (f) => `every member ${slow(f.cause, f.delayMs)}`,
+  },
+  slowLeaders: {
+    needs: TRIO,
+    fields: { cause: oneOf(SLOW_CAUSES), delayMs: whole },
+    draw: (d) => ({ cause: d.prng.pick(SLOW_CAUSES), delayMs: drawDelay(d) }),
+    says: (f) => `whoever leads ${slow(f.cause, f.delayMs)}`,
+  },
+  cutLink: {
+    needs: TRIO,
+    fields: { target, peer: whole, oneWay: flag },
+    draw: ({ prng, target, options }) => ({ target, peer: prng.below(options.voters), oneWay: prng.chance(ONE_WAY) }),
+    says: (f) =>
+      `the link from ${whom(f.target)} to its peer no. ${f.peer + 1} stays cut${f.oneWay ? ", one way" : ""}`,
+  },
+  star: {
+    needs: TRIO,
+    fields: { target },
+    draw: ({ target }) => ({ target }),
+    says: (f) => `all links stay cut except those of ${whom(f.target)}`,
   },
 };
 
