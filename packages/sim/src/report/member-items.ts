@@ -1,4 +1,4 @@
-/** From a member's events to its lane: its roles, the times in which it was down, paused or slow, and how far it had committed and applied. */
+/** From a member's events to its lane: its roles, when it was down, paused or slow, its commit and applied index. */
 import type { Lane, TraceEvent } from "../trace/trace-event.ts";
 import type { Item, LaneData, RoleKind } from "./page-data.ts";
 

@@ -3,7 +3,7 @@ import type { DiskOptions, FaultKind, MemberSettings, NetworkOptions, WorkloadOp
 
 /** What a plan must have, whatever the seed says: for those who look for one bug. What is left out is drawn as ever. */
 export type PlanHint = {
-  /** Kinds of faults that are on in every plan, and come often. Of lasting ones, a plan gets one cut and one slowdown. */
+  /** Kinds of faults that are on in every plan, and come often. Of lasting ones: one cut and one slowdown. */
   readonly favour?: readonly FaultKind[];
   /** No other kinds, and no scenarios but those that are asked for. */
   readonly only?: readonly FaultKind[];

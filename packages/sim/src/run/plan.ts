@@ -12,7 +12,7 @@ export type Target = { readonly who: "slot" | "leader" | "follower"; readonly nt
 /** How a process ends: killed (what was written survives the process), or the power goes (what was not synced is up to chance). */
 export type Loss = "kill" | "power";
 
-/** Syncs and commits take `delayMs` longer; or the process runs 5% of the time, and is stopped for `delayMs` at a time. */
+/** Syncs and commits take `delayMs` longer; or the process runs 5% of the time, stopped for `delayMs` at a time. */
 export const SLOW_CAUSES = ["disk", "cpu"] as const;
 export type SlowCause = (typeof SLOW_CAUSES)[number];
 
