@@ -12,6 +12,7 @@ import { ClusterService, decodeUtf8 } from "@quorate/proto";
 import { gather } from "../gather.ts";
 import type { LostDiskDeps, PeerAddress } from "../lost-disk/guard.ts";
 import { PROGRESS_REPORT_PATH, parseProgressReport } from "../lost-disk/peer-acks.ts";
+import type { PeerResponse } from "../ports.ts";
 import { isDenied, type JoinRuntime } from "./ports.ts";
 import { retrier } from "./retry.ts";
 
@@ -45,7 +46,7 @@ export class Founding {
       gather<PeerAddress, void>(
         [...this.#unconfirmed],
         (peer, asked) => this.#ask(peer, asked),
-        () => this.#findCluster(conclude),
+        () => findCluster(this.#deps.call, conclude),
       );
     const conclude = (running: readonly bigint[] | undefined): void => {
       const isNew = this.#unconfirmed.size === 0;
@@ -67,25 +68,31 @@ export class Founding {
     };
     get(peer, this.#pathFrom(id), (waiting) => {
       if (waiting?.status === 200) return finish(true);
-      // It may have bootstrapped before this process started. Then its log has one entry for each initial member.
-      get(peer, `${PROGRESS_REPORT_PATH}${idToHex(id)}`, (response) => {
-        const report = response?.status === 200 ? parseProgressReport(decodeUtf8(response.body) ?? "") : undefined;
-        if (report === undefined || report.isRestored) return finish(false);
-        finish(report.lastIndex === members.length && report.voteTerm === 0 && report.acknowledgedTerm === 0);
-      });
-    });
-  }
-
-  /** Calls back with the member ids at the endpoints, or with undefined if no cluster there has had a leader. */
-  #findCluster(done: (ids: readonly bigint[] | undefined) => void): void {
-    this.#deps.call(ClusterService.memberList, { linearizable: false }, (result) => {
-      if (result.error !== undefined) return done(isDenied(result.error) ? [] : undefined);
-      const { members } = result.value;
-      done(members.some(({ name }) => name !== "") ? members.map(({ ID }) => ID) : undefined);
+      // It may have bootstrapped before this process started.
+      get(peer, `${PROGRESS_REPORT_PATH}${idToHex(id)}`, (response) => finish(showsBlankLog(response, members.length)));
     });
   }
 
   #pathFrom(sender: bigint): string {
     return `${FOUNDING_PATH}${idToHex(this.#deps.clusterId)}/${idToHex(sender)}`;
   }
+}
+
+/** Whether a peer's progress report shows one entry for each initial member, and nothing from the caller. */
+export function showsBlankLog(response: PeerResponse | undefined, members: number): boolean {
+  const report = response?.status === 200 ? parseProgressReport(decodeUtf8(response.body) ?? "") : undefined;
+  if (report === undefined || report.isRestored) return false;
+  return report.lastIndex === members && report.voteTerm === 0 && report.acknowledgedTerm === 0;
+}
+
+/**
+ * Calls back with the member ids at the endpoints, or with undefined if no cluster there has had a leader. The list is
+ * empty if the cluster rejects the credentials.
+ */
+export function findCluster(call: JoinRuntime["call"], done: (ids: readonly bigint[] | undefined) => void): void {
+  call(ClusterService.memberList, { linearizable: false }, (result) => {
+    if (result.error !== undefined) return done(isDenied(result.error) ? [] : undefined);
+    const { members } = result.value;
+    done(members.some(({ name }) => name !== "") ? members.map(({ ID }) => ID) : undefined);
+  });
 }

@@ -8,7 +8,7 @@ const REPEAT_MS = 10_000;
 export type Retry = (reason: string, pauseMs?: number) => void;
 
 /** @param line What is being waited for. */
-export function retrier({ now, timers, logger }: JoinRuntime, line: string, attempt: () => void): Retry {
+export function retrier({ now, timers, logger }: Omit<JoinRuntime, "call">, line: string, attempt: () => void): Retry {
   let last = { reason: "", atMs: 0 };
   return (reason, pauseMs = PAUSE_MS) => {
     if (reason !== last.reason || now() - last.atMs >= REPEAT_MS) {

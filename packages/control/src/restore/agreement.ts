@@ -1,0 +1,210 @@
+/**
+ * Decides what a member with --restore-from and without data does: install a restored directory, bootstrap an empty
+ * cluster, or join. It is a two-phase commit, which the initial member with the lowest id coordinates while all of them
+ * respond that they are empty. Each member polls the others, so it sees their states in order. See docs/adr/0011.
+ *
+ *     coordinator                          the others
+ *     announces an attempt                 list the backup
+ *     lists it last, announces a plan      restore the plan into a staged directory, as the coordinator does
+ *     installs when all have staged it     install when a running peer lists the member id of their staged directory
+ *
+ * The coordinator's install is the commit. A plan dies with the process that made it, so a directory that was staged
+ * long ago is used only to take part in a cluster that runs.
+ */
+import { idToHex, type Random } from "@quorate/base";
+import { isStarted } from "@quorate/machine";
+import { gather } from "../gather.ts";
+import { findCluster } from "../join/founding.ts";
+import type { JoinRuntime } from "../join/ports.ts";
+import { retrier } from "../join/retry.ts";
+import type { PeerAddress } from "../lost-disk/guard.ts";
+import { type BackupPoint, describePoint, isSamePoint, mayFollow, type RestorePlan, startRevisionOf } from "./plan.ts";
+import {
+  describePeer,
+  describeView,
+  type Founders,
+  formatReport,
+  type PeerView,
+  restorePath,
+  viewPeer,
+} from "./report.ts";
+import { RestoreWorker, type WorkerDeps } from "./worker.ts";
+
+/** `install`: the staged directory becomes the member's. `bootstrap`: it starts as it would without the flag. */
+export type RestoreVerdict = "install" | "bootstrap" | "join";
+
+export type RestoreDeps = Omit<JoinRuntime, "call"> &
+  Founders &
+  WorkerDeps & {
+    /** Undefined without --join. */
+    readonly call: JoinRuntime["call"] | undefined;
+    readonly random: Random;
+    /** Milliseconds since 1970. */
+    readonly wallMs: () => number;
+  };
+
+type Step = RestoreVerdict | { readonly waitsFor: string };
+type EmptyPeer = Extract<PeerView, { readonly kind: "empty" }>;
+
+/** For a listing that no coordinator has asked for. */
+const OWN_ATTEMPT = "";
+
+export class RestoreAgreement {
+  readonly #deps: RestoreDeps;
+  readonly #worker: RestoreWorker;
+  readonly #peers: readonly PeerAddress[];
+  /** The peers that may hold a vote of this member under the id of its flags. As in `Founding`, it only shrinks. */
+  readonly #unconfirmed: Set<PeerAddress>;
+  /** The coordinator's current attempt, and its plan once all have listed the backup. */
+  #attempt: string | undefined;
+  #plan: RestorePlan | undefined;
+  /** Another attempt that finds the same point continues with this plan, and with what is staged for it. */
+  #lastPlan: RestorePlan | undefined;
+
+  constructor(deps: RestoreDeps) {
+    this.#deps = deps;
+    this.#worker = new RestoreWorker(deps);
+    this.#peers = deps.members.filter(({ id }) => id !== deps.id);
+    this.#unconfirmed = new Set(this.#peers);
+  }
+
+  /** Handles a GET on the peer port. Returns the body of a 200, or undefined for a 503. */
+  serve(path: string): string | undefined {
+    if (path !== restorePath(this.#deps.clusterId, this.#deps.id)) return undefined;
+    return formatReport({ attempt: this.#attempt, plan: this.#plan, ...this.#worker.report });
+  }
+
+  decide(done: (verdict: RestoreVerdict) => void): void {
+    const { call } = this.#deps;
+    const take = (step: Step): void => (typeof step === "string" ? done(step) : retry(step.waitsFor));
+    const round = (): void =>
+      gather<PeerAddress, PeerView>(
+        this.#peers,
+        (peer, viewed) => viewPeer(this.#deps, peer, viewed),
+        (views) => {
+          for (const view of views) if (view.kind === "empty" || isBlank(view)) this.#unconfirmed.delete(view.peer);
+          if (isAwaited(views, this.#worker.staged?.memberId)) return done("install");
+          if (call === undefined) return take(this.#withoutJoin(views));
+          findCluster(call, (ids) => take(ids === undefined ? this.#withoutCluster(views) : this.#beside(ids, views)));
+        },
+      );
+    const retry = retrier(this.#deps, "waiting to restore the cluster", round);
+    round();
+  }
+
+  /** The endpoints of --join serve a cluster with these members. */
+  #beside(ids: readonly bigint[], views: readonly PeerView[]): Step {
+    const { staged, report } = this.#worker;
+    const sawNoBackup = report.listing !== undefined && report.listing.point === undefined;
+    // The others have bootstrapped, and have elected a leader already.
+    if (sawNoBackup && this.#unconfirmed.size === 0 && ids.includes(this.#deps.id)) return "bootstrap";
+    const mayBeOwn = staged !== undefined && (ids.length === 0 || ids.includes(staged.memberId));
+    return mayBeOwn && !views.some(({ kind }) => kind === "running") ? waitFor(views) : "join";
+  }
+
+  #withoutJoin(views: readonly PeerView[]): Step {
+    const withData = views.filter((view) => view.kind === "running" && !view.isBlank);
+    if (withData.length === 0) return this.#withoutCluster(views);
+    // A founder that is late. The checks of every first start follow.
+    if (isAwaited(withData, this.#deps.id)) return "bootstrap";
+    return { waitsFor: `${waitFor(withData).waitsFor}; to enter its cluster, use --join ENDPOINTS --replace` };
+  }
+
+  #withoutCluster(views: readonly PeerView[]): Step {
+    const blank = views.find(isBlank);
+    if (blank !== undefined && this.#unconfirmed.size === 0) return this.#besideBlank(blank);
+    const empty = views.filter((view) => view.kind === "empty");
+    if (empty.length < views.length) return waitFor(views.filter(({ kind }) => kind !== "empty"));
+    const coordinator = empty.find(({ peer }) => this.#deps.members.every(({ id }) => peer.id <= id));
+    return coordinator === undefined ? this.#coordinate(empty) : this.#follow(coordinator);
+  }
+
+  /** That peer may lack the flag, so this member must have seen for itself that there is no backup. */
+  #besideBlank({ peer }: PeerView): Step {
+    const known = this.#worker.report.listing;
+    const listing = known ?? this.#worker.list(OWN_ATTEMPT);
+    if (listing === undefined) return { waitsFor: this.#worker.status };
+    if (listing.point === undefined) return "bootstrap";
+    const conflict = `${describePeer(peer)} has started empty, although the backup has ${describePoint(listing.point)}`;
+    return { waitsFor: `${conflict}; give it the same --restore-from, and empty its data directory` };
+  }
+
+  #follow(coordinator: EmptyPeer): Step {
+    const { attempt, plan } = coordinator.report;
+    if (attempt === undefined) return waitFor([coordinator]);
+    const result = plan === undefined ? this.#worker.list(attempt) : this.#worker.stage(attempt, plan);
+    return result === undefined ? { waitsFor: this.#worker.status } : waitFor([coordinator]);
+  }
+
+  #coordinate(others: readonly EmptyPeer[]): Step {
+    const problems = [this.#worker.report, ...others.map(({ report }) => report)].map(({ problem }) => problem);
+    // The retention may have removed a file of the plan.
+    if (this.#plan !== undefined && problems.some((one) => one?.attempt === this.#attempt)) this.#abandonAttempt();
+    this.#attempt ??= this.#drawId();
+    return this.#plan === undefined
+      ? this.#choose(this.#attempt, others)
+      : this.#commit(this.#attempt, this.#plan, others);
+  }
+
+  /** The coordinator lists last. A backup only grows, so a member that saw more, or something else, reads another one. */
+  #choose(attempt: string, others: readonly EmptyPeer[]): Step {
+    const late = others.filter(({ report }) => report.listing?.attempt !== attempt);
+    if (late.length > 0) return waitFor(late);
+    const listing = this.#worker.list(attempt);
+    if (listing === undefined) return { waitsFor: this.#worker.status };
+    const { point } = listing;
+    const differing = others.find(({ report }) => !mayFollow(report.listing?.point, point));
+    if (differing !== undefined) {
+      const theirs = `${describePeer(differing.peer)} finds ${describePoint(differing.report.listing?.point)}`;
+      this.#worker.fail(attempt, `finds ${describePoint(point)}, but ${theirs}; all need the same --restore-from`);
+      this.#abandonAttempt();
+      return { waitsFor: this.#worker.status };
+    }
+    if (point === undefined) return "bootstrap";
+    this.#plan = this.#planFor(point);
+    this.#lastPlan = this.#plan;
+    return this.#commit(attempt, this.#plan, others);
+  }
+
+  #planFor(point: BackupPoint): RestorePlan {
+    if (this.#lastPlan !== undefined && isSamePoint(this.#lastPlan, point)) return this.#lastPlan;
+    return { ...point, id: this.#drawId(), startRevision: startRevisionOf(point, this.#deps.wallMs()) };
+  }
+
+  #commit(attempt: string, plan: RestorePlan, others: readonly EmptyPeer[]): Step {
+    const staged = this.#worker.stage(attempt, plan);
+    if (staged === undefined) return { waitsFor: this.#worker.status };
+    const late = others.filter(({ report }) => report.staged?.planId !== plan.id);
+    if (late.length > 0) return waitFor(late);
+    const differing = others.find(({ report }) => report.staged?.clusterId !== idToHex(staged.clusterId));
+    if (differing === undefined) return "install";
+    return {
+      waitsFor: `${describePeer(differing.peer)} has restored other data; all need the same version of Quorate`,
+    };
+  }
+
+  #abandonAttempt(): void {
+    this.#attempt = undefined;
+    this.#plan = undefined;
+  }
+
+  #drawId(): string {
+    const { random } = this.#deps;
+    return idToHex((BigInt(random.below(2 ** 32)) << 32n) | BigInt(random.below(2 ** 32)));
+  }
+}
+
+function isBlank(view: PeerView): boolean {
+  return view.kind === "running" && view.isBlank;
+}
+
+/** Whether running peers have this member, and none knows that it has ever served. */
+function isAwaited(views: readonly PeerView[], memberId: bigint | undefined): boolean {
+  const listed = views.flatMap((view) => (view.kind === "running" ? view.members : []));
+  const own = listed.filter(({ id }) => id === memberId);
+  return own.length > 0 && !own.some(isStarted);
+}
+
+function waitFor(views: readonly PeerView[]): { readonly waitsFor: string } {
+  return { waitsFor: views.map(describeView).join("; ") };
+}

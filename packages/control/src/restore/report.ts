@@ -1,0 +1,137 @@
+/**
+ * The peer endpoint of a member that has --restore-from and no data, and what such a member can see of a peer.
+ *
+ *     GET /quorate/restore/CLUSTER/MEMBER -> RestoreReport
+ *
+ * The ids are those that the flags give the responder. Any other member that is still deciding responds with 503.
+ */
+import { idToHex } from "@quorate/base";
+import { type ClusterMember, parseMembers } from "@quorate/machine";
+import { decodeUtf8 } from "@quorate/proto";
+import { showsBlankLog } from "../join/founding.ts";
+import type { PeerAddress } from "../lost-disk/guard.ts";
+import { PROGRESS_REPORT_PATH } from "../lost-disk/peer-acks.ts";
+import type { PeerGet, PeerResponse } from "../ports.ts";
+import { fieldsOf, wholeOf } from "../repair/json-fields.ts";
+import { request } from "../repair/protocol.ts";
+import type { BackupPoint, RestorePlan } from "./plan.ts";
+
+const RESTORE_PATH = "/quorate/restore/";
+/** Of a peer's text. */
+const MAX_TEXT = 512;
+
+/** What a member found when it listed the backup for an attempt. `point` is undefined if there is no backup. */
+export type Listing = { readonly attempt: string; readonly point: BackupPoint | undefined };
+
+/** Why a member's last listing or restore failed. */
+export type Problem = { readonly attempt: string; readonly text: string };
+
+export type RestoreReport = {
+  /** Only the coordinator has these two. Without a plan, the attempt asks for listings. */
+  readonly attempt: string | undefined;
+  readonly plan: RestorePlan | undefined;
+  readonly listing: Listing | undefined;
+  /** The cluster id is in hex. */
+  readonly staged: { readonly planId: string; readonly clusterId: string } | undefined;
+  readonly problem: Problem | undefined;
+};
+
+export type PeerView = { readonly peer: PeerAddress } & (
+  | { readonly kind: "silent" }
+  /** It is deciding without --restore-from or for another cluster, or it is repairing itself. */
+  | { readonly kind: "other" }
+  | { readonly kind: "empty"; readonly report: RestoreReport }
+  /** `isBlank`: it has bootstrapped an empty cluster, and has nothing from a leader or from the caller. */
+  | { readonly kind: "running"; readonly members: readonly ClusterMember[]; readonly isBlank: boolean }
+);
+
+/** The ids are those that the flags give a new cluster. */
+export type Founders = {
+  readonly id: bigint;
+  readonly clusterId: bigint;
+  /** Includes this member. */
+  readonly members: readonly PeerAddress[];
+  readonly get: PeerGet;
+};
+
+export function restorePath(clusterId: bigint, id: bigint): string {
+  return `${RESTORE_PATH}${idToHex(clusterId)}/${idToHex(id)}`;
+}
+
+export function viewPeer(own: Founders, peer: PeerAddress, done: (view: PeerView) => void): void {
+  const get = (path: string, got: (response: PeerResponse | undefined) => void): void =>
+    request(own, peer.peerUrls, { path }, got);
+  get(restorePath(own.clusterId, peer.id), (response) => {
+    if (response === undefined) return done({ peer, kind: "silent" });
+    if (response.status === 200) return done({ peer, kind: "empty", report: parseReport(textOf(response)) });
+    if (response.status !== 404) return done({ peer, kind: "other" });
+    get("/members", (list) => {
+      const members = list?.status === 200 ? parseMembers(textOf(list)) : undefined;
+      if (members === undefined) return done({ peer, kind: "silent" });
+      get(`${PROGRESS_REPORT_PATH}${idToHex(own.id)}`, (progress) => {
+        if (progress === undefined) return done({ peer, kind: "silent" });
+        done({ peer, kind: "running", members, isBlank: showsBlankLog(progress, own.members.length) });
+      });
+    });
+  });
+}
+
+export function describePeer({ peerUrls }: PeerAddress): string {
+  return `the member at ${peerUrls.join(",")}`;
+}
+
+export function describeView(view: PeerView): string {
+  const who = describePeer(view.peer);
+  switch (view.kind) {
+    case "silent":
+      return `${who} does not respond, and may have data`;
+    case "other":
+      return `${who} lacks --restore-from, has another --initial-cluster or token, or is repairing itself`;
+    case "running":
+      return `${who} has data`;
+    case "empty":
+      return view.report.problem === undefined ? `${who} is not ready` : `${who} ${view.report.problem.text}`;
+  }
+}
+
+export function formatReport(report: RestoreReport): string {
+  return JSON.stringify(report);
+}
+
+function parseReport(json: string): RestoreReport {
+  const { attempt, plan, listing, staged, problem } = fieldsOf(json);
+  return {
+    attempt: attempt === undefined ? undefined : text(attempt),
+    plan: optional(plan, (one) => ({
+      ...pointOf(one),
+      id: text(one["id"]),
+      startRevision: wholeOf(one["startRevision"]),
+    })),
+    listing: optional(listing, (one) => ({ attempt: text(one["attempt"]), point: optional(one["point"], pointOf) })),
+    staged: optional(staged, (one) => ({ planId: text(one["planId"]), clusterId: text(one["clusterId"]) })),
+    problem: optional(problem, (one) => ({ attempt: text(one["attempt"]), text: text(one["text"]) })),
+  };
+}
+
+type Fields = ReturnType<typeof fieldsOf>;
+
+function pointOf({ history, snapshot, revision, highestRevision }: Fields): BackupPoint {
+  return {
+    history: text(history),
+    snapshot: text(snapshot),
+    revision: wholeOf(revision),
+    highestRevision: wholeOf(highestRevision),
+  };
+}
+
+function optional<T>(value: unknown, parse: (fields: Fields) => T): T | undefined {
+  return value === undefined ? undefined : parse(fieldsOf(value));
+}
+
+function text(value: unknown): string {
+  return String(value).slice(0, MAX_TEXT);
+}
+
+function textOf({ body }: PeerResponse): string {
+  return decodeUtf8(body) ?? "";
+}

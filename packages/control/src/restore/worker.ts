@@ -1,0 +1,89 @@
+/** A member's own work on the backup: one listing or restore at a time, with a growing pause after each failure. */
+import { idToHex } from "@quorate/base";
+import type { Runtime } from "../ports.ts";
+import { type BackupPoint, describePoint, type RestorePlan, type Staged } from "./plan.ts";
+import type { Listing, Problem, RestoreReport } from "./report.ts";
+
+const FIRST_PAUSE_MS = 1_000;
+const MAX_PAUSE_MS = 30_000;
+
+export type WorkResult<T> = { readonly value: T; readonly error?: undefined } | { readonly error: string };
+
+export type WorkerDeps = Pick<Runtime, "now" | "logger"> & {
+  /** What an earlier process has left. */
+  readonly staged: Staged | undefined;
+  /** Gives undefined only if the location can be read and has no backup. */
+  readonly findLatest: (done: (result: WorkResult<BackupPoint | undefined>) => void) => void;
+  /** Discards the staged directory, and durably stages one for the plan. */
+  readonly stage: (plan: RestorePlan, done: (result: WorkResult<Staged>) => void) => void;
+};
+
+export class RestoreWorker {
+  readonly #deps: WorkerDeps;
+  #listing: Listing | undefined;
+  #staged: Staged | undefined;
+  #problem: Problem | undefined;
+  /** The work in progress, for the log. */
+  #doing: string | undefined;
+  #pauseMs = FIRST_PAUSE_MS;
+  #notBeforeMs = Number.NEGATIVE_INFINITY;
+
+  constructor(deps: WorkerDeps) {
+    this.#deps = deps;
+    this.#staged = deps.staged;
+  }
+
+  get staged(): Staged | undefined {
+    return this.#staged;
+  }
+
+  get report(): Pick<RestoreReport, "listing" | "staged" | "problem"> {
+    const staged = this.#staged && { planId: this.#staged.planId, clusterId: idToHex(this.#staged.clusterId) };
+    return { listing: this.#listing, staged, problem: this.#problem };
+  }
+
+  /** Why the result that was asked for is not there yet. */
+  get status(): string {
+    return `this member ${this.#problem?.text ?? this.#doing ?? "is not ready"}`;
+  }
+
+  /** Returns the listing for this attempt, or starts to make it. */
+  list(attempt: string): Listing | undefined {
+    if (this.#listing?.attempt === attempt) return this.#listing;
+    if (!this.#begin("is listing the backup")) return undefined;
+    this.#deps.findLatest((result) => {
+      this.#doing = undefined;
+      if (result.error !== undefined) return this.fail(attempt, `cannot list the backup: ${result.error}`);
+      this.#listing = { attempt, point: result.value };
+      this.#problem = undefined;
+    });
+    return undefined;
+  }
+
+  /** Returns the directory for this plan, or starts to make it. */
+  stage(attempt: string, plan: RestorePlan): Staged | undefined {
+    if (this.#staged?.planId === plan.id) return this.#staged;
+    if (!this.#begin(`is restoring ${describePoint(plan)}`)) return undefined;
+    this.#staged = undefined;
+    this.#deps.stage(plan, (result) => {
+      this.#doing = undefined;
+      if (result.error !== undefined) return this.fail(attempt, `cannot restore the backup: ${result.error}`);
+      this.#staged = result.value;
+      this.#problem = undefined;
+    });
+    return undefined;
+  }
+
+  /** @param text Continues "this member". */
+  fail(attempt: string, text: string): void {
+    this.#problem = { attempt, text };
+    this.#notBeforeMs = this.#deps.now() + this.#pauseMs;
+    this.#pauseMs = Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
+  }
+
+  #begin(doing: string): boolean {
+    if (this.#doing !== undefined || this.#deps.now() < this.#notBeforeMs) return false;
+    this.#doing = doing;
+    return true;
+  }
+}
