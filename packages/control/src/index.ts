@@ -83,5 +83,8 @@ export {
   withPending,
 } from "./repair/record.ts";
 export { peerUrlsInLog } from "./repair/stored-log.ts";
+export { RestoreAgreement, type RestoreDeps, type RestoreVerdict } from "./restore/agreement.ts";
+export { untilClusterIsGone } from "./restore/join-guard.ts";
+export type { BackupPoint, RestorePlan, Staged } from "./restore/plan.ts";
 export { chooseSuccessor } from "./successor.ts";
 export { type ClusterVersion, claimVersion, runningClusterVersion, type VersionResponse } from "./version-claim.ts";

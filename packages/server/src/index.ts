@@ -58,4 +58,5 @@ export { findEtcdBackend, positionOf, readEtcdBackend, writeEtcdBackend } from "
 export { tuneMemory } from "./memory/node-tuned-memory.ts";
 export { optimizeSooner } from "./node-v8.ts";
 export { startServer } from "./repair/node-repairing-server.ts";
+export type { BackupAccess, BackupCall, BackupPort, MemberRestore } from "./restore/backup-port.ts";
 export type { RunningServer, ServerDeps, ServerEnd } from "./running-server.ts";

@@ -76,7 +76,7 @@ export async function openServer(
   let lock: DataDirLock | undefined;
   try {
     await checkPortsFree([...options.listenPeerUrls, ...clientUrls(options)]);
-    const plan = await planStart(options, dir, { client: peerClient, logger, peerTls });
+    const plan = await planStart(options, dir, { client: peerClient, logger, peerTls, backups: deps.backups });
     lock = plan.lock;
     // If a repair is still pending, the operator has chosen to use the data as it is.
     deps.journal.cancel();

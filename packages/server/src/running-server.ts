@@ -2,6 +2,7 @@
 import type { Dialer } from "@quorate/rafthttp";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { MemberServer } from "./member/node-member-server.ts";
+import type { BackupPort } from "./restore/backup-port.ts";
 
 /** Why a server exited. */
 export type ServerEnd =
@@ -29,4 +30,6 @@ export type ServerDeps = {
   readonly claimed?: (version: string) => void;
   /** Intercepts all connections that this member opens to its peers. */
   readonly wrapDialer?: ((dialer: Dialer) => Dialer) | undefined;
+  /** Without it, --restore-from is refused. */
+  readonly backups?: BackupPort | undefined;
 };

@@ -24,6 +24,7 @@ import { FLAGS } from "./flags.ts";
 import { joinOf } from "./join.ts";
 import { logOptions, type Refusal } from "./logging.ts";
 import type { Notice } from "./notice.ts";
+import { restoreOf } from "./restore.ts";
 import { tlsOf } from "./tls.ts";
 import { validate } from "./validate.ts";
 
@@ -51,6 +52,8 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
   if ("problem" in cluster) return cluster;
   const join = joinOf(values, bareText(values.text("name")), cluster.value);
   if ("problem" in join) return join;
+  const restore = restoreOf(values, cluster.value);
+  if ("problem" in restore) return restore;
   const gates = gatesOf(input);
   if ("problem" in gates) return gates;
   const autoCompaction = autoCompactionOf(input);
@@ -74,6 +77,7 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
       ...limits(values),
       ...cluster.value,
       ...join.value,
+      ...restore.value,
       ...tls.value,
       ...gates.value,
       autoCompaction: autoCompaction.value,

@@ -34,6 +34,14 @@ export type JoinConfig = RemoteCluster & {
   readonly mayBootstrap: boolean;
 };
 
+/** The backup that the initial members restore if all of them are empty. */
+export type RestoreConfig = {
+  /** A folder, or s3://BUCKET/PREFIX. */
+  readonly location: string;
+  /** An age identity. */
+  readonly identityFile: string | undefined;
+};
+
 export type Config = {
   readonly name: string;
   readonly dataDir: string;
@@ -77,6 +85,7 @@ export type Config = {
   /** Replaces `initialCluster` as the source of a new cluster's members. */
   readonly discovery?: Discovery;
   readonly join?: JoinConfig;
+  readonly restore?: RestoreConfig;
   readonly advertiseClientUrls: readonly MemberUrl[];
   readonly strictReconfigCheck: boolean;
   readonly preVote: boolean;

@@ -90,6 +90,8 @@ const JOIN: readonly FlagRow[] = [
   ["join-cacert", "string", "", "CA of the endpoints of --join."],
   ["join-cert", "string", "", "Client certificate for --join."],
   ["join-key", "string", "", "Key of --join-cert."],
+  ["restore-from", "string", "", "Backup to restore if all initial members are empty: a folder or s3://BUCKET/PREFIX."],
+  ["restore-identity", "string", "", "File with the age identity that decrypts the backup of --restore-from."],
 ];
 
 const CLIENT = "discovery-config/client";

@@ -1,0 +1,17 @@
+/** The settings of --restore-from. */
+import type { FlagValues, Parsed } from "@quorate/flags";
+import type { Config } from "./config.ts";
+
+export function restoreOf(
+  values: FlagValues,
+  { discovery }: Pick<Config, "discovery">,
+): Parsed<Pick<Config, "restore">> {
+  const location = values.text("restore-from");
+  const identityFile = values.text("restore-identity") || undefined;
+  if (location === "") return identityFile ? { problem: "--restore-identity needs --restore-from" } : { value: {} };
+  if (discovery !== undefined)
+    return { problem: "--restore-from cannot be combined with discovery: list the members in --initial-cluster" };
+  if (location.includes("://") && !/^s3:\/\/[^/@]+(\/|$)/.test(location))
+    return { problem: "--restore-from must be a folder or s3://BUCKET/PREFIX" };
+  return { value: { restore: { location, identityFile } } };
+}
