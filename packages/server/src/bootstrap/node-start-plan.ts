@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync } from "node:fs";
 import { StartError } from "@quorate/base";
-import { type ClusterVersion, claimVersion, LEARNING } from "@quorate/control";
+import { type Admission, type ClusterVersion, claimVersion, LEARNING } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import type { OnUnknownHost } from "@quorate/http";
 import { type ClusterMember, encodeMember } from "@quorate/machine";
@@ -26,6 +26,9 @@ import { withDiscoveredMembers } from "../discovery/node-found-members.ts";
 import { readJoinRecord, removeJoinRecord, writeJoinRecord } from "../join/node-join-record.ts";
 import { type JoiningDeps, seekAdmission } from "../join/node-joining.ts";
 import type { FirstStart } from "../member/node-open-member.ts";
+import type { BackupPort } from "../restore/backup-port.ts";
+import { restoreOrJoin } from "../restore/node-restoring.ts";
+import { Staging } from "../restore/node-staging.ts";
 import { planFirstStart, planJoining } from "./node-cluster-plan.ts";
 import { checkDataDir, foreignFilesIn, permissionProblem } from "./node-data-checks.ts";
 import { verifyForcedStart } from "./node-forced-start.ts";
@@ -36,6 +39,8 @@ import { type ClusterPlan, planNewCluster } from "./plan.ts";
 
 /** A peer that does not accept a connection within this time counts as down. */
 const CONNECT_MS = 500;
+const NO_BACKUP_PORT =
+  "--restore-from works only in the quorate command; for an embedded member, run `quorate backup restore` first";
 
 export type StartPlan = {
   readonly first: FirstStart | undefined;
@@ -47,6 +52,7 @@ export type StartPlan = {
 type StartDeps = JoiningDeps & {
   /** Resolves SRV records. Default: the system's name servers. */
   readonly lookup?: SrvLookup;
+  readonly backups?: BackupPort | undefined;
 };
 
 /**
@@ -61,11 +67,14 @@ export async function planStart(
   const locks = new DirectoryLocks();
   const paths = dir.wal === dataDir(dir.root).wal ? [dir.root] : [dir.root, dir.wal];
   const hadLog = hasLogIn(dir);
+  // A join changes the cluster and a restore writes files, so they need a usable directory first.
+  const locksFirst = options.join !== undefined || options.restore !== undefined;
+  if (options.restore !== undefined && deps.backups === undefined) throw new StartError("BadCluster", NO_BACKUP_PORT);
   try {
     for (const path of paths) {
-      // A join changes the cluster, so it needs a usable directory first.
-      if (options.join !== undefined || existsSync(path === dir.wal ? path : `${path}/member`)) await locks.take(path);
+      if (locksFirst || existsSync(path === dir.wal ? path : `${path}/member`)) await locks.take(path);
     }
+    if (options.restore !== undefined) await new Staging(dir).finishInstall();
     let plan = await planFor(options, dir, deps);
     checkAddressSpaceForMember(findBackend(dir) ?? dir.root);
     for (const path of paths) await locks.take(path);
@@ -120,7 +129,10 @@ async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<St
   // Refuse an unsupported version before peers learn of this member, and while etcd can still use the directory.
   const left = etcd && { version: etcd.version ?? "", by: `the cluster of ${etcd.path}` };
   const version = hasLog && left === undefined ? undefined : claim(left);
-  if (given.join !== undefined) {
+  const outcome = hasLog ? undefined : await tryRestoreFlag(given, dir, deps);
+  if (outcome === "restored") return planFor(given, dir, deps);
+  if (typeof outcome === "object") return planAdmitted(outcome, dir);
+  if (outcome === undefined && given.join !== undefined) {
     const joined = await (hasLog
       ? resumeJoin(given, dir, deps)
       : planJoinFlag({ ...given, join: given.join }, dir, deps));
@@ -155,8 +167,28 @@ async function planJoinFlag(
   const { mayBootstrap } = options.join;
   const founders = mayBootstrap ? await planFirstStart(options, sha1, warnUnknownHost(deps.logger)) : undefined;
   const admission = await seekAdmission(options, founders, deps);
-  if (admission === undefined) return undefined;
-  const { id, clusterId, members, version } = admission;
+  return admission && planAdmitted(admission, dir);
+}
+
+/** Returns undefined unless the member has --restore-from and may found a cluster. */
+async function tryRestoreFlag(
+  options: Config,
+  dir: DataDir,
+  deps: StartDeps,
+): Promise<Admission | "restored" | "bootstrap" | undefined> {
+  const { restore, join, initialClusterState } = options;
+  const { backups, logger } = deps;
+  if (restore === undefined || backups === undefined) return undefined;
+  if (!(join?.mayBootstrap ?? initialClusterState === "new")) {
+    logger.warn("--restore-from has no effect: with these flags the member only joins a running cluster");
+    return undefined;
+  }
+  removeJoinRecord(dir);
+  const founders = await planFirstStart(options, sha1, warnUnknownHost(logger));
+  return restoreOrJoin({ ...options, restore }, founders, dir, { ...deps, backups });
+}
+
+function planAdmitted({ id, clusterId, members, version }: Admission, dir: DataDir): StartPlan {
   writeJoinRecord(dir, members);
   return { first: { id, clusterId, bootstrap: undefined }, peers: members, version };
 }

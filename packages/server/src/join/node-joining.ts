@@ -40,53 +40,89 @@ export type JoiningDeps = {
  * @param founders The new cluster that it may bootstrap.
  * @throws StartError
  */
-export async function seekAdmission(
+export function seekAdmission(
   options: Config & { readonly join: JoinConfig },
   founders: ClusterPlan | undefined,
   deps: JoiningDeps,
 ): Promise<Admission | undefined> {
-  const core = await openRemoteClient(options.join);
-  const runtime = runtimeOf(core, deps.logger);
-  try {
+  return withJoinRuntime(options.join, deps.logger, async (runtime) => {
     if (founders !== undefined && (await decideFounding(options, founders, { ...deps, runtime })) === "bootstrap")
       return undefined;
-    const { name, advertiseVersion, initialAdvertisePeerUrls } = options;
-    const own = {
-      name,
-      advertiseVersion,
-      peerUrls: textsOf(initialAdvertisePeerUrls),
-      replaces: options.join.replaces,
-      maxLearners: options.maxLearners,
-      learnerTimeoutMs: options.join.learnerTimeoutMs,
-    };
-    const probe: JoinDeps["askVersion"] = ({ peerUrls }, done) =>
-      void askVersion(deps.client, peerUrls, PROBE_MS).then(done, () => done(undefined));
-    return await new Promise((done, failed) => join(own, { ...runtime, askVersion: probe }, done, failed));
+    return joinWith(options, runtime, deps);
+  });
+}
+
+/** Keeps a client of the endpoints open while `use` runs. */
+export async function withJoinRuntime<T>(
+  remote: JoinConfig,
+  logger: StructuredLogger,
+  use: (runtime: JoinRuntime) => Promise<T>,
+): Promise<T> {
+  const core = await openRemoteClient(remote);
+  try {
+    return await use(runtimeOf(core, logger));
   } finally {
     core.pool.close();
   }
 }
 
-/** Listens on the peer URLs meanwhile, for the other members that are deciding. */
-async function decideFounding(
-  { listenPeerUrls }: Config,
+/** @throws StartError */
+export async function joinWith(
+  options: Config & { readonly join: JoinConfig },
+  runtime: JoinRuntime,
+  deps: JoiningDeps,
+): Promise<Admission> {
+  const { name, advertiseVersion, initialAdvertisePeerUrls } = options;
+  const own = {
+    name,
+    advertiseVersion,
+    peerUrls: textsOf(initialAdvertisePeerUrls),
+    replaces: options.join.replaces,
+    maxLearners: options.maxLearners,
+    learnerTimeoutMs: options.join.learnerTimeoutMs,
+  };
+  const probe: JoinDeps["askVersion"] = ({ peerUrls }, done) =>
+    void askVersion(deps.client, peerUrls, PROBE_MS).then(done, () => done(undefined));
+  return await new Promise((done, failed) => join(own, { ...runtime, askVersion: probe }, done, failed));
+}
+
+function decideFounding(
+  options: Config,
   { id, clusterId, members }: ClusterPlan,
-  { client, logger, peerTls, runtime }: JoiningDeps & { readonly runtime: JoinRuntime },
+  deps: JoiningDeps & { readonly runtime: JoinRuntime },
 ): Promise<FoundingVerdict> {
+  const { client, runtime } = deps;
   const founding = new Founding({ ...runtime, ...lostDiskDeps({ client, id, others: members }), clusterId });
-  const onRefused = rejectionLog(logger, "peer", runtime.now);
+  const serve = (path: string): string | undefined => (founding.serve(path) ? "" : undefined);
+  return servingPeers(options, deps, serve, () => new Promise((done) => founding.decide(done)));
+}
+
+/**
+ * Listens on the peer URLs while `decide` runs, for the other members that are deciding.
+ * @param serve Returns the body of a 200, or undefined for a 503.
+ */
+export async function servingPeers<T>(
+  { listenPeerUrls }: Config,
+  { logger, peerTls }: JoiningDeps,
+  serve: (path: string) => string | undefined,
+  decide: () => Promise<T>,
+): Promise<T> {
+  const onRefused = rejectionLog(logger, "peer", () => performance.now());
   const servers: Server[] = [];
   try {
     for (const url of uniqueUrls(listenPeerUrls)) {
       const server = createPeerServer(
         url.secure ? peerTls : undefined,
-        (request, response) => response.writeHead(founding.serve(request.url ?? "") ? 200 : 503).end(),
+        (request, response) => {
+          const body = serve(request.url ?? "");
+          response.writeHead(body === undefined ? 503 : 200).end(body);
+        },
         onRefused,
       );
       servers.push(server);
       await listenOn(server, url);
     }
-    return await new Promise((done) => founding.decide(done));
+    return await decide();
   } finally {
     for (const server of servers) server.close().closeAllConnections();
   }

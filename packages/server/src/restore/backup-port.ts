@@ -1,0 +1,27 @@
+/** What --restore-from needs from the code that reads backups, which is in a higher layer. */
+import type { BackupPoint, RestorePlan } from "@quorate/control";
+import type { StructuredLogger } from "@quorate/telemetry";
+import type { ClusterFlags, ClusterPlan } from "../bootstrap/plan.ts";
+import type { RestoreConfig } from "../config/config.ts";
+
+export type BackupAccess = RestoreConfig & {
+  /** An empty folder on the data volume, which is removed afterwards. */
+  readonly tempDir: string;
+};
+
+/** `signal` ends the work. Its promise settles only when nothing is written any more. */
+export type BackupCall = { readonly signal: AbortSignal; readonly logger: StructuredLogger };
+
+export type MemberRestore = BackupAccess & {
+  readonly plan: RestorePlan;
+  readonly cluster: ClusterFlags;
+  /** Does not exist yet. */
+  readonly dataDir: string;
+};
+
+export type BackupPort = {
+  /** Resolves to undefined only if the location can be read and has no backup. */
+  readonly findLatest: (access: BackupAccess, call: BackupCall) => Promise<BackupPoint | undefined>;
+  /** Durably creates a member's data directory. Equal plans give equal data, however the backup has grown. */
+  readonly restore: (request: MemberRestore, call: BackupCall) => Promise<Pick<ClusterPlan, "id" | "clusterId">>;
+};

@@ -1,0 +1,139 @@
+/** Runs control's agreement for --restore-from on the peer ports, the data directory and the backup port. */
+import { randomInt } from "node:crypto";
+import { join } from "node:path";
+import { idToHex, messageOf } from "@quorate/base";
+import {
+  type Admission,
+  type JoinRuntime,
+  RestoreAgreement,
+  type RestoreDeps,
+  type RestorePlan,
+  type RestoreVerdict,
+  type Staged,
+  untilClusterIsGone,
+} from "@quorate/control";
+import { nodeTimers } from "@quorate/http";
+import type { DataDir } from "@quorate/storage";
+import type { ClusterPlan } from "../bootstrap/plan.ts";
+import type { Config, RestoreConfig } from "../config/config.ts";
+import { type JoiningDeps, joinWith, servingPeers, withJoinRuntime } from "../join/node-joining.ts";
+import type { BackupCall, BackupPort } from "./backup-port.ts";
+import { Staging } from "./node-staging.ts";
+
+export type RestoringDeps = JoiningDeps & { readonly backups: BackupPort };
+type Options = Config & { readonly restore: RestoreConfig };
+
+/**
+ * For an initial member without data. After `restored`, the directory has a log.
+ * @throws StartError
+ */
+export async function restoreOrJoin(
+  options: Options,
+  founders: ClusterPlan,
+  dir: DataDir,
+  deps: RestoringDeps,
+): Promise<Admission | "restored" | "bootstrap"> {
+  const decide = (runtime?: JoinRuntime): Promise<"restored" | "bootstrap" | "join"> =>
+    new Restoring(options, dir, deps).run(founders, runtime);
+  const { join: remote } = options;
+  if (remote === undefined) return (await decide()) === "restored" ? "restored" : "bootstrap";
+  return withJoinRuntime(remote, deps.logger, async (runtime) => {
+    for (;;) {
+      const outcome = await decide(runtime);
+      if (outcome !== "join") return outcome;
+      const admission = await new Promise<Admission | undefined>((done, failed) => {
+        const guarded = untilClusterIsGone(runtime, () => done(undefined));
+        joinWith({ ...options, join: remote }, guarded, deps).then(done, failed);
+      });
+      if (admission !== undefined) return admission;
+    }
+  });
+}
+
+class Restoring {
+  readonly #options: Options;
+  readonly #deps: RestoringDeps;
+  readonly #staging: Staging;
+  readonly #ending = new AbortController();
+  readonly #call: BackupCall;
+  /** The latest listing or restore. It never rejects. */
+  #work: Promise<void> = Promise.resolve();
+
+  constructor(options: Options, dir: DataDir, deps: RestoringDeps) {
+    this.#options = options;
+    this.#deps = deps;
+    this.#staging = new Staging(dir);
+    this.#call = { signal: this.#ending.signal, logger: deps.logger };
+  }
+
+  async run(founders: ClusterPlan, runtime: JoinRuntime | undefined): Promise<"restored" | "bootstrap" | "join"> {
+    const { logger } = this.#deps;
+    const agreement = new RestoreAgreement(this.#depsOf(founders, runtime));
+    const verdict = await servingPeers(
+      this.#options,
+      this.#deps,
+      (path) => agreement.serve(path),
+      () => new Promise<RestoreVerdict>((done) => agreement.decide(done)),
+    );
+    this.#ending.abort();
+    await this.#work;
+    const { staged } = this.#staging;
+    if (verdict !== "install") {
+      await this.#staging.remove();
+      if (verdict === "bootstrap") logger.info("starting without a restore", { "restore-from": this.#location });
+      return verdict;
+    }
+    await this.#staging.install();
+    logger.warn("restored this member from the backup", {
+      "restore-from": this.#location,
+      "cluster-id": idToHex(staged?.clusterId ?? 0n),
+    });
+    return "restored";
+  }
+
+  get #location(): string {
+    return this.#options.restore.location;
+  }
+
+  #depsOf({ id, clusterId, members }: ClusterPlan, runtime: JoinRuntime | undefined): RestoreDeps {
+    const { client, logger, backups } = this.#deps;
+    const findLatest = (tempDir: string) => backups.findLatest({ ...this.#options.restore, tempDir }, this.#call);
+    return {
+      ...{ id, clusterId, members, logger, get: client.get, call: runtime?.call },
+      now: () => performance.now(),
+      wallMs: Date.now,
+      timers: nodeTimers,
+      random: { below: (bound) => randomInt(bound) },
+      staged: this.#staging.staged,
+      findLatest: (done) => this.#start(this.#staging.inWorkFolder(findLatest), done),
+      stage: (plan, done) => this.#start(this.#stage(plan), done),
+    };
+  }
+
+  async #stage(plan: RestorePlan): Promise<Staged> {
+    const { name, initialCluster, initialClusterToken, initialAdvertisePeerUrls, restore } = this.#options;
+    const token = `${initialClusterToken}/${plan.id}`;
+    const cluster = { name, initialCluster, initialClusterToken: token, initialAdvertisePeerUrls };
+    this.#deps.logger.warn("all initial members are empty: restoring the backup", {
+      "restore-from": this.#location,
+      history: plan.history,
+      revision: plan.revision,
+      "start-revision": plan.startRevision,
+    });
+    await this.#staging.discardStaged();
+    return this.#staging.inWorkFolder(async (tempDir) => {
+      const dataDir = join(tempDir, "restored");
+      const made = await this.#deps.backups.restore({ ...restore, tempDir, dataDir, plan, cluster }, this.#call);
+      const staged = { planId: plan.id, memberId: made.id, clusterId: made.clusterId };
+      await this.#staging.stage(dataDir, staged);
+      return staged;
+    });
+  }
+
+  #start<T>(work: Promise<T>, done: (result: { value: T } | { error: string }) => void): void {
+    this.#work = work.then(
+      (value) => done({ value }),
+      (error: unknown) => done({ error: messageOf(error) }),
+    );
+  }
+}

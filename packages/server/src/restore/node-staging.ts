@@ -1,0 +1,121 @@
+/**
+ * The files of --restore-from in a data directory. Each step is one rename, so a crash leaves nothing half done under a
+ * name that counts.
+ *
+ *     DIR/restore-from.tmp/work-RANDOM                 downloads, and the restore in progress
+ *     DIR/restore-from.tmp/staged-PLAN-MEMBER-CLUSTER  a complete `member` directory
+ *     DIR/member                                       the same, once the members have agreed
+ */
+import { existsSync, readdirSync, realpathSync } from "node:fs";
+import { copyFile, mkdir, mkdtemp, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { assert, idToHex } from "@quorate/base";
+import type { Staged } from "@quorate/control";
+import { createNodeDisk, type DataDir, dataDir, hasWal, renameDurably } from "@quorate/storage";
+import { removeHistoryRecord } from "../bootstrap/node-history-file.ts";
+import { removeJoinRecord } from "../join/node-join-record.ts";
+
+const FOLDER = "restore-from.tmp";
+const STAGED = /^staged-([\da-f]+)-([\da-f]+)-([\da-f]+)$/;
+/** The child of a killed process may still be writing. */
+const REMOVAL = { recursive: true, force: true, maxRetries: 10 } as const;
+
+export class Staging {
+  readonly #dir: DataDir;
+  readonly #folder: string;
+
+  /** The caller holds the directory's lock. */
+  constructor(dir: DataDir) {
+    this.#dir = dir;
+    this.#folder = join(dir.root, FOLDER);
+  }
+
+  get staged(): Staged | undefined {
+    const [, planId, member, cluster] = STAGED.exec(this.#stagedName ?? "") ?? [];
+    if (planId === undefined) return undefined;
+    return { planId, memberId: BigInt(`0x${member}`), clusterId: BigInt(`0x${cluster}`) };
+  }
+
+  /** Runs `work` in a new folder, after removing what interrupted work has left. */
+  async inWorkFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    for (const name of this.#names) if (!STAGED.test(name)) await rm(join(this.#folder, name), REMOVAL);
+    const folder = await mkdtemp(join(this.#folder, "work-"));
+    try {
+      return await work(folder);
+    } finally {
+      await rm(folder, REMOVAL);
+    }
+  }
+
+  /** Takes the member of a restored data directory that is in a work folder. */
+  async stage(root: string, { planId, memberId, clusterId }: Staged): Promise<void> {
+    const name = `staged-${planId}-${idToHex(memberId)}-${idToHex(clusterId)}`;
+    assert(STAGED.test(name), "a plan's id is hexadecimal");
+    await renameDurably(join(root, "member"), join(this.#folder, name), this.#folder);
+    createNodeDisk().syncDir(this.#dir.root);
+  }
+
+  async discardStaged(): Promise<void> {
+    const name = this.#stagedName;
+    if (name === undefined) return;
+    const discarded = join(this.#folder, `discarded-${name}`);
+    await renameDurably(join(this.#folder, name), discarded, this.#folder);
+    await rm(discarded, REMOVAL);
+  }
+
+  /** Only for a directory without a log, a backend or snapshots. */
+  async install(): Promise<void> {
+    const name = this.#stagedName;
+    assert(name !== undefined, "a directory is staged");
+    const member = join(this.#dir.root, "member");
+    await this.#clear(member);
+    await renameDurably(join(this.#folder, name), member, this.#dir.root);
+    await this.finishInstall();
+  }
+
+  /** Completes an install that a crash has interrupted, and does nothing otherwise. */
+  async finishInstall(): Promise<void> {
+    if (!existsSync(this.#folder)) return;
+    const disk = createNodeDisk();
+    const inside = dataDir(this.#dir.root);
+    if (hasWal(disk, inside)) await this.#moveWal(inside.wal);
+    if (hasWal(disk, this.#dir)) await this.remove();
+  }
+
+  async remove(): Promise<void> {
+    await this.discardStaged();
+    await rm(this.#folder, REMOVAL);
+  }
+
+  /** A separate WAL directory may be another volume. A restored log is one file. */
+  async #moveWal(from: string): Promise<void> {
+    const { wal } = this.#dir;
+    await mkdir(wal, { recursive: true, mode: 0o700 });
+    if (realpathSync(from) === realpathSync(wal)) return;
+    const temp = join(wal, FOLDER);
+    for (const name of readdirSync(from).filter((one) => one.endsWith(".wal") && !existsSync(join(wal, one)))) {
+      await copyFile(join(from, name), temp);
+      await renameDurably(temp, join(wal, name), wal);
+    }
+    await rm(from, REMOVAL);
+    createNodeDisk().syncDir(join(this.#dir.root, "member"));
+  }
+
+  /** An interrupted first start leaves records and folders. Other files, such as a damaged backend, are kept aside. */
+  async #clear(member: string): Promise<void> {
+    removeHistoryRecord(this.#dir);
+    removeJoinRecord(this.#dir);
+    if (!existsSync(member)) return;
+    const hasFiles = readdirSync(member, { recursive: true, withFileTypes: true }).some((one) => !one.isDirectory());
+    await (hasFiles ? rename(member, `${member}.before-restore-${Date.now()}`) : rm(member, REMOVAL));
+  }
+
+  get #names(): string[] {
+    return existsSync(this.#folder) ? readdirSync(this.#folder) : [];
+  }
+
+  get #stagedName(): string | undefined {
+    return this.#names.find((name) => STAGED.test(name));
+  }
+}
