@@ -11,6 +11,7 @@ import { LEADERSHIP_MUTANTS } from "./catalogue/leadership.ts";
 import { LEASE_MUTANTS } from "./catalogue/leases.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
 import { READ_MUTANTS } from "./catalogue/reads.ts";
+import { RESTORE_FROM_MUTANTS } from "./catalogue/restore-from.ts";
 import { SERVICE_MUTANTS } from "./catalogue/services.ts";
 import { START_MUTANTS } from "./catalogue/start.ts";
 import { WATCH_MUTANTS } from "./catalogue/watches.ts";
@@ -30,6 +31,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CLIENT_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
   ...START_MUTANTS,
+  ...RESTORE_FROM_MUTANTS,
   ...CONSENSUS_MUTANTS,
 ];
 

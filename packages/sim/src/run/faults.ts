@@ -231,6 +231,12 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
     draw: ({ prng }) => ({ bump: prng.pick([0, 0, 1_000]) }),
     says: (f) => `a cluster is restored under running clients${f.bump === 0 ? "" : `, ${f.bump} revisions ahead`}`,
   },
+  restoreFrom: {
+    needs: ANY,
+    fields: { disasters: whole },
+    draw: ({ prng }) => ({ disasters: between(prng, 1, 3) }),
+    says: (f) => `a cluster with --restore-from loses all its volumes ${f.disasters} times`,
+  },
   upgrade: {
     needs: ANY,
     fields: { target, version: text },

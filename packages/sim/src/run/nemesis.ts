@@ -9,6 +9,7 @@ import { tryEmptyStart } from "../start/empty-start.ts";
 import { tryForcedCluster } from "../start/forced-cluster.ts";
 import { restartGracefully } from "../start/graceful-restart.ts";
 import { replaceByJoin } from "../start/replacement.ts";
+import { tryRestoreFrom } from "../start/restore-from.ts";
 import { tryRestore } from "../start/restored-cluster.ts";
 import type { Cluster } from "./cluster.ts";
 import { LastingFaults } from "./lasting-faults.ts";
@@ -121,6 +122,8 @@ export class Nemesis {
         const member = this.#find(fault.target);
         return member !== undefined && operator.remove(member);
       }
+      case "restoreFrom":
+        return this.hits.restoreFrom === undefined && tryRestoreFrom(cluster, fault.disasters);
       default:
         return this.#happenAtStart(fault);
     }

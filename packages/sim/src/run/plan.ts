@@ -107,6 +107,8 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: "emptyStart"; readonly hasIds: boolean }
   /** Another cluster with these options is restored under running clients, once in a run. `bump` raises its revision. */
   | { readonly kind: "restore"; readonly bump: number }
+  /** Another cluster of this size, with --restore-from, loses all its volumes so many times. Once in a run. */
+  | { readonly kind: "restoreFrom"; readonly disasters: number }
   /** The member's next start has this version. */
   | { readonly kind: "upgrade"; readonly target: Target; readonly version: string }
 );
