@@ -88,7 +88,7 @@ export class RestoreAgreement {
           findCluster(call, (ids) => take(ids === undefined ? this.#withoutCluster(views) : this.#beside(ids, views)));
         },
       );
-    const retry = retrier(this.#deps, "waiting to restore the cluster", round);
+    const retry = retrier(this.#deps, "waiting for the other members or the backup", round);
     round();
   }
 

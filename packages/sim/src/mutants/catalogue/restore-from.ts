@@ -15,8 +15,8 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
     bug: "A backup that could not be listed counted as no backup, and the members started empty.",
     expects: "C31 empty cluster",
     module: "control/dist/restore/worker.js",
-    find: "return this.fail(attempt, `cannot list the backup: ${result.error}`);",
-    replace: "result = { value: undefined };",
+    find: "this.#deps.findLatest((result) => {",
+    replace: "this.#deps.findLatest((result) => { result = { value: result.value };",
     hint,
   },
   {
