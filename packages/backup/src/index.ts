@@ -12,7 +12,14 @@ export {
   withoutFiles,
 } from "./folder/catalog.ts";
 export type { Gap, Segment, Snapshot, Span } from "./folder/names.ts";
-export { chooseHistory, openBackups, type ReadOptions, readCatalog } from "./folder/node-histories.ts";
+export {
+  chooseHistory,
+  openAccess,
+  openBackups,
+  type ReadOptions,
+  readCatalog,
+  scanHistories,
+} from "./folder/node-histories.ts";
 export { readChanges, revisionAt } from "./folder/node-read.ts";
 export { checkSegments } from "./folder/node-segment-file.ts";
 export { checkSnapshot, fetchSnapshot, readSnapshotAuth } from "./folder/node-snapshot-file.ts";
