@@ -11,6 +11,7 @@ import {
   tuneMemory,
 } from "@quorate/server";
 import { type NodeLog, notifySystemd, openLog } from "@quorate/telemetry";
+import { backupPort } from "./node-backup-port.ts";
 import { exitOnSignals, failOnUncaught, type ProcessHost, runToEnd } from "./node-run.ts";
 import { VERSION } from "./version.ts";
 
@@ -56,7 +57,7 @@ async function main(): Promise<void> {
   const started = exitOnSignals(host);
   tuneMemory();
   try {
-    const starting = startServer(config, { logger: log.logger, claimed }).then((running) => {
+    const starting = startServer(config, { logger: log.logger, claimed, backups: backupPort }).then((running) => {
       // The log says that the member is ready before systemd is notified.
       void running.ready.then(log.flush);
       return running;

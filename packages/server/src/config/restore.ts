@@ -11,7 +11,7 @@ export function restoreOf(
   if (location === "") return identityFile ? { problem: "--restore-identity needs --restore-from" } : { value: {} };
   if (discovery !== undefined)
     return { problem: "--restore-from cannot be combined with discovery: list the members in --initial-cluster" };
-  if (location.includes("://") && !/^s3:\/\/[^/@]+(\/|$)/.test(location))
+  if (location.includes("://") && !/^(file:|s3:\/\/[^/@]+(\/|$))/i.test(location))
     return { problem: "--restore-from must be a folder or s3://BUCKET/PREFIX" };
   return { value: { restore: { location, identityFile } } };
 }

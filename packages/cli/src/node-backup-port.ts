@@ -1,0 +1,54 @@
+/**
+ * Gives a member the backups of --restore-from. Each call is a child process, so the member loads none of that code,
+ * keeps none of its memory, and responds to its peers meanwhile.
+ */
+import { fork } from "node:child_process";
+import { join } from "node:path";
+import type { BackupAccess, BackupCall, BackupPort, MemberRestore } from "@quorate/server";
+
+/** The only argument of the child, which is the program of `quorate backup`. */
+export const FOR_MEMBER = "--for-member";
+
+export type ChildRequest =
+  | { readonly kind: "findLatest"; readonly request: BackupAccess }
+  | { readonly kind: "restore"; readonly request: MemberRestore };
+
+export type ChildMessage =
+  | { readonly kind: "log"; readonly level: "info" | "warn"; readonly line: string }
+  | { readonly kind: "done"; readonly value: unknown }
+  | { readonly kind: "failed"; readonly error: string };
+
+export const backupPort: BackupPort = {
+  findLatest: (request, call) => runChild({ kind: "findLatest", request }, call),
+  restore: (request, call) => runChild({ kind: "restore", request }, call),
+};
+
+function runChild<T>(request: ChildRequest, { signal, logger }: BackupCall): Promise<T> {
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
+    const child = fork(join(import.meta.dirname, "backup-main.js"), [FOR_MEMBER], {
+      execArgv: [],
+      env: { ...process.env, TMPDIR: request.request.tempDir },
+      serialization: "advanced",
+      stdio: ["ignore", "ignore", "inherit", "ipc"],
+    });
+    const kill = (): void => void child.kill("SIGKILL");
+    let end: Exclude<ChildMessage, { kind: "log" }> | undefined;
+    signal.addEventListener("abort", kill);
+    child.on("message", (message: ChildMessage) => {
+      if (message.kind === "log") return logger[message.level](message.line);
+      end = message;
+      kill();
+    });
+    child.on("error", (error) => {
+      end ??= { kind: "failed", error: error.message };
+      kill();
+    });
+    child.on("close", (code, killedBy) => {
+      signal.removeEventListener("abort", kill);
+      if (end?.kind === "done") resolve(end.value as T);
+      else reject(new Error(end?.error ?? `its process ended with ${killedBy ?? `exit code ${code}`}`));
+    });
+    child.send(request);
+  });
+}

@@ -1,0 +1,54 @@
+/** --restore-from on a single member. process-restore-from-cluster.test.ts has three. */
+import assert from "node:assert/strict";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { get, LabCluster, type LabMember, put } from "@quorate/harness";
+import { KVService } from "@quorate/proto";
+import { startMember } from "@quorate/server";
+import { backUp, FAST, logs, loseVolumes, read } from "../testing/node-restore-from.ts";
+
+describe("cli/process-restore-from", () => {
+  it("waits beside a damaged backup, restores an intact one, and ignores the flag once it has data", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: FAST });
+    const [member] = cluster.members as [LabMember];
+    const { dataDir } = member.place;
+    const [location, walDir] = [join(cluster.root, "backup"), join(cluster.root, "wal")];
+    const flags = [`--restore-from=${location}`, `--wal-dir=${walDir}`];
+    const saved = await backUp(cluster, location, "a");
+    await member.client.ok(KVService.put, put("a", "lost"));
+    await loseVolumes([member]);
+
+    const files = readdirSync(location, { recursive: true, encoding: "utf8" });
+    const snapshot = join(location, files.find((name) => name.endsWith(".db"))!);
+    const intact = readFileSync(snapshot);
+    writeFileSync(snapshot, Buffer.from(intact).fill(7, 9_000, 9_100));
+    // What a first start leaves if it is killed before it has a log.
+    mkdirSync(join(dataDir, "member/snap"), { recursive: true });
+    await cluster.boot(member, flags);
+    await logs(member, /cannot restore the backup: .*snapshot-/);
+    assert.ok(!existsSync(join(dataDir, "member/backend")));
+    writeFileSync(`${location}.intact`, intact);
+    renameSync(`${location}.intact`, snapshot);
+
+    const { found, revision } = await read(member, "a");
+    assert.deepEqual(found, ["a=saved"]);
+    assert.ok(revision >= saved + 1_000_000_000, String(revision));
+    await assert.rejects(member.client.ok(KVService.range, get("a", { revision: saved })), /compacted/);
+    assert.deepEqual(
+      readdirSync(dataDir).filter((name) => name.includes("restore")),
+      [],
+    );
+    assert.ok(!existsSync(join(dataDir, "member/wal")));
+
+    await member.client.ok(KVService.put, put("a", "new"));
+    await member.kill();
+    rmSync(location, { recursive: true });
+    await cluster.boot(member, flags);
+    assert.deepEqual(await read(member, "a"), { found: ["a=new"], revision: revision + 1 });
+  });
+
+  it("is refused in an embedded member", async () => {
+    await assert.rejects(startMember({ flags: { "restore-from": "backup" } }), /works only in the quorate command/);
+  });
+});
