@@ -7,7 +7,16 @@
 # Traffic is not encrypted. With auth enabled, run it with ETCD_JOIN_USER (root), ETCD_JOIN_PASSWORD and
 # ETCDCTL_USER (root:PASSWORD) in the environment.
 #
-# To put deleted keys back:
+# The backup goes to a volume. With these variables it goes to a bucket instead, encrypted, and if all members lose
+# their volumes they restore it by themselves. Put them into contrib/.env, together with AWS_ACCESS_KEY_ID,
+# AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL. `age-keygen` makes the identity, which user 1000 must be
+# able to read. Keep a copy of it on another machine.
+#
+#     QUORATE_BACKUP_TO=s3://BUCKET/PREFIX
+#     QUORATE_BACKUP_ENCRYPT_TO=age1...
+#     QUORATE_BACKUP_IDENTITY=/ABSOLUTE/PATH/identity.txt
+#
+# To put deleted keys back (with a bucket, give its URL in place of the last `backup`):
 #
 #     docker compose --file contrib/compose.yaml exec backup \
 #       quorate backup restore backup --endpoints=m1:2379 --time="10m ago" --prefix=PREFIX
@@ -16,6 +25,24 @@ x-container: &container
   restart: unless-stopped
   read_only: true
   cap_drop: [ALL]
+
+x-aws: &aws
+  AWS_ACCESS_KEY_ID:
+  AWS_SECRET_ACCESS_KEY:
+  AWS_SESSION_TOKEN:
+  AWS_REGION:
+  AWS_ENDPOINT_URL:
+  AWS_ENDPOINT_URL_S3:
+  AWS_EC2_METADATA_DISABLED:
+
+x-identity: &identity "${QUORATE_BACKUP_IDENTITY:-/dev/null}:${QUORATE_BACKUP_IDENTITY:-/run/no-identity}:ro"
+
+x-member-environment: &member-environment
+  <<: *aws
+  ETCD_JOIN_USER:
+  ETCD_JOIN_PASSWORD:
+  ETCD_RESTORE_FROM: ${QUORATE_BACKUP_TO:-}
+  ETCD_RESTORE_IDENTITY: ${QUORATE_BACKUP_IDENTITY:-}
 
 x-member: &member
   <<: *container
@@ -36,44 +63,44 @@ services:
   m1:
     <<: *member
     environment:
-      - ETCD_NAME=m1
-      - ETCD_ADVERTISE_CLIENT_URLS=http://m1:2379
-      - ETCD_INITIAL_ADVERTISE_PEER_URLS=http://m1:2380
-      - ETCD_JOIN_USER
-      - ETCD_JOIN_PASSWORD
+      <<: *member-environment
+      ETCD_NAME: m1
+      ETCD_ADVERTISE_CLIENT_URLS: http://m1:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://m1:2380
     ports: ["127.0.0.1:2379:2379"]
-    volumes: ["m1:/var/lib/quorate"]
+    volumes: ["m1:/var/lib/quorate", *identity]
   m2:
     <<: *member
     environment:
-      - ETCD_NAME=m2
-      - ETCD_ADVERTISE_CLIENT_URLS=http://m2:2379
-      - ETCD_INITIAL_ADVERTISE_PEER_URLS=http://m2:2380
-      - ETCD_JOIN_USER
-      - ETCD_JOIN_PASSWORD
+      <<: *member-environment
+      ETCD_NAME: m2
+      ETCD_ADVERTISE_CLIENT_URLS: http://m2:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://m2:2380
     ports: ["127.0.0.1:12379:2379"]
-    volumes: ["m2:/var/lib/quorate"]
+    volumes: ["m2:/var/lib/quorate", *identity]
   m3:
     <<: *member
     environment:
-      - ETCD_NAME=m3
-      - ETCD_ADVERTISE_CLIENT_URLS=http://m3:2379
-      - ETCD_INITIAL_ADVERTISE_PEER_URLS=http://m3:2380
-      - ETCD_JOIN_USER
-      - ETCD_JOIN_PASSWORD
+      <<: *member-environment
+      ETCD_NAME: m3
+      ETCD_ADVERTISE_CLIENT_URLS: http://m3:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://m3:2380
     ports: ["127.0.0.1:22379:2379"]
-    volumes: ["m3:/var/lib/quorate"]
+    volumes: ["m3:/var/lib/quorate", *identity]
   backup:
     <<: *container
     command:
       - backup
       - run
       - --endpoints=m1:2379,m2:2379,m3:2379
-      - --to=/var/lib/quorate/backup
       - --listen-metrics=0.0.0.0:2381
     environment:
-      - ETCDCTL_USER
-    volumes: ["backup:/var/lib/quorate"]
+      <<: *aws
+      ETCDCTL_USER:
+      QUORATE_BACKUP_TO: ${QUORATE_BACKUP_TO:-/var/lib/quorate/backup}
+      QUORATE_BACKUP_ENCRYPT_TO:
+      QUORATE_BACKUP_IDENTITY:
+    volumes: ["backup:/var/lib/quorate", *identity]
 
 volumes:
   m1:

@@ -7,10 +7,23 @@
 #
 #     kubectl create secret generic quorate-root --from-env-file=FILE
 #
+# The backup goes to a volume. With these two secrets it goes to a bucket instead, encrypted, and if all members lose
+# their volumes they restore it by themselves. Keep a copy of identity.txt outside the cluster.
+#
+#     age-keygen --output identity.txt
+#     kubectl create secret generic quorate-identity --from-file=identity.txt
+#     kubectl create secret generic quorate-bucket --from-env-file=FILE
+#
+# FILE has these lines, and AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL:
+#
+#     QUORATE_BACKUP_TO=s3://BUCKET/PREFIX
+#     QUORATE_BACKUP_ENCRYPT_TO=age1...
+#     QUORATE_BACKUP_IDENTITY=/run/secrets/quorate/identity.txt
+#
 # To grow, raise `replicas` and extend --initial-cluster and --join. To shrink, run `quorate member remove` first,
 # and delete the claim afterwards.
 #
-# To put deleted keys back:
+# To put deleted keys back (with a bucket, give its URL in place of the second `backup`):
 #
 #     kubectl exec -it deployment/quorate-backup -- \
 #       quorate backup restore backup --endpoints=quorate-client:2379 --time="10m ago" --prefix=PREFIX
@@ -100,18 +113,24 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: DOMAIN
               value: quorate.$(NAMESPACE).svc
+            - name: ETCD_RESTORE_FROM
+              valueFrom: { secretKeyRef: { name: quorate-bucket, key: QUORATE_BACKUP_TO, optional: true } }
+            - name: ETCD_RESTORE_IDENTITY
+              valueFrom: { secretKeyRef: { name: quorate-bucket, key: QUORATE_BACKUP_IDENTITY, optional: true } }
           envFrom:
             - secretRef: { name: quorate-root, optional: true }
+            - secretRef: { name: quorate-bucket, optional: true }
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
             - { name: metrics, containerPort: 2381 }
-          # A member without data opens this port only after it has found its cluster.
+          # A member without data opens this port only after it has found its cluster, or restored it. Two hours
+          # must be enough for a restore, which starts again if it is interrupted.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 5
             timeoutSeconds: 5
-            failureThreshold: 360
+            failureThreshold: 1440
           livenessProbe:
             httpGet: { path: /livez, port: metrics }
             timeoutSeconds: 10
@@ -129,6 +148,10 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/quorate }
+            - { name: identity, mountPath: /run/secrets/quorate, readOnly: true }
+      volumes:
+        - name: identity
+          secret: { secretName: quorate-identity, optional: true }
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -146,6 +169,13 @@ spec:
   resources:
     # A week of snapshots, four a day, at the default quota, and the changes between them.
     requests: { storage: 80Gi }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: quorate-backup
+data:
+  QUORATE_BACKUP_TO: /var/lib/quorate/backup
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -177,7 +207,6 @@ spec:
             - backup
             - run
             - --endpoints=quorate-0.$(DOMAIN):2379,quorate-1.$(DOMAIN):2379,quorate-2.$(DOMAIN):2379
-            - --to=/var/lib/quorate/backup
             - --listen-metrics=0.0.0.0:2381
           env:
             - name: NAMESPACE
@@ -186,6 +215,9 @@ spec:
               value: quorate.$(NAMESPACE).svc
           envFrom:
             - secretRef: { name: quorate-root, optional: true }
+            - configMapRef: { name: quorate-backup }
+            # The later source wins.
+            - secretRef: { name: quorate-bucket, optional: true }
           ports:
             - { name: metrics, containerPort: 2381 }
           livenessProbe:
@@ -201,6 +233,10 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: backup, mountPath: /var/lib/quorate }
+            # Only for the scheduled verification and for restores.
+            - { name: identity, mountPath: /run/secrets/quorate, readOnly: true }
       volumes:
         - name: backup
           persistentVolumeClaim: { claimName: quorate-backup }
+        - name: identity
+          secret: { secretName: quorate-identity, optional: true }

@@ -8,14 +8,19 @@ export const KUBERNETES_FILE: string = join(CONTRIB, "kubernetes.yaml");
 export const COMPOSE_FILE: string = join(CONTRIB, "compose.yaml");
 export const NAMESPACE = "shop";
 
+/** The user's secret `quorate-bucket`, or the environment of Compose. */
+export type Variables = Readonly<Record<string, string>>;
+
 export type Container = {
   /** Its name in DNS. */
   readonly host: string;
   /** For the image's entry point. */
   readonly args: readonly string[];
-  readonly env: Readonly<Record<string, string>>;
-  /** Where its one volume is mounted. */
+  readonly env: Variables;
+  /** Where its one writable volume is mounted. */
   readonly mountPath: string;
+  /** Where it finds the user's age identity, if there is one. */
+  readonly identityPath: string | undefined;
   /** All succeed while it is healthy. A command runs inside the container. */
   readonly probes: readonly ({ readonly url: string } | { readonly command: readonly string[] })[];
 };
@@ -24,28 +29,38 @@ export type Deployment = { readonly members: readonly Container[]; readonly back
 
 type HttpProbe = { readonly httpGet: { readonly path: string; readonly port: string } };
 
+type Named = { readonly name: string };
+type ValueFrom = { readonly fieldRef?: { fieldPath: string }; readonly secretKeyRef?: Named & { key: string } };
+
 type PodContainer = Partial<Record<`${"startup" | "liveness" | "readiness"}Probe`, HttpProbe>> & {
   readonly args: readonly string[];
-  readonly env: readonly { name: string; value?: string; valueFrom?: { fieldRef: { fieldPath: string } } }[];
+  readonly env: readonly { name: string; value?: string; valueFrom?: ValueFrom }[];
+  readonly envFrom: readonly { readonly secretRef?: Named; readonly configMapRef?: Named }[];
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[];
-  readonly volumeMounts: readonly [{ readonly mountPath: string }];
+  readonly volumeMounts: readonly (Named & { readonly mountPath: string })[];
 };
 
 export type KubernetesObject = {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: { readonly name: string };
+  readonly data?: Variables;
   readonly spec: {
     readonly replicas?: number;
     readonly serviceName?: string;
-    readonly template?: { readonly spec: { readonly containers: readonly [PodContainer] } };
+    readonly template?: {
+      readonly spec: {
+        readonly containers: readonly [PodContainer];
+        readonly volumes: readonly (Named & { readonly secret?: { readonly secretName: string } })[];
+      };
+    };
   };
 };
 
 type ComposeService = {
   readonly command: readonly string[];
-  readonly environment: readonly string[];
-  readonly volumes: readonly [string];
+  readonly environment: Readonly<Record<string, string | null>>;
+  readonly volumes: readonly [string, string];
   readonly healthcheck?: { readonly test: readonly string[] };
 };
 
@@ -53,42 +68,76 @@ export function kubernetesObjects(): KubernetesObject[] {
   return parseAllDocuments(readFileSync(KUBERNETES_FILE, "utf8")).map((one) => one.toJS() as KubernetesObject);
 }
 
-export function kubernetesDeployment(): Deployment {
+function kubernetesDeployment(bucket: Variables = {}): Deployment {
   const objects = kubernetesObjects();
   const set = objects.find(({ kind }) => kind === "StatefulSet")!;
   const backup = objects.find(({ kind }) => kind === "Deployment")!;
   const members = Array.from({ length: set.spec.replicas ?? 0 }, (_, i) => {
     const pod = `${set.metadata.name}-${i}`;
-    return containerOf(set, pod, `${pod}.${set.spec.serviceName}.${NAMESPACE}.svc`);
+    return containerOf(set, pod, `${pod}.${set.spec.serviceName}.${NAMESPACE}.svc`, bucket);
   });
-  return { members, backup: containerOf(backup, backup.metadata.name, backup.metadata.name) };
+  return { members, backup: containerOf(backup, backup.metadata.name, backup.metadata.name, bucket) };
 }
 
-function containerOf({ spec }: KubernetesObject, pod: string, host: string): Container {
-  const [container] = spec.template!.spec.containers;
-  const fields: Readonly<Record<string, string>> = { "metadata.name": pod, "metadata.namespace": NAMESPACE };
+function environmentOf(container: PodContainer, pod: string, bucket: Variables): Variables {
+  const fields: Variables = { "metadata.name": pod, "metadata.namespace": NAMESPACE };
+  const secret = (ref: Named | undefined): Variables => (ref?.name === "quorate-bucket" ? bucket : {});
   const env: Record<string, string> = {};
-  // As the kubelet does, it expands only variables that are defined earlier.
-  const expand = (text: string): string => text.replace(/\$\((\w+)\)/g, (all, name: string) => env[name] ?? all);
-  for (const { name, value = "", valueFrom } of container.env)
-    env[name] = valueFrom === undefined ? expand(value) : fields[valueFrom.fieldRef.fieldPath]!;
+  for (const { secretRef, configMapRef } of container.envFrom) {
+    const map = kubernetesObjects().find((one) => one.kind === "ConfigMap" && one.metadata.name === configMapRef?.name);
+    Object.assign(env, map?.data, secret(secretRef));
+  }
+  for (const { name, value, valueFrom: { fieldRef, secretKeyRef } = {} } of container.env) {
+    const found = fieldRef ? fields[fieldRef.fieldPath] : secretKeyRef && secret(secretKeyRef)[secretKeyRef.key];
+    const text = value === undefined ? found : expand(value, env);
+    if (text !== undefined) env[name] = text;
+  }
+  return env;
+}
+
+/** As the kubelet does, it expands only variables that are defined earlier. */
+function expand(text: string, env: Variables): string {
+  return text.replace(/\$\((\w+)\)/g, (all, name: string) => env[name] ?? all);
+}
+
+function containerOf({ spec }: KubernetesObject, pod: string, host: string, bucket: Variables): Container {
+  const {
+    containers: [container],
+    volumes,
+  } = spec.template!.spec;
+  const env = environmentOf(container, pod, bucket);
+  const identity = volumes.find(({ secret }) => secret?.secretName === "quorate-identity");
+  const secrets = container.volumeMounts.find(({ name }) => name === identity?.name)?.mountPath;
   const probes = [container.startupProbe, container.livenessProbe, container.readinessProbe].flatMap((probe) => {
     const port = container.ports.find(({ name }) => name === probe?.httpGet.port)?.containerPort;
     return probe === undefined ? [] : [{ url: `http://${host}:${port}${probe.httpGet.path}` }];
   });
-  return { host, args: container.args.map(expand), env, mountPath: container.volumeMounts[0].mountPath, probes };
+  const args = container.args.map((arg) => expand(arg, env));
+  const { mountPath } = container.volumeMounts[0]!;
+  return { host, args, env, mountPath, identityPath: secrets && `${secrets}/identity.txt`, probes };
 }
 
-export function composeDeployment(): Deployment {
+function composeDeployment(given: Variables = {}): Deployment {
   const file = parse(readFileSync(COMPOSE_FILE, "utf8"), { merge: true }) as {
     services: Record<string, ComposeService>;
   };
+  const interpolate = (text: string): string =>
+    text.replace(/\$\{(\w+):-(.*?)\}/g, (_, name: string, fallback: string) => given[name] || fallback);
   const all = Object.entries(file.services).map(([host, { command, environment, volumes, healthcheck }]): Container => {
-    // A variable without a value is passed on from the user's environment.
-    const given = environment.filter((line) => line.includes("=")).map((line) => line.split(/=(.*)/s, 2));
+    const env: Record<string, string> = {};
+    for (const [name, value] of Object.entries(environment)) {
+      // A variable without a value is passed on from the user's environment.
+      const text = value === null ? given[name] : interpolate(value);
+      if (text !== undefined) env[name] = text;
+    }
     const probes = healthcheck === undefined ? [] : [{ command: healthcheck.test.slice(1) }];
-    const env = Object.fromEntries(given) as Container["env"];
-    return { host, args: command, env, mountPath: volumes[0].split(":")[1]!, probes };
+    const [mountPath = "", identityPath] = volumes.map((volume) => interpolate(volume).split(":")[1]);
+    return { host, args: command, env, mountPath, identityPath, probes };
   });
   return { members: all.filter(({ host }) => host !== "backup"), backup: all.find(({ host }) => host === "backup")! };
 }
+
+export const DEPLOYMENTS: Readonly<Record<string, (bucket?: Variables) => Deployment>> = {
+  "kubernetes.yaml": kubernetesDeployment,
+  "compose.yaml": composeDeployment,
+};
