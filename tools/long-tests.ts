@@ -4,8 +4,10 @@
  */
 export const LONG_TESTS: readonly string[] = [
   "conformance/contrib/process-containers.test.ts",
+  "conformance/contrib/process-disaster.test.ts",
   "conformance/node-migrate.test.ts",
   "packages/cli/src/tests/process-proxy-failover.test.ts",
+  "packages/cli/src/tests/process-restore-from-cluster.test.ts",
   "packages/fronts/src/calls/node-bounds.test.ts",
   "packages/server/src/tests/node-nospace.test.ts",
   "packages/server/src/tests/process-abandoned-join.test.ts",
