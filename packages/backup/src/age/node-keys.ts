@@ -2,9 +2,11 @@
 import { readFile } from "node:fs/promises";
 import { messageOf } from "@quorate/base";
 import { BackupError } from "../errors.ts";
-import type * as Age from "./node-age.ts";
+import type { Cipher, decryptWith, encryptTo } from "./node-age.ts";
 
-export type Cipher = Age.Cipher;
+export type { Cipher };
+
+type Age = { readonly encryptTo: typeof encryptTo; readonly decryptWith: typeof decryptWith };
 /** `recipients` are sorted. */
 export type Encryption = { readonly recipients: readonly string[]; readonly encrypt: Cipher };
 
@@ -15,7 +17,7 @@ const PRIVATE_KEY = /AGE-SECRET-KEY-/i;
 /** Undefined if there are no recipients. @throws BackupError `BadKey` */
 export async function encryptionFor(given: readonly string[]): Promise<Encryption | undefined> {
   if (given.length === 0) return undefined;
-  const age = (await import(AGE_MODULE)) as typeof Age;
+  const age = (await import(AGE_MODULE)) as Age;
   const recipients = [...new Set(given)].sort();
   if (recipients.some((recipient) => PRIVATE_KEY.test(recipient)))
     throw new BackupError("BadKey", "a recipient is a private key: `age-keygen -y FILE` prints its public key");
@@ -23,7 +25,7 @@ export async function encryptionFor(given: readonly string[]): Promise<Encryptio
     try {
       for await (const _ of age.encryptTo([recipient])([]));
     } catch {
-      throw new BackupError("BadKey", `${JSON.stringify(recipient)} is not an age recipient, such as age1ql3z7…`);
+      throw new BackupError("BadKey", `${JSON.stringify(recipient)} is not an age recipient, which starts with age1`);
     }
   }
   return { recipients, encrypt: age.encryptTo(recipients) };
@@ -35,7 +37,7 @@ export async function readIdentityFile(path: string): Promise<Cipher> {
   const bytes = await readFile(path).catch((error: unknown) => {
     throw new BackupError("BadKey", `cannot read the identity file: ${messageOf(error)}`);
   });
-  const age = (await import(AGE_MODULE)) as typeof Age;
+  const age = (await import(AGE_MODULE)) as Age;
   // Windows PowerShell saves the output of a command as UTF-16.
   const lines = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes).split(/\r\n?|\n/);
   const keys = lines.map((line) => line.trim()).map((line) => (line.startsWith("#") ? "" : line));
@@ -43,7 +45,7 @@ export async function readIdentityFile(path: string): Promise<Cipher> {
     try {
       if (key !== "") age.decryptWith([key]);
     } catch {
-      const problem = "is not an age identity (AGE-SECRET-KEY-1…); SSH keys, plugins and passphrases are not supported";
+      const problem = "is not an age identity (AGE-SECRET-KEY-1...); SSH keys, plugins and passphrases are not supported";
       throw new BackupError("BadKey", `line ${index + 1} of ${path} ${problem}`);
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Turns a block into the bytes of a segment, and back. An encrypted block starts with its outline in the clear: the same
- * block without events. So a writer without the private key can continue its log, and check it.
+ * Turns a block into the bytes of a segment, and back. An encrypted block starts with its outline in the clear: the
+ * same block without events. So a writer without the private key can continue its log, and check it.
  */
 import { promisify } from "node:util";
 import { constants, deflateRaw, inflateRaw } from "node:zlib";

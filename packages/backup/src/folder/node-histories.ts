@@ -1,6 +1,6 @@
 /**
- * Finds the histories at the location of a backup. The first is in the location itself, and each later one in a numbered
- * folder below it.
+ * Finds the histories at the location of a backup. The first is in the location itself, and each later one in a
+ * numbered folder below it.
  */
 import { messageOf } from "@quorate/base";
 import { readIdentityFile } from "../age/node-keys.ts";

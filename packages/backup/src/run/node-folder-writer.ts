@@ -192,7 +192,7 @@ export class FolderWriter {
     await this.refresh();
   }
 
-  /** Removes the pieces that had been replaced at the last listing. A reader's listing since then has their segments. */
+  /** Removes the pieces that had been replaced at the last listing. Any later listing has their segments. */
   sweep(signal: AbortSignal): Promise<void> {
     return removeFiles(this.store, this.#replaced, signal);
   }

@@ -22,7 +22,7 @@ export type Recovered = {
 
 type Report = (message: string) => void;
 
-/** Pieces stay as they are. So does an open file in a bucket, to which a folder was copied: its changes are saved again. */
+/** Pieces stay as they are. So does an open file that was copied to a bucket: its changes are saved again. */
 export async function finishOpenSegments({ access: { store }, history, open }: Listing, report: Report): Promise<void> {
   if (store.kind === "bucket") return;
   const sink = new FileSink(store);

@@ -1,4 +1,4 @@
-/** A snapshot between its download and its place in the backup. Its revision can be read only from a whole local file. */
+/** A snapshot between its download and its place in the backup. Its revision can be read only from a local file. */
 import { createHash } from "node:crypto";
 import { rm, stat } from "node:fs/promises";
 import { saveSnapshot } from "@quorate/client";

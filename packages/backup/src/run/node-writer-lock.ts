@@ -1,7 +1,7 @@
 /**
- * Keeps a second writer out of a location. A folder has a lock of the system. A bucket has `writer.json`, which a second
- * process replaces only after the backup has stood still. No clock is compared, and no conditional write is needed: a
- * writer that has lost the lock notices before its next write, and what both have written is valid.
+ * Keeps a second writer out of a location. A folder has a lock of the system. A bucket has `writer.json`, which a
+ * second process replaces only after the backup has stood still. No clock is compared, and no conditional write is
+ * needed: a writer that has lost the lock notices before its next write, and what both have written is valid.
  */
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";

@@ -1,6 +1,6 @@
 /**
- * Decides whether a cluster whose history is not that of the backup may begin a new one beside it. The newest history is
- * the one that a recovery uses, so a stranger, or a cluster that has lost its data, must not get one.
+ * Decides whether a cluster whose history is not that of the backup may begin a new one beside it. The newest history
+ * is the one that a recovery uses, so a stranger, or a cluster that has lost its data, must not get one.
  */
 import type { Catalog } from "../folder/catalog.ts";
 

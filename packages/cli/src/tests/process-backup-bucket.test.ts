@@ -66,7 +66,9 @@ describe("cli/process-backup-bucket", { skip: skipWithoutS3() }, () => {
       "<SessionToken>session</SessionToken><Expiration>2100-01-01T00:00:00Z</Expiration>";
     const sts = createServer((_, response) => {
       const tag = "AssumeRoleWithWebIdentity";
-      response.end(`<${tag}Response><${tag}Result><Credentials>${credentials}</Credentials></${tag}Result></${tag}Response>`);
+      response.end(
+        `<${tag}Response><${tag}Result><Credentials>${credentials}</Credentials></${tag}Result></${tag}Response>`,
+      );
     });
     t.after(() => sts.close().closeAllConnections());
     const webIdentity = {

@@ -19,8 +19,8 @@ import {
   type Controller,
   clusterPortOf,
   type HistoryKeeper,
-  type NoSpaceDisarmer,
   type LeaderPolicy,
+  type NoSpaceDisarmer,
   type PeerProgressReport,
   type RepairMonitor,
   STATUS_PATH,
@@ -34,8 +34,8 @@ import { type ControlWorld, controllerOf } from "./process-control.ts";
 import { type CorruptionWorld, repairMonitorOf, startCorruptionChecks } from "./process-corruption.ts";
 import { type DiskWorld, ProcessDisk } from "./process-disk.ts";
 import { type HistoryWorld, historyKeeperOf } from "./process-history.ts";
-import { disarmerOf } from "./process-nospace.ts";
 import { type LeadershipWorld, leaderPolicyOf } from "./process-leadership.ts";
+import { disarmerOf } from "./process-nospace.ts";
 import { type AuthPorts, authPorts } from "./sim-auth.ts";
 import type { SimBackend } from "./sim-backend.ts";
 import { isSimCaller, SimCall } from "./sim-call.ts";
