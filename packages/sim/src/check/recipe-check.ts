@@ -28,7 +28,8 @@ export function checkRecipes(history: History, replay: Replay, leases: LeaseChec
 
 /**
  * A registration may take the key from another only while it is new: until one of its requests was answered. A put
- * counts from when it was sent, because it may be applied much later.
+ * counts from when it was sent, because it may be applied much later. The value identifies a registration, which may
+ * move its own key off a lease that has expired and is not revoked yet.
  */
 function checkRegistrations({ history, replay, findings }: Case): void {
   const closed = new Map(callsOf(history, "unregister").map(({ value, returned }) => [value, returned]));
@@ -44,7 +45,7 @@ function checkRegistrations({ history, replay, findings }: Case): void {
       findings.about(at, "wrong registration", `put ${key} without a lease, or with a value that nobody registered.`);
     else if (isBefore(closedAt, called))
       findings.about(at, "closed registration", `put ${key} for a registration that had ended.`);
-    else if (before !== undefined && before.lease !== kv.lease && history.operations.some(isEarlierPut))
+    else if (before !== undefined && !equalBytes(before.value, kv.value) && history.operations.some(isEarlierPut))
       findings.about(at, "registrations fight", `took ${key} from another lease, but its registration was not new.`);
   }
 }
