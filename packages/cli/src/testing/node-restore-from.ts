@@ -1,10 +1,24 @@
 /** What the tests of --restore-from share. */
 import { mkdirSync, rmSync } from "node:fs";
-import { get, type LabCluster, type LabMember, pairs, put, spawnMember } from "@quorate/harness";
+import type { TestContext } from "node:test";
+import { get, LabCluster, LabMember, newPlace, pairs, put, spawnMember } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { findLatest } from "../restore-from/node-backups.ts";
 
-export const FAST: readonly string[] = ["--heartbeat-interval=50", "--election-timeout=500"];
+const FAST = ["--heartbeat-interval=50", "--election-timeout=500"];
+/** A restore starts four processes one after the other, and the usual deadline is for one. */
+const WITHIN_MS = 240_000;
+
+/** Its members have not started. It is stopped after the test. */
+export async function placeCluster(t: TestContext, size: number): Promise<LabCluster> {
+  const cluster = new LabCluster({ mode: "spawned", size, flags: FAST });
+  t.after(() => cluster.stop());
+  for (let i = 1; i <= size; i++) {
+    const place = await newPlace(cluster.root, `m${i}`);
+    cluster.members.push(new LabMember(place, "spawned", undefined, { withinMs: WITHIN_MS }));
+  }
+  return cluster;
+}
 
 /** Runs a backup until it has a put of `key` that comes after its snapshot. Returns the revision of the put. */
 export async function backUp(cluster: LabCluster, location: string, key: string): Promise<number> {

@@ -5,18 +5,17 @@ import { existsSync, mkdirSync, renameSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { LabCluster, type LabMember, put } from "@quorate/harness";
+import { type LabCluster, type LabMember, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { freePort } from "@quorate/testkit";
-import { backUp, FAST, logs, loseVolumes, read } from "../testing/node-restore-from.ts";
+import { backUp, logs, loseVolumes, placeCluster, read } from "../testing/node-restore-from.ts";
 
 type Three = [LabMember, LabMember, LabMember];
 type Setup = { cluster: LabCluster; members: Three; location: string; joins: string[]; flags: string[] };
 
 async function place(t: TestContext): Promise<Setup> {
-  const cluster = new LabCluster({ mode: "spawned", size: 3, flags: FAST });
-  t.after(() => cluster.stop());
-  const members: Three = [await cluster.place(), await cluster.place(), await cluster.place()];
+  const cluster = await placeCluster(t, 3);
+  const members = cluster.members as Three;
   const location = join(cluster.root, "backup");
   mkdirSync(location);
   const joins = [`--join=${members.map(({ place }) => `127.0.0.1:${place.clientPort}`).join(",")}`, "--replace"];

@@ -3,15 +3,17 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { get, LabCluster, type LabMember, put } from "@quorate/harness";
+import { get, type LabMember, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { startMember } from "@quorate/server";
-import { backUp, FAST, logs, loseVolumes, read } from "../testing/node-restore-from.ts";
+import { backUp, logs, loseVolumes, placeCluster, read } from "../testing/node-restore-from.ts";
 
 describe("cli/process-restore-from", () => {
   it("waits beside a damaged backup, restores an intact one, and ignores the flag once it has data", async (t) => {
-    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: FAST });
+    const cluster = await placeCluster(t, 1);
     const [member] = cluster.members as [LabMember];
+    await cluster.boot(member);
+    await member.ready();
     const { dataDir } = member.place;
     const [location, walDir] = [join(cluster.root, "backup"), join(cluster.root, "wal")];
     const flags = [`--restore-from=${location}`, `--wal-dir=${walDir}`];

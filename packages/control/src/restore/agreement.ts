@@ -146,7 +146,7 @@ export class RestoreAgreement {
       : this.#commit(this.#attempt, this.#plan, others);
   }
 
-  /** The coordinator lists last. A backup only grows, so a member that saw more, or something else, reads another one. */
+  /** The coordinator lists last. A backup only grows, so a member that saw more, or something else, reads another. */
   #choose(attempt: string, others: readonly EmptyPeer[]): Step {
     const late = others.filter(({ report }) => report.listing?.attempt !== attempt);
     if (late.length > 0) return waitFor(late);
