@@ -42,6 +42,7 @@ export {
   PROGRESS_REPORT_PATH,
   parseProgressReport,
 } from "./lost-disk/peer-acks.ts";
+export { planRecovery, type Recovery, rankSurvivors, type Survivor } from "./lost-quorum.ts";
 export { clusterPortOf } from "./member-ports.ts";
 export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from "./member-status.ts";
 export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory-tuner.ts";

@@ -1,0 +1,83 @@
+/**
+ * Decides how a cluster without a leader gets back to service, from what its running members report. It only advises:
+ * it cannot tell a dead member from one that is cut off, so an operator must confirm the loss.
+ *
+ * --force-new-cluster keeps a member's whole log, and an acknowledged write can be after the commit index that a
+ * follower knows. So survivors are compared as in an election, by their last entries.
+ */
+import type { EntryId } from "@quorate/raft";
+
+/** A member that responds. */
+export type Survivor = {
+  readonly id: bigint;
+  readonly isLearner: boolean;
+  readonly commitIndex: number;
+  /** Of its stored log. etcd and earlier releases do not report it. */
+  readonly lastEntry: EntryId | undefined;
+  /** A member that is repairing does not vote. One that a CORRUPT alarm names does. */
+  readonly data: "sound" | "corrupt" | "repairing";
+  /** The peers to which it has a connection. */
+  readonly connected: readonly bigint[];
+};
+
+export type LeaderlessCluster = {
+  /** May include learners whose role is unknown. Empty if the members are unknown. */
+  readonly voters: readonly bigint[];
+  readonly survivors: readonly Survivor[];
+  /** Whether the survivors are of one cluster and one history. If not, their indexes mean different entries. */
+  readonly isOneHistory: boolean;
+};
+
+export type Recovery = {
+  /** Members that did not respond, but run: a survivor is connected to them. */
+  readonly unseen: readonly bigint[];
+} & (
+  | { readonly action: "wait" | "choose-history" | "restore" }
+  | {
+      readonly action: "force-new-cluster";
+      readonly best: bigint;
+      /** If not, the logs were compared by their commit indexes, and another survivor may have more. */
+      readonly isRankingExact: boolean;
+      /** False if every quorum of `voters` includes a survivor whose log was compared. */
+      readonly mayLoseWrites: boolean;
+    }
+);
+
+export function planRecovery({ voters, survivors, isOneHistory }: LeaderlessCluster): Recovery {
+  const connected = new Set(survivors.flatMap((survivor) => survivor.connected));
+  const unseen = [...connected].filter((id) => !survivors.some((survivor) => survivor.id === id));
+  if (!isOneHistory) return { action: "choose-history", unseen };
+  const votersAmong = (ids: readonly bigint[]): number => voters.filter((id) => ids.includes(id)).length;
+  const voting = survivors.filter(({ data }) => data !== "repairing").map(({ id }) => id);
+  if (2 * votersAmong([...voting, ...unseen]) > voters.length) return { action: "wait", unseen };
+  const ranked = rankSurvivors(survivors);
+  const [best] = ranked;
+  if (best === undefined) return { action: "restore", unseen };
+  const hasAllLogs = ranked.every(({ lastEntry }) => lastEntry !== undefined);
+  const meetsEveryQuorum = voters.length > 0 && 2 * votersAmong(ranked.map(({ id }) => id)) >= voters.length;
+  return {
+    action: "force-new-cluster",
+    unseen,
+    best: best.id,
+    isRankingExact: hasAllLogs || ranked.length === 1,
+    mayLoseWrites: !(hasAllLogs && meetsEveryQuorum),
+  };
+}
+
+/** The survivors with sound data, best first. Of equal logs a voter's wins, and then the lowest id. */
+export function rankSurvivors(survivors: readonly Survivor[]): Survivor[] {
+  const sound = survivors.filter(({ data }) => data === "sound");
+  const committed = Math.max(0, ...sound.map(({ commitIndex }) => commitIndex));
+  const hasAllLogs = sound.every(({ lastEntry }) => lastEntry !== undefined);
+  const scoreOf = ({ commitIndex, lastEntry, isLearner }: Survivor): number[] => {
+    const { term = 0, index = 0 } = lastEntry ?? {};
+    // Even a log with a later term can lack entries that a still later leader has committed.
+    const known = hasAllLogs ? Math.min(index, committed) : commitIndex;
+    return [known, term, index, Number(!isLearner)];
+  };
+  return sound.sort((a, b) => compareScores(scoreOf(b), scoreOf(a)) || (a.id < b.id ? -1 : 1));
+}
+
+function compareScores(a: readonly number[], b: readonly number[]): number {
+  return a.map((value, i) => value - b[i]!).find((difference) => difference !== 0) ?? 0;
+}
