@@ -15,7 +15,7 @@
 import type { HostBackend } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
 import type { ConfState, Entry } from "@quorate/proto";
-import { NONE, type Status } from "@quorate/raft";
+import { type EntryId, NONE, type Status } from "@quorate/raft";
 import { type Append, type Effects, type MemberEvent, newEffects } from "./events.ts";
 import type { MemberOptions, MemberPorts, MemberStart } from "./member-options.ts";
 import { newParts, type Parts } from "./parts.ts";
@@ -118,6 +118,10 @@ export class Member<W> {
   /** The entries that a follower can get, for metrics: first and last index. */
   get logBounds(): { readonly first: number; readonly last: number } {
     return this.#parts.raft.logBounds;
+  }
+
+  get lastStoredEntryId(): EntryId {
+    return this.#parts.raft.lastStoredEntryId;
   }
 
   /** Up to `count` entries from the end of the stored log, as far as they are in memory. */

@@ -14,6 +14,7 @@ import {
   type SnapshotMetadata,
 } from "@quorate/proto";
 import {
+  type EntryId,
   LogBacklog,
   NONE,
   ProgressState,
@@ -120,6 +121,11 @@ export class RaftDriver {
   /** The whole ticks for which the log has had appends without finishing one. */
   get logWaitTicks(): number {
     return Math.max(0, this.#backlog.idleTicks - 1);
+  }
+
+  get lastStoredEntryId(): EntryId {
+    const index = this.#log.lastIndex();
+    return { term: this.#log.term(index), index };
   }
 
   lastStoredEntries(count: number): Entry[] {

@@ -118,6 +118,7 @@ function metricsSourcesOf(
     isLearner: () => isLearner(server),
     appliedIndex: () => member.appliedIndex,
     committedIndex: () => member.commitIndex,
+    lastEntry: () => member.lastStoredEntryId,
     pendingProposals: () => member.pendingProposals,
     alarms: () => alarmsOf(server),
     authRevision: () => server.machine.parts.auth.revision,

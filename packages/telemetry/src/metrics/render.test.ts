@@ -20,6 +20,7 @@ const SOURCES: MetricsSources = {
   isLearner: () => true,
   appliedIndex: () => 11,
   committedIndex: () => 12,
+  lastEntry: () => ({ term: 2, index: 13 }),
   pendingProposals: () => 3,
   alarms: () => [{ memberId: PEER, alarm: "NOSPACE" }],
   authRevision: () => 1,
@@ -348,5 +349,7 @@ promhttp_metric_handler_requests_in_flight gauge
 promhttp_metric_handler_requests_total counter code
 quorate_disk_free_bytes gauge
 quorate_event_loop_delay_seconds summary
+quorate_raft_last_index gauge
+quorate_raft_last_term gauge
 quorate_tracing_spans_dropped_total counter
 `;

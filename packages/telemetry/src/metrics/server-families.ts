@@ -43,6 +43,8 @@ function writeRaft(out: Exposition, { server, disk }: Metrics, sources: MetricsS
     )
     .gauge("etcd_server_proposals_committed_total", "The committed index.", sources.committedIndex())
     .gauge("etcd_server_proposals_applied_total", "The applied index.", sources.appliedIndex())
+    .gauge("quorate_raft_last_index", "The index of the last entry of the stored log.", sources.lastEntry().index)
+    .gauge("quorate_raft_last_term", "The term of the last entry of the stored log.", sources.lastEntry().term)
     .gauge("etcd_server_proposals_pending", "Proposals that wait for their result.", sources.pendingProposals())
     .counter("etcd_server_proposals_failed_total", "Proposals that failed.", server.proposalsFailedTotal)
     .counter("etcd_server_slow_apply_total", "Entries that took long to apply.", server.slowApplyTotal)

@@ -28,6 +28,8 @@ export interface MetricsSources {
   isLearner(): boolean;
   appliedIndex(): number;
   committedIndex(): number;
+  /** The end of the stored log. */
+  lastEntry(): { readonly term: number; readonly index: number };
   pendingProposals(): number;
   /** Alarm names as in the API: NOSPACE, CORRUPT. */
   alarms(): readonly { readonly memberId: bigint; readonly alarm: string }[];
