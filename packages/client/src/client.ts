@@ -7,6 +7,7 @@ import { Cluster } from "./cluster.ts";
 import { ClientCore, type CoreOptions } from "./core/client-core.ts";
 import type { EndpointStatus } from "./core/endpoint.ts";
 import { clientClosed, invalidArgument } from "./core/errors.ts";
+import type { Identity } from "./core/identity.ts";
 import type { Dial, RpcMethod } from "./core/ports.ts";
 import { ignore, operationOf } from "./core/task.ts";
 import { endpointUrl, parseEndpoint } from "./core/urls.ts";
@@ -59,7 +60,7 @@ export class Client extends Keyspace {
   }
 
   /** @internal Another object after a restore that the client has noticed. */
-  get history(): object {
+  get history(): Identity {
     return this.#core.history.current;
   }
 

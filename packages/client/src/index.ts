@@ -6,6 +6,7 @@ export { incrementStep } from "./core/counter.ts";
 export { sendTxn } from "./core/expiring-puts.ts";
 export { classify } from "./core/failures.ts";
 export { getMany } from "./core/get-many.ts";
+export { differ, type Identity } from "./core/identity.ts";
 export { watchFromList } from "./core/initial-watch.ts";
 export { acquireLock, type Hold, tryLock } from "./core/lock.ts";
 export type { Credentials } from "./core/login.ts";
