@@ -20,6 +20,8 @@ export type MemberState = {
   readonly quota: number | undefined;
   /** Only Quorate reports it. */
   readonly memory: "ok" | "high" | "exhausted" | undefined;
+  /** From Quorate only. */
+  readonly isDiskLow?: boolean | undefined;
   /** From Quorate only. `recent` counts the last 24 hours. During a repair the other fields are empty. */
   readonly repair?: { readonly isInProgress: boolean; readonly recent: number } | undefined;
   /** From Quorate only, while the member is much slower than its peers. */
@@ -83,6 +85,7 @@ export type Problem = {
     | "Repairing"
     | "Repaired"
     | "Memory"
+    | "DiskSpace"
     | "Certificate"
     | "AccessDenied"
     | "ForeignEndpoint";
@@ -116,6 +119,7 @@ export function diagnose(cluster: Observations): Problem[] {
       ...checkSlowness(member),
       ...checkRepair(member),
       ...checkMemory(member),
+      ...checkDisk(member, cluster),
     ]),
     ...checkCertificates(cluster),
   ];
@@ -219,7 +223,8 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
   return [{ code: "Learner", severity: "warning", summary, advice: command("Make it a voter", "promote") }];
 }
 
-function checkCorruption({ alarms = [], members }: Observations): Problem[] {
+function checkCorruption(cluster: Observations): Problem[] {
+  const { alarms = [], members } = cluster;
   const ids = alarms.filter(({ type }) => type === "CORRUPT").map(({ memberId }) => memberId);
   const [id] = ids;
   if (id === undefined) return [];
@@ -229,6 +234,11 @@ function checkCorruption({ alarms = [], members }: Observations): Problem[] {
   const damaged = members.find((member) => member.id === id);
   if (id === 0n || ids.length > 1 || (damaged !== undefined && members.length === 1))
     return problem("no majority agrees on the data", { text: "Restore every member from a snapshot" });
+  // The steps below need a leader, and until there is one, the vote of the named member may be needed.
+  if (!hasLeader(cluster)) {
+    const text = "Keep all data directories. When the cluster has a leader again, run this check again";
+    return problem(`it names ${damaged === undefined ? idToHex(id) : labelOf(damaged)}`, { text });
+  }
   if (damaged === undefined) return problem(`it names ${idToHex(id)}, which is no longer a member`, DISARM);
   const label = labelOf(damaged);
   return problem(
@@ -306,6 +316,15 @@ function checkMemory(member: ObservedMember): Problem[] {
   const advice = [{ text: "Delete keys and compact, revoke leases, or restart the member with more memory" }];
   const [severity, what] = memory === "high" ? (["warning", "is near"] as const) : (["error", "has reached"] as const);
   return [{ code: "Memory", severity, summary: `${labelOf(member)} ${what} its memory limit`, advice }];
+}
+
+function checkDisk(member: ObservedMember, { members }: Observations): Problem[] {
+  if (member.state?.isDiskLow !== true) return [];
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const acceptsWrites = 2 * voters.filter(({ state }) => state && !state.isDiskLow).length > voters.length;
+  const summary = `${labelOf(member)} is low on disk space${acceptsWrites ? "" : ", and writes that add data fail"}`;
+  const advice = [{ text: "Delete other files or enlarge the volume, but keep all files of the data directory" }];
+  return [{ code: "DiskSpace", severity: acceptsWrites ? "warning" : "error", summary, advice }];
 }
 
 const RENEWALS: Readonly<Record<ObservedCertificate["use"], string>> = {
