@@ -187,6 +187,7 @@ for (const { title, program, skip } of SERVERS) {
       await cluster.wait("auth is disabled", async () => (await root("auth disable")).code === 0 || undefined);
       await loseQuorum();
       expect(await at(first, "status"), 1, /1 of 3 voters respond/, /m2 cannot be reached/, /Alarms: none/);
+      expect(await at(first, "status"), 1, /The best survivor is m1: /, /^ +--join=http:\S+$/m);
       const file = join(cluster.root, "last.db");
       expect(await quorate(`snapshot save ${file}`), 0, /latest writes may be missing/);
       assert.ok(existsSync(file));

@@ -1,11 +1,23 @@
 /** Reads a member's state from its Status response and from its metrics. Does no I/O. */
 import { idFromHex } from "@quorate/base";
 import type { Alarm, MemberState, MemberStatus } from "@quorate/client";
-import { gaugeIn, labelIn, quotaIn } from "../../metrics-text.ts";
+import type { Survivor } from "@quorate/control";
+import { activeSeriesIn, gaugeIn, labelIn, quotaIn } from "../../metrics-text.ts";
 
 const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
 
 export type Identified = { readonly id: bigint; readonly isLearner: boolean; readonly state: MemberState };
+
+/** What a member knows that matters when the cluster has no leader. */
+export type RaftFacts = {
+  readonly lastEntry: Survivor["lastEntry"];
+  /** All members, learners included. Empty if it does not report them. */
+  readonly memberIds: readonly bigint[];
+  /** The peers to which it has a connection. Undefined if it does not report them. */
+  readonly connected: readonly bigint[] | undefined;
+  /** The members that its CORRUPT alarms name. */
+  readonly corruptIds: readonly bigint[];
+};
 
 /** Metrics need no login, so they replace a status that the member refuses. Undefined if both are missing. */
 export function stateOf(status: MemberStatus | undefined, metrics: string): Identified | undefined {
@@ -38,6 +50,25 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
     ...common,
   };
   return { id, isLearner: gauge("etcd_server_is_learner") === 1, state };
+}
+
+export function raftFactsOf(status: MemberStatus | undefined, metrics: string): RaftFacts {
+  const peersIn = (name: string): bigint[] | undefined =>
+    activeSeriesIn(metrics, name)?.flatMap(({ Remote = "" }) => idFromHex(Remote) ?? []);
+  const [term, index] = [gaugeIn(metrics, "quorate_raft_last_term"), gaugeIn(metrics, "quorate_raft_last_index")];
+  const alarms =
+    status === undefined
+      ? (activeSeriesIn(metrics, "etcd_debugging_server_alarms") ?? []).map(({ alarm_type, server_id = "" }) => ({
+          type: alarm_type,
+          memberId: idFromHex(server_id) ?? 0n,
+        }))
+      : alarmsIn(status);
+  return {
+    lastEntry: term === undefined || index === undefined ? undefined : { term, index },
+    memberIds: peersIn("etcd_network_known_peers") ?? [],
+    connected: peersIn("etcd_network_active_peers"),
+    corruptIds: alarms.flatMap(({ type, memberId }) => (type === "CORRUPT" ? [memberId] : [])),
+  };
 }
 
 export function repairIn(metrics: string): MemberState["repair"] {

@@ -4,24 +4,29 @@ import {
   type Client,
   type ConnectOptions,
   createClient,
+  differ,
+  type Identity,
   type Member,
   type MemberStatus,
-  type Observations,
   type ObservedCertificate,
   type ObservedMember,
   type TlsOptions,
 } from "@quorate/client";
 import { httpGet } from "../../node-http-get.ts";
 import { hasCode } from "../failure.ts";
-import { alarmsIn, type Identified, repairIn, stateOf } from "./member-state.ts";
+import { alarmsIn, type Identified, raftFactsOf, repairIn, stateOf } from "./member-state.ts";
 import { advertisedUrls, type Direct, direct, givenUrls, statusOf } from "./members.ts";
 import { certificatesAt, clientCertificateOf, type Dialing } from "./node-certificates.ts";
+import type { Observed } from "./recovery.ts";
 
 /** What one endpoint has reported. */
 type Probe = {
   readonly url: string;
   readonly connection: Direct;
   readonly metrics: string;
+  readonly isDiskLow: true | undefined;
+  /** Unlike the status, it needs no login. */
+  readonly identity: Identity;
   readonly certificates: readonly ObservedCertificate[];
   readonly error: unknown;
   status: MemberStatus | undefined;
@@ -31,7 +36,7 @@ type Listing = { readonly db: Client; readonly members: readonly Member[] | unde
 
 const DEFAULT_TIMEOUT_MS = 5_000;
 
-export async function observe(options: ConnectOptions): Promise<Observations> {
+export async function observe(options: ConnectOptions): Promise<Observed> {
   const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   const first = await listMembers({ ...options, timeoutMs });
   // A password login needs a leader. Members may still respond without one.
@@ -53,17 +58,30 @@ export async function observe(options: ConnectOptions): Promise<Observations> {
   const statuses = own.map(({ status }) => status!).sort((a, b) => b.raftAppliedIndex - a.raftAppliedIndex);
   const [latest] = statuses;
   const isForeign = ({ status }: Probe): boolean => Boolean(latest && status && areOfTwoClusters(status, latest));
+  const observed =
+    members?.map((member, i) => listed(member, advertisedUrls(db, member), probes, peerCertificates[i]!)) ??
+    probes.map(unlisted);
   return {
     nowMs: Date.now(),
-    members:
-      members?.map((member, i) => listed(member, advertisedUrls(db, member), probes, peerCertificates[i]!)) ??
-      probes.map(unlisted),
+    members: observed,
+    ...raftOf(observed, probes),
     hasMemberList: members !== undefined,
     historyId: statuses.find(({ historyId }) => historyId !== undefined)?.historyId,
     alarms: latest && alarmsIn(latest),
     authError: refusal === undefined ? undefined : messageOf(first.error ?? refusal),
     foreignEndpoints: probes.filter(isForeign).flatMap(({ url }) => (givenUrls(db).includes(url) ? [url] : [])),
     clientCertificate: clientCertificateOf(dialing.tls),
+  };
+}
+
+function raftOf(members: readonly ObservedMember[], probes: readonly Probe[]): Pick<Observed, "raft" | "isOneHistory"> {
+  const responding = probes.flatMap((one) => {
+    const id = identify(one)?.id;
+    return id !== undefined && members.some((member) => member.id === id) ? [{ id, ...one }] : [];
+  });
+  return {
+    raft: new Map(responding.map(({ id, status, metrics }) => [id, raftFactsOf(status, metrics)])),
+    isOneHistory: !responding.some((a) => responding.some((b) => differ(a.identity, b.identity))),
   };
 }
 
@@ -116,18 +134,20 @@ function isRefusal(error: unknown): boolean {
 async function probe(db: Client, url: string, dialing: Dialing): Promise<Probe> {
   const connection = direct(db, url);
   const [address] = parsed(connection.client.endpoints.map((endpoint) => endpoint.url));
-  const [answer, reply, certificates] = await Promise.all([
+  const [answer, reply, version, certificates] = await Promise.all([
     statusOf(connection).then(
       (status) => ({ status, error: undefined }),
       (error: unknown) => ({ status: undefined, error }),
     ),
     httpGet(address!, "/metrics", dialing),
+    httpGet(address!, "/version", dialing),
     certificatesAt(address!, "server", dialing),
   ]);
   // A member that serves metrics but no gRPC is of no use to a client, and counts as unreachable, unless it says why.
   const text = reply?.status === 200 ? reply.text : "";
   const metrics = isConnected(connection.client) || repairIn(text)?.isInProgress === true ? text : "";
-  return { url, connection, ...answer, metrics, certificates };
+  const isDiskLow = version?.text.includes('"disk":"low"') || undefined;
+  return { url, connection, ...answer, metrics, isDiskLow, identity: connection.client.history, certificates };
 }
 
 /** Asks the leader again and then the others, so that the time between the responses does not count as lag. */
@@ -168,8 +188,9 @@ function unlisted(one: Probe): ObservedMember {
   return { id, name: "", peerUrls: [], isLearner, endpoint: one.url, state, error, certificates: one.certificates };
 }
 
-function identify({ status, metrics }: Probe): Identified | undefined {
-  return stateOf(status, metrics);
+function identify({ status, metrics, isDiskLow }: Probe): Identified | undefined {
+  const found = stateOf(status, metrics);
+  return found && { ...found, state: { ...found.state, isDiskLow } };
 }
 
 function whyMissing(asked: Probe | undefined): string {

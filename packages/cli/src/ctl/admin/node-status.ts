@@ -7,6 +7,7 @@ import { EXIT } from "../failure.ts";
 import type { Globals } from "../global-flags.ts";
 import type { Cell, Output } from "../output.ts";
 import { observe } from "./node-observe.ts";
+import { type Advice, recoveryAdvice, recoveryOf } from "./recovery.ts";
 
 const HEADING = ["NAME", "ID", "ENDPOINT", "ROLE", "VERSION", "LAG", "SIZE", "CERT EXPIRES"];
 /** The connection flags that advice repeats. None is a secret. */
@@ -20,13 +21,17 @@ export const status: Command = command({
   summary: "check the cluster",
   about:
     "Shows each member's role, lag, size against its quota and certificate expiry, and says what to do about each " +
-    "problem. Works without a quorum. Exits with 1 after an error, and with 0 if there are only warnings. " +
-    "A member gets 5 seconds, or --command-timeout, to respond.",
+    "problem. Works without a quorum, and then names the best survivor. Exits with 1 after an error, and with 0 if " +
+    "there are only warnings. A member gets 5 seconds, or --command-timeout, to respond.",
   async run({ connectOptions, out, givenFlags }) {
     const options = await connectOptions();
     const cluster = await observe(options);
-    const problems = diagnose(cluster);
-    if (out.isJson) out.json(jsonOf(cluster, problems));
+    const found = diagnose(cluster);
+    const recovery = found.some(({ code }) => code === "NoLeader") ? recoveryOf(cluster) : undefined;
+    const problems = found.map((problem) =>
+      recovery && problem.code === "NoLeader" ? { ...problem, advice: recoveryAdvice(recovery, cluster) } : problem,
+    );
+    if (out.isJson) out.json({ ...jsonOf(cluster, problems), recovery });
     else {
       printMembers(out, cluster);
       const flags = connectionFlags({ ...givenFlags, user: givenFlags.user && options.user });
@@ -90,9 +95,10 @@ function roleOf({ state, endpoint, isLearner }: ObservedMember): string {
 function printProblem(out: Output, { severity, summary, advice }: Problem, flags: readonly string[]): void {
   out.line("");
   out.line(printable(`${severity === "error" ? "Error" : "Warning"}: ${summary}`));
-  for (const { text, command: words } of advice) {
-    out.line(printable(`  - ${text}${words === undefined ? "." : ":"}`));
-    if (words !== undefined) out.line(`      quorate ${[...words, ...flags].map(shellWord).join(" ")}`);
+  for (const step of advice as readonly Advice[]) {
+    const words = step.command === undefined ? step.flags : ["quorate", ...step.command, ...flags];
+    out.line(printable(`  - ${step.text}${words === undefined ? "." : ":"}`));
+    if (words !== undefined) out.line(`      ${words.map(shellWord).join(" ")}`);
   }
 }
 

@@ -1,0 +1,134 @@
+/** What `status` says about a cluster without a leader: control's decision, as facts and as steps. Does no I/O. */
+import { idToHex } from "@quorate/base";
+import type { Observations, ObservedMember, Problem } from "@quorate/client";
+import { planRecovery, type Recovery, rankSurvivors, type Survivor } from "@quorate/control";
+import type { RaftFacts } from "./member-state.ts";
+
+export type Observed = Observations & {
+  /** Of each member that has responded, by its id. */
+  readonly raft: ReadonlyMap<bigint, RaftFacts>;
+  /** Whether these members are of one cluster and one history. */
+  readonly isOneHistory: boolean;
+};
+
+/** `flags` are for a member's own command line, whose other flags are not known here. */
+export type Advice = Problem["advice"][number] & { readonly flags?: readonly string[] };
+
+/** `survivors` has the best first, and the damaged ones last. `missing` are the other members, as far as known. */
+export type RecoveryReport = Recovery & {
+  readonly survivors: readonly Survivor[];
+  readonly missing: readonly bigint[];
+};
+
+type Forced = Extract<RecoveryReport, { action: "force-new-cluster" }>;
+
+export function recoveryOf({ members, raft, hasMemberList, isOneHistory }: Observed): RecoveryReport {
+  const facts = [...raft.values()];
+  const corrupt = facts.flatMap(({ corruptIds }) => corruptIds);
+  const all = [...raft].map(([id, { lastEntry, connected = [] }]): Survivor => {
+    const { isLearner, state } = members.find((member) => member.id === id)!;
+    // An alarm without a member's id blames them all.
+    const condition = corrupt.includes(id) || corrupt.includes(0n) ? "corrupt" : "sound";
+    const data = state!.repair?.isInProgress === true ? "repairing" : condition;
+    return { id, isLearner, commitIndex: state!.commitIndex, lastEntry, data, connected };
+  });
+  // Without a login, and from a learner, there is no member list. The metrics have the ids, but not the roles.
+  const listed = hasMemberList ? members.flatMap(({ id }) => id ?? []) : facts.flatMap(({ memberIds }) => memberIds);
+  const ids = [...new Set(listed)];
+  const voters = ids.filter((id) => !members.some((member) => member.id === id && member.isLearner));
+  const recovery = planRecovery({ voters, survivors: all, isOneHistory });
+  const survivors = [...new Set([...rankSurvivors(all), ...all])];
+  return { ...recovery, survivors, missing: ids.filter((id) => !raft.has(id) && !recovery.unseen.includes(id)) };
+}
+
+export function recoveryAdvice(report: RecoveryReport, cluster: Observed): Advice[] {
+  const { missing, unseen } = report;
+  const who = missing.length === 0 ? "" : ` (${namesOf(missing, cluster)})`;
+  const start = {
+    text:
+      `Start the members that are down${who} if their data exists, even on other machines, and run this command ` +
+      "again. The cluster recovers by itself, and loses nothing, when a majority is connected",
+  };
+  const mayBeEtcd = report.survivors.some(({ lastEntry }) => lastEntry === undefined);
+  const others = unseen.map((id) => ({
+    text:
+      `${namesOf([id], cluster)} does not respond here, but is running: another member is connected to it. ` +
+      "It may have more data. Read its log, and run this command where it can be reached, with its endpoint" +
+      (mayBeEtcd ? ". A restarted etcd does not respond without a quorum: start Quorate on its directory" : ""),
+  }));
+  switch (report.action) {
+    case "wait": {
+      const text =
+        "A majority is running, so do not force a new cluster. An election takes seconds. " +
+        "If this lasts, check that the members reach each other's peer URLs";
+      return [{ text }, ...others];
+    }
+    case "choose-history": {
+      const text =
+        "The members that respond are of different clusters or histories, so their logs cannot be compared. " +
+        "Keep all data directories, stop the members of the history that you do not want, and run this command again";
+      return [{ text }];
+    }
+    case "restore": {
+      const text = "Only if a majority is lost for good, restore a backup: no member that responds has sound data";
+      return [start, ...others, { text }];
+    }
+    case "force-new-cluster":
+      return [start, ...others, ...choiceOf(report, cluster), ...stepsOf(report, cluster)];
+  }
+}
+
+function choiceOf({ best, survivors, isRankingExact, mayLoseWrites }: Forced, cluster: Observed): Advice[] {
+  const { name, state } = describe(best, cluster);
+  const { lastEntry, commitIndex } = survivors[0]!;
+  const log = lastEntry
+    ? `its log ends at entry ${lastEntry.index} of term ${lastEntry.term}`
+    : `it knows that entry ${commitIndex} is committed`;
+  const loss = mayLoseWrites
+    ? "Writes that it has not received are lost, even acknowledged ones. " +
+      `It has applied revision ${state?.revision}; a backup may be newer`
+    : "It has every acknowledged write, unless the membership was being changed";
+  const texts = [
+    "Continue only if a majority is lost for good. Make sure that the missing members are stopped, and not just " +
+      "cut off from here: they may still be serving, and the next steps would split the cluster in two",
+    `The best survivor is ${name}: ${log}. ${loss}`,
+    !cluster.hasMemberList && "Only the given endpoints were compared. Give those of all members with --endpoints",
+    !isRankingExact && "Not every survivor reports the end of its log, so another one may have a few more writes",
+    lastEntry === undefined &&
+      "If it runs etcd, start Quorate on its directory in the next steps: etcd would drop the end of its log",
+  ];
+  return texts.flatMap((text) => (text === false ? [] : [{ text }]));
+}
+
+function stepsOf({ best, survivors, unseen }: Forced, cluster: Observed): Advice[] {
+  const { name, endpoint } = describe(best, cluster);
+  const running = namesOf([...survivors.map(({ id }) => id), ...unseen], cluster);
+  const hasAlarm = [...cluster.raft.values()].some(({ corruptIds }) => corruptIds.length > 0);
+  const login = cluster.authError === undefined ? [] : ["--join-user=root"];
+  const access = [
+    "its usual flags",
+    ...(login.length > 0 ? ["root's password in ETCD_JOIN_PASSWORD"] : []),
+    ...(/^(https|unixs):/.test(endpoint ?? "") ? ["the --join-cacert, --join-cert and --join-key that it needs"] : []),
+  ];
+  return [
+    { text: `Stop ${running}, and keep a copy of each data directory` },
+    { text: `Start ${name} once with its usual flags and this one`, flags: ["--force-new-cluster"] },
+    { text: "When it is the leader, remove that flag from its configuration, and restart it" },
+    ...(hasAlarm ? [{ text: "End the CORRUPT alarm", command: ["alarm", "disarm"] }] : []),
+    {
+      text: `Start each other member on an empty directory, never its old one, with ${access.join(", ")}, and`,
+      flags: [`--join=${endpoint}`, ...login],
+    },
+  ];
+}
+
+function namesOf(ids: readonly bigint[], cluster: Observed): string {
+  return ids.map((id) => describe(id, cluster).name).join(", ");
+}
+
+/** A member without a known name is called by its id and endpoint. */
+function describe(id: bigint, { members }: Observed): Partial<ObservedMember> & { readonly name: string } {
+  const member = members.find((one) => one.id === id);
+  const place = member?.endpoint === undefined ? "" : ` at ${member.endpoint}`;
+  return { ...member, name: member?.name || `${idToHex(id)}${place}` };
+}
