@@ -1,8 +1,10 @@
 /**
  * The fault `forceNewCluster`: a copy of one member's disk is started with control's --force-new-cluster, in a cluster
  * and on a timeline of its own, so the run continues undisturbed. Checks that the survivor leads alone, has the effects
- * of its whole log, and can be joined by a new member that ends with the same data. The copy ignores the quorum; without
- * that, it must be refused if a quorum responds, and must not be refused if nobody does.
+ * of its whole log, and can be joined by a new member that ends with the same data. The survivor is the one that
+ * `quorate status` would choose of the target and the next member, and must have all that the other has applied.
+ * The copy ignores the quorum; without that, it must be refused if a quorum responds, and must not be refused if nobody
+ * does.
  */
 import { EMPTY_BYTES, idToHex, messageOf, silentLogger } from "@quorate/base";
 import {
@@ -11,6 +13,8 @@ import {
   forceNewCluster,
   membershipAfter,
   type PeerGet,
+  rankSurvivors,
+  type Survivor,
   UNMARKED,
 } from "@quorate/control";
 import { encodeContext, newMember } from "@quorate/machine";
@@ -31,8 +35,12 @@ const NEW_URL = "http://survivor:2380";
 const JOINER = newMember({ id: 0x10a1n, peerUrls: ["http://joiner:2380"] });
 
 /** Returns false if the member cannot be the survivor. @throws RuleBroken */
-export function tryForcedCluster(cluster: Cluster, member: SimMember | undefined): boolean {
-  if (member?.isUp !== true || cluster.atlas.isDamaged(member.id) || !member.disk.hasPower) return false;
+export function tryForcedCluster(cluster: Cluster, target: SimMember | undefined): boolean {
+  const usable = cluster.current.filter(({ id, isUp, disk }) => isUp && disk.hasPower && !cluster.atlas.isDamaged(id));
+  if (target === undefined || !usable.includes(target)) return false;
+  const next = usable[usable.indexOf(target) + 1] ?? target;
+  const isTargetBest = rankSurvivors([target, next].map(survivorOf))[0]!.id === target.id;
+  const [member, other] = isTargetBest ? [target, next] : [next, target];
   const copy = member.copyOfDisk();
   const lastIndex = forceOnDisk(cluster, member, copy);
   if (lastIndex === undefined) return false;
@@ -47,8 +55,23 @@ export function tryForcedCluster(cluster: Cluster, member: SimMember | undefined
   survivor.replaceDisk({ ...copy, history: forcedHistory(FORCED_ID, "0") });
   forced.start(survivor);
   checkAlone(forced, survivor, rebuiltDump(member, lastIndex));
+  checkChoice(member, other, survivor);
   checkJoin(forced, survivor);
   return true;
+}
+
+function survivorOf({ id, running }: SimMember): Survivor {
+  const { commitIndex, lastStoredEntryId: lastEntry, confState } = running!.host.member;
+  return { id, isLearner: confState.learners.includes(id), commitIndex, lastEntry, data: "sound", connected: [] };
+}
+
+function checkChoice(best: SimMember, other: SimMember, forced: SimMember): void {
+  const [ours, theirs] = [best.running!.host.member, other.running!.host.member];
+  const { term } = ours.lastStoredEntryId;
+  // A still later leader may have committed the other's older entries, and no survivor can tell.
+  if (theirs.lastStoredEntryId.term < term && term < theirs.term) return;
+  const [kept, applied] = [forced, other].map(({ running }) => running!.host.machine.parts.store.currentRev);
+  if (kept! < applied!) broke(`the best survivor is at revision ${kept}, and ${other.lane} had applied ${applied}`);
 }
 
 /** Rewrites the log as a server does. Returns the last index before that, or undefined if the copy is of no use. */

@@ -88,6 +88,15 @@ export const START_MUTANTS: readonly Mutant[] = [
     hint: { favour: ["restart", "diskStall"], voters: 5 },
   },
   {
+    name: "worst-survivor",
+    bug: "After a lost quorum, the survivor with the shortest log was chosen.",
+    expects: "C23 forced cluster",
+    module: "control/dist/lost-quorum.js",
+    find: "compareScores(scoreOf(b), scoreOf(a))",
+    replace: "compareScores(scoreOf(a), scoreOf(b))",
+    hint: { favour: ["forceNewCluster"], voters: 3 },
+  },
+  {
     name: "forced-cluster-drops-tail",
     bug: "--force-new-cluster dropped the entries after the stored commit index, as etcd does, and lost acknowledged writes.",
     expects: "C23 forced cluster",
