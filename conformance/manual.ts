@@ -68,7 +68,7 @@ export async function runPage(
     .filter((block) => !blocks.includes(block))
     .map((block) => `${name}:${block.line} (${block.tools.join(", ")})`);
   const script = [before, scriptOf(blocks), after].join("\n");
-  const { code, output } = await runInFolder(await onFreePorts(script), dirname(etcdctl));
+  const { code, output } = await runScript(script, [dirname(etcdctl)]);
   if (code === 0) return { blocks: blocks.length, leftOut, failure: undefined, output };
   const line = output.slice(output.lastIndexOf(MARK) + MARK.length).split("\n", 1)[0];
   return { blocks: blocks.length, leftOut, failure: `${name}:${line} ended with code ${code}\n${output}`, output };
@@ -84,13 +84,16 @@ function scriptOf(blocks: readonly Block[]): string {
   return script.includes("--listen-client-urls") ? script : PLACES + script;
 }
 
-/** Runs in a new folder `work`, next to the packages and an empty home. All are removed afterwards. */
-async function runInFolder(script: string, etcdctlFolder: string): Promise<Ended> {
+/**
+ * Runs on free ports in a new folder `work`, next to the packages and an empty home. All are removed afterwards.
+ * @param programs folders for the PATH.
+ */
+export async function runScript(script: string, programs: readonly string[] = []): Promise<Ended> {
   const folder = mkdtempSync(join(tmpdir(), "quorate-manual-"));
   for (const name of ["work", "home", "node_modules"]) mkdirSync(join(folder, name));
   for (const [name, path] of Object.entries(PACKAGES)) symlinkSync(path, join(folder, "node_modules", name));
   try {
-    return await runShell(script, folder, [join(ROOT, "bin"), etcdctlFolder]);
+    return await runShell(await onFreePorts(script), folder, [join(ROOT, "bin"), ...programs]);
   } finally {
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   }

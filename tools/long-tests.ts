@@ -6,6 +6,8 @@ export const LONG_TESTS: readonly string[] = [
   "conformance/contrib/process-containers.test.ts",
   "conformance/contrib/process-disaster.test.ts",
   "conformance/node-migrate.test.ts",
+  "conformance/process-recover.test.ts",
+  "packages/cli/src/tests/process-lost-quorum.test.ts",
   "packages/cli/src/tests/process-proxy-failover.test.ts",
   "packages/cli/src/tests/process-restore-from-cluster.test.ts",
   "packages/fronts/src/calls/node-bounds.test.ts",
