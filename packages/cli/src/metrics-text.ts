@@ -11,9 +11,8 @@ export function labelIn(metrics: string, name: string): string | undefined {
   return new RegExp(`^${name}\\{\\w+="([^"\\n]*)"`, "m").exec(metrics)?.[1];
 }
 
-/** The labels of each series of a metric that has the value 1. Undefined if the metric is missing. */
-export function activeSeriesIn(metrics: string, name: string): Record<string, string>[] | undefined {
-  if (!metrics.includes(`# TYPE ${name} `)) return undefined;
+/** The labels of each series of a metric that has the value 1. */
+export function activeSeriesIn(metrics: string, name: string): Record<string, string>[] {
   return Array.from(metrics.matchAll(new RegExp(`^${name}\\{(.*)\\} 1$`, "gm")), ([, labels = ""]) =>
     Object.fromEntries(Array.from(labels.matchAll(/(\w+)="([^"]*)"/g), ([, label, value]) => [label, value])),
   );

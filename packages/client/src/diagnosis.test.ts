@@ -137,6 +137,12 @@ const CASES: readonly (readonly [title: string, changes: Partial<Observations>, 
       /^m3 is slow: its disk takes 300 ms, against 2 ms at its peers$/,
     ],
     [
+      "a slow member without figures",
+      withThird(member(3, { slowness: { cause: "apply" } })),
+      ["warning MemberSlow"],
+      /^m3 is slow: applying entries is much slower than at its peers$/,
+    ],
+    [
       "a slow leader of a later release",
       { members: [member(1, { slowness: { cause: "network", ownMs: 90, peersMs: 1 } })] },
       ["warning MemberSlow"],

@@ -24,8 +24,8 @@ export type MemberState = {
   readonly isDiskLow?: boolean | undefined;
   /** From Quorate only. `recent` counts the last 24 hours. During a repair the other fields are empty. */
   readonly repair?: { readonly isInProgress: boolean; readonly recent: number } | undefined;
-  /** From Quorate only, while the member is much slower than its peers. */
-  readonly slowness?: { readonly cause: string; readonly ownMs: number; readonly peersMs: number } | undefined;
+  /** From Quorate only, while the member is much slower than its peers. Its metrics have only the cause. */
+  readonly slowness?: { readonly cause: string; readonly ownMs?: number; readonly peersMs?: number } | undefined;
 };
 
 export type ObservedCertificate = {
@@ -275,10 +275,10 @@ function checkSpace({ alarms = [], members }: Observations): Problem[] {
 }
 
 const CHECK_CPU = "Check its CPU limit, other load on its machine, and whether it is swapping";
-const SLOW_CAUSES: ReadonlyMap<string, readonly [what: string, advice: string]> = new Map([
-  ["disk", ["its disk takes", "Check its disk for errors, throttling and other load, or move it to a faster one"]],
-  ["event_loop", ["its event loop is delayed by", CHECK_CPU]],
-  ["apply", ["applying entries takes", `${CHECK_CPU}. Its log names slow requests`]],
+const SLOW_CAUSES: ReadonlyMap<string, readonly [what: string, verb: string, advice: string]> = new Map([
+  ["disk", ["its disk", "takes", "Check its disk for errors, throttling and other load, or move it to a faster one"]],
+  ["event_loop", ["its event loop", "is delayed by", CHECK_CPU]],
+  ["apply", ["applying entries", "takes", `${CHECK_CPU}. Its log names slow requests`]],
 ]);
 
 function checkSlowness(member: ObservedMember): Problem[] {
@@ -286,8 +286,11 @@ function checkSlowness(member: ObservedMember): Problem[] {
   if (slowness === undefined) return [];
   const { cause, ownMs, peersMs } = slowness;
   // A later release may have further causes.
-  const [what, text] = SLOW_CAUSES.get(cause) ?? [`${cause} takes`, "Check its disk and CPU"];
-  const times = `${Math.round(ownMs)} ms, against ${Math.round(peersMs)} ms at its peers`;
+  const [what, verb, text] = SLOW_CAUSES.get(cause) ?? [cause, "takes", "Check its disk and CPU"];
+  const times =
+    ownMs === undefined || peersMs === undefined
+      ? "is much slower than at its peers"
+      : `${verb} ${Math.round(ownMs)} ms, against ${Math.round(peersMs)} ms at its peers`;
   const summary = `${labelOf(member)} is slow: ${what} ${times}`;
   const move = { text: "It is the leader, so it can delay all requests. If it stays the leader, move the leadership" };
   return [{ code: "MemberSlow", severity: "warning", summary, advice: [{ text }, ...(isLeader ? [move] : [])] }];
@@ -318,10 +321,11 @@ function checkMemory(member: ObservedMember): Problem[] {
   return [{ code: "Memory", severity, summary: `${labelOf(member)} ${what} its memory limit`, advice }];
 }
 
-function checkDisk(member: ObservedMember, { members }: Observations): Problem[] {
+function checkDisk(member: ObservedMember, { members, hasMemberList }: Observations): Problem[] {
   if (member.state?.isDiskLow !== true) return [];
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const acceptsWrites = 2 * voters.filter(({ state }) => state && !state.isDiskLow).length > voters.length;
+  const withSpace = voters.filter(({ state }) => state && !state.isDiskLow);
+  const acceptsWrites = !hasMemberList || 2 * withSpace.length > voters.length;
   const summary = `${labelOf(member)} is low on disk space${acceptsWrites ? "" : ", and writes that add data fail"}`;
   const advice = [{ text: "Delete other files or enlarge the volume, but keep all files of the data directory" }];
   return [{ code: "DiskSpace", severity: acceptsWrites ? "warning" : "error", summary, advice }];

@@ -13,8 +13,8 @@ export type RaftFacts = {
   readonly lastEntry: Survivor["lastEntry"];
   /** All members, learners included. Empty if it does not report them. */
   readonly memberIds: readonly bigint[];
-  /** The peers to which it has a connection. Undefined if it does not report them. */
-  readonly connected: readonly bigint[] | undefined;
+  /** The peers to which it has a connection. */
+  readonly connected: readonly bigint[];
   /** The members that its CORRUPT alarms name. */
   readonly corruptIds: readonly bigint[];
 };
@@ -24,11 +24,13 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
   const gauge = (name: string): number => gaugeIn(metrics, name) ?? 0;
   // etcd 3.5 has its quota only in the metrics. A negative one means that there is none.
   const quota = status?.dbSizeQuota ?? quotaIn(metrics) ?? 0;
+  const cause = activeSeriesIn(metrics, "quorate_server_slow")[0]?.["cause"];
   const common = {
     quota: quota > 0 ? quota : undefined,
     compactRevision: gaugeIn(metrics, "etcd_debugging_mvcc_compact_revision"),
     memory: MEMORY_LEVELS[gaugeIn(metrics, "quorate_memory_level") ?? -1],
     repair: repairIn(metrics),
+    slowness: cause === undefined ? undefined : { cause },
   };
   if (status !== undefined) {
     const { memberId: id, isLearner, leader, version, revision, dbSize, dbSizeInUse } = status;
@@ -53,19 +55,19 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
 }
 
 export function raftFactsOf(status: MemberStatus | undefined, metrics: string): RaftFacts {
-  const peersIn = (name: string): bigint[] | undefined =>
-    activeSeriesIn(metrics, name)?.flatMap(({ Remote = "" }) => idFromHex(Remote) ?? []);
+  const peersIn = (name: string): bigint[] =>
+    activeSeriesIn(metrics, name).flatMap(({ Remote = "" }) => idFromHex(Remote) ?? []);
   const [term, index] = [gaugeIn(metrics, "quorate_raft_last_term"), gaugeIn(metrics, "quorate_raft_last_index")];
   const alarms =
     status === undefined
-      ? (activeSeriesIn(metrics, "etcd_debugging_server_alarms") ?? []).map(({ alarm_type, server_id = "" }) => ({
+      ? activeSeriesIn(metrics, "etcd_debugging_server_alarms").map(({ alarm_type, server_id = "" }) => ({
           type: alarm_type,
           memberId: idFromHex(server_id) ?? 0n,
         }))
       : alarmsIn(status);
   return {
     lastEntry: term === undefined || index === undefined ? undefined : { term, index },
-    memberIds: peersIn("etcd_network_known_peers") ?? [],
+    memberIds: peersIn("etcd_network_known_peers"),
     connected: peersIn("etcd_network_active_peers"),
     corruptIds: alarms.flatMap(({ type, memberId }) => (type === "CORRUPT" ? [memberId] : [])),
   };

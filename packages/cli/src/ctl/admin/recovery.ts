@@ -25,7 +25,7 @@ type Forced = Extract<RecoveryReport, { action: "force-new-cluster" }>;
 export function recoveryOf({ members, raft, hasMemberList, isOneHistory }: Observed): RecoveryReport {
   const facts = [...raft.values()];
   const corrupt = facts.flatMap(({ corruptIds }) => corruptIds);
-  const all = [...raft].map(([id, { lastEntry, connected = [] }]): Survivor => {
+  const all = [...raft].map(([id, { lastEntry, connected }]): Survivor => {
     const { isLearner, state } = members.find((member) => member.id === id)!;
     // An alarm without a member's id blames them all.
     const condition = corrupt.includes(id) || corrupt.includes(0n) ? "corrupt" : "sound";
