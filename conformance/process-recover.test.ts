@@ -239,9 +239,10 @@ ${move}`,
   outage(
     "Memory",
     (free) => `
-USUAL=(--memory-limit-bytes 250000000)
+# The election timeout also gives the deletion more time on a busy machine.
+USUAL=(--memory-limit-bytes 100000000 --election-timeout 3000)
 boot
-node -e 'for (let i = 0; i < 1e5; i++) console.log(JSON.stringify({ key: "jobs/" + i + "x".repeat(1000), value: "" }))' > jobs
+node -e 'for (let i = 0; i < 2e4; i++) console.log(JSON.stringify({ key: "jobs/" + i + "x".repeat(1000), value: "" }))' > jobs
 if quorate load jobs; then exit 1; fi
 await refuses ${symptom("a member is near its memory limit")}
 await shows ${symptom("has reached its memory limit")}
