@@ -7,7 +7,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { examplesRunBy, skipWithoutLinux } from "@quorate/testkit";
+import { examplesRunBy, skipWithoutLinux, skipWithoutS3, startS3 } from "@quorate/testkit";
 import { ROOT, runScript } from "./manual.ts";
 
 const LINES = readFileSync(join(ROOT, "docs/recover.md"), "utf8").split("\n");
@@ -52,15 +52,16 @@ trap 'exit 124' TERM
 (sleep ${WITHIN_SECONDS}; kill $$) &
 `;
 
-/** Backs up the cluster, with `config/mode` at `REVISION` and changed after it. */
+/** Backs up the cluster to an encrypted bucket, with `config/mode` at `REVISION` and changed after it. */
 const BACK_UP = `
-BACKUP=backups
-quorate backup run --to "$BACKUP" >> backup.log 2>&1 &
+BACKUP=$BUCKET/cluster
+age-keygen -o key.txt
+quorate backup run --to "$BACKUP" --encrypt-to "$(age-keygen -y key.txt)" >> backup.log 2>&1 &
 PID[backup]=$!
-await quorate backup verify "$BACKUP"
+await quorate backup verify "$BACKUP" --identity key.txt
 REVISION=$(quorate put config/mode fast --json | tr -dc 0-9)
 last=$(quorate put config/mode wrong --json | tr -dc 0-9)
-await quorate backup restore "$BACKUP" --revision "$last" --prefix config/ --dry-run
+await quorate backup restore "$BACKUP" --identity key.txt --revision "$last" --prefix config/ --dry-run
 stop backup`;
 
 const FILL_QUOTA = `
@@ -78,26 +79,30 @@ function symptom(text: string): string {
   return `'${text}'`;
 }
 
+const succeeds = (line: string): boolean => spawnSync("bash", ["-c", line]).status === 0;
+const TRY_MOUNT = 'd=$(mktemp -d); trap "rmdir $d" EXIT; mount -t tmpfs t $d && umount $d';
+const SKIPS = {
+  bucket: () => skipWithoutS3() || (!succeeds("age-keygen") && "no age-keygen on the PATH"),
+  mount: () => !succeeds(TRY_MOUNT) && "needs the right to mount a tmpfs",
+};
 const tested = new Set<string | undefined>();
 
 /** `script` must take every block of the section. */
-function outage(section: string, script: (...blocks: string[]) => string, skip: string | false = false): void {
+function outage(section: string, script: (...blocks: string[]) => string, needs?: keyof typeof SKIPS): void {
   tested.add(`## ${section}`);
-  it(section, { skip }, async () => {
+  it(section, { skip: needs !== undefined && SKIPS[needs]() }, async (t) => {
     const blocks = BLOCKS.filter((block) => block.section === `## ${section}`).map(({ text }) => text);
     assert.equal(blocks.length, script.length);
+    const s3 = needs === "bucket" ? await startS3() : undefined;
+    t.after(() => s3?.stop());
+    const env = Object.entries(s3 ? { ...s3.env, BUCKET: s3.url } : {}).map(
+      ([name, text]) => `export ${name}='${text}'`,
+    );
+    const lines = [...env, PRELUDE, script(...blocks), "serves"];
     // In braces, so that the shell has read it all before a command reads standard input.
-    const { code, output } = await runScript(`{\n${PRELUDE}\n${script(...blocks)}\nserves\n} < /dev/null\n`);
+    const { code, output } = await runScript(`{\n${lines.join("\n")}\n} < /dev/null\n`);
     assert.equal(code, 0, output.slice(-20_000));
   });
-}
-
-function skipWithoutMount(): string | false {
-  const { status } = spawnSync("bash", [
-    "-c",
-    'd=$(mktemp -d); trap "rmdir $d" EXIT; mount -t tmpfs t $d && umount $d',
-  ]);
-  return status === 0 ? false : "needs the right to mount a tmpfs";
 }
 
 describe("conformance/recover", { skip: skipWithoutLinux("the shell's tools") }, () => {
@@ -183,6 +188,7 @@ serves
 lose
 ${manual}
 test "$(quorate get config/mode)" = fast`,
+    "bucket",
   );
 
   outage(
@@ -197,6 +203,7 @@ quorate del --prefix config/ --yes
 quorate compact "$(quorate put probe 1 --json | tr -dc 0-9)"
 ${fromBackup}
 test "$(quorate get config/mode)" = fast`,
+    "bucket",
   );
 
   outage(
@@ -233,7 +240,7 @@ await logs m3 ${symptom("the disk is full")}
 await quorate put meanwhile 1
 quorate status || true
 ${move}`,
-    skipWithoutMount(),
+    "mount",
   );
 
   outage(

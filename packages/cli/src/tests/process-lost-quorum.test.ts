@@ -132,11 +132,13 @@ describe("cli/process-lost-quorum", () => {
   it("rules out a loss with one of two voters, and compares no logs across histories", async (t) => {
     const { cluster, members } = await start(t, 3);
     const [m1, m2, m3] = members;
-    await quorate([m1], "move-leader m1");
+    for (const member of [m1, m2]) await quorate([member], "put applied yes");
     await Promise.all([m1.kill(), m3.kill()]);
     await concludes([m2], { action: "force-new-cluster", mayLoseWrites: true });
+    await m2.kill();
     await cluster.boot(m1, ["--force-new-cluster"]);
     await m1.ready();
+    await cluster.boot(m2);
     // A voter that never starts.
     await quorate([m1], `member add m4 --peer-urls ${(await cluster.place()).peerUrl}`);
     assert.match(await concludes([m1], { mayLoseWrites: false }), /It has every acknowledged write/);
@@ -166,6 +168,8 @@ describe("cli/process-lost-quorum", () => {
       await m1.kill();
       await quorate([m2], "put last acknowledged");
       await Promise.all([m3.kill(), m4.kill()]);
+      // While m2 is the leader, m1 would catch up.
+      await concludes([m2], { best, unseen: [] });
       // Without a quorum, a restarted etcd serves no client.
       await cluster.boot(m1);
       const partial = await concludes([m2], { best, unseen: [first] }, "--command-timeout=3s");
