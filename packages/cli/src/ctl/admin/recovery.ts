@@ -46,8 +46,8 @@ export function recoveryAdvice(report: RecoveryReport, cluster: Observed): Advic
   const who = missing.length === 0 ? "" : ` (${namesOf(missing, cluster)})`;
   const start = {
     text:
-      `Start the members that are down${who} if their data exists, even on other machines, and run this command ` +
-      "again. The cluster recovers by itself, and loses nothing, when a majority is connected",
+      `Start the members that are down${who} if their data exists, and run this command again. ` +
+      "The cluster recovers by itself, and loses nothing, when a majority is connected",
   };
   const mayBeEtcd = report.survivors.some(({ lastEntry }) => lastEntry === undefined);
   const others = unseen.map((id) => ({
