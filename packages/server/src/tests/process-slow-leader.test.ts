@@ -1,6 +1,6 @@
 /** The leader policy on real processes, at its default thresholds, under writes and with a lease held. */
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
@@ -15,13 +15,12 @@ import {
   put,
   SERVER_MAIN,
   SteadyWrites,
+  starve,
 } from "@quorate/harness";
 import { KVService, LeaseService, MaintenanceService } from "@quorate/proto";
 import { skipWithoutLinux } from "@quorate/testkit";
 
 const LIMIT_MS = 15_000;
-const STOPPED_MS = 380;
-const RUNNING_MS = 20;
 const LEASE = 7n;
 const SLOW_LINE = "this member is much slower than its peers";
 
@@ -44,25 +43,6 @@ async function underLoad(cluster: LabCluster, holder: LabMember, during: () => P
   assert.deepEqual(writes.failures, []);
   assert.deepEqual(await writes.lostAt(client), []);
   assert.ok(writes.acknowledged > 0);
-}
-
-/** Stops the process for 380 of every 400 ms, until it exits. On a busy machine, waiting for a core does not count. */
-function starve(member: LabMember): void {
-  const { child } = member.process;
-  const proc = (file: string): string => readFileSync(`/proc/${child.pid}/${file}`, "latin1");
-  const cpuMs = (): number => Number.parseInt(proc("schedstat"), 10) / 1e6;
-  const isAlive = (): boolean => child.exitCode === null && child.signalCode === null;
-  const cycle = async (): Promise<void> => {
-    child.kill("SIGSTOP");
-    await delay(STOPPED_MS);
-    if (!isAlive()) return;
-    const untilCpuMs = cpuMs() + RUNNING_MS;
-    child.kill("SIGCONT");
-    await delay(RUNNING_MS);
-    while (isAlive() && proc("stat").includes(") R ") && cpuMs() < untilCpuMs) await delay(2);
-    void cycle();
-  };
-  void cycle();
 }
 
 /** Waits until `witness` follows another leader than `old`, or is that leader. */
@@ -110,7 +90,7 @@ describe("server/process: a slow leader", { skip: skipWithoutLinux("/proc") }, (
     const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3 });
     const { leader, leaderId, follower } = await rolesOf(cluster);
     await underLoad(cluster, follower, async () => {
-      starve(leader);
+      starve(leader.process.child);
       await replacedInTime(t, leaderId, follower);
       await keepsLeader(follower);
     });
@@ -123,7 +103,7 @@ describe("server/process: a slow leader", { skip: skipWithoutLinux("/proc") }, (
   it("only reports its slowness with --auto-leader-transfer=false", async (t) => {
     const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, flags: ["--auto-leader-transfer=false"] });
     const { leader, follower } = await rolesOf(cluster);
-    starve(leader);
+    starve(leader.process.child);
     await keepsLeader(follower);
     await leader.logged(SLOW_LINE);
   });
@@ -161,7 +141,7 @@ describe("server/process: a slow leader", { skip: skipWithoutLinux("/proc") }, (
     await underLoad(cluster, follower, async () => {
       await replacedInTime(t, leaderId, follower);
       assert.equal(await cluster.leader(), preferred);
-      starve(preferred);
+      starve(preferred.process.child);
       await replacedInTime(t, preferredId, follower);
     });
     assert.equal(await metricSum(preferred, "quorate_server_leader_priority"), 5);

@@ -18,6 +18,7 @@ const PROMISES: Readonly<Record<string, string>> = {
   C14: "Only one member at a time defragments automatically.",
   C30: "While a member is slow or a link is cut, writes complete and leases that are kept alive survive.",
   C31: "Leadership moves off a slow member and to a preferred one, in time, rarely, and only to a member that can lead.",
+  C32: "Members that have all lost their data restore one cluster from the backup, with revisions that are new.",
 };
 const OTHER_PROMISE = "The rule holds at every moment of every run.";
 

@@ -1,7 +1,7 @@
 /**
  * The fault `restoreFrom`: on a timeline of its own, members with --restore-from start for the first time, and then lose
  * all their volumes several times, under crashes, lost requests, wrong flags and a backup that changes or is
- * unreachable. Checks rule C31: they form one cluster each time, with the backup's data and with new revisions.
+ * unreachable. Checks rule C32: they form one cluster each time, with the backup's data and with new revisions.
  */
 import type { Prng } from "@quorate/base";
 import type { BackupPoint, RestorePlan } from "@quorate/control";
@@ -184,5 +184,5 @@ function said(plan: RestorePlan | undefined): string {
 }
 
 function broke(rule: string, sentence: string): never {
-  throw new RuleBroken({ rule: `C31 ${rule}`, sentence, at: undefined, operations: [] });
+  throw new RuleBroken({ rule: `C32 ${rule}`, sentence, at: undefined, operations: [] });
 }

@@ -20,8 +20,9 @@ import { bucketRows } from "./node-rows.ts";
 import type { Source } from "./node-source.ts";
 
 type Request = RestoreRequest & MemberOptions;
+type Printer = Pick<Output, "note" | "result">;
 
-export async function restoreMember(source: Source, request: Request, out: Output): Promise<void> {
+export async function restoreMember(source: Source, request: Request, out: Printer): Promise<Restored> {
   checkDirs(request);
   const current = new CurrentRows([nearestExisting(request.dataDir), ...tempDirs()]);
   // Except on Linux, a copy of the snapshot has a name, and the data directory must stay empty.
@@ -49,13 +50,14 @@ export async function restoreMember(source: Source, request: Request, out: Outpu
       options: request,
     };
     print(report, restored, [...rows.withoutTtl], out);
+    return restored;
   } finally {
     current.close();
     source.close();
   }
 }
 
-function createMember(source: Source, request: Request, rows: MemberRows, out: Output): Promise<Restored> {
+function createMember(source: Source, request: Request, rows: MemberRows, out: Printer): Promise<Restored> {
   const { snapshot, revision } = source.plan;
   const { cluster, bumpRevision } = request;
   // Members with different data must not form a cluster. With this token they get different cluster ids.
@@ -72,7 +74,7 @@ function print(
   report: MemberReport & { readonly options: Request },
   { plan, revision, sizeBytes }: Restored,
   leasesWithoutTtl: readonly bigint[],
-  out: Output,
+  out: Printer,
 ): void {
   const { snapshot, revision: saved } = report.plan;
   const { dataDir, unknownTtl } = report.options;

@@ -30,15 +30,24 @@ export type Target = { readonly revision: number | undefined; readonly time: Mom
 
 export type FetchOptions = { readonly tempDirs: readonly string[]; readonly skipHashCheck?: boolean };
 
+type Limits = { readonly timeMs?: number; readonly endsAtRevision?: boolean };
+
 export class Source {
   readonly plan: RestorePlan;
   /** The value of --time. */
   readonly timeMs: number | undefined;
   readonly #catalog: Catalog;
   readonly #out: Notes;
+  readonly #endsAtRevision: boolean;
   #fetched: (FetchOptions & { readonly file: LocalFile }) | undefined;
 
-  private constructor(catalog: Catalog, plan: RestorePlan, out: Notes, timeMs?: number) {
+  private constructor(
+    catalog: Catalog,
+    plan: RestorePlan,
+    out: Notes,
+    { timeMs, endsAtRevision = false }: Limits = {},
+  ) {
+    this.#endsAtRevision = endsAtRevision;
     this.plan = plan;
     this.timeMs = timeMs;
     this.#catalog = catalog;
@@ -52,11 +61,6 @@ export class Source {
     const histories = await openBackups(location, { identityFile: identityFileOf(flags) });
     const catalog = chooseHistory(location, histories, flags.history ?? defaultHistory(histories, time?.ms));
     if (histories.length > 1) out.note(describeChoice(catalog, histories));
-    return Source.of(catalog, flags, use, out);
-  }
-
-  /** Like `open`, for one of the histories of `openBackups`. */
-  static async of(catalog: Catalog, { revision, time }: Target, use: "keys" | "all", out: Notes): Promise<Source> {
     if (time === undefined) {
       const plan = planRestore(catalog, revision ?? newestRevision(catalog));
       if (revision === undefined)
@@ -67,7 +71,13 @@ export class Source {
     const caveat = found.isExact ? "" : "; writes were in progress, and those of the 2 s before may be missing";
     out.note(`${formatTime(time.ms)} is revision ${found.revision}${caveat}.`);
     const plan = use === "keys" ? planRestore(catalog, found.revision) : planAsOf(catalog, found.revision, time.ms);
-    return new Source(catalog, plan, out, time.ms);
+    return new Source(catalog, plan, out, { timeMs: time.ms });
+  }
+
+  /** Sees nothing after the revision and the snapshot, so it is the same however the backup has grown. */
+  static pinned(catalog: Catalog, snapshot: Snapshot, revision: number, out: Notes): Source {
+    const earlier = withoutSnapshots(catalog, catalog.snapshots.slice(catalog.snapshots.indexOf(snapshot) + 1));
+    return new Source(earlier, planRestore(earlier, revision), out, { endsAtRevision: true });
   }
 
   /** The snapshots with the revision of the plan's, oldest first. Users, roles and leases change without a revision. */
@@ -123,6 +133,7 @@ export class Source {
 
   /** Like `changes`, but continues past the revision, up to the next snapshot or as far as the log goes. */
   changesToNextSnapshot(): AsyncIterable<readonly Change[]> {
+    if (this.#endsAtRevision) return this.changes();
     const { revision } = this.plan;
     const catalog = withoutSnapshots(this.#catalog, this.#laterSnapshots);
     const end = catalog.ranges.at(-1)?.last ?? revision;

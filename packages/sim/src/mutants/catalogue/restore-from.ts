@@ -13,7 +13,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
   {
     name: "unreachable-backup-is-none",
     bug: "A backup that could not be listed counted as no backup, and the members started empty.",
-    expects: "C31 empty cluster",
+    expects: "C32 empty cluster",
     module: "control/dist/restore/worker.js",
     find: "this.#deps.findLatest((result) => {",
     replace: "this.#deps.findLatest((result) => { result = { value: result.value };",
@@ -22,7 +22,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
   {
     name: "restore-with-fixed-bump",
     bug: "Revisions were raised by a constant, so a second restore of the same backup used them again.",
-    expects: "C31 revision repeats",
+    expects: "C32 revision repeats",
     module: "control/dist/restore/plan.js",
     find: "byClock > highestRevision &&",
     replace: "false &&",
@@ -31,7 +31,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
   {
     name: "restores-beside-silent-peers",
     bug: "The coordinator went ahead with the members that responded, and started without a possible quorum.",
-    expects: "C31 restore stalls",
+    expects: "C32 restore stalls",
     module: "control/dist/restore/agreement.js",
     find: "if (empty.length < views.length)",
     replace: 'if (views.some(({ kind }) => kind === "running"))',
@@ -41,7 +41,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
   {
     name: "restore-plan-outlives-its-files",
     bug: "The coordinator kept a plan whose snapshot the retention had removed.",
-    expects: "C31 restore stalls",
+    expects: "C32 restore stalls",
     module: "control/dist/restore/agreement.js",
     find: "problems.some((one) => one?.attempt === this.#attempt)",
     replace: "false",
@@ -51,7 +51,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
   {
     name: "restore-ignores-other-listings",
     bug: "A coordinator with a wrong --restore-from found no backup and started empty, although the others had found one.",
-    expects: "C31 empty cluster",
+    expects: "C32 empty cluster",
     module: "control/dist/restore/plan.js",
     find: "return earlier === later;",
     replace: "return true;",
@@ -60,7 +60,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
   {
     name: "join-outlives-its-cluster",
     bug: "The first member to lose its volume kept waiting to join, and never showed the others that it was empty.",
-    expects: "C31 restore stalls",
+    expects: "C32 restore stalls",
     module: "control/dist/restore/join-guard.js",
     find: "ids === undefined ? onGone() : done(result)",
     replace: "done(result)",
