@@ -81,6 +81,8 @@ describe("cli/process-lost-quorum", () => {
     await quorate([m2], `member add m4 --learner --peer-urls ${learner.peerUrl}`);
     await cluster.settled();
     await cluster.join(learner, [m1, m2, m3]);
+    // It has published its name and client URL.
+    await learner.loggedReady();
     const best = idToHex(await idOf(learner));
     await quorate([m2], "move-leader m2");
     await cluster.settled();
@@ -133,6 +135,10 @@ describe("cli/process-lost-quorum", () => {
     const { cluster, members } = await start(t, 3);
     const [m1, m2, m3] = members;
     for (const member of [m1, m2]) await quorate([member], "put applied yes");
+    await m2.wait("it shows its history ID", async () => {
+      const { historyId } = await m2.client.ok(MaintenanceService.status, { history: { knownId: 0n } });
+      return historyId || undefined;
+    });
     await Promise.all([m1.kill(), m3.kill()]);
     await concludes([m2], { action: "force-new-cluster", mayLoseWrites: true });
     await m2.kill();
