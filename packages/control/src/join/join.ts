@@ -16,6 +16,8 @@ import { type Retry, retrier } from "./retry.ts";
 const NEEDS_ROOT = "--join needs root's rights: set --join-user and ETCD_JOIN_PASSWORD, or --join-cert and --join-key";
 /** Each refused login costs the cluster a password check. */
 const DENIED_PAUSE_MS = 10_000;
+/** Each attempt is a change in the log. While it is pending, raft drops others, such as the removal that makes room. */
+const NO_ROOM_PAUSE_MS = 60_000;
 const CATCH_UP_POLL_MS = 100;
 
 export type JoinOptions = Joiner & {
@@ -57,6 +59,10 @@ class Join {
   readonly #probedSinceMs = new Map<bigint, number>();
   /** When each member last responded. A learner that was started without --join does not renew its lease. */
   readonly #respondedMs = new Map<bigint, number>();
+  /** The ids of the learners in the last list. */
+  #learners = "";
+  /** The last refusal for too many learners. The cluster's --max-learners is not known otherwise. */
+  #noRoom: { readonly learners: string; readonly untilMs: number; readonly reason: string } | undefined;
 
   constructor(options: JoinOptions, deps: JoinDeps, done: (to: Admission) => void, failed: (error: unknown) => void) {
     this.#options = options;
@@ -76,6 +82,7 @@ class Join {
   #probe(list: MemberListResponse): void {
     const { askVersion, now } = this.#deps;
     const members = list.members.map(fromWire);
+    this.#learners = members.flatMap(({ id, isLearner }) => (isLearner ? id : [])).join();
     gather<ClusterMember, VersionResponse | undefined>(members, askVersion, (responses) => {
       const responding = new Set(members.filter((_, i) => responses[i] !== undefined).map(({ id }) => id));
       for (const { id } of members) if (!this.#probedSinceMs.has(id)) this.#probedSinceMs.set(id, now());
@@ -127,9 +134,11 @@ class Join {
   }
 
   #add(version: string): void {
-    const { call, logger } = this.#deps;
+    const { call, logger, now } = this.#deps;
+    if (this.#noRoom?.learners === this.#learners && now() < this.#noRoom.untilMs)
+      return this.#retry(this.#noRoom.reason);
     call(ClusterService.memberAdd, { peerURLs: [...this.#options.peerUrls], isLearner: true }, (result) => {
-      if (result.error !== undefined) return this.#callFailed("this member is not added yet", result.error);
+      if (result.error !== undefined) return this.#notAdded(result.error);
       const { header, member, members } = result.value;
       if (header === undefined || member === undefined) return this.#refuse("the response to MemberAdd has no ids");
       grantLearnerLease(member.ID, this.#deps, (error) => {
@@ -139,6 +148,15 @@ class Join {
         this.#done({ id: member.ID, clusterId: header.clusterId, members: members.map(fromWire), version });
       });
     });
+  }
+
+  #notAdded(error: CallError): void {
+    const state = "this member is not added yet";
+    if (this.#learners !== "" && error.message.includes("too many learner")) {
+      const untilMs = this.#deps.now() + NO_ROOM_PAUSE_MS;
+      this.#noRoom = { learners: this.#learners, untilMs, reason: `${state}: ${error.message}` };
+    }
+    this.#callFailed(state, error);
   }
 
   /** A change that failed may still have been applied. The next list shows it. */
