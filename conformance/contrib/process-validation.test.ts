@@ -68,13 +68,13 @@ describe("conformance/contrib/validation", () => {
     const ports = [cluster.members[0]!.place.clientPort, await freePort()];
     const flags = [`--endpoints=127.0.0.1:${ports[0]}`, `--listen-metrics=127.0.0.1:${ports[1]}`];
     const backup = spawnMember(
-      ["backup", "run", `--to=${cluster.root}/backup`, ...flags],
+      ["backup", "run", `--to=${cluster.root}/backup`, "--verify-interval=500ms", ...flags],
       `${cluster.root}/backup.log`,
     );
     let metrics = "";
     try {
-      for (const port of ports)
-        metrics += (await cluster.wait("metrics", () => request(port, "GET", "/metrics").catch(() => undefined))).body;
+      await cluster.wait("a restore has been tested", () => backup.output().includes("Verified") || undefined);
+      for (const port of ports) metrics += (await request(port, "GET", "/metrics")).body;
     } finally {
       backup.child.kill("SIGKILL");
       await backup.exited;
@@ -84,9 +84,8 @@ describe("conformance/contrib/validation", () => {
       assert.ok(tests.includes(`alertname: ${alert}\n`), `${alert} has no test`);
       const named = expr.match(/quorate_\w+(\{.*?\})?/g) ?? [];
       assert.ok(named.length > 0, alert);
-      // A name alone selects a whole family, which may have labels, or no sample yet.
-      const exists = (series: string): boolean =>
-        [`\n${series} `, `# TYPE ${series} `].some((s) => metrics.includes(s));
+      // A name alone selects a whole family, which may have labels.
+      const exists = (series: string): boolean => [`\n${series} `, `\n${series}{`].some((s) => metrics.includes(s));
       for (const series of named) assert.ok(exists(series), `${alert}: there is no ${series}`);
     }
   });
