@@ -45,7 +45,8 @@ export async function readIdentityFile(path: string): Promise<Cipher> {
     try {
       if (key !== "") age.decryptWith([key]);
     } catch {
-      const problem = "is not an age identity (AGE-SECRET-KEY-1...); SSH keys, plugins and passphrases are not supported";
+      const problem =
+        "is not an age identity (AGE-SECRET-KEY-1...); SSH keys, plugins and passphrases are not supported";
       throw new BackupError("BadKey", `line ${index + 1} of ${path} ${problem}`);
     }
   }
