@@ -6,7 +6,7 @@ import { basename } from "node:path";
 import { build } from "esbuild";
 import { licensesOf } from "./dashboard-bundle.ts";
 
-const MODULES = ["store/node-s3", "age/node-age"];
+const MODULES = ["store/node-bucket-store", "age/node-age"];
 
 /** Returns the text of each file by its name. `compiled` gives the path of a module of `backup`. */
 export async function bundleBackupLibraries(compiled: (name: string) => string): Promise<[string, string][]> {

@@ -2,12 +2,12 @@
 import { fileURLToPath } from "node:url";
 import { hasCode } from "@quorate/base";
 import { parseLocation } from "./location.ts";
+import type * as S3 from "./node-bucket-store.ts";
 import { FolderStore } from "./node-folder-store.ts";
-import type * as S3 from "./node-s3.ts";
 import type { OpenStore, Store } from "./store.ts";
 
 /** Not a literal in `import`, which the bundler would follow. */
-const S3_MODULE = "./node-s3.js";
+const S3_MODULE = "./node-bucket-store.js";
 /** Small files have a few hundred bytes. */
 const MAX_TEXT_BYTES = 1024 * 1024;
 
