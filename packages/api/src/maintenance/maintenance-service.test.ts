@@ -106,6 +106,7 @@ describe("api/maintenance-service", () => {
       dbSizeQuota: -1,
       downgradeInfo: undefined,
       historyId: 0n,
+      hasStartedEmpty: false,
     });
   });
 
