@@ -1,4 +1,4 @@
-/** The flags that the commands of `quorate backup` share, and the variables that stand in for some. */
+/** The flags that the commands of `quorate backup` share, and their environment variables. */
 import type { Flag } from "../ctl/command.ts";
 import { option, text } from "../ctl/values.ts";
 

@@ -2,7 +2,7 @@
  * Chooses the next membership change for a member without data, from the cluster's current members. It keeps no record
  * of earlier steps, so an interrupted join continues wherever the cluster is.
  *
- * The predecessor is removed last, when nothing is known to stand in the way of the addition.
+ * The predecessor is removed last, when nothing is known to block the addition.
  * An id that is already listed is never reused: a process that had it may have voted or acknowledged entries.
  */
 import { idToHex } from "@quorate/base";
