@@ -36,6 +36,18 @@ describe("server/etcd-backend/copy-schedule", () => {
     assert.equal(schedule.dueMs(MIB), 2_700);
   });
 
+  it("does not pause before a small copy with a new membership", () => {
+    const schedule = new CopySchedule(0);
+    schedule.copied(MIB, 0, 1);
+    schedule.membershipChanged(7);
+    assert.deepEqual(
+      [6, 7, 8].map((index) => schedule.begin(MIB, index, 2)),
+      [false, true, false],
+    );
+    schedule.membershipChanged(9);
+    assert.equal(schedule.begin(2 * MIB, 9, 2), false);
+  });
+
   it("copies a larger one two seconds after its last commit", () => {
     assert.deepEqual(
       copiesOf(2 * MIB, 10_000),

@@ -25,6 +25,8 @@ export class CopySchedule {
   #tookBeforeMs = 0;
   /** When the token bucket is full again. */
   #refilledMs: number;
+  /** The index of a membership change that the copy lacks. */
+  #membershipIndex = Number.POSITIVE_INFINITY;
 
   constructor(nowMs: number) {
     this.#committedMs = nowMs;
@@ -34,6 +36,24 @@ export class CopySchedule {
 
   committed(nowMs: number): void {
     this.#committedMs = nowMs;
+  }
+
+  membershipChanged(index: number): void {
+    this.#membershipIndex = index;
+  }
+
+  get lacksMembership(): boolean {
+    return Number.isFinite(this.#membershipIndex);
+  }
+
+  /**
+   * Whether to replace an outdated copy now, by one of `bytes` at `index`. A small one with a new membership does not
+   * wait: with the old one, etcd would count another quorum than its peers.
+   */
+  begin(bytes: number, index: number, nowMs: number): boolean {
+    const hasNewMembership = index >= this.#membershipIndex;
+    if (hasNewMembership) this.#membershipIndex = Number.POSITIVE_INFINITY;
+    return (hasNewMembership && bytes <= SMALL_COPY_BYTES) || nowMs >= this.dueMs(bytes);
   }
 
   isIdle(nowMs: number): boolean {

@@ -4,6 +4,7 @@
  * the data, unless the mode is "continuous": then it is kept close to what the member has committed.
  */
 import { messageOf } from "@quorate/base";
+import type { ConfState } from "@quorate/proto";
 import { type DataDir, exportImage, type LmdbBackend } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 import { CopySchedule, SMALL_COPY_BYTES } from "./copy-schedule.ts";
@@ -18,6 +19,8 @@ export type EtcdCopyDeps = {
   readonly dir: DataDir;
   /** Returns the current backend. */
   readonly backend: () => LmdbBackend;
+  /** The configuration is a new object after each membership change. */
+  readonly raft: { readonly confState: ConfState; readonly appliedIndex: number };
   readonly hasSpace: () => boolean;
   /** A copy reads every row, so it is often the first to find damage. */
   readonly onFailure?: (error: unknown) => void;
@@ -33,6 +36,7 @@ export class EtcdCopy {
   readonly #schedule = new CopySchedule(performance.now());
   #written: CopyState = 0;
   #seenIndex = 0;
+  #confState: ConfState | undefined;
   #underWay: Promise<void> | undefined;
   #hasFailed = false;
   #phase: "opening" | "running" | "stopped" = "opening";
@@ -59,7 +63,16 @@ export class EtcdCopy {
     if (index !== this.#seenIndex) this.#schedule.committed(nowMs);
     this.#seenIndex = index;
     if (this.#underWay !== undefined || this.#wanted === this.#written) return;
-    if (nowMs >= this.#schedule.dueMs(this.#wantedBytes)) this.#underWay = this.#renew();
+    if (this.#schedule.begin(this.#wantedBytes, index, nowMs)) this.#underWay = this.#renew();
+  }
+
+  /** Call it after each step of the member, and after each commit. */
+  afterStep(): void {
+    if (this.#mode !== "continuous") return;
+    const { confState, appliedIndex } = this.#deps.raft;
+    if (confState !== this.#confState) this.#schedule.membershipChanged(appliedIndex);
+    this.#confState = confState;
+    if (this.#schedule.lacksMembership) this.tick();
   }
 
   /**

@@ -150,6 +150,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     this.etcdCopy = new EtcdCopy(options.etcdCopy, {
       dir: options.dir,
       backend: () => backends.maintenance.backend,
+      raft: this.raft,
       hasSpace: () => this.disk.level === "enough",
       onFailure: (error) => this.noteFailure(error),
       logger: deps.logger,
@@ -252,6 +253,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
         this.afterStep();
         this.history.afterStep();
         this.noSpace.afterStep();
+        this.etcdCopy.afterStep();
         afterStep();
       },
       leadChanged: onLeadChanged,
@@ -459,6 +461,7 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
   /** Called when the backend has finished a commit. */
   committed(): void {
     this.#backends.maintenance.committed();
+    this.etcdCopy.afterStep();
   }
 
   #requestStatus(id: bigint, done: (response: PeerResponse | undefined) => void): void {
