@@ -1,23 +1,42 @@
 /**
- * Every method and its requirements. The compiler rejects a method without a row, and the registry one without
+ * Every method, its requirements and what it does. The compiler rejects a method without a row, and the registry one without
  * requirements, so nothing is served by accident. The leader requirement applies to all methods, and is in no row.
  */
+import { idToHex } from "@quorate/base";
 import { memberBehavior, putCost, quotaCost, txnCost } from "@quorate/machine";
-import type {
-  AuthService,
-  ClusterService,
-  DashboardService,
-  ElectionService,
-  HealthService,
-  KVService,
-  LeaseService,
-  LockService,
-  MaintenanceService,
-  Method,
-  PutRequest,
-  TxnRequest,
-  WatchService,
+import { type KeyRange, keyRange, watchedRange } from "@quorate/mvcc";
+import {
+  AlarmAction,
+  type AlarmRequest,
+  type AuthService,
+  alarmActionName,
+  alarmTypeName,
+  type ClusterService,
+  type DashboardService,
+  downgradeActionName,
+  type ElectionService,
+  type HealthService,
+  type KVService,
+  type LeaseService,
+  type LockService,
+  type MaintenanceService,
+  type Method,
+  type PutRequest,
+  permissionTypeName,
+  type TxnRequest,
+  type WatchRequest,
+  type WatchService,
 } from "@quorate/proto";
+import {
+  type Action,
+  type Details,
+  deleteAction,
+  leaseText,
+  putAction,
+  queueRange,
+  rangeAction,
+  txnAction,
+} from "./account/action.ts";
 import { txnNeedsMemory } from "./gates/memory-gate.ts";
 import { PlainPut } from "./kv/plain-put.ts";
 import { PlainTxn } from "./kv/plain-txn.ts";
@@ -32,6 +51,10 @@ export type Permission = "anybody" | "guest" | "user" | "keys" | "root";
 
 export type Needs<Req> = {
   readonly permission: Permission;
+  /** For the audit log, the load counters and the limits. */
+  readonly describe: (request: Req) => Action;
+  /** Which requests are so cheap and frequent that the load counters take only a sample; without it none. */
+  readonly isSmall?: (request: Req) => boolean;
   /** Which requests anybody may send, whatever `permission` says; without it none. */
   readonly isPublic?: (request: Req) => boolean;
   /** Which requests a learner serves too; without it none. */
@@ -49,7 +72,23 @@ type NeedsOf<Service> = {
 /** At least the key and value of a traced write. */
 const TRACED_PUT_BYTES = 64;
 
+/** A longer write is always counted. */
+const SMALL_REQUEST_BYTES = 16 * 1024;
+
 const always = (): boolean => true;
+const read = (): Action => ({ kind: "read" });
+/** Operators need these most when a limit is reached. */
+const healthCheck = (): Action => ({ kind: "read", isExempt: true });
+const admin = (details?: Details): Action => ({ kind: "admin", details });
+const adminOnly = (): Action => admin();
+const login = ({ name }: { readonly name: string }): Action => ({ kind: "login", details: { name } });
+const onUser = ({ name }: { readonly name: string }): Action => admin({ name });
+const onRole = ({ role }: { readonly role: string }): Action => admin({ role });
+const onMember = ({ ID }: { readonly ID: bigint }): Action => admin({ target: idToHex(ID) });
+const toMember = ({ targetID }: { readonly targetID: bigint }): Action => onMember({ ID: targetID });
+const onQueue =
+  (op: "get" | "watch") =>
+  ({ name }: { readonly name: Uint8Array }): Action => ({ kind: "read", op: { op, range: queueRange(name) } });
 
 export const METHODS: {
   readonly kv: Omit<NeedsOf<typeof KVService>, "put" | "txn"> & {
@@ -67,100 +106,178 @@ export const METHODS: {
   readonly dashboard: NeedsOf<typeof DashboardService>;
 } = {
   kv: {
-    range: { permission: "keys", onLearner: ({ serializable }) => serializable },
-    rangeStream: { permission: "keys" },
-    put: { permission: "keys", growth: growthOfPut, needsMemory: always },
-    deleteRange: { permission: "keys" },
+    range: {
+      permission: "keys",
+      describe: rangeAction,
+      isSmall: ({ rangeEnd }) => rangeEnd === undefined,
+      onLearner: ({ serializable }) => serializable,
+    },
+    rangeStream: { permission: "keys", describe: rangeAction },
+    put: {
+      permission: "keys",
+      describe: (put) => putAction(put instanceof PlainPut ? put.decode() : put),
+      isSmall: (put) => payloadOf(put) <= SMALL_REQUEST_BYTES,
+      growth: (put) => putCost(payloadOf(put)),
+      needsMemory: always,
+    },
+    deleteRange: { permission: "keys", describe: deleteAction, isSmall: ({ rangeEnd }) => rangeEnd === undefined },
     txn: {
       permission: "keys",
+      describe: (txn) => txnAction(txn instanceof PlainTxn ? txn.decode() : txn),
+      isSmall: (txn) => txn instanceof PlainTxn && txn.bytes.length <= SMALL_REQUEST_BYTES,
       needsMemory: (txn) => txnNeedsMemory(txn instanceof PlainTxn ? txn.decode() : txn),
       growth: (txn) => (txn instanceof PlainTxn ? txn.cost : txnCost(txn)),
     },
-    compact: { permission: "root" },
+    compact: {
+      permission: "root",
+      describe: ({ revision }) => ({ ...admin({ compactRevision: revision }), isExempt: true }),
+    },
   },
   watch: {
-    watch: { permission: "keys" },
+    watch: {
+      permission: "keys",
+      describe: watchAction,
+      isPublic: ({ requestUnion }) => requestUnion?.kind !== "createRequest",
+    },
   },
   lease: {
     leaseGrant: {
       permission: "user",
+      describe: ({ TTL }) => ({ kind: "write", details: { ttl: TTL } }),
       needsMemory: always,
       growth: (value) => quotaCost({ kind: "leaseGrant", value }),
     },
-    leaseRevoke: { permission: "user" },
-    leaseKeepAlive: { permission: "user" },
-    leaseTimeToLive: { permission: "user" },
-    leaseLeases: { permission: "user" },
+    leaseRevoke: {
+      permission: "user",
+      describe: ({ ID }) => ({ kind: "write", details: { lease: leaseText(ID) }, isExempt: true }),
+    },
+    leaseKeepAlive: {
+      permission: "user",
+      describe: ({ ID }) => ({ kind: "read", details: { lease: leaseText(ID) }, isExempt: true }),
+      isSmall: always,
+    },
+    leaseTimeToLive: {
+      permission: "user",
+      describe: ({ ID }) => ({ kind: "read", details: { lease: leaseText(ID) } }),
+    },
+    leaseLeases: { permission: "user", describe: read },
   },
   cluster: {
-    memberAdd: { permission: "root" },
-    memberRemove: { permission: "root" },
-    memberUpdate: { permission: "root" },
-    memberPromote: { permission: "root" },
-    memberList: { permission: "user", isPublic: ({ history }) => history !== undefined },
+    memberAdd: { permission: "root", describe: ({ peerURLs, isLearner }) => admin({ peerURLs, isLearner }) },
+    memberRemove: { permission: "root", describe: onMember },
+    memberUpdate: { permission: "root", describe: ({ ID, peerURLs }) => admin({ target: idToHex(ID), peerURLs }) },
+    memberPromote: { permission: "root", describe: onMember },
+    memberList: { permission: "user", describe: read, isPublic: ({ history }) => history !== undefined },
   },
   maintenance: {
-    alarm: { permission: "user" },
-    status: { permission: "user", onLearner: always },
-    defragment: { permission: "root" },
-    hash: { permission: "root" },
-    hashKV: { permission: "root" },
-    snapshot: { permission: "root", onLearner: always },
-    moveLeader: { permission: "root" },
-    downgrade: { permission: "root" },
+    alarm: { permission: "user", describe: alarmAction },
+    status: { permission: "user", describe: healthCheck, onLearner: always },
+    defragment: { permission: "root", describe: adminOnly },
+    hash: { permission: "root", describe: adminOnly },
+    hashKV: { permission: "root", describe: adminOnly },
+    snapshot: { permission: "root", describe: adminOnly, onLearner: always },
+    moveLeader: { permission: "root", describe: toMember },
+    downgrade: {
+      permission: "root",
+      describe: ({ action, version }) => admin({ action: downgradeActionName(action), version }),
+    },
   },
   auth: {
-    authEnable: { permission: "root" },
-    authDisable: { permission: "root" },
+    authEnable: { permission: "root", describe: adminOnly },
+    authDisable: { permission: "root", describe: adminOnly },
     // Up to 3.6: see authStatusNeeds.
-    authStatus: { permission: "root" },
-    authenticate: { permission: "anybody" },
-    userAdd: { permission: "root", needsMemory: always },
-    userGet: { permission: "user" },
-    userList: { permission: "root" },
-    userDelete: { permission: "root" },
-    userChangePassword: { permission: "root" },
-    userGrantRole: { permission: "root", needsMemory: always },
-    userRevokeRole: { permission: "root" },
-    roleAdd: { permission: "root", needsMemory: always },
-    roleGet: { permission: "user" },
-    roleList: { permission: "root" },
-    roleDelete: { permission: "root" },
-    roleGrantPermission: { permission: "root", needsMemory: always },
-    roleRevokePermission: { permission: "root" },
+    authStatus: { permission: "root", describe: read },
+    authenticate: { permission: "anybody", describe: login },
+    userAdd: { permission: "root", describe: onUser, needsMemory: always },
+    userGet: { permission: "user", describe: onUser },
+    userList: { permission: "root", describe: adminOnly },
+    userDelete: { permission: "root", describe: onUser },
+    userChangePassword: { permission: "root", describe: onUser },
+    userGrantRole: {
+      permission: "root",
+      describe: ({ user, role }) => admin({ name: user, role }),
+      needsMemory: always,
+    },
+    userRevokeRole: { permission: "root", describe: ({ name, role }) => admin({ name, role }) },
+    roleAdd: { permission: "root", describe: ({ name }) => admin({ role: name }), needsMemory: always },
+    roleGet: { permission: "user", describe: onRole },
+    roleList: { permission: "root", describe: adminOnly },
+    roleDelete: { permission: "root", describe: onRole },
+    roleGrantPermission: {
+      permission: "root",
+      describe: ({ name: role, perm }) =>
+        admin(perm ? { role, permission: permissionTypeName(perm.permType), range: permitted(perm) } : { role }),
+      needsMemory: always,
+    },
+    roleRevokePermission: {
+      permission: "root",
+      describe: (request) => admin({ role: request.role, range: permitted(request) }),
+    },
   },
   health: {
-    check: { permission: "anybody" },
-    list: { permission: "anybody" },
-    watch: { permission: "anybody" },
+    check: { permission: "anybody", describe: healthCheck },
+    list: { permission: "anybody", describe: healthCheck },
+    watch: { permission: "anybody", describe: healthCheck },
   },
   // What these add to the database is reckoned by the requests that they make (lock/inner-requests.ts).
   lock: {
-    lock: { permission: "user" },
-    unlock: { permission: "user" },
+    lock: { permission: "user", describe: ({ name, lease }) => enterAction(name, 0, lease) },
+    unlock: { permission: "user", describe: deleteAction },
   },
   election: {
-    campaign: { permission: "user" },
-    proclaim: { permission: "user" },
-    leader: { permission: "user" },
-    observe: { permission: "user" },
-    resign: { permission: "user" },
+    campaign: { permission: "user", describe: ({ name, value, lease }) => enterAction(name, value.length, lease) },
+    proclaim: {
+      permission: "user",
+      describe: ({ leader, value }) => (leader ? putAction({ ...leader, value }) : { kind: "write" }),
+    },
+    leader: { permission: "user", describe: onQueue("get") },
+    observe: { permission: "user", describe: onQueue("watch") },
+    resign: { permission: "user", describe: ({ leader }) => (leader ? deleteAction(leader) : { kind: "write" }) },
   },
   dashboard: {
-    report: { permission: "root", onLearner: always },
+    report: { permission: "root", describe: healthCheck, onLearner: always },
     // The service checks that the password is of a user with the root role.
-    reportByPassword: { permission: "anybody", onLearner: always },
-    traceWrite: { permission: "root", needsMemory: always, growth: () => putCost(TRACED_PUT_BYTES) },
-    moveLeader: { permission: "root", onLearner: always },
-    defragment: { permission: "root", onLearner: always },
+    reportByPassword: { permission: "anybody", describe: login, onLearner: always },
+    traceWrite: {
+      permission: "root",
+      describe: adminOnly,
+      needsMemory: always,
+      growth: () => putCost(TRACED_PUT_BYTES),
+    },
+    moveLeader: { permission: "root", describe: toMember, onLearner: always },
+    defragment: { permission: "root", describe: ({ memberID }) => onMember({ ID: memberID }), onLearner: always },
   },
 };
 
 /** What AuthStatus needs on a member that claims this version. */
 export function authStatusNeeds(claimed: string): typeof METHODS.auth.authStatus {
-  return memberBehavior(claimed).hasOpenAuthStatus ? { permission: "guest" } : METHODS.auth.authStatus;
+  const row = METHODS.auth.authStatus;
+  return memberBehavior(claimed).hasOpenAuthStatus ? { ...row, permission: "guest" } : row;
 }
 
-function growthOfPut(request: PlainPut | PutRequest): number {
-  return putCost(request instanceof PlainPut ? request.payloadBytes : request.key.length + request.value.length);
+function payloadOf(put: PlainPut | PutRequest): number {
+  return put instanceof PlainPut ? put.payloadBytes : put.key.length + put.value.length;
+}
+
+/** Unlike in a Range, an empty range end means none. */
+function permitted({ key, rangeEnd }: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }): KeyRange {
+  return keyRange(key, rangeEnd.length === 0 ? undefined : rangeEnd);
+}
+
+function watchAction({ requestUnion }: WatchRequest): Action {
+  if (requestUnion?.kind !== "createRequest") return { kind: "read", isExempt: true };
+  const { key, rangeEnd } = requestUnion.value;
+  const range = watchedRange({ key, rangeEnd: rangeEnd.length === 0 ? undefined : rangeEnd });
+  return { kind: "read", op: { op: "watch", range } };
+}
+
+/** etcdctl's health check lists the alarms. */
+function alarmAction({ action, memberID, alarm }: AlarmRequest): Action {
+  if (action === AlarmAction.GET) return healthCheck();
+  const details = { action: alarmActionName(action), alarm: alarmTypeName(alarm), target: idToHex(memberID) };
+  return { ...admin(details), isExempt: true };
+}
+
+function enterAction(name: Uint8Array, valueBytes: number, lease: bigint): Action {
+  return { kind: "write", op: { op: "put", range: queueRange(name), valueBytes, lease } };
 }

@@ -1,6 +1,7 @@
 /** Public surface of fronts: gRPC, JSON and REST in front of the api, and a member's HTTP endpoints. */
 export { BasicLogins } from "./calls/basic-logins.ts";
 export type { HttpMethods } from "./calls/http-call.ts";
+export { originOf } from "./calls/origin.ts";
 export { ResponseBudget } from "./calls/response-budget.ts";
 export { clientHandlers, clientStreams, metricsHandlers, route } from "./endpoints/client-handlers.ts";
 export { dashboardHandler } from "./endpoints/dashboard-handler.ts";

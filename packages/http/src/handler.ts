@@ -23,6 +23,8 @@ export type RequestHead = Target & {
   readonly isWebSocket?: boolean;
   /** The common name of the client certificate, if client certificate authentication is enabled. */
   readonly commonName?: () => string | undefined;
+  /** The client's end of a TCP connection. */
+  readonly remote?: { readonly address?: string | undefined; readonly port?: number | undefined };
 };
 
 export type HandlerRequest = RequestHead & { readonly body: Uint8Array };

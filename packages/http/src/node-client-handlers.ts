@@ -134,8 +134,17 @@ export function createHttpStreams({ owns, serve }: StreamedPaths, isSecure: bool
       const { method, authority } = request;
       const target = parseTarget(request.path) ?? fail("owns saw the path before");
       const header = headerReader(request.headers);
-      const commonName = (): string | undefined => (request.peer as GrpcPeer).commonName;
-      const head = { ...target, method, header, host: authority || (header("host") ?? ""), isSecure, commonName };
+      const remote = request.peer as GrpcPeer;
+      const commonName = (): string | undefined => remote.commonName;
+      const head = {
+        ...target,
+        method,
+        header,
+        host: authority || (header("host") ?? ""),
+        isSecure,
+        commonName,
+        remote,
+      };
       if (header("expect")?.toLowerCase() === "100-continue") stream.head(100, []);
       return serve(head, { ...stream, head: (status, fields) => stream.head(status, http2Fields(fields)) });
     },

@@ -78,7 +78,8 @@ export function headOf(request: IncomingMessage, { isSecure, commonNameOf }: Por
   const header = (name: string): string | undefined => firstOf(request.headers[name]);
   const { method = "", headers, socket } = request;
   const commonName = commonNameOf === undefined ? {} : { commonName: () => commonNameOf(socket) };
-  return { ...target, ...commonName, method, header, host: headers.host ?? "", isSecure };
+  const remote = { address: socket.remoteAddress, port: socket.remotePort };
+  return { ...target, ...commonName, method, header, host: headers.host ?? "", isSecure, remote };
 }
 
 /** Serves a request whose body or response is streamed. */

@@ -4,7 +4,7 @@
  */
 import { type Credentials, type MemberCall, MessageCall, type ServedMethod, type Status } from "@quorate/api";
 import { idToHex, latin1FromBytes, StatusCode } from "@quorate/base";
-import { INSPECT_PATH, protobuf } from "@quorate/fronts";
+import { INSPECT_PATH, originOf, protobuf } from "@quorate/fronts";
 import { NOBODY } from "@quorate/host";
 import { type Handler, type HandlerResponse, methodNotAllowed, notFound, textLine } from "@quorate/http";
 import { encodeMemberReport, encodeTraceRecording, MaintenanceService, type MemberReport } from "@quorate/proto";
@@ -38,7 +38,7 @@ export function peerEndpoints({ clusterId, report, recorder, nowUs, find }: Peer
     recording === undefined
       ? textLine(409, refusal)
       : protobuf(encodeTraceRecording({ events: recording.events, index: recording.index, nowUs: nowUs() }));
-  return ({ method, path, header, body }, respond) => {
+  return ({ method, path, header, body, remote }, respond) => {
     if (method !== "POST") return respond(methodNotAllowed("POST"));
     if (header("x-etcd-cluster-id") !== idToHex(clusterId)) return respond(textLine(412, "cluster ID mismatch"));
     if (path === REPORT_PATH) return respond(protobuf(encodeMemberReport(report())));
@@ -51,8 +51,10 @@ export function peerEndpoints({ clusterId, report, recorder, nowUs, find }: Peer
     const called = PASSED_ON.find((known) => path === INSPECT_PATH + known);
     if (called === undefined) return respond(notFound());
     const credentials: Credentials = { token: header("authorization"), commonName: undefined };
-    callLocally(find, { path: called, request: body, credentials }, ({ code, message }) =>
-      respond({ status: 200, headers: [[STATUS_HEADER, `${code}`]], body: message }),
+    callLocally(
+      find,
+      { path: called, request: body, credentials, origin: originOf("peer", remote) },
+      ({ code, message }) => respond({ status: 200, headers: [[STATUS_HEADER, `${code}`]], body: message }),
     );
   };
 }
@@ -60,7 +62,7 @@ export function peerEndpoints({ clusterId, report, recorder, nowUs, find }: Peer
 /** Serves a unary call as if a client had sent it to this member, and drops the response. */
 export function callLocally(
   find: FindMethod,
-  { path, request, credentials }: Omit<MemberCall, "memberId">,
+  { path, request, credentials, origin }: Omit<MemberCall, "memberId">,
   done: (status: Status) => void,
 ): void {
   const method = find(path)!;
@@ -71,6 +73,6 @@ export function callLocally(
   }
   const end = (code: StatusCode, message: string): void => done({ code, message });
   const sink = { message: () => {}, end, queuedBytes: () => 0 };
-  const client = { caller: NOBODY, credentials, apiVersion: "unknown", wantsLeader: false };
+  const client = { caller: NOBODY, credentials, apiVersion: "unknown", wantsLeader: false, origin };
   new MessageCall(method, sink, { client, maxQueuedBytes: Number.POSITIVE_INFINITY }).take(request);
 }

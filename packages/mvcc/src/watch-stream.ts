@@ -192,6 +192,11 @@ export class WatchStream implements WatcherQueue {
     this.#put({ watchId: NO_WATCH_ID, revision, created: true, canceled: true, cancelReason: reason });
   }
 
+  /** The keys of a watch; undefined once it has ended. */
+  rangeOf(watchId: number): KeyRange | undefined {
+    return this.#watchers.get(watchId)?.range;
+  }
+
   /** Cancels a watch. An unknown id gets no response. */
   cancel(watchId: number): void {
     const watcher = this.#watchers.get(watchId);

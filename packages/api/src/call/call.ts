@@ -5,6 +5,16 @@
  */
 import type { StatusCode } from "@quorate/base";
 import type { Caller } from "@quorate/host";
+import type { KeyRange } from "@quorate/mvcc";
+import type { Account } from "../account/account.ts";
+
+/** Where a call came from. `peer` is another member, which passes on an action of its dashboard. */
+export type Origin = {
+  readonly front: "grpc" | "json" | "rest" | "peer";
+  /** An IP address; empty for a Unix socket, and then the port is 0. */
+  readonly address: string;
+  readonly port: number;
+};
 
 /** What a client presents to authenticate. */
 export type Credentials = {
@@ -25,11 +35,17 @@ export type Client = {
   readonly apiVersion: string | undefined;
   /** The client requires a leader (`hasleader: true`). */
   readonly wantsLeader: boolean;
+  readonly origin?: Origin | undefined;
 };
+
+/** What the gates need of a call. */
+export type GatedCall = Pick<Call<never, unknown>, "client" | "account" | "isFinished" | "fail" | "onCancel">;
 
 export interface Call<Req, Res> {
   /** Replaced by the gate that authenticates the caller. */
   client: Client;
+  /** Set by the gates if the request is counted, limited or audited. */
+  readonly account?: Account | undefined;
 
   /** Receives the messages of a streaming client. The service sets it. Messages wait while the call is paused. */
   onMessage: ((request: Req) => void) | undefined;
@@ -62,8 +78,11 @@ export interface Call<Req, Res> {
   write(response: Res): boolean;
   /** `write` for an encoded response, which must not be modified afterwards. */
   writeBytes(bytes: Uint8Array): boolean;
-  /** `writeBytes` in two parts: `headBytes` bytes of `head`, which are copied, and `body`, which calls may share. */
-  writeParts(head: Uint8Array, headBytes: number, body: Uint8Array): boolean;
+  /**
+   * `writeBytes` in two parts: `headBytes` bytes of `head`, which are copied, and `body`, which calls may share.
+   * @param watched the keys of the watch whose events it holds, for the call's account.
+   */
+  writeParts(head: Uint8Array, headBytes: number, body: Uint8Array, watched?: KeyRange): boolean;
   /** Ends a stream of responses with status OK. */
   end(): void;
   fail(code: StatusCode, message: string): void;

@@ -141,9 +141,9 @@ export function statusOf(code: ServiceErrorCode): Status {
 }
 
 /** A status in the format of Go's gRPC, which rejected watches carry as their reason. */
-export function renderStatus(code: ServiceErrorCode): string {
-  const name = Object.entries(StatusCode).find(([, value]) => value === STATUS_CODES[code])?.[0] ?? "Unknown";
-  return `rpc error: code = ${name} desc = ${TEXTS[code]}`;
+export function renderStatus({ code, message }: Status): string {
+  const name = Object.entries(StatusCode).find(([, value]) => value === code)?.[0] ?? "Unknown";
+  return `rpc error: code = ${name} desc = ${message}`;
 }
 
 /** Ends a call with the status of a code. */

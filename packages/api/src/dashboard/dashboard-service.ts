@@ -115,7 +115,8 @@ function passOn<Req, Inner, Res>(
 ): void {
   const { memberId, method } = to;
   const request = method.encodeRequest(to.request);
-  inspector.callMember({ memberId, path: method.path, request, credentials: call.client.credentials }, (status) => {
+  const { credentials, origin } = call.client;
+  inspector.callMember({ memberId, path: method.path, request, credentials, origin }, (status) => {
     if (status.code === StatusCode.OK) call.respond({});
     else call.fail(status.code, status.message);
   });

@@ -1,7 +1,7 @@
 /** What the Dashboard service needs from the process: reports, traces, and calls on other members. */
 import type { Caller } from "@quorate/host";
 import type { ClusterReport, WriteTrace } from "@quorate/proto";
-import type { Credentials } from "../call/call.ts";
+import type { Credentials, Origin } from "../call/call.ts";
 import type { Status } from "../call/statuses.ts";
 
 export type Outcome<T> = { readonly value: T } | { readonly failure: Status };
@@ -12,6 +12,8 @@ export type MemberCall = {
   readonly path: string;
   readonly request: Uint8Array;
   readonly credentials: Credentials;
+  /** Where the call comes from, as the member that serves it sees that. */
+  readonly origin?: Origin | undefined;
 };
 
 export interface Inspector {

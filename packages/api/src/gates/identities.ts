@@ -4,7 +4,7 @@
  */
 import { type Caller, NOBODY } from "@quorate/host";
 import { checkRoot, checkUser, type Login, type Machine } from "@quorate/machine";
-import type { Call, Client } from "../call/call.ts";
+import type { Call, Client, GatedCall } from "../call/call.ts";
 import { faultOf } from "../call/checks.ts";
 import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
@@ -74,12 +74,13 @@ export class Identities {
    * Sets the call's caller and continues, or fails the call. Permissions on keys are checked where the keys are read or
    * written.
    */
-  admit<Req, Res>(call: Call<Req, Res>, permission: Permission, go: () => void): void {
+  admit(call: GatedCall, permission: Permission, go: () => void): void {
     this.identify(call.client, (caller) => {
       // The client is gone, but the call counts as work until its handler ends it.
       if (call.isFinished) return failCall(call, "Timeout");
       if (caller === undefined) return failCall(call, "InvalidAuthToken");
       call.client = { ...call.client, caller };
+      if (call.account !== undefined) call.account.user = caller.user;
       if (permission !== "user" && permission !== "root") return go();
       const fault = this.#faultOf(permission, caller);
       if (fault !== "PermissionDenied") return fault === undefined ? go() : failCall(call, fault);

@@ -4,7 +4,7 @@
  * kube-apiserver drop their watches and caches.
  */
 import type { Cancel } from "@quorate/base";
-import type { Call } from "../call/call.ts";
+import type { GatedCall } from "../call/call.ts";
 import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import { MAX_POLLS_WITHOUT_LEADER, OpenStreams } from "./open-streams.ts";
@@ -17,8 +17,6 @@ const MAX_POLLS_AFTER_START = 60;
 /** Further calls fail at once. */
 export const MAX_HELD_CALLS = 10_000;
 const RELEASES_PER_TURN = 250;
-
-type GatedCall = Pick<Call<never, unknown>, "isFinished" | "fail" | "onCancel">;
 
 type Waiter = {
   /** Whether its client has left. */
@@ -59,7 +57,7 @@ export class LeaderGate {
   }
 
   /** Calls `serve` once there is a leader, or fails the call. A stream also fails later if the leader stays lost. */
-  admit(call: GatedCall, isStream: boolean, serve: () => void): void {
+  admit(call: Omit<GatedCall, "client">, isStream: boolean, serve: () => void): void {
     const settle = (failure: ServiceErrorCode | undefined): void => {
       // A cancelled call counts as running until it is answered.
       if (failure !== undefined || call.isFinished) return failCall(call, failure ?? "Timeout");

@@ -1,9 +1,9 @@
 /** Which transactions are refused while memory is low: those that may put a key, except Kubernetes' compaction. */
 import { bytesFromLatin1, compareBytes } from "@quorate/base";
 import type { RequestOp, TxnRequest } from "@quorate/proto";
+import { COMPACT_REV_KEY } from "../account/action.ts";
 
-/** The API server writes the revision to this key before each compaction, and does not compact if that fails. */
-const COMPACT_REV_KEY = bytesFromLatin1("compact_rev_key");
+const COMPACT_REV_BYTES = bytesFromLatin1(COMPACT_REV_KEY);
 
 export function txnNeedsMemory({ success, failure }: TxnRequest): boolean {
   return success.some(opNeedsMemory) || failure.some(opNeedsMemory);
@@ -11,5 +11,5 @@ export function txnNeedsMemory({ success, failure }: TxnRequest): boolean {
 
 function opNeedsMemory({ request }: RequestOp): boolean {
   if (request?.kind === "requestTxn") return txnNeedsMemory(request.value);
-  return request?.kind === "requestPut" && compareBytes(request.value.key, COMPACT_REV_KEY) !== 0;
+  return request?.kind === "requestPut" && compareBytes(request.value.key, COMPACT_REV_BYTES) !== 0;
 }

@@ -1,18 +1,23 @@
 /**
- * The served methods, all behind the same gates: learner restrictions, the client's API version, the leader
- * requirement, authentication and permissions, memory, and the quota. Services register here and fronts look methods up
- * here, so no call bypasses the gates.
+ * The served methods, all behind the same gates: learner restrictions, the client's API version and the leader
+ * requirement for a call, and then those of request-gates.ts for each of its requests. Services register here and
+ * fronts look methods up here, so no call bypasses the gates.
  */
 import { assert } from "@quorate/base";
 import type { Method } from "@quorate/proto";
+import { AccountedCall } from "../account/accounted-call.ts";
+import type { CallDeps } from "../account/forwarding-call.ts";
+import type { AccountUsers } from "../account/ports.ts";
 import type { Call } from "../call/call.ts";
 import { failCall, failCallAs } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { Needs } from "../methods.ts";
+import { GatedStream, type PendingRequest, type StreamCall } from "./gated-stream.ts";
 import { Identities, keepLoggedIn } from "./identities.ts";
 import { LeaderGate } from "./leader-gate.ts";
 import { OpenStreams } from "./open-streams.ts";
 import { QuotaGate } from "./quota-gate.ts";
+import { type GateDeps, RequestGates } from "./request-gates.ts";
 
 /** The method types, as metric labels. */
 export type MethodType = "unary" | "server_stream" | "client_stream" | "bidi_stream";
@@ -32,7 +37,8 @@ export type MethodDefinition<Req, Res> = Pick<
  */
 export type RequestHandler<Req, Res> = (request: Req, call: Call<Req, Res>) => void;
 /** Takes a call whose client streams: it sets `onMessage`, `onEnd` and `onCancel` before it returns. */
-export type CallHandler<Req, Res> = (call: Call<Req, Res>) => void;
+export type StreamHandler<Req, Res> = (call: StreamCall<Req, Res>) => void;
+type CallHandler<Req, Res> = (call: Call<Req, Res>) => void;
 
 /** A method behind its gates. Exactly one of the handlers is defined. */
 export type ServedMethod = {
@@ -45,21 +51,21 @@ export type ServedMethod = {
 export type OnRequested = (isStream: boolean, clientVersion: string) => void;
 
 export class MethodRegistry {
-  /** For client-streaming services, which authenticate each request. */
   readonly identities: Identities;
   readonly leaderGate: LeaderGate;
   readonly #server: EtcdServer;
-  readonly #quota: QuotaGate;
+  readonly #gateDeps: GateDeps;
   readonly #onRequested: OnRequested;
   readonly #methods = new Map<string, ServedMethod>();
   /** The streams that clients may keep open indefinitely. */
   readonly #streams = new OpenStreams();
 
-  constructor(server: EtcdServer, onRequested: OnRequested = () => {}) {
+  constructor(server: EtcdServer, onRequested: OnRequested = () => {}, users: AccountUsers = {}) {
     this.#server = server;
     this.identities = new Identities(server);
     this.leaderGate = new LeaderGate(server);
-    this.#quota = new QuotaGate(server);
+    const { load, limiter, auditor } = users;
+    this.#gateDeps = { load, limiter, auditor, server, identities: this.identities, quota: new QuotaGate(server) };
     this.#onRequested = onRequested;
   }
 
@@ -75,32 +81,32 @@ export class MethodRegistry {
 
   /** A method with one request, and one response (`call.respond`) or a stream of them (`call.write`, `call.end`). */
   unary<Req, Res>(definition: MethodDefinition<Req, Res>, needs: Needs<Req>, handle: RequestHandler<Req, Res>): this {
-    const { onLearner, growth, needsMemory, permission, isPublic } = needs;
+    const { onLearner } = needs;
     const isStream = definition.isServerStreaming;
-    const serve: RequestHandler<Req, Res> = (request, call) => {
-      if (this.#server.isMemoryLow && needsMemory?.(request)) failCall(call, "NoMemory");
-      else if (growth === undefined || this.#quota.fits(growth(request))) handle(request, call);
-      else this.#quota.raise(() => failCall(call, "NoSpace"));
-    };
-    const authorize: RequestHandler<Req, Res> = (request, call) => {
-      if (permission === "anybody" || !this.identities.areAsked || isPublic?.(request)) serve(request, call);
-      else this.identities.admit(call, permission, () => serve(request, call));
-    };
-    const onRequest: RequestHandler<Req, Res> = (request, call) => {
+    const method = { name: shortNameOf(definition), needs, isClientStreaming: false, serve: handle };
+    const gates = new RequestGates(method, this.#gateDeps);
+    const deps = this.#callDepsOf(definition);
+    const onRequest: RequestHandler<Req, Res> = (request, received) => {
+      const account = gates.openAccount(request, received);
+      const call = account === undefined ? received : new AccountedCall(received, account, deps);
       if (isLearner(this.#server) && !(onLearner?.(request) ?? false))
         failCallAs(this.#server.version, call, "NotSupportedForLearner");
       else if (!this.#admit(call, isStream)) return;
-      else if (call.client.wantsLeader) this.leaderGate.admit(call, isStream, () => authorize(request, call));
-      else authorize(request, call);
+      else if (call.client.wantsLeader) this.leaderGate.admit(call, isStream, () => gates.admit(request, call));
+      else gates.admit(request, call);
     };
     return this.#add(definition, { onRequest, onCall: undefined });
   }
 
-  /** A client-streaming method. Its service authorizes each request, using `identities`. */
-  stream<Req, Res>(definition: MethodDefinition<Req, Res>, _needs: Needs<Req>, handle: CallHandler<Req, Res>): this {
+  /** A client-streaming method. Its service receives the requests that pass the gates, with their caller set. */
+  stream<Req, Res>(definition: MethodDefinition<Req, Res>, needs: Needs<Req>, handle: StreamHandler<Req, Res>): this {
+    const serve = (_request: Req, pending: PendingRequest): void => pending.pass();
+    const method = { name: shortNameOf(definition), needs, isClientStreaming: true, serve };
+    const gates = new RequestGates(method, this.#gateDeps);
+    const deps = this.#callDepsOf(definition);
     const open: CallHandler<Req, Res> = (call) => {
       this.#streams.add(call);
-      handle(call);
+      handle(new GatedStream(call, gates, deps));
     };
     const openWithLeader: CallHandler<Req, Res> = (call) => {
       // Its requests wait until the service is there to take them.
@@ -132,6 +138,11 @@ export class MethodRegistry {
 
   /** A hook for fronts, called for each registered method. @param index in `methods`. */
   protected added(_method: ServedMethod, _index: number): void {}
+
+  #callDepsOf<Req, Res>({ encodeResponse }: MethodDefinition<Req, Res>): CallDeps<Res> {
+    const { load, limiter, auditor } = this.#gateDeps;
+    return { load, limiter, auditor, timers: this.#server.timers, encodeResponse };
+  }
 
   /** Admits a call, or fails it. A call is counted even if it then fails for lack of a leader. */
   #admit<Req, Res>(call: Call<Req, Res>, isStream: boolean): boolean {
@@ -171,6 +182,11 @@ function nameOf({ path, isClientStreaming, isServerStreaming }: MethodDefinition
   const slash = path.lastIndexOf("/");
   const type = typeOf(isClientStreaming, isServerStreaming);
   return { service: path.slice(1, slash), name: path.slice(slash + 1), type };
+}
+
+/** "KV.Put" for "/etcdserverpb.KV/Put". */
+function shortNameOf({ path }: { readonly path: string }): string {
+  return path.slice(path.lastIndexOf(".") + 1).replace("/", ".");
 }
 
 function typeOf(isClientStreaming: boolean, isServerStreaming: boolean): MethodType {

@@ -139,8 +139,9 @@ export class KvService {
   ): void {
     if (call.waitsForRoom(sizeRead(outcome), again)) return;
     const parts = this.#encoder.parts(outcome);
-    if (parts === undefined) call.respond(outcome);
-    else respondInParts(call, parts);
+    if (parts === undefined) return call.respond(outcome);
+    call.account?.settle(outcome);
+    respondInParts(call, parts);
   }
 
   #put(request: PlainPut | PutRequest, call: PutCall): void {

@@ -19,6 +19,15 @@ export class PlainPut {
     this.bytes = bytes;
     this.payloadBytes = payloadBytes;
   }
+
+  /** Views of its parts. */
+  decode(): Pick<PutRequest, "key" | "value" | "lease"> {
+    const { bytes } = this;
+    const keyBytes = lengthAt(bytes, 1);
+    const keyAt = 1 + sizeNumber(keyBytes);
+    const value = bytes.subarray(bytes.length - (this.payloadBytes - keyBytes));
+    return { key: bytes.subarray(keyAt, keyAt + keyBytes), value, lease: 0n };
+  }
 }
 
 /** @throws ProtoError. */

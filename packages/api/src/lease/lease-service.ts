@@ -4,7 +4,8 @@
  */
 
 import { fail, latin1FromBytes } from "@quorate/base";
-import { checkMaySeeLease, checkMaySeeLeaseKeys, checkMayUseLease, checkUser } from "@quorate/machine";
+import type { Caller } from "@quorate/host";
+import { checkMaySeeLease, checkMaySeeLeaseKeys, checkMayUseLease } from "@quorate/machine";
 import {
   type LeaseGrantRequest,
   type LeaseGrantResponse,
@@ -18,12 +19,12 @@ import {
   type LeaseTimeToLiveRequest,
   type LeaseTimeToLiveResponse,
 } from "@quorate/proto";
+import { leaseText } from "../account/action.ts";
 import type { Call } from "../call/call.ts";
 import { passes } from "../call/checks.ts";
 import { newHeader } from "../call/header.ts";
 import { failCall } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
-import type { Identities } from "../gates/identities.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
 import { LeaseForwarder } from "./forward.ts";
@@ -34,6 +35,8 @@ import type { LeaseKeeper } from "./keeper.ts";
 const POSITIVE_ID = (1n << 63n) - 1n;
 /** Above 2^23 entries V8 may fail to grow the lessor's Map, which would stop every member at the same entry. */
 const MAX_LEASES = 8_000_000;
+
+type Renewal = { readonly id: bigint; readonly caller: Caller; readonly arrivedAfter: number };
 
 export class LeaseService {
   readonly #server: EtcdServer;
@@ -50,9 +53,7 @@ export class LeaseService {
     registry
       .unary(LeaseMethods.leaseGrant, METHODS.lease.leaseGrant, (request, call) => this.#grant(request, call))
       .unary(LeaseMethods.leaseRevoke, METHODS.lease.leaseRevoke, (request, call) => this.#revoke(request, call))
-      .stream(LeaseMethods.leaseKeepAlive, METHODS.lease.leaseKeepAlive, (call) =>
-        this.#keepAlive(call, registry.identities),
-      )
+      .stream(LeaseMethods.leaseKeepAlive, METHODS.lease.leaseKeepAlive, (call) => this.#keepAlive(call))
       .unary(LeaseMethods.leaseTimeToLive, METHODS.lease.leaseTimeToLive, (request, call) =>
         this.#timeToLive(request, call),
       )
@@ -67,6 +68,7 @@ export class LeaseService {
       if (settled.kind === "failed") return failCall(call, settled.code);
       if (settled.kind !== "leaseGrant") fail(`a grant was settled as ${settled.kind}`);
       const header = newHeader(server, settled.revision);
+      call.account?.note({ lease: leaseText(settled.id) });
       call.respond({ header, ID: settled.id, TTL: settled.ttlSeconds, error: "" });
     });
   }
@@ -79,44 +81,28 @@ export class LeaseService {
     });
   }
 
-  #keepAlive(call: Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse>, identities: Identities): void {
-    const queue = new KeepAliveQueue<{ readonly id: bigint; readonly arrivedAfter: number }>(
-      call,
-      (request, served) => {
-        const ID = request.id;
-        // As in etcd, the header has the store's revision before the renewal.
-        const header = newHeader(this.#server, this.#server.machine.parts.store.currentRev);
-        const renew = (): void =>
-          this.#leader.renew(request, call, (result) => {
-            if (result.kind === "failed" && result.code !== "LeaseNotFound") return failCall(call, result.code);
-            call.write({ header, ID, TTL: result.kind === "ok" ? result.value : 0 });
-            served();
-          });
-        if (identities.areAsked) this.#ifMayRenew(ID, call, identities, renew);
-        else renew();
-      },
-    );
+  #keepAlive(call: Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse>): void {
+    const queue = new KeepAliveQueue<Renewal>(call, (request, served) => {
+      if (!this.#mayRenew(request, call)) return;
+      // As in etcd, the header has the store's revision before the renewal.
+      const header = newHeader(this.#server, this.#server.machine.parts.store.currentRev);
+      this.#leader.renew(request, call, (result) => {
+        if (result.kind === "failed" && result.code !== "LeaseNotFound") return failCall(call, result.code);
+        call.write({ header, ID: request.id, TTL: result.kind === "ok" ? result.value : 0 });
+        served();
+      });
+    });
     // Pending work sees the cancellation in the call's state.
     call.onCancel = () => {};
     call.onEnd = () => queue.end();
-    call.onMessage = ({ ID }) => queue.add({ id: ID, arrivedAfter: this.#keeper.startedRounds });
+    call.onMessage = ({ ID }) =>
+      queue.add({ id: ID, caller: call.client.caller, arrivedAfter: this.#keeper.startedRounds });
   }
 
-  #ifMayRenew(
-    id: bigint,
-    call: Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse>,
-    identities: Identities,
-    go: () => void,
-  ): void {
-    identities.identify(call.client, (caller) => {
-      const { auth, lessor: leases } = this.#server.machine.parts;
-      if (caller === undefined) return failCall(call, "InvalidAuthToken");
-      const check = (): void => {
-        checkUser({ auth }, caller);
-        checkMayUseLease({ auth, leases }, caller, id);
-      };
-      if (passes(call, check)) go();
-    });
+  /** Fails the call and returns false if the caller may not use the lease. */
+  #mayRenew({ id, caller }: Renewal, call: Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse>): boolean {
+    const { auth, lessor: leases } = this.#server.machine.parts;
+    return !auth.isEnabled || passes(call, () => checkMayUseLease({ auth, leases }, caller, id));
   }
 
   #timeToLive(

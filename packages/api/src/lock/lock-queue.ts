@@ -18,6 +18,7 @@ import {
   type RangeRequest,
   type RequestOpRequest,
 } from "@quorate/proto";
+import { putAction } from "../account/action.ts";
 import type { Call } from "../call/call.ts";
 import { faultOf } from "../call/checks.ts";
 import type { EtcdServer } from "../etcd-server.ts";
@@ -90,6 +91,7 @@ export class LockQueue {
       if (call.isFinished) return;
       const key = concatBytes([prefix, bytesFromLatin1(session.lease.toString(16))]);
       const put = newPutRequest({ key, value, lease: session.lease });
+      call.account?.note({}, putAction(put).op);
       const txn = ifSame(
         { key, created: 0 },
         [{ kind: "requestPut", value: put }, keysUnder(youngestUnder(prefix, 2))],

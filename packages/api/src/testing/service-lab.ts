@@ -2,6 +2,7 @@
 
 import { NOBODY } from "@quorate/host";
 import type { Method } from "@quorate/proto";
+import type { AccountUsers } from "../account/ports.ts";
 import { type Client, NO_CREDENTIALS } from "../call/call.ts";
 import type { Status } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
@@ -14,8 +15,8 @@ export class ServiceLab {
   readonly registry: MethodRegistry;
   readonly #open = new Set<Pick<LabCall<unknown, unknown>, "cancel">>();
 
-  constructor(server: EtcdServer, register: (registry: MethodRegistry) => void) {
-    this.registry = new MethodRegistry(server);
+  constructor(server: EtcdServer, register: (registry: MethodRegistry) => void, users?: AccountUsers) {
+    this.registry = new MethodRegistry(server, undefined, users);
     register(this.registry);
   }
 

@@ -3,9 +3,7 @@
  * client reads, and otherwise wait in the stream's bounded queue. A slow client does not affect the others.
  */
 import type { Cancel } from "@quorate/base";
-import type { Caller } from "@quorate/host";
-import { checkMayRead } from "@quorate/machine";
-import { DEFAULT_WATCH_STREAM_OPTIONS, type WatchCreate, type WatchStream, watchedRange } from "@quorate/mvcc";
+import { DEFAULT_WATCH_STREAM_OPTIONS, type WatchCreate, type WatchStream } from "@quorate/mvcc";
 import {
   FilterType,
   type HistoryQuery,
@@ -14,12 +12,10 @@ import {
   type WatchRequest,
   type WatchResponse,
 } from "@quorate/proto";
-import type { Call } from "../call/call.ts";
-import { faultOf } from "../call/checks.ts";
 import { mustAwaitHistory } from "../call/history.ts";
-import { failCall, renderStatus } from "../call/statuses.ts";
+import { failCall, renderStatus, statusOf } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
-import type { Identities } from "../gates/identities.ts";
+import type { StreamCall } from "../gates/gated-stream.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
 import { WatchEncoder } from "./encoding.ts";
@@ -30,7 +26,7 @@ const OVERHEAD_BYTES = 512 * 1024;
 /** The interval of progress notifications is up to so much longer, so that streams do not tick together. */
 const JITTER = 0.1;
 
-type WatchCall = Call<WatchRequest, WatchResponse>;
+type WatchCall = StreamCall<WatchRequest, WatchResponse>;
 
 export class WatchService {
   readonly #server: EtcdServer;
@@ -47,17 +43,17 @@ export class WatchService {
   }
 
   register(registry: MethodRegistry): void {
-    registry.stream(WatchMethods.watch, METHODS.watch.watch, (call) => this.#open(call, registry.identities));
+    registry.stream(WatchMethods.watch, METHODS.watch.watch, (call) => this.#open(call));
   }
 
-  #open(call: WatchCall, identities: Identities): void {
+  #open(call: WatchCall): void {
     if (this.#pump.isStopped) return failCall(call, "Stopped");
     const { watchable, limits } = this.#server;
     const fragmentBytes = limits.maxRequestBytes + OVERHEAD_BYTES;
     const stream = watchable.openStream({ ...DEFAULT_WATCH_STREAM_OPTIONS, ...limits.watchStream, fragmentBytes });
     const progressMs = limits.watchProgressNotifyMs * (1 + JITTER * this.#random());
     const server = this.#server;
-    new ServedStream({ call, stream, progressMs }, { pump: this.#pump, encoder: this.#encoder, server, identities });
+    new ServedStream({ call, stream, progressMs }, { pump: this.#pump, encoder: this.#encoder, server });
   }
 }
 
@@ -69,15 +65,12 @@ class ServedStream implements PumpedStream {
   readonly #pump: WatchPump;
   readonly #encoder: WatchEncoder;
   readonly #server: EtcdServer;
-  readonly #identities: Identities;
   #stopTicking: Cancel | undefined = undefined;
   #historyQuery: HistoryQuery | undefined = undefined;
   /** The call's buffers are full: nothing is sent until it drains. */
   #isBlocked = false;
   /** No requests are read, because too many of their responses are queued. */
   #isPaused = false;
-  /** A create request is being authenticated, and later requests wait. */
-  #isAuthenticating = false;
   /** Inside a transaction of the store, where no watch may end. */
   #isInside = false;
   #isGone = false;
@@ -88,7 +81,6 @@ class ServedStream implements PumpedStream {
       readonly pump: WatchPump;
       readonly encoder: WatchEncoder;
       readonly server: EtcdServer;
-      readonly identities: Identities;
     },
   ) {
     const { call, stream } = parts;
@@ -98,11 +90,15 @@ class ServedStream implements PumpedStream {
     this.#pump = deps.pump;
     this.#encoder = deps.encoder;
     this.#server = deps.server;
-    this.#identities = deps.identities;
     this.#pump.add(this);
     stream.onReady = () => this.#pump.ready(this);
     stream.onFull = () => this.#reserve();
     call.onMessage = (request) => this.#onRequest(request);
+    // A refused watch is cancelled, and the stream continues.
+    call.onRefused = (status) => {
+      stream.refuse(renderStatus(status));
+      this.#afterRequest();
+    };
     call.onCancel = () => this.#onGone();
     call.onDrain = () => {
       this.#isBlocked = false;
@@ -118,7 +114,7 @@ class ServedStream implements PumpedStream {
       stream.starved = false;
       this.#pump.wake();
     }
-    if (!this.#isPaused || this.#isAuthenticating || stream.congested) return;
+    if (!this.#isPaused || stream.congested) return;
     this.#isPaused = false;
     this.#call.resume();
   }
@@ -143,7 +139,8 @@ class ServedStream implements PumpedStream {
       } else {
         const body = batch.encoded();
         pump.sent(body.length, batch.events.length);
-        this.#isBlocked = !call.writeParts(this.#encoder.bytes, this.#encoder.head(reply), body);
+        const watched = stream.rangeOf(reply.watchId);
+        this.#isBlocked = !call.writeParts(this.#encoder.bytes, this.#encoder.head(reply), body, watched);
       }
     }
     this.#server.observer?.watchSendEnded();
@@ -160,8 +157,7 @@ class ServedStream implements PumpedStream {
       case "createRequest":
         this.#historyQuery = requestUnion.value.history ?? this.#historyQuery;
         if (mustAwaitHistory(this.#server, requestUnion.value.history))
-          this.#stream.refuse(renderStatus("HistoryPending"));
-        else if (this.#identities.areAsked) return this.#authorizeCreate(requestUnion.value);
+          this.#stream.refuse(renderStatus(statusOf("HistoryPending")));
         else this.#create(watchOf(requestUnion.value));
         break;
       case "cancelRequest":
@@ -173,31 +169,14 @@ class ServedStream implements PumpedStream {
       case undefined:
         return;
     }
-    this.drain();
-    if (this.#stream.congested) this.#pause();
+    this.#afterRequest();
   }
 
-  #pause(): void {
-    if (this.#isPaused) return;
+  #afterRequest(): void {
+    this.drain();
+    if (this.#isPaused || !this.#stream.congested) return;
     this.#isPaused = true;
     this.#call.pause();
-  }
-
-  /** Creates a watch if its caller may read the range. Otherwise sends a cancellation, and the stream continues. */
-  #authorizeCreate(request: WatchCreateRequest): void {
-    const watch = watchOf(request);
-    this.#isAuthenticating = true;
-    this.#identities.identify(this.#call.client, (caller) => {
-      this.#isAuthenticating = false;
-      if (this.#isGone) return;
-      const { auth } = this.#server.machine.parts;
-      const check = (asker: Caller) => () => checkMayRead({ auth }, asker, watchedRange(watch));
-      const fault = caller === undefined ? "InvalidAuthToken" : faultOf(check(caller));
-      if (fault === undefined) this.#create(watch);
-      else this.#stream.refuse(renderStatus(fault));
-      this.drain();
-    });
-    if (this.#isAuthenticating || this.#stream.congested) this.#pause();
   }
 
   #create(watch: WatchCreate): void {

@@ -2,7 +2,7 @@
  * HTTP Basic authentication, as sent by `curl --user`. The first request logs the user in, and later ones reuse its
  * token while it is valid, because checking a password is slow by design.
  */
-import { type Digest, MessageCall, NO_CREDENTIALS, SharedWork, StatusCode } from "@quorate/api";
+import { type Digest, MessageCall, NO_CREDENTIALS, type Origin, SharedWork, StatusCode } from "@quorate/api";
 import { base64Decode, type Cancel, toHex } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
 import {
@@ -25,7 +25,7 @@ export type LoginOutcome =
 
 type Found = (outcome: LoginOutcome) => void;
 
-export type BasicUser = { readonly name: string; readonly password: string };
+export type BasicUser = { readonly name: string; readonly password: string; readonly origin?: Origin | undefined };
 
 export class BasicLogins {
   readonly #methods: HttpMethods;
@@ -94,7 +94,13 @@ export class BasicLogins {
       },
       queuedBytes: () => 0,
     };
-    const client = { caller: NOBODY, credentials: NO_CREDENTIALS, apiVersion: "unknown", wantsLeader: false };
+    const client = {
+      caller: NOBODY,
+      credentials: NO_CREDENTIALS,
+      apiVersion: "unknown",
+      wantsLeader: false,
+      origin: user.origin,
+    };
     const call = new MessageCall(method, sink, { client, maxQueuedBytes: Number.POSITIVE_INFINITY });
     call.take(encodeAuthenticateRequest(user));
     return () => call.cancel();

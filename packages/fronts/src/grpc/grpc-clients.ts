@@ -5,6 +5,7 @@ import { type Metadata, NO_METADATA } from "@quorate/grpc";
 import { NOBODY } from "@quorate/host";
 import type { GrpcPeer } from "@quorate/http";
 import { decodeUtf8 } from "@quorate/proto";
+import { originOf } from "../calls/origin.ts";
 
 const UNKNOWN_VERSION = "unknown";
 
@@ -18,23 +19,27 @@ export function clientApiVersion(metadata: Metadata): string | undefined {
 /** Caches the last caller: a client's calls arrive in bursts, and identical headers share one metadata object. */
 export class GrpcClients {
   #metadata: Metadata = NO_METADATA;
-  #commonName: string | undefined = undefined;
-  #client: Client = clientOf(NO_METADATA, undefined);
+  #peer: GrpcPeer = {};
+  #client: Client = clientOf(NO_METADATA, this.#peer);
 
-  of(metadata: Metadata, { commonName }: GrpcPeer): Client {
-    if (this.#metadata !== metadata || this.#commonName !== commonName) {
-      this.#client = clientOf(metadata, commonName);
+  of(metadata: Metadata, peer: GrpcPeer): Client {
+    if (this.#metadata !== metadata || this.#peer !== peer) {
+      this.#client = clientOf(metadata, peer);
       this.#metadata = metadata;
-      this.#commonName = commonName;
+      this.#peer = peer;
     }
     return this.#client;
   }
 }
 
-function clientOf(metadata: Metadata, commonName: string | undefined): Client {
-  const wantsLeader = metadata.get("hasleader") === "true";
-  const credentials = credentialsOf(metadata, commonName);
-  return { caller: NOBODY, credentials, apiVersion: clientApiVersion(metadata), wantsLeader };
+function clientOf(metadata: Metadata, peer: GrpcPeer): Client {
+  return {
+    caller: NOBODY,
+    credentials: credentialsOf(metadata, peer.commonName),
+    apiVersion: clientApiVersion(metadata),
+    wantsLeader: metadata.get("hasleader") === "true",
+    origin: originOf("grpc", peer),
+  };
 }
 
 function credentialsOf(metadata: Metadata, commonName: string | undefined): Credentials {

@@ -51,12 +51,14 @@ async function start(server: SingleMember): Promise<{ lab: GrpcLab; counts: Coun
     server,
     (router) => {
       const onLearner = ([first]: Uint8Array): boolean => first === 1;
-      router.unary(ECHO, { permission: "anybody", onLearner }, (request, call) => call.respond(request));
-      router.unary(LIST, { permission: "anybody" }, (request, call) => {
+      router.unary(ECHO, { permission: "anybody", describe: () => ({ kind: "read" }), onLearner }, (request, call) =>
+        call.respond(request),
+      );
+      router.unary(LIST, { permission: "anybody", describe: () => ({ kind: "read" }) }, (request, call) => {
         for (const byte of request) call.write(bytes(byte));
         call.end();
       });
-      router.stream(TALK, { permission: "anybody" }, (call) => {
+      router.stream(TALK, { permission: "anybody", describe: () => ({ kind: "read" }) }, (call) => {
         talks.push(call);
         call.onMessage = (message) => call.write(message);
         call.onEnd = () => call.end();

@@ -4,6 +4,7 @@
  */
 
 import {
+  type AccountUsers,
   type Call,
   type Client,
   type EtcdServer,
@@ -35,8 +36,14 @@ export class ServiceRouter extends MethodRegistry {
   readonly #clients = new GrpcClients();
   readonly #observers = new Map<string, MethodObserver>();
 
-  constructor(router: Router, server: EtcdServer, observer: CallObserver = silentObserver, tracing?: CallTracing) {
-    super(server, (isStream, clientVersion) => observer.requested(isStream, clientVersion));
+  constructor(
+    router: Router,
+    server: EtcdServer,
+    observer: CallObserver = silentObserver,
+    tracing?: CallTracing,
+    users?: AccountUsers,
+  ) {
+    super(server, (isStream, clientVersion) => observer.requested(isStream, clientVersion), users);
     this.#router = router;
     this.#server = server;
     this.#observer = observer;
@@ -92,11 +99,12 @@ export class ServiceRouter extends MethodRegistry {
   }
 }
 
-export type ServicesDeps = ServicesOfApiDeps & {
-  readonly observer: CallObserver;
-  /** Undefined disables tracing, which then costs nothing. */
-  readonly tracing?: CallTracing | undefined;
-};
+export type ServicesDeps = ServicesOfApiDeps &
+  AccountUsers & {
+    readonly observer: CallObserver;
+    /** Undefined disables tracing, which then costs nothing. */
+    readonly tracing?: CallTracing | undefined;
+  };
 
 /** All services of a member, served by gRPC. */
 export class Services extends ServicesOfApi {
@@ -104,7 +112,7 @@ export class Services extends ServicesOfApi {
   readonly served: Pick<ServiceRouter, "find" | "observerOf" | "identities" | "authStore" | "leaderGate" | "hasKeys">;
 
   constructor(router: Router, server: EtcdServer, deps: ServicesDeps) {
-    const registry = new ServiceRouter(router, server, deps.observer, deps.tracing);
+    const registry = new ServiceRouter(router, server, deps.observer, deps.tracing, deps);
     super(registry, server, deps);
     this.served = registry;
   }

@@ -1,5 +1,5 @@
 /** Identifies the caller from HTTP headers. Any client may send gRPC metadata as `Grpc-Metadata-*` headers. */
-import type { Client, Credentials } from "@quorate/api";
+import type { Client, Credentials, Origin } from "@quorate/api";
 import { bytesFromLatin1 } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
 import type { RequestHead } from "@quorate/http";
@@ -11,12 +11,13 @@ const UNKNOWN_VERSION = "unknown";
 const BEARER = /^Bearer /i;
 
 /** @param commonName of the client certificate, if it authenticates a user. */
-export function jsonClientOf(header: Headers, commonName?: string): Client {
+export function jsonClientOf(header: Headers, commonName?: string, origin?: Origin): Client {
   return {
     caller: NOBODY,
     apiVersion: decodeUtf8(bytesFromLatin1(header("grpc-metadata-client-api-version") ?? UNKNOWN_VERSION)),
     wantsLeader: header("grpc-metadata-hasleader") === "true",
     credentials: credentialsOf(header, commonName),
+    origin,
   };
 }
 

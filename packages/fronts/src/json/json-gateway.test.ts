@@ -23,13 +23,17 @@ describe("fronts/json/json-gateway", () => {
   it("pauses the requests of a client that reads no responses, and resumes when it does", async () => {
     let served = 0;
     const registry = new ServiceRouter(new Router(), new SingleMember());
-    registry.stream(LeaseService.leaseKeepAlive, { permission: "anybody" }, (call) => {
-      call.onMessage = ({ ID }) => {
-        served++;
-        call.write({ header: undefined, ID, TTL: 1 });
-      };
-      call.onEnd = () => call.end();
-    });
+    registry.stream(
+      LeaseService.leaseKeepAlive,
+      { permission: "anybody", describe: () => ({ kind: "read" }) },
+      (call) => {
+        call.onMessage = ({ ID }) => {
+          served++;
+          call.write({ header: undefined, ID, TTL: 1 });
+        };
+        call.onEnd = () => call.end();
+      },
+    );
     const deps = { timers: nodeTimers, budget: new ResponseBudget(nodeTimers) };
     const gateway = new JsonGateway({ methods: registry, maxRequestBytes: 1_000, maxCalls: 1, ...deps });
     let queuedBytes = 0;

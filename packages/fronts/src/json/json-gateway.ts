@@ -16,6 +16,7 @@ import {
 import { JSON_PATHS, type JsonMessage, messagesOf } from "@quorate/protojson";
 import { CallQueue } from "../calls/call-queue.ts";
 import { HttpCall, type HttpMethods } from "../calls/http-call.ts";
+import { originOf } from "../calls/origin.ts";
 import type { ResponseBudget } from "../calls/response-budget.ts";
 import type { HttpFront } from "../endpoints/client-handlers.ts";
 import { StreamBodyReader, UnaryBodyReader } from "./json-body.ts";
@@ -123,7 +124,8 @@ export class JsonGateway implements HttpFront {
       style: this.#style,
       observer,
     });
-    const call = new HttpCall(route.method, writer, { client: jsonClientOf(parsed.request.header), budget });
+    const client = jsonClientOf(parsed.request.header, undefined, originOf("json", parsed.request.remote));
+    const call = new HttpCall(route.method, writer, { client, budget });
     const cancelExpiry = call.expireAfter(timeoutMs, timers);
     const deps = { stream, timers, maxJsonBytes: maxRequestBytes * JSON_GROWTH + JSON_SLACK_BYTES };
     const reader = isClientStreaming ? new StreamBodyReader(call, deps) : new UnaryBodyReader(call, deps);

@@ -4,6 +4,7 @@ import { type Cancel, EMPTY_BYTES, type Timers } from "@quorate/base";
 import { type RequestHead, type ResponseStream, respondTo, type StreamListener } from "@quorate/http";
 import { type BasicLogins, basicUserOf } from "../calls/basic-logins.ts";
 import { expireAfter, type HttpMethods } from "../calls/http-call.ts";
+import { originOf } from "../calls/origin.ts";
 import type { ResponseBudget } from "../calls/response-budget.ts";
 import { jsonClientOf } from "../json/json-client.ts";
 import { BufferedBody } from "./buffered-body.ts";
@@ -76,12 +77,12 @@ export class RestExchange implements StreamListener {
 
   /** Authenticates by token, else by name and password, else by client certificate. */
   #identify(value: Uint8Array): void {
-    const { header, commonName } = this.#parsed.head;
+    const { header, commonName, remote } = this.#parsed.head;
     const { methods, logins } = this.#deps;
-    const client = jsonClientOf(header, commonName?.());
+    const client = jsonClientOf(header, commonName?.(), originOf("rest", remote));
     const user = methods.identities.areAsked ? basicUserOf(header("authorization")) : undefined;
     if (user === undefined) return this.#dispatch(client, value);
-    this.#cancelLogin = logins.logIn(user, (outcome) => {
+    this.#cancelLogin = logins.logIn({ ...user, origin: client.origin }, (outcome) => {
       if (this.#isClosed) return;
       if (outcome.kind === "failed") respondTo(this.#parsed.stream, restFailure(outcome.code, outcome.message));
       else this.#dispatch({ ...client, credentials: { token: outcome.token, commonName: undefined } }, value);

@@ -8,11 +8,12 @@ export type GrpcPeer = {
   /** The common name of its certificate, if client certificate authentication is enabled. */
   readonly commonName?: string | undefined;
   readonly address?: string | undefined;
+  readonly port?: number | undefined;
 };
 
 /** An unverified certificate identifies nobody. */
 export function grpcPeerOf(socket: Socket): GrpcPeer {
   const isVerified = socket instanceof TLSSocket && socket.authorized;
   const commonName = isVerified ? commonNameOf(socket.getPeerCertificate().subject) || undefined : undefined;
-  return { commonName, address: socket.remoteAddress };
+  return { commonName, address: socket.remoteAddress, port: socket.remotePort };
 }

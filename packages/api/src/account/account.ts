@@ -1,0 +1,45 @@
+/**
+ * The account of one request: who sent it, what it does, and how it went. The gates open it and the call fills it in.
+ * A small request has none, unless it is sampled, or the audit log or limits are enabled.
+ */
+import type { OpOutcome } from "@quorate/machine";
+import type { Client, Origin } from "../call/call.ts";
+import type { Action, Details, KeyOp } from "./action.ts";
+
+const UNKNOWN_ORIGIN: Origin = { front: "grpc", address: "", port: 0 };
+
+export class Account {
+  /** Such as "KV.Put". */
+  readonly method: string;
+  readonly origin: Origin;
+  /** The authenticated user; with auth disabled the certificate's common name. Empty if there is neither. */
+  user = "";
+  action: Action;
+  /** The number of requests that it stands for in the load counters; 0 if it is not in the sample. */
+  readonly weight: number;
+  readonly startedMs: number;
+  /** It has passed the gates. Until then it has had no effect. */
+  isAdmitted = false;
+  /** The store's revision in the response; 0 without one. */
+  revision = 0;
+  /** The result of a KV request, with the branches that ran. */
+  outcome: OpOutcome | undefined = undefined;
+
+  constructor(method: string, client: Client, action: Action, weight: number, startedMs: number) {
+    this.method = method;
+    this.origin = client.origin ?? UNKNOWN_ORIGIN;
+    this.action = action;
+    this.weight = weight;
+    this.startedMs = startedMs;
+  }
+
+  settle(outcome: OpOutcome): void {
+    this.revision = outcome.revision;
+    this.outcome = outcome;
+  }
+
+  /** Adds what only the service knows, such as a generated ID or the key of a lock. */
+  note(details: Details, op: KeyOp | undefined = this.action.op): void {
+    this.action = { ...this.action, op, details: { ...this.action.details, ...details } };
+  }
+}

@@ -1,0 +1,133 @@
+/**
+ * A call with one request, and its account. It sees the service's result even if the client has left by then, so the
+ * account of a write tells what became of it. A stream of responses is audited at its first one, since it may never end.
+ */
+import { StatusCode } from "@quorate/base";
+import type { OpOutcome } from "@quorate/machine";
+import type { KeyRange } from "@quorate/mvcc";
+import type { Call } from "../call/call.ts";
+import type { Status } from "../call/statuses.ts";
+import type { Account } from "./account.ts";
+import { type CallDeps, ForwardingCall } from "./forwarding-call.ts";
+
+export const OK: Status = { code: StatusCode.OK, message: "" };
+/** The client has left, or its deadline has passed. */
+export const CANCELLED: Status = { code: StatusCode.Canceled, message: "context canceled" };
+
+/** KV services respond with the machine's outcomes, all others with messages. */
+type Response = OpOutcome | { readonly kind?: undefined; readonly header?: { readonly revision: number } };
+
+export class AccountedCall<Req, Res> extends ForwardingCall<Req, Res> {
+  readonly account: Account;
+  onMessage: undefined;
+  onEnd: undefined;
+  #onCancel: (() => void) | undefined = undefined;
+  #isAudited = false;
+  #hasEnded = false;
+  /** The response waits for its audit record. To the service the call is over. */
+  #isHeld = false;
+
+  constructor(inner: Call<Req, Res>, account: Account, deps: CallDeps<Res>) {
+    super(inner, deps);
+    this.account = account;
+  }
+
+  get onCancel(): (() => void) | undefined {
+    return this.#onCancel;
+  }
+
+  /** The transport treats a call without this callback differently, so it gets one only if the service sets one. */
+  set onCancel(onCancel: (() => void) | undefined) {
+    this.#onCancel = onCancel;
+    this.inner.onCancel = onCancel && (() => this.#cancelled());
+  }
+
+  override get isFinished(): boolean {
+    return this.#isHeld || this.inner.isFinished;
+  }
+
+  override respond(response: Res): void {
+    if (this.#isHeld) return;
+    if (!this.#hasEnded) this.#noteResponse(response);
+    if (!this.#end(OK)) return this.inner.respond(response);
+    this.#isHeld = true;
+    this.deps.auditor?.whenWritten((failure) => {
+      if (failure === undefined) this.inner.respond(response);
+      else this.inner.fail(failure.code, failure.message);
+    });
+  }
+
+  /** Only reads respond in slices, and they do not wait for their records. */
+  override respondSliced(byteLength: number, areGiven?: boolean): void {
+    this.sent(byteLength, undefined);
+    this.#end(OK);
+    this.inner.respondSliced(byteLength, areGiven);
+  }
+
+  override end(): void {
+    this.#end(OK);
+    this.inner.end();
+  }
+
+  override fail(code: StatusCode, message: string): void {
+    if (this.#isHeld) return;
+    this.#end({ code, message });
+    this.inner.fail(code, message);
+  }
+
+  override writeBytes(bytes: Uint8Array): boolean {
+    this.#audit(OK);
+    return super.writeBytes(bytes);
+  }
+
+  override writeParts(head: Uint8Array, headBytes: number, body: Uint8Array, watched?: KeyRange): boolean {
+    this.#audit(OK);
+    return super.writeParts(head, headBytes, body, watched);
+  }
+
+  #cancelled(): void {
+    if (this.#isHeld) return;
+    this.#end(CANCELLED);
+    this.#onCancel?.();
+  }
+
+  #noteResponse(response: Res): void {
+    const result = response as Response;
+    if (result.kind === undefined) {
+      this.account.revision = result.header?.revision ?? 0;
+      this.sent(this.deps.encodeResponse(response).length, undefined);
+      return;
+    }
+    this.account.settle(result);
+    const bytes = rowBytes(result);
+    if (bytes > 0) this.sent(bytes, undefined);
+  }
+
+  /** Returns true if the response must wait for its record. */
+  #end(status: Status): boolean {
+    if (this.#hasEnded) return false;
+    this.#hasEnded = true;
+    this.deps.load?.ended(this.account, status);
+    this.deps.limiter?.ended(this.account, status);
+    return this.#audit(status);
+  }
+
+  #audit(status: Status): boolean {
+    if (this.#isAudited) return false;
+    this.#isAudited = true;
+    return this.deps.auditor?.record(this.account, status) ?? false;
+  }
+}
+
+function rowBytes(outcome: OpOutcome): number {
+  switch (outcome.kind) {
+    case "range":
+      return (outcome.packed?.byteLength ?? 0) + outcome.rows.reduce((sum, row) => sum + row.length, 0);
+    case "put":
+      return outcome.prevRow?.length ?? 0;
+    case "deleteRange":
+      return outcome.prevRows.reduce((sum, row) => sum + row.length, 0);
+    case "txn":
+      return outcome.outcomes.reduce((sum, inner) => sum + rowBytes(inner), 0);
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * What a request does, in the terms that the audit log, the load counters and the limits share. The table of methods
+ * describes every request as an action. An action never holds a value, a password or a token, and no view of the input.
+ */
+import { latin1FromBytes } from "@quorate/base";
+import { type KeyRange, keyRange } from "@quorate/mvcc";
+import type { RequestOp, TxnRequest } from "@quorate/proto";
+
+/** `write` changes keys or leases. `admin` operates the cluster or its users, whether or not it changes them. */
+export type ActionKind = "read" | "write" | "login" | "admin";
+
+export type KeyOp =
+  | { readonly op: "get" | "watch" | "delete"; readonly range: KeyRange }
+  /** The range is a prefix while the key is not known, as for a lock. `valueBytes` is undefined if the value is kept. */
+  | { readonly op: "put"; readonly range: KeyRange; readonly valueBytes: number | undefined; readonly lease: bigint }
+  | {
+      readonly op: "txn";
+      readonly compare: readonly KeyRange[];
+      readonly success: readonly KeyOp[];
+      readonly failure: readonly KeyOp[];
+    };
+
+/** Any operation but a transaction. */
+export type LeafOp = Exclude<KeyOp, { readonly op: "txn" }>;
+
+/** A request's other arguments, such as a role or a lease ID. Text is the client's, and may be long. */
+export type Details = Readonly<Record<string, string | number | boolean | readonly string[] | KeyRange>>;
+
+export type Action = {
+  readonly kind: ActionKind;
+  /** Undefined if it names no keys. */
+  readonly op?: KeyOp | undefined;
+  readonly details?: Details | undefined;
+  /** No limit applies: it keeps leases alive, frees space, or checks health. */
+  readonly isExempt?: boolean | undefined;
+};
+
+/** The API server writes the revision to this key before each compaction, and does not compact if that fails. */
+export const COMPACT_REV_KEY = "compact_rev_key";
+/** The keys that the health checks of etcdctl and of Kubernetes read. */
+const HEALTH_KEYS: readonly string[] = ["health", "/registry/health"];
+
+type Keys = { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array | undefined };
+type Put = {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  readonly lease: bigint;
+  readonly ignoreValue?: boolean;
+};
+
+export function rangeAction({ key, rangeEnd }: Keys): Action {
+  const range = keyRange(key, rangeEnd);
+  return { kind: "read", op: { op: "get", range }, isExempt: range.single && HEALTH_KEYS.includes(range.from) };
+}
+
+export function putAction(put: Put): Action {
+  return { kind: "write", op: putOp(put), isExempt: false };
+}
+
+export function deleteAction({ key, rangeEnd }: Keys): Action {
+  return { kind: "write", op: { op: "delete", range: keyRange(key, rangeEnd) }, isExempt: true };
+}
+
+export function txnAction(txn: TxnRequest): Action {
+  const op = txnOp(txn);
+  const leaves = leavesOf(op);
+  const isWrite = leaves.some((leaf) => leaf.op !== "get");
+  return { kind: isWrite ? "write" : "read", op, isExempt: isWrite && leaves.every(freesSpace) };
+}
+
+/** The keys of the lock or election with this name. */
+export function queueRange(name: Uint8Array): KeyRange {
+  const text = latin1FromBytes(name);
+  return { from: `${text}/`, to: `${text}0`, single: false };
+}
+
+/** A lease ID as etcdctl prints it. */
+export function leaseText(id: bigint): string {
+  return id.toString(16).padStart(id < 0n ? 0 : 16, "0");
+}
+
+/** The operations of all branches, whichever run. */
+export function leavesOf(op: KeyOp | undefined): readonly LeafOp[] {
+  if (op === undefined) return [];
+  return op.op === "txn" ? [...op.success, ...op.failure].flatMap(leavesOf) : [op];
+}
+
+/** Kubernetes deletes and compacts by transactions, which read the one key if they fail. */
+function freesSpace({ op, range }: LeafOp): boolean {
+  return op === "delete" || (range.single && (op === "get" || range.from === COMPACT_REV_KEY));
+}
+
+function putOp({ key, value, lease, ignoreValue }: Put): KeyOp {
+  return { op: "put", range: keyRange(key), valueBytes: ignoreValue === true ? undefined : value.length, lease };
+}
+
+function txnOp({ compare, success, failure }: TxnRequest): KeyOp {
+  return {
+    op: "txn",
+    compare: compare.map(({ key, rangeEnd }) => keyRange(key, rangeEnd)),
+    success: success.flatMap(branchOp),
+    failure: failure.flatMap(branchOp),
+  };
+}
+
+/** None for an empty operation, which makes the transaction invalid. */
+function branchOp({ request }: RequestOp): KeyOp | [] {
+  switch (request?.kind) {
+    case "requestRange":
+      return { op: "get", range: keyRange(request.value.key, request.value.rangeEnd) };
+    case "requestPut":
+      return putOp(request.value);
+    case "requestDeleteRange":
+      return { op: "delete", range: keyRange(request.value.key, request.value.rangeEnd) };
+    case "requestTxn":
+      return txnOp(request.value);
+    case undefined:
+      return [];
+  }
+}

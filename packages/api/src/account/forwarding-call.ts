@@ -1,0 +1,126 @@
+/** A call that passes everything on to another. Its subclasses observe what they override. */
+import type { StatusCode, Timers } from "@quorate/base";
+import type { KeyRange } from "@quorate/mvcc";
+import type { Call, Client } from "../call/call.ts";
+import type { Account } from "./account.ts";
+import type { AccountUsers } from "./ports.ts";
+
+/** What the calls of one method share. */
+export type CallDeps<Res> = AccountUsers & {
+  readonly timers: Pick<Timers, "after">;
+  readonly encodeResponse: (response: Res) => Uint8Array;
+};
+
+type Callback = (() => void) | undefined;
+
+export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
+  abstract readonly account: Account | undefined;
+  abstract onMessage: ((request: Req) => void) | undefined;
+  abstract onEnd: Callback;
+  abstract onCancel: Callback;
+  protected readonly inner: Call<Req, Res>;
+  protected readonly deps: CallDeps<Res>;
+  #onDrain: Callback = undefined;
+  /** What the service waits for before it writes again. */
+  #awaitsLimit = false;
+  #awaitsClient = false;
+
+  constructor(inner: Call<Req, Res>, deps: CallDeps<Res>) {
+    this.inner = inner;
+    this.deps = deps;
+  }
+
+  get client(): Client {
+    return this.inner.client;
+  }
+
+  set client(client: Client) {
+    this.inner.client = client;
+  }
+
+  get onDrain(): Callback {
+    return this.#onDrain;
+  }
+
+  set onDrain(onDrain: Callback) {
+    this.#onDrain = onDrain;
+    this.inner.onDrain = () => {
+      this.#awaitsClient = false;
+      if (!this.#awaitsLimit) this.#onDrain?.();
+    };
+  }
+
+  get isFinished(): boolean {
+    return this.inner.isFinished;
+  }
+
+  get queuedBytes(): number {
+    return this.inner.queuedBytes;
+  }
+
+  pause(): void {
+    this.inner.pause();
+  }
+
+  resume(): void {
+    this.inner.resume();
+  }
+
+  respond(response: Res): void {
+    this.inner.respond(response);
+  }
+
+  waitsForRoom(byteLength: number, again: () => void): boolean {
+    return this.inner.waitsForRoom(byteLength, again);
+  }
+
+  respondSliced(byteLength: number, areGiven?: boolean): void {
+    this.inner.respondSliced(byteLength, areGiven);
+  }
+
+  writeSlice(bytes: Uint8Array): boolean {
+    return this.inner.writeSlice(bytes);
+  }
+
+  write(response: Res): boolean {
+    return this.writeBytes(this.deps.encodeResponse(response));
+  }
+
+  writeBytes(bytes: Uint8Array): boolean {
+    return this.#mayContinue(this.sent(bytes.length, undefined), this.inner.writeBytes(bytes));
+  }
+
+  writeParts(head: Uint8Array, headBytes: number, body: Uint8Array, watched?: KeyRange): boolean {
+    const waitMs = this.sent(headBytes + body.length, watched);
+    return this.#mayContinue(waitMs, this.inner.writeParts(head, headBytes, body));
+  }
+
+  end(): void {
+    this.inner.end();
+  }
+
+  fail(code: StatusCode, message: string): void {
+    this.inner.fail(code, message);
+  }
+
+  /** Counts and charges a response. Returns the milliseconds for which the next one should wait. */
+  protected sent(bytes: number, watched: KeyRange | undefined): number {
+    const { account } = this;
+    if (account === undefined || this.inner.isFinished) return 0;
+    this.deps.load?.sent(account, bytes, watched);
+    return this.deps.limiter?.sent(account, bytes, watched) ?? 0;
+  }
+
+  /** To the service, a stream over its limit looks like one whose client reads slowly. */
+  #mayContinue(waitMs: number, hasCapacity: boolean): boolean {
+    this.#awaitsClient = !hasCapacity;
+    if (waitMs > 0 && !this.#awaitsLimit) {
+      this.#awaitsLimit = true;
+      this.deps.timers.after(waitMs, () => {
+        this.#awaitsLimit = false;
+        if (!this.#awaitsClient && !this.isFinished) this.#onDrain?.();
+      });
+    }
+    return hasCapacity && !this.#awaitsLimit;
+  }
+}

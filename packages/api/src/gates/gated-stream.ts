@@ -1,0 +1,131 @@
+/**
+ * A call whose client streams. Each request passes the gates before the service receives it, and later requests wait
+ * meanwhile, so their order is kept.
+ */
+import type { Cancel, StatusCode } from "@quorate/base";
+import type { Account } from "../account/account.ts";
+import { OK } from "../account/accounted-call.ts";
+import { type CallDeps, ForwardingCall } from "../account/forwarding-call.ts";
+import type { Call, GatedCall } from "../call/call.ts";
+import type { Status } from "../call/statuses.ts";
+import type { RequestGates } from "./request-gates.ts";
+
+/** A stream as its service sees it. */
+export interface StreamCall<Req, Res> extends Call<Req, Res> {
+  /** The gates have refused a request. Without this callback the call fails. */
+  onRefused: ((status: Status) => void) | undefined;
+}
+
+export type StreamGates<Req> = RequestGates<Req, PendingRequest>;
+
+export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements StreamCall<Req, Res> {
+  /** Of the last admitted request that had one. Responses are charged to it. */
+  account: Account | undefined = undefined;
+  onMessage: ((request: Req) => void) | undefined = undefined;
+  onEnd: (() => void) | undefined = undefined;
+  onCancel: (() => void) | undefined = undefined;
+  onRefused: ((status: Status) => void) | undefined = undefined;
+  readonly #gates: StreamGates<Req>;
+  /** The request at the gates. */
+  #pending: GatedCall | undefined = undefined;
+  #isPausedByGates = false;
+  #isPausedByService = false;
+
+  constructor(inner: Call<Req, Res>, gates: StreamGates<Req>, deps: CallDeps<Res>) {
+    super(inner, deps);
+    this.#gates = gates;
+    inner.onMessage = (request) => this.#admit(request);
+    inner.onEnd = () => this.onEnd?.();
+    inner.onCancel = () => {
+      this.#pending?.onCancel?.();
+      this.onCancel?.();
+    };
+  }
+
+  override pause(): void {
+    this.#isPausedByService = true;
+    this.inner.pause();
+  }
+
+  override resume(): void {
+    this.#isPausedByService = false;
+    if (!this.#isPausedByGates) this.inner.resume();
+  }
+
+  /** The service may refuse a request after the gates, as a renewal of another user's lease. */
+  override fail(code: StatusCode, message: string): void {
+    if (this.account !== undefined && !this.isFinished) this.deps.auditor?.record(this.account, { code, message });
+    this.inner.fail(code, message);
+  }
+
+  #admit(request: Req): void {
+    const account = this.#gates.openAccount(request, this.inner);
+    const pending: PendingRequest = new PendingRequest(this.inner, account, (status) => {
+      this.#leaveGates(account, status);
+      if (this.isFinished) return;
+      if (status === OK) this.#deliver(request, pending);
+      else if (this.onRefused === undefined) this.inner.fail(status.code, status.message);
+      else this.onRefused(status);
+      this.#readOn();
+    });
+    this.#pending = pending;
+    this.#gates.admit(request, pending);
+    if (this.#pending !== pending) return;
+    this.#isPausedByGates = true;
+    this.inner.pause();
+  }
+
+  #deliver(request: Req, { client, account }: PendingRequest): void {
+    this.inner.client = client;
+    // Requests that need no identity, such as a watch's cancellation, must not take over the stream's responses.
+    if (account !== undefined && (account.user !== "" || !this.account?.user)) this.account = account;
+    this.onMessage?.(request);
+  }
+
+  #leaveGates(account: Account | undefined, status: Status): void {
+    this.#pending = undefined;
+    if (account === undefined) return;
+    this.deps.load?.ended(account, status);
+    this.deps.limiter?.ended(account, status);
+    this.deps.auditor?.record(account, status);
+  }
+
+  #readOn(): void {
+    if (!this.#isPausedByGates) return;
+    this.#isPausedByGates = false;
+    if (!this.#isPausedByService) this.inner.resume();
+  }
+}
+
+/** One request on its way through the gates, which treat it as a call of its own. */
+export class PendingRequest implements GatedCall {
+  client: GatedCall["client"];
+  readonly account: Account | undefined;
+  onCancel: Cancel | undefined = undefined;
+  readonly #stream: Pick<GatedCall, "isFinished">;
+  /** Receives `OK` or the refusal. */
+  readonly #done: (status: Status) => void;
+
+  constructor(
+    stream: Pick<GatedCall, "client" | "isFinished">,
+    account: Account | undefined,
+    done: (status: Status) => void,
+  ) {
+    this.client = stream.client;
+    this.account = account;
+    this.#stream = stream;
+    this.#done = done;
+  }
+
+  get isFinished(): boolean {
+    return this.#stream.isFinished;
+  }
+
+  pass(): void {
+    this.#done(OK);
+  }
+
+  fail(code: StatusCode, message: string): void {
+    this.#done({ code, message });
+  }
+}
