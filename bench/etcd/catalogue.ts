@@ -4,6 +4,7 @@ import { fresh } from "./fresh.ts";
 import { kubernetes, steady } from "./kubernetes.ts";
 import { largeStore, manyBytes, manyKeys, newMember, start } from "./large-store.ts";
 import { longValues } from "./long-values.ts";
+import { neighbours } from "./neighbours.ts";
 import { type RowName, rowsNamed } from "./rows.ts";
 import { loop, memory, one, three } from "./scenarios.ts";
 import { secured } from "./secured.ts";
@@ -40,6 +41,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: "one member", rows: ["put1", "watch", "range", "range1k"], ...EACH_ROUND, run: one },
   { name: "users and TLS", rows: ["tput", "uput", "uget"], ...EACH_ROUND, run: secured },
   { name: "new members", rows: ["idle", "first", "failover"], ...EACH_ROUND, run: fresh },
+  { name: "a heavy neighbour", rows: rowsNamed("fair"), ...EACH_ROUND, run: neighbours },
   { name: "long values", rows: ["put10k", "put1m"], ...EACH_ROUND, run: longValues },
   { name: "event loop", rows: ["loop"], baseline: "none", kind: "once", run: loop },
   { name: "memory", rows: ["rss100k", "rss", "keys3"], baseline: "etcd 3.5", kind: "once", run: memory },

@@ -3,7 +3,7 @@ import { compareBytes, freeBytes } from "@quorate/base";
 import { percentile } from "../measure.ts";
 import { Connections, PUT, RANGE, runWorkers, secondsSince, type Target, TXN } from "./connections.ts";
 import { KEY_BYTES, keyOf } from "./keys.ts";
-import { PutBatches, Puts, pageOf, singlePut, VALUE_BYTES, watchAll } from "./messages.ts";
+import { PutBatches, Puts, pageOf, singleGet, singlePut, VALUE_BYTES, watchAll } from "./messages.ts";
 import { startPacer } from "./pacer-main.ts";
 import { WatchStream } from "./watch-stream.ts";
 
@@ -88,6 +88,23 @@ export async function putAtRate(
   const micros = await Promise.all(sent.slice(warmUp));
   const [p50Micros, p99Micros] = [percentile(micros, 0.5), percentile(micros, 0.99)];
   return { p50Micros, p99Micros, lateMicros: percentile(late, 0.99), refused: connections.refused };
+}
+
+/** Alternates a put and a linearizable get of one small key. */
+export async function oneAtATime(
+  job: Target & { warmUpSeconds: number; seconds: number },
+): Promise<{ p50Micros: number; p99Micros: number; calls: number; refused: number }> {
+  const connections = new Connections(job);
+  const [put, get] = [singlePut(), singleGet(false)];
+  const micros: number[] = [];
+  const startedAt = performance.now();
+  for (let i = 0; secondsSince(startedAt) < job.warmUpSeconds + job.seconds; i++) {
+    const sentAt = performance.now();
+    await (i % 2 === 0 ? connections.call(0, PUT, put) : connections.call(0, RANGE, get));
+    if (secondsSince(startedAt) >= job.warmUpSeconds) micros.push((performance.now() - sentAt) * 1_000);
+  }
+  const [p50Micros, p99Micros] = [percentile(micros, 0.5), percentile(micros, 0.99)];
+  return { p50Micros, p99Micros, calls: micros.length, refused: connections.refused };
 }
 
 /** Each connection reads all `keys` repeatedly, page by page. The rate is in keys. */

@@ -25,6 +25,7 @@ export type RowName =
   | "join"
   | `steady-${"rate" | "p99" | "dbsize" | "anon"}`
   | ScaleRowName
+  | `fair-${"list" | "put"}`
   | "cold3"
   | "first"
   | "idle"
@@ -139,6 +140,11 @@ function scaleRows(prefix: "many" | "big", store: string, size: keyof Scale): Ro
   ];
 }
 
+const FAIR: readonly Row[] = [
+  { name: "fair-list", work: "p99 beside lists of 50 MB on 20 connections", ...MILLIS, must: 1, aim: 0.5 },
+  { name: "fair-put", work: "p99 beside puts on 100 connections x 10 streams", ...MILLIS, must: 1, aim: 0.5 },
+];
+
 const COLD: readonly Row[] = [
   { name: "cold3", work: "put on new members, 100 x 10", ...RATE, must: 3, aim: 4 },
   { name: "first", work: "put, one at a time, in the first second: p50", ...MICROS, must: 1, aim: 0.8 },
@@ -166,6 +172,7 @@ const OTHER: readonly Row[] = [
 
 /** More about the load, for the rows that docs/benchmarks.md does not explain. */
 const DETAILS: Partial<Record<RowName, string>> = {
+  "fair-list": "three members; a put and a linearizable get in turn; both clients use the leader",
   cold3: "from their 2nd to their 5th second",
   first: "the load of lat3",
   idle: "VmRSS as soon as all members are healthy",
@@ -190,6 +197,7 @@ export const GROUPS: readonly Group[] = [
   { name: "steady", title: "Steady state", rows: STEADY },
   { name: "many", title: "Scale: many keys", rows: scaleRows("many", "# keys", "scaleKeys"), isOptional: true },
   { name: "big", title: "Scale: many bytes", rows: scaleRows("big", "# GB", "scaleGb"), isOptional: true },
+  { name: "fair", title: "One small call at a time, beside a heavy client", rows: FAIR },
   { name: "cold", title: "Three new members", rows: COLD },
   { name: "other", title: "Other loads", rows: OTHER },
 ];
