@@ -10,6 +10,7 @@ import {
   newTxnRequest,
   type RangeRequest,
 } from "@quorate/proto";
+import type { Client, Origin } from "../call/call.ts";
 import { ServiceLab, SingleMember } from "../testing/index.ts";
 import { KvService } from "./kv-service.ts";
 
@@ -144,4 +145,33 @@ describe("api/kv-reads", () => {
     );
     lab.net.close();
   });
+
+  const HOST = { front: "grpc", address: "192.0.2.1", port: 1 } as const;
+  const FLOOD = 200;
+  for (const [name, floodFrom, other] of [
+    ["one connection", () => HOST, { origin: { ...HOST, port: 2 } }],
+    ["twenty connections", (i) => ({ ...HOST, port: i % 20 }), { origin: { ...HOST, port: 20 } }],
+    ["all connections of a host", (port) => ({ ...HOST, port }), { origin: { ...HOST, address: "192.0.2.2" } }],
+    [
+      "all connections of a user",
+      (port) => ({ ...HOST, port }),
+      { origin: HOST, caller: { user: "other", authRevision: 0 } },
+    ],
+  ] satisfies [string, (i: number) => Origin, Partial<Client>][]) {
+    it(`serves another caller before the long reads of ${name}`, async () => {
+      const lab = new Lab();
+      await lab.start(1);
+      const flood = Array.from({ length: FLOOD }, (_, i) => {
+        const call = lab.net.stream(Methods.range, { origin: floodFrom(i) });
+        call.write(newRangeRequest(ALL));
+        return call;
+      });
+      for (let turn = 0; turn < FLOOD; turn++) await nextTurn();
+      const { response } = await lab.net.call(Methods.range, newRangeRequest({ ...ALL, limit: 20 }), other);
+      assert.equal(response?.kvs.length, 20);
+      assert.equal(flood.filter(({ messages }) => messages.length > 0).length, 0);
+      await Promise.all(flood.map(({ ended }) => ended));
+      assert.ok(flood.every(({ messages }) => messages[0]?.kvs.length === KEYS));
+    });
+  }
 });

@@ -1,12 +1,11 @@
 /**
  * Schedules reads. A small read completes in the turn in which it arrives. Longer ones continue in slices, round-robin,
  * so that none blocks the event loop or waits for a longer one. All reads share a turn's budget: many small reads are
- * as much work as a large one.
+ * as much work as a large one. Clients take turns, in the queue and in the rotation, so one cannot starve the others.
  *
  *     read --fits into the turn--> respond
  *          --longer--> queue --a slot is free--> rotation: a slice each --done--> respond
  */
-import { RingQueue } from "@quorate/base";
 import { checkMayRange, type Work } from "@quorate/machine";
 import type { Budget, Store } from "@quorate/mvcc";
 import type { RangeRequest } from "@quorate/proto";
@@ -14,14 +13,15 @@ import type { Call } from "../call/call.ts";
 import { failRead, passes } from "../call/checks.ts";
 import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, ReadPace } from "../etcd-server.ts";
+import { FairQueue, type Sender } from "./fair-queue.ts";
 
 const DEFAULT_PACE: ReadPace = { turnUnits: 40_000, sliceUnits: 5_000 };
 /** The time limit for the slices of a turn, in case rows are slower than expected. */
 const SLICES_MS = 2;
 /** The number of concurrent long reads. */
 const MAX_ROTATION = 64;
-/** A read is an open call, and the connections bound these. */
-const MAX_QUEUED = Number.MAX_SAFE_INTEGER;
+/** This many slots are kept for clients that have none, and as many again for such connections. */
+const RESERVED_SLOTS = 8;
 
 /**
  * A read's work, ending in a response. Stepped with `KvReads.budget`. It may start in a later turn, and again after
@@ -29,7 +29,7 @@ const MAX_QUEUED = Number.MAX_SAFE_INTEGER;
  */
 export type Reading = (store: Store) => Work<void>;
 
-type Read = {
+type Read = Sender & {
   readonly call: Call<unknown, unknown>;
   readonly begin: Reading;
   readonly kind: "range" | "txn";
@@ -44,8 +44,8 @@ export class KvReads {
   /** What is left of the slice under way. */
   readonly budget: Budget = { left: 0 };
   readonly #server: EtcdServer;
-  readonly #rotation: RingQueue<Read> = new RingQueue<Read>(MAX_ROTATION);
-  readonly #line: RingQueue<Read> = new RingQueue<Read>(MAX_QUEUED);
+  readonly #rotation = new FairQueue<Read>();
+  readonly #line = new FairQueue<Read>();
   readonly #pace: ReadPace;
   #turnLeft: number;
   #isWaking = false;
@@ -70,7 +70,10 @@ export class KvReads {
   /** Begins a read, which ends in this turn if it is short. */
   add<Req, Res>(call: Call<Req, Res>, begin: Reading, kind: Read["kind"] = "range"): void {
     const { store } = this.#server.machine.parts;
+    const { caller, credentials, origin } = call.client;
     const read: Read = {
+      client: `${caller.user || (credentials.commonName ?? "")}@${origin?.address}`,
+      connection: origin?.port ?? 0,
       call: call as Call<unknown, unknown>,
       begin,
       kind,
@@ -95,16 +98,20 @@ export class KvReads {
     this.#turnLeft = this.#pace.turnUnits;
     const untilMs = this.#server.now() + SLICES_MS;
     while (this.#turnLeft > this.#pace.turnUnits / 2 && this.#server.now() < untilMs) {
-      if (this.#rotation.length < MAX_ROTATION) {
-        const next = this.#line.shift();
-        if (next !== undefined) this.#rotation.push(next);
-      }
+      const next = this.#line.shift(this.#hasSlot);
+      if (next !== undefined) this.#rotation.push(next);
       const read = this.#rotation.shift();
       if (read === undefined) return;
       if (!this.#step(read)) this.#rotation.push(read);
     }
     this.#wakeNextTurn();
   }
+
+  readonly #hasSlot = (read: Read): boolean => {
+    const rotation = this.#rotation;
+    const reserves = rotation.hasConnection(read) ? 2 : rotation.hasClient(read) ? 1 : 0;
+    return rotation.length < MAX_ROTATION - reserves * RESERVED_SLOTS;
+  };
 
   /** Runs one slice. True if the call has ended. @throws any unexpected error, which must stop the member. */
   #step(read: Read): boolean {

@@ -1,0 +1,53 @@
+/** A queue in which clients take turns, and within a client its connections. Each connection keeps its order. */
+import { RingQueue } from "@quorate/base";
+
+export type Sender = {
+  /** A user at an address. */
+  readonly client: string;
+  readonly connection: number;
+};
+
+/** The items are open calls, and the connections bound these. */
+const MAX_QUEUED = Number.MAX_SAFE_INTEGER;
+
+export class FairQueue<T extends Sender> {
+  /** Both maps are in the order of their next turns, and have no empty values. */
+  readonly #clients = new Map<string, Map<number, RingQueue<T>>>();
+  #length = 0;
+
+  get length(): number {
+    return this.#length;
+  }
+
+  hasClient({ client }: Sender): boolean {
+    return this.#clients.has(client);
+  }
+
+  hasConnection({ client, connection }: Sender): boolean {
+    return this.#clients.get(client)?.has(connection) === true;
+  }
+
+  push(item: T): void {
+    const connections = this.#clients.get(item.client) ?? new Map<number, RingQueue<T>>();
+    const items = connections.get(item.connection) ?? new RingQueue<T>(MAX_QUEUED);
+    items.push(item);
+    connections.set(item.connection, items);
+    this.#clients.set(item.client, connections);
+    this.#length++;
+  }
+
+  /** Takes the item whose turn it is. If `mayTake` refuses it, it stays, and the turn passes on all the same. */
+  shift(mayTake?: (item: T) => boolean): T | undefined {
+    const [connections] = this.#clients.values();
+    const [items] = connections?.values() ?? [];
+    const next = items?.peek();
+    if (connections === undefined || items === undefined || next === undefined) return undefined;
+    const taken = mayTake?.(next) === false ? undefined : items.shift();
+    if (taken !== undefined) this.#length--;
+    connections.delete(next.connection);
+    if (items.length > 0) connections.set(next.connection, items);
+    this.#clients.delete(next.client);
+    if (connections.size > 0) this.#clients.set(next.client, connections);
+    return taken;
+  }
+}
