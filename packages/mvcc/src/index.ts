@@ -18,6 +18,7 @@ export { LeaseIndex } from "./lease-index.ts";
 export { evaluateRange } from "./range.ts";
 export type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 export { RangeRun, type RowSink, readableRevision } from "./range-run.ts";
+export { type RangeUsage, storedBytes } from "./range-usage.ts";
 export { openStore, Restore } from "./restore.ts";
 export { decodeRevision, encodeRevision, isTombstone, type Revision } from "./revision.ts";
 export { RowCheck } from "./row-check.ts";

@@ -93,6 +93,7 @@ export class Restore {
       holds: 0,
       reads: new ReadHolds(),
       listener: undefined,
+      usages: undefined,
     };
     // A checkpoint may list revisions that were compacted after it; repeating the compaction drops them.
     this.#store = new Store(state, Math.min(finished, this.#indexes.finishedCompactRev));

@@ -3,6 +3,7 @@ import { type Backend, latin1FromBytes, type Slab } from "@quorate/base";
 import type { Change } from "./change.ts";
 import type { StoreCounts } from "./counts.ts";
 import type { Indexes } from "./indexes.ts";
+import type { RangeUsage } from "./range-usage.ts";
 import type { ReadHolds } from "./read-holds.ts";
 import type { RowReader } from "./row-reader.ts";
 import type { TreeIndex } from "./tree-index.ts";
@@ -60,4 +61,6 @@ export type StoreState = {
   /** Reads in progress, for which later compactions wait. */
   readonly reads: ReadHolds;
   listener: CommitListener | undefined;
+  /** Notified before each change. Undefined while there are none. */
+  usages: readonly RangeUsage[] | undefined;
 };

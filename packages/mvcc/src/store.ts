@@ -9,9 +9,11 @@ import { Compaction } from "./compaction.ts";
 import { compacted, futureRev } from "./errors.ts";
 import { type HashResult, HashRun } from "./hash.ts";
 import type { Indexes } from "./indexes.ts";
+import type { KeyRange } from "./key-range.ts";
 import { evaluateRange } from "./range.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 import { RangeRun, type RowSink } from "./range-run.ts";
+import { RangeUsage } from "./range-usage.ts";
 import { encodeRevision } from "./revision.ts";
 import type { RowReader } from "./row-reader.ts";
 import { META_SCHEDULED_COMPACT } from "./schema.ts";
@@ -84,6 +86,18 @@ export class Store implements ReadView {
   /** Keeps everything that is readable now from being compacted away, until the returned function is called. */
   hold(): () => void {
     return this.#state.reads.add(this.#state.compactRev);
+  }
+
+  /** Keeps the usage of an interval up to date until `untrackUsage`. Step it to count the keys that exist already. */
+  trackUsage(range: KeyRange, countsBytes: boolean): RangeUsage {
+    const usage = new RangeUsage(this.#state, range, countsBytes);
+    this.#state.usages = [...(this.#state.usages ?? []), usage];
+    return usage;
+  }
+
+  untrackUsage(usage: RangeUsage): void {
+    const others = this.#state.usages?.filter((other) => other !== usage);
+    this.#state.usages = others?.length === 0 ? undefined : others;
   }
 
   /** Begins the one write transaction; `end` it before the next. */

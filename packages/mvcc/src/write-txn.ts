@@ -110,6 +110,7 @@ export class WriteTxn implements ReadView {
       if (put.ignoreValue) value = kept.value;
       if (put.ignoreLease) lease = kept.lease;
     }
+    this.#changing(name, value.length);
     const main = this.#main;
     const sub = this.#count++;
     const { created, version } = index.put(name, main, sub);
@@ -126,6 +127,8 @@ export class WriteTxn implements ReadView {
   putBytes(bytes: Uint8Array, put: PutSpans, prevKv: boolean): Uint8Array | undefined {
     const { backend, slab, rows, index, leases, counts } = this.#state;
     const { keyStart, keyEnd } = put;
+    if (this.#state.usages !== undefined)
+      this.#changing(latin1FromBytes(bytes, keyStart, keyEnd), put.valueEnd - put.valueStart);
     const changes = this.#changes;
     const main = this.#main;
     const sub = this.#count++;
@@ -174,6 +177,7 @@ export class WriteTxn implements ReadView {
   #delete(key: string, prevKv: boolean): Uint8Array | undefined {
     const { rows, index, leases } = this.#state;
     const previous = prevKv ? currentRow(rows, index.get(key)) : undefined;
+    this.#changing(key, undefined);
     const main = this.#main;
     const sub = this.#count++;
     index.tombstone(key, main, sub);
@@ -188,6 +192,11 @@ export class WriteTxn implements ReadView {
     this.#store({ main, sub, tombstone: true }, key, kv);
     leases.setLease(key, 0n);
     return previous;
+  }
+
+  #changing(key: string, valueBytes: number | undefined): void {
+    const { usages } = this.#state;
+    if (usages !== undefined) for (const usage of usages) usage.changing(key, valueBytes);
   }
 
   #store(place: RowPlace, key: string, kv: KeyValue): void {

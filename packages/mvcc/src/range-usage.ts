@@ -1,0 +1,71 @@
+/**
+ * The number and size of the living keys in an interval. They are counted in slices, in key order, while writes
+ * continue: a change before the cursor adjusts the sums, and the count finds any other when it gets there.
+ */
+import { decodeKeyValue } from "@quorate/proto";
+import { type Budget, LOOK_UNITS, rowUnits } from "./budget.ts";
+import type { KeyIndex } from "./key-index.ts";
+import type { KeyRange } from "./key-range.ts";
+import type { ReadView } from "./range-query.ts";
+
+type Source = Pick<ReadView, "index" | "rows">;
+
+export class RangeUsage {
+  readonly range: KeyRange;
+  /** Without it `bytes` stays 0, and no row is read. */
+  readonly countsBytes: boolean;
+  /** Both cover the keys before the cursor, so they are lower bounds until `isComplete`. */
+  keys = 0;
+  /** Of keys and their current values. */
+  bytes = 0;
+  readonly #source: Source;
+  #cursor: string;
+
+  /** Created by `Store.trackUsage`. */
+  constructor(source: Source, range: KeyRange, countsBytes: boolean) {
+    this.#source = source;
+    this.range = range;
+    this.countsBytes = countsBytes;
+    this.#cursor = range.from;
+  }
+
+  get isComplete(): boolean {
+    return this.#cursor >= this.range.to;
+  }
+
+  /** Counts until the budget is used up; true when all keys are counted. @throws MvccError `Corrupt`. */
+  step(budget: Budget): boolean {
+    if (this.isComplete) return true;
+    const stoppedAt = this.#source.index.walk(this.#cursor, this.range.to, (key) => {
+      if (budget.left <= 0) return false;
+      budget.left -= LOOK_UNITS;
+      if (key.version === 0) return true;
+      if (this.countsBytes) this.bytes += storedBytes(this.#source, key, budget);
+      this.keys++;
+      return true;
+    });
+    this.#cursor = stoppedAt ?? this.range.to;
+    return this.isComplete;
+  }
+
+  /** Called before a key changes. @param valueBytes undefined for a deletion. @throws MvccError `Corrupt`. */
+  changing(key: string, valueBytes: number | undefined): void {
+    if (key < this.range.from || key >= this.#cursor) return;
+    const before = this.#source.index.get(key);
+    if (before !== undefined && before.version > 0) {
+      if (this.countsBytes) this.bytes -= storedBytes(this.#source, before);
+      this.keys--;
+    }
+    if (valueBytes === undefined) return;
+    if (this.countsBytes) this.bytes += key.length + valueBytes;
+    this.keys++;
+  }
+}
+
+/** The size of a living key and its value. @throws MvccError `Corrupt`. */
+export function storedBytes({ rows }: Source, { modMain, modSub }: KeyIndex, budget?: Budget): number {
+  const row = rows.get(modMain, modSub);
+  if (budget !== undefined) budget.left -= rowUnits(row);
+  const { key, value } = decodeKeyValue(row);
+  return key.length + value.length;
+}
