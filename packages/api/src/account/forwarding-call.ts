@@ -11,6 +11,9 @@ export type CallDeps<Res> = AccountUsers & {
   readonly encodeResponse: (response: Res) => Uint8Array;
 };
 
+/** How often a stream that waits for a limit checks whether that still applies. */
+const RECHECK_MS = 1_000;
+
 type Callback = (() => void) | undefined;
 
 export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
@@ -54,8 +57,9 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
     return this.inner.isFinished;
   }
 
+  /** A service that paces itself by this number, as for a snapshot, must also wait for a limit. */
   get queuedBytes(): number {
-    return this.inner.queuedBytes;
+    return this.#awaitsLimit ? Number.POSITIVE_INFINITY : this.inner.queuedBytes;
   }
 
   pause(): void {
@@ -92,7 +96,7 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
 
   writeParts(head: Uint8Array, headBytes: number, body: Uint8Array, watched?: KeyRange): boolean {
     const waitMs = this.sent(headBytes + body.length, watched);
-    return this.#mayContinue(waitMs, this.inner.writeParts(head, headBytes, body));
+    return this.#mayContinue(waitMs, this.inner.writeParts(head, headBytes, body), watched);
   }
 
   end(): void {
@@ -112,15 +116,23 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
   }
 
   /** To the service, a stream over its limit looks like one whose client reads slowly. */
-  #mayContinue(waitMs: number, hasCapacity: boolean): boolean {
+  #mayContinue(waitMs: number, hasCapacity: boolean, watched?: KeyRange): boolean {
     this.#awaitsClient = !hasCapacity;
-    if (waitMs > 0 && !this.#awaitsLimit) {
-      this.#awaitsLimit = true;
-      this.deps.timers.after(waitMs, () => {
-        this.#awaitsLimit = false;
-        if (!this.#awaitsClient && !this.isFinished) this.#onDrain?.();
-      });
-    }
+    if (waitMs > 0 && !this.#awaitsLimit) this.#awaitLimit(waitMs, watched);
     return hasCapacity && !this.#awaitsLimit;
+  }
+
+  /** The wait ends early if the limit is lifted, and is never extended by what other calls send meanwhile. */
+  #awaitLimit(waitMs: number, watched: KeyRange | undefined): void {
+    const { account } = this;
+    this.#awaitsLimit = true;
+    this.deps.timers.after(Math.min(waitMs, RECHECK_MS), () => {
+      if (this.isFinished) return;
+      const owedMs = (account && this.deps.limiter?.sent(account, 0, watched)) ?? 0;
+      const leftMs = Math.min(waitMs - RECHECK_MS, owedMs);
+      if (leftMs > 0) return this.#awaitLimit(leftMs, watched);
+      this.#awaitsLimit = false;
+      if (!this.#awaitsClient) this.#onDrain?.();
+    });
   }
 }

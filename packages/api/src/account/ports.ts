@@ -26,6 +26,8 @@ export interface Limiter {
   sent(account: Account, bytes: number, watched: KeyRange | undefined): number;
   /** As `LoadMeter.ended`. */
   ended(account: Account, status: Status): void;
+  /** The member stops: refuses the delayed requests, and delays no more. */
+  stop?(): void;
 }
 
 export interface Auditor {

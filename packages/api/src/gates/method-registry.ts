@@ -134,6 +134,7 @@ export class MethodRegistry {
   stop(): void {
     this.leaderGate.stop();
     this.#streams.endAll("Stopped");
+    this.#gateDeps.limiter?.stop?.();
   }
 
   /** A hook for fronts, called for each registered method. @param index in `methods`. */
