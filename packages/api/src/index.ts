@@ -42,6 +42,9 @@ export {
   type LeaseResult as LeaseAnswer,
 } from "./lease/keeper.ts";
 export { LeaseService } from "./lease/lease-service.ts";
+export { Limits, type RuleStats } from "./limits/limits.ts";
+export { parseNetwork } from "./limits/networks.ts";
+export { type LimitOutcome, type LimitRule, newLimitRule, newRate, prefixRange, type Quota, type Rate } from "./limits/rules.ts";
 export {
   type HashKvResult,
   /** @deprecated Use `HashKvResult`. */

@@ -1,0 +1,158 @@
+/**
+ * The calls and bytes that one client, or all clients of a rule, may use, and the calls that wait for them in order.
+ * It has a timer only while calls wait.
+ *
+ * The size of a response is unknown until it is sent. So a read pays an advance, the size of recent responses, which
+ * is settled later. Otherwise all waiting reads would be released together as soon as the debt is repaid.
+ */
+import type { Cancel, Timers } from "@quorate/base";
+import type { Demand, ReadShape } from "./demand.ts";
+import type { Rate } from "./rules.ts";
+import { Tokens } from "./tokens.ts";
+
+const RELEASES_PER_TURN = 250;
+/** Timers overflow at about 25 days. */
+const MAX_TIMER_MS = 60_000;
+/** Range reads that may start together before the size of any response is known. */
+const FIRST_RANGE_READS = 4;
+/** The advance rises to a larger response at once, and falls by this factor with each smaller one. */
+const ADVANCE_DECAY = 0.75;
+
+export type Clock = { now(): number; readonly timers: Pick<Timers, "after" | "nextTurn"> };
+
+export type Queued = {
+  readonly demand: Demand;
+  /** It has left the queue at its head, and must now `pay`. */
+  readonly onTurn: () => void;
+};
+
+export class Bucket {
+  #rate: Rate;
+  readonly #clock: Clock;
+  readonly #calls: Tokens;
+  readonly #bytes: Tokens;
+  readonly #advances: Record<ReadShape, number | undefined> = { key: undefined, range: undefined };
+  /** In order of arrival. */
+  readonly #queue = new Set<Queued>();
+  #queuedBytes = 0;
+  /** When the first call may go. Later debts do not postpone it, or busy streams would starve the queue. */
+  #dueMs = Number.POSITIVE_INFINITY;
+  #cancelTimer: Cancel | undefined = undefined;
+
+  constructor(rate: Rate, clock: Clock) {
+    this.#rate = rate;
+    this.#clock = clock;
+    this.#calls = new Tokens(rate.callsPerSecond, rate.burstMs, clock.now());
+    this.#bytes = new Tokens(rate.bytesPerSecond, rate.burstMs, clock.now());
+  }
+
+  get queuedCalls(): number {
+    return this.#queue.size;
+  }
+
+  /** Nothing waits and nothing is owed, so a new bucket could replace it. */
+  get isIdle(): boolean {
+    const all = Number.POSITIVE_INFINITY;
+    return this.#queue.size === 0 && this.#waitMs(all, all) === 0;
+  }
+
+  /** The time until the debt of bytes is repaid. */
+  get debtMs(): number {
+    return this.#bytes.waitMs(0, this.#clock.now());
+  }
+
+  /** The queue must be empty. */
+  setRate(rate: Rate): void {
+    this.#rate = rate;
+    this.#calls.setRate(rate.callsPerSecond, rate.burstMs, this.#clock.now());
+    this.#bytes.setRate(rate.bytesPerSecond, rate.burstMs, this.#clock.now());
+  }
+
+  /** About how long a new call would wait; 0 only if it may go now. */
+  delayMs({ writtenBytes }: Demand): number {
+    const waitMs = this.#waitMs(1, writtenBytes);
+    if (this.#queue.size === 0) return waitMs;
+    const queueMs = Math.max(this.#calls.durationMs(this.#queue.size), this.#bytes.durationMs(this.#queuedBytes));
+    return Math.max(1, waitMs + queueMs);
+  }
+
+  /** An empty queue takes a request of any size. */
+  hasCapacityFor({ heldBytes }: Demand): boolean {
+    const { size } = this.#queue;
+    if (size >= this.#rate.maxQueuedCalls) return false;
+    return size === 0 || this.#queuedBytes + heldBytes <= this.#rate.maxQueuedBytes;
+  }
+
+  /** What a request should pay in advance for its response. */
+  advanceFor({ shape }: Demand): number {
+    if (shape === undefined || !Number.isFinite(this.#rate.bytesPerSecond)) return 0;
+    return this.#advances[shape] ?? (shape === "range" ? this.#bytes.capacity / FIRST_RANGE_READS : 0);
+  }
+
+  pay(calls: number, bytes: number): void {
+    const nowMs = this.#clock.now();
+    this.#calls.take(calls, nowMs);
+    this.#bytes.take(bytes, nowMs);
+    if (bytes < 0) this.#schedule();
+  }
+
+  noteResponse(shape: ReadShape, bytes: number): void {
+    this.#advances[shape] = Math.max(bytes, ADVANCE_DECAY * (this.#advances[shape] ?? 0));
+  }
+
+  add(call: Queued): void {
+    this.#queue.add(call);
+    this.#queuedBytes += call.demand.heldBytes;
+    if (this.#queue.size === 1) this.#schedule();
+  }
+
+  remove(call: Queued): void {
+    const wasFirst = call === this.#first;
+    this.#delete(call);
+    if (!wasFirst) return;
+    this.#dueMs = Number.POSITIVE_INFINITY;
+    this.#schedule();
+  }
+
+  get #first(): Queued | undefined {
+    return this.#queue.values().next().value;
+  }
+
+  #delete(call: Queued): void {
+    if (this.#queue.delete(call)) this.#queuedBytes -= call.demand.heldBytes;
+  }
+
+  #waitMs(calls: number, bytes: number): number {
+    const nowMs = this.#clock.now();
+    return Math.max(this.#calls.waitMs(calls, nowMs), this.#bytes.waitMs(bytes, nowMs));
+  }
+
+  /** The time until the first call is due. */
+  #leftMs(first: Queued): number {
+    const waitMs = this.#waitMs(1, first.demand.writtenBytes);
+    const nowMs = this.#clock.now();
+    this.#dueMs = Math.min(this.#dueMs, nowMs + waitMs);
+    return this.#dueMs - nowMs;
+  }
+
+  #schedule(): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    const first = this.#first;
+    if (first === undefined) return;
+    const { timers } = this.#clock;
+    const ms = Math.min(Math.ceil(this.#leftMs(first)), MAX_TIMER_MS);
+    this.#cancelTimer = ms > 0 ? timers.after(ms, () => this.#release()) : timers.nextTurn(() => this.#release());
+  }
+
+  #release(): void {
+    for (let i = 0; i < RELEASES_PER_TURN; i++) {
+      const first = this.#first;
+      if (first === undefined || this.#leftMs(first) > 0) break;
+      this.#delete(first);
+      this.#dueMs = Number.POSITIVE_INFINITY;
+      first.onTurn();
+    }
+    this.#schedule();
+  }
+}

@@ -1,0 +1,57 @@
+/** IP addresses and CIDR blocks. Both become text of the family and the bits, so a block is a prefix of its addresses. */
+import { isIpv4, isIpv6 } from "@quorate/base";
+
+/** "4" or "6", followed by the leading bits. */
+export type Network = string;
+
+/** The family and first 96 bits of ::ffff:a.b.c.d, which is an IPv4 address. */
+const MAPPED = `6${"0".repeat(80)}${"1".repeat(16)}`;
+const IPV6_GROUPS = 8;
+const MAX_CACHED = 4_096;
+
+/** The bits of recent clients' addresses. */
+const CACHE = new Map<string, string>();
+
+/** Undefined unless the text is an address or a CIDR block. */
+export function parseNetwork(text: string): Network | undefined {
+  const [, address = "", length] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
+  const bits = bitsOf(address);
+  if (bits === undefined) return undefined;
+  const end = length === undefined ? bits.length : 1 + Number(length);
+  if (end > bits.length) return undefined;
+  const network = bits.slice(0, end);
+  return network.startsWith(MAPPED) ? `4${network.slice(MAPPED.length)}` : network;
+}
+
+/** The empty address of a Unix socket is in no network. */
+export function isInAny(address: string, networks: readonly Network[]): boolean {
+  const bits = CACHE.get(address) ?? cached(address);
+  return networks.some((network) => bits.startsWith(network));
+}
+
+function cached(address: string): string {
+  if (CACHE.size >= MAX_CACHED) CACHE.clear();
+  // A link-local address ends with its zone.
+  const bits = parseNetwork(address.replace(/%.*/, "")) ?? "";
+  CACHE.set(address, bits);
+  return bits;
+}
+
+function bitsOf(address: string): string | undefined {
+  if (isIpv4(address)) return `4${ipv4Bits(address)}`;
+  if (!isIpv6(address)) return undefined;
+  const [head = "", tail = ""] = address.split("::").map((half) => half.split(":").map(groupBits).join(""));
+  return `6${head.padEnd(16 * IPV6_GROUPS - tail.length, "0")}${tail}`;
+}
+
+function groupBits(group: string): string {
+  if (group === "") return "";
+  return group.includes(".") ? ipv4Bits(group) : Number.parseInt(group, 16).toString(2).padStart(16, "0");
+}
+
+function ipv4Bits(address: string): string {
+  return address
+    .split(".")
+    .map((part) => Number(part).toString(2).padStart(8, "0"))
+    .join("");
+}

@@ -1,0 +1,98 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { inspect } from "node:util";
+import type { KeyOp } from "../account/action.ts";
+import { deleteOf, getOf, LimitsLab, putOf, txnOf, under, writing } from "../testing/limits-lab.ts";
+import { type LimitRule, newLimitRule, newRate } from "./rules.ts";
+
+const NONE = Number.POSITIVE_INFINITY;
+
+function quota(maxKeys: number, maxBytes: number, fields: Partial<LimitRule> = {}): LimitRule {
+  return newLimitRule({ name: "q", quota: { range: under("q/"), maxKeys, maxBytes }, ...fields });
+}
+
+/** Whether a write passes. It then ends without having been applied. */
+function passes(lab: LimitsLab, op: KeyOp): boolean {
+  const { account, fate } = lab.send(writing(op));
+  lab.limiter.ended(account);
+  return fate === "now";
+}
+
+describe("api/limits/quotas", () => {
+  it("refuses only growth, also far above the quota", () => {
+    const lab = new LimitsLab(quota(1, 10));
+    for (const key of ["q/a", "q/b", "q/c"]) lab.store(key, 100);
+    const rename = [deleteOf("q/a"), putOf("q/d", 100)];
+    const allowed = [
+      putOf("q/a", 100),
+      putOf("q/a", 1),
+      putOf("other", 1_000),
+      { ...putOf("q/a"), valueBytes: undefined },
+      txnOf([putOf("q/a", 100)], [getOf("q/a")], "q/a"),
+      txnOf([putOf("q/a", 150), putOf("q/b", 50)]),
+      txnOf(rename, rename),
+      txnOf([putOf("q/d", 150), putOf("q/e", 150), deleteOf("*")]),
+    ];
+    for (const op of allowed) assert.ok(passes(lab, op), inspect(op));
+    const refused = [
+      putOf("q/a", 101),
+      putOf("q/d"),
+      txnOf([], [txnOf([putOf("q/d")])]),
+      txnOf([deleteOf("q/a")], [putOf("q/d")]),
+      txnOf([txnOf([deleteOf("q/a")]), putOf("q/d")]),
+      txnOf([deleteOf("q/a"), deleteOf("q/a*"), putOf("q/d"), putOf("q/e")]),
+      txnOf([deleteOf("q/missing"), putOf("q/d")]),
+    ];
+    for (const op of refused) assert.ok(!passes(lab, op), inspect(op));
+  });
+
+  it("counts writes in flight until they end, and names the rule and its maximum", () => {
+    const lab = new LimitsLab(quota(2, 100));
+    const first = lab.send(writing(putOf("q/a", 57)));
+    assert.equal(lab.send(writing(putOf("q/b", 38))).fate, 'quorate: prefix quota exceeded: rule "q" has max-bytes 100');
+    assert.equal(lab.send(writing(putOf("q/b", 37))).fate, "now");
+    lab.limiter.setRules([quota(2, 1_000)]);
+    assert.equal(lab.send(writing(putOf("q/c"))).fate, 'quorate: prefix quota exceeded: rule "q" has max-keys 2');
+    lab.limiter.ended(first.account);
+    assert.ok(passes(lab, putOf("q/c")));
+  });
+
+  it("counts the key of a waiting lock once, and lets its owner ask again", () => {
+    const lab = new LimitsLab(quota(2, NONE));
+    assert.equal(lab.send(writing(putOf("q/lock/*", 0, 0xan))).fate, "now");
+    lab.store("q/lock/a", 0);
+    assert.ok(passes(lab, putOf("q/lock/*", 0, 0xbn)));
+    lab.store("q/lock/b", 0);
+    assert.deepEqual([0xan, 0xcn, 0n].map((lease) => passes(lab, putOf("q/lock/*", 0, lease))), [true, false, false]);
+  });
+
+  it("checks a delayed write when its turn comes", () => {
+    const lab = new LimitsLab(quota(1, NONE, { rate: newRate({ callsPerSecond: 1 }) }));
+    lab.send(writing(putOf("other")));
+    const delayed = lab.send(writing(putOf("q/a")));
+    lab.store("q/b", 0);
+    lab.pass(1_000);
+    assert.match(delayed.fate, /quota exceeded/);
+  });
+
+  it("counts a large prefix in slices, enforces what it has counted meanwhile, and keeps the count at a reload", () => {
+    const lab = new LimitsLab();
+    for (let i = 1_000; i < 3_000; i++) lab.store(`q/${i}`, 4);
+    const usage = (): unknown => {
+      const { keys, bytes, isComplete } = lab.limiter.stats()[0]!.usage!;
+      return isComplete && [keys, bytes];
+    };
+    lab.limiter.setRules([quota(1_500, 1e9)]);
+    assert.deepEqual([usage(), passes(lab, putOf("q/new"))], [false, true]);
+    lab.pass(0);
+    assert.deepEqual([usage(), passes(lab, putOf("q/new"))], [[2_000, 20_000], false]);
+    lab.limiter.setRules([quota(3_000, 1e9)]);
+    assert.deepEqual([usage(), lab.pendingTimers.size], [[2_000, 20_000], 0]);
+  });
+
+  it("only counts in report mode", () => {
+    const lab = new LimitsLab(quota(0, NONE, { isEnforced: false }));
+    assert.ok(passes(lab, putOf("q/a")));
+    assert.equal(lab.limiter.stats()[0]?.counts.over_quota, 1);
+  });
+});

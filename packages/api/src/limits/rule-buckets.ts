@@ -1,0 +1,59 @@
+/** The buckets of one rule: a shared one, or one for each user or address in a bounded table. */
+import { Bucket, type Clock } from "./bucket.ts";
+import type { Demand } from "./demand.ts";
+import type { Rate } from "./rules.ts";
+
+/** Further clients share one bucket while none of these is idle. */
+export const MAX_BUCKETS = 10_000;
+const SWEEP_INTERVAL_MS = 1_000;
+
+export class RuleBuckets {
+  #rate: Rate;
+  readonly #clock: Clock;
+  readonly #shared: Bucket;
+  readonly #byClient = new Map<string, Bucket>();
+  #sweptMs = Number.NEGATIVE_INFINITY;
+
+  constructor(rate: Rate, clock: Clock) {
+    this.#rate = rate;
+    this.#clock = clock;
+    this.#shared = new Bucket(rate, clock);
+  }
+
+  get queuedCalls(): number {
+    let sum = this.#shared.queuedCalls;
+    for (const bucket of this.#byClient.values()) sum += bucket.queuedCalls;
+    return sum;
+  }
+
+  /** Clients keep their balances and debts. The queues must be empty. */
+  setRate(rate: Rate): void {
+    if (rate.per !== this.#rate.per) this.#byClient.clear();
+    this.#rate = rate;
+    this.#shared.setRate(rate);
+    for (const bucket of this.#byClient.values()) bucket.setRate(rate);
+  }
+
+  /** Callers without a user are told apart by address, so that one of them cannot delay everybody's logins. */
+  of({ user, address }: Demand): Bucket {
+    const { per } = this.#rate;
+    if (per === undefined) return this.#shared;
+    const client = per === "user" && user !== "" ? `user ${user}` : address;
+    return this.#byClient.get(client) ?? this.#add(client);
+  }
+
+  #add(client: string): Bucket {
+    if (this.#byClient.size >= MAX_BUCKETS) this.#sweep();
+    if (this.#byClient.size >= MAX_BUCKETS) return this.#shared;
+    const bucket = new Bucket(this.#rate, this.#clock);
+    this.#byClient.set(client, bucket);
+    return bucket;
+  }
+
+  #sweep(): void {
+    const nowMs = this.#clock.now();
+    if (nowMs - this.#sweptMs < SWEEP_INTERVAL_MS) return;
+    this.#sweptMs = nowMs;
+    for (const [client, bucket] of this.#byClient) if (bucket.isIdle) this.#byClient.delete(client);
+  }
+}

@@ -1,0 +1,83 @@
+/** The rules of the limits, and which requests they apply to. */
+import { prefixEnd, StatusCode } from "@quorate/base";
+import { type KeyRange, keyRange } from "@quorate/mvcc";
+import type { Status } from "../call/statuses.ts";
+import type { Demand } from "./demand.ts";
+import { isInAny, type Network } from "./networks.ts";
+
+export type Rate = {
+  /** Each is Infinity if it is not limited. */
+  readonly callsPerSecond: number;
+  readonly bytesPerSecond: number;
+  /** A bucket saves up the rate of this much time. */
+  readonly burstMs: number;
+  readonly maxQueuedCalls: number;
+  readonly maxQueuedBytes: number;
+  /** Undefined: all matching calls share one bucket. */
+  readonly per: "user" | "address" | undefined;
+};
+
+/** Each maximum is Infinity if it is not limited. */
+export type Quota = { readonly range: KeyRange; readonly maxKeys: number; readonly maxBytes: number };
+
+/** A request matches if it meets every condition. An empty list is no condition. */
+export type LimitRule = {
+  /** Unique. */
+  readonly name: string;
+  /** False: it only reports what it would do. */
+  readonly isEnforced: boolean;
+  readonly users: readonly string[];
+  readonly networks: readonly Network[];
+  readonly prefixes: readonly KeyRange[];
+  readonly only: "reads" | "writes" | undefined;
+  readonly rate: Rate | undefined;
+  /** Applies to every write in its range, whatever the conditions. */
+  readonly quota: Quota | undefined;
+};
+
+
+export type LimitOutcome = "delayed" | "queue_full" | "over_quota";
+
+export function newLimitRule(fields: Partial<LimitRule> & Pick<LimitRule, "name">): LimitRule {
+  const conditions = { users: [], networks: [], prefixes: [], only: undefined };
+  return { isEnforced: true, ...conditions, rate: undefined, quota: undefined, ...fields };
+}
+
+export function newRate(fields: { readonly [Name in keyof Rate]?: Rate[Name] | undefined }): Rate {
+  return {
+    callsPerSecond: fields.callsPerSecond ?? Number.POSITIVE_INFINITY,
+    bytesPerSecond: fields.bytesPerSecond ?? Number.POSITIVE_INFINITY,
+    burstMs: fields.burstMs ?? 1_000,
+    maxQueuedCalls: fields.maxQueuedCalls ?? 1_000,
+    maxQueuedBytes: fields.maxQueuedBytes ?? 16 * 1024 * 1024,
+    per: fields.per,
+  };
+}
+
+export function prefixRange(prefix: Uint8Array): KeyRange {
+  return keyRange(prefix, prefixEnd(prefix));
+}
+
+export function matches({ users, networks, prefixes, only }: LimitRule, demand: Demand): boolean {
+  if (users.length > 0 && !users.includes(demand.user)) return false;
+  if (only === "writes" && demand.kind !== "write") return false;
+  const ranges = only === "reads" && demand.kind !== "read" ? demand.listed : demand.ranges;
+  if (only === "reads" && demand.kind !== "read" && ranges.length === 0) return false;
+  if (prefixes.length > 0 && !prefixes.some((prefix) => ranges.some((range) => overlaps(prefix, range)))) return false;
+  return networks.length === 0 || isInAny(demand.address, networks);
+}
+
+export function overlaps(a: KeyRange, b: KeyRange): boolean {
+  return a.from < b.to && b.from < a.to;
+}
+
+/** By the start of this message and the next, Quorate's client knows that the request had no effect. */
+export function queueFull({ name }: LimitRule): Status {
+  const message = `quorate: rate limit exceeded: the queue of rule "${name}" is full`;
+  return { code: StatusCode.ResourceExhausted, message };
+}
+
+export function overQuota({ name }: LimitRule, maximum: string): Status {
+  const message = `quorate: prefix quota exceeded: rule "${name}" has ${maximum}`;
+  return { code: StatusCode.ResourceExhausted, message };
+}

@@ -1,0 +1,107 @@
+/** Limits on an in-memory member whose time passes only when a test says so. */
+import { bytesFromLatin1, type Timers } from "@quorate/base";
+import { NOBODY } from "@quorate/host";
+import { Account } from "../account/account.ts";
+import type { Action, KeyOp } from "../account/action.ts";
+import { NO_CREDENTIALS } from "../call/call.ts";
+import { Limits } from "../limits/limits.ts";
+import { type LimitRule, prefixRange } from "../limits/rules.ts";
+import { WatchedMember } from "./watched-member.ts";
+
+type Timer = { readonly atMs: number; readonly wake: () => void };
+
+export type Sender = { readonly user?: string; readonly address?: string };
+
+/** A request and what became of it: "now", "waits", "at 100" for its release, or the message of its refusal. */
+export type Sent = { readonly account: Account; fate: string; cancel: () => void };
+
+export class LimitsLab extends WatchedMember {
+  readonly pendingTimers: Set<Timer> = new Set<Timer>();
+  override readonly timers: Timers = {
+    after: (ms, wake) => this.#after(ms, wake),
+    nextTurn: (wake) => this.#after(0, wake),
+    every: () => () => {},
+  };
+  readonly limiter: Limits = new Limits(this);
+
+  constructor(...rules: readonly LimitRule[]) {
+    super();
+    this.limiter.setRules(rules);
+  }
+
+  /** Runs the timers of the next `ms`, in order. */
+  pass(ms: number): void {
+    const endMs = this.now() + ms;
+    for (;;) {
+      const [next] = [...this.pendingTimers].sort((a, b) => a.atMs - b.atMs);
+      if (next === undefined || next.atMs > endMs) break;
+      this.pendingTimers.delete(next);
+      this.passUnseen(next.atMs - this.now());
+      next.wake();
+    }
+    this.passUnseen(endMs - this.now());
+  }
+
+  /** @param served is called when it has passed the limits. */
+  send(action: Action, { user = "", address = "" }: Sender = {}, served?: (account: Account) => void): Sent {
+    const origin = { front: "grpc", address, port: 1 } as const;
+    const client = { caller: NOBODY, credentials: NO_CREDENTIALS, apiVersion: "", wantsLeader: false, origin };
+    const account = new Account("KV.Any", client, action, 0, this.now());
+    account.user = user;
+    const sent: Sent = { account, fate: "waits", cancel: () => {} };
+    const admission = this.limiter.admit(account, (refusal) => {
+      sent.fate = refusal?.message ?? `at ${this.now()}`;
+      if (refusal === undefined) served?.(account);
+    });
+    if (admission.kind === "delayed") sent.cancel = admission.cancel;
+    else sent.fate = admission.kind === "now" ? "now" : admission.status.message;
+    if (admission.kind === "now") served?.(account);
+    return sent;
+  }
+
+  /** Applies a put, as if another member had proposed it. */
+  store(key: string, valueBytes: number): void {
+    const txn = this.machine.parts.store.write();
+    txn.put({ key: bytesFromLatin1(key), value: new Uint8Array(valueBytes), lease: 0n });
+    txn.end();
+  }
+
+  #after(ms: number, wake: () => void): () => void {
+    const timer = { atMs: this.now() + ms, wake };
+    this.pendingTimers.add(timer);
+    return () => void this.pendingTimers.delete(timer);
+  }
+}
+
+export function under(prefix: string): LimitRule["prefixes"][number] {
+  return prefixRange(bytesFromLatin1(prefix));
+}
+
+/** A key, or a prefix if it ends with "*". */
+function rangeOf(key: string): LimitRule["prefixes"][number] {
+  return key.endsWith("*") ? under(key.slice(0, -1)) : { from: key, to: `${key}\0`, single: true };
+}
+
+export function putOf(key: string, valueBytes = 0, lease = 0n): KeyOp {
+  return { op: "put", range: rangeOf(key), valueBytes, lease };
+}
+
+export function getOf(key: string): KeyOp {
+  return { op: "get", range: rangeOf(key) };
+}
+
+export function deleteOf(key: string): KeyOp {
+  return { op: "delete", range: rangeOf(key) };
+}
+
+export function txnOf(success: readonly KeyOp[], failure: readonly KeyOp[] = [], ...compare: string[]): KeyOp {
+  return { op: "txn", compare: compare.map(rangeOf), success, failure };
+}
+
+export function reading(op: KeyOp): Action {
+  return { kind: "read", op };
+}
+
+export function writing(op: KeyOp): Action {
+  return { kind: "write", op };
+}
