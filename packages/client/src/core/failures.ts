@@ -66,6 +66,8 @@ const BY_MESSAGE: readonly (readonly [start: string, failure: Failure])[] = [
   // The write that crosses the quota is applied, and still gets this error.
   ["etcdserver: mvcc: database space exceeded", uncertain("NoSpace")],
   ["quorate: a member is near its memory limit", refused("NoSpace")],
+  ["quorate: rate limit exceeded", refused("Overloaded", "later")],
+  ["quorate: prefix quota exceeded", refused("NoSpace")],
   ["quorate: too many leases", refused("NoSpace")],
   ["etcdserver: request is too large", refused("RequestTooLarge")],
   ["grpc: received message larger than max", refused("RequestTooLarge")],
