@@ -16,6 +16,7 @@ export { EXPOSITION_CONTENT_TYPE, Exposition } from "./metrics/exposition.ts";
 export { ALL_SERVICES, GrpcMetrics } from "./metrics/grpc-metrics.ts";
 export { Histogram } from "./metrics/histogram.ts";
 export { OperationTimes } from "./metrics/labelled.ts";
+export type { LimitsStats } from "./metrics/limit-families.ts";
 export { Metrics, Operation, operationOf, type RequestKind } from "./metrics/metrics.ts";
 export { ProcessReader } from "./metrics/node-process-stats.ts";
 export { renderMetrics, renderRepairingMetrics, writeProcessFamilies } from "./metrics/render.ts";

@@ -8,6 +8,7 @@ import {
   TRANSFER_REASONS,
 } from "@quorate/control";
 import { Exposition } from "./exposition.ts";
+import { writeLimitFamilies } from "./limit-families.ts";
 import type { Metrics } from "./metrics.ts";
 import { writeMemberId, writePeerFamilies, writeServerFamilies } from "./server-families.ts";
 import type { ControlStats, LeadershipStats, MetricsSources, ProcessStats } from "./sources.ts";
@@ -22,6 +23,7 @@ export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: 
   metrics.grpc.writeTo(out);
   if (sources.control !== undefined) writeControlFamilies(out, sources.control());
   if (sources.leadership !== undefined) writeLeadershipFamilies(out, sources.leadership());
+  if (sources.limits !== undefined) writeLimitFamilies(out, sources.limits());
   if (sources.repairs !== undefined) writeRepairFamilies(out, sources.repairs());
   writeProcessFamilies(out, stats);
   writeScrapeFamilies(out, metrics);

@@ -1,5 +1,6 @@
 /** The values that a scrape reads from the server. All are synchronous and come from memory. */
 import type { LeaderPolicy, MemoryLevel, MemorySample, RepairStatus } from "@quorate/control";
+import type { LimitsStats } from "./limit-families.ts";
 
 export type PeerSample = {
   readonly id: bigint;
@@ -41,6 +42,7 @@ export interface MetricsSources {
   diskFreeBytes?(): number | undefined;
   control?(): ControlStats;
   leadership?(): LeadershipStats;
+  readonly limits?: (() => LimitsStats) | undefined;
   repairs?(): RepairStatus;
   backendSizeBytes(): number;
   backendSizeInUseBytes(): number;
