@@ -7,6 +7,7 @@ import type { RepairMode } from "@quorate/control";
 import type { MemberUrl, TlsConfig } from "@quorate/flags";
 import type { LogOptions } from "@quorate/telemetry";
 import type { Discovery, RemoteCluster } from "../discovery/discovery.ts";
+import type { LimitsConfig } from "../limits/limits-config.ts";
 import type { AuthConfig } from "./auth.ts";
 import type { FeatureGates } from "./feature-gates.ts";
 
@@ -136,6 +137,8 @@ export type Config = {
   readonly etcdCopy?: "stop" | "continuous";
   /** 0 or absent: the limit of the container or machine. Below 0: no memory guard. */
   readonly memoryLimitBytes?: number;
+  /** Absent without `--limits`. */
+  readonly limits?: LimitsConfig;
   readonly maxLearners: number;
   readonly forceNewCluster: boolean;
   readonly forceNewClusterIgnoresQuorum?: boolean;

@@ -202,6 +202,7 @@ const QUORATE: readonly FlagRow[] = [
     "false",
     "Let --force-new-cluster proceed although the old cluster may have a quorum, as for a copy of a data directory.",
   ],
+  ["limits", "string", "", "YAML file of rate limits and prefix quotas. It is reloaded when it changes."],
   [
     "memory-limit-bytes",
     "int",

@@ -2,6 +2,8 @@
 import { readFileSync } from "node:fs";
 import { arch, networkInterfaces, platform } from "node:os";
 import { findTlsFault } from "@quorate/flags";
+import { readLimits } from "../limits/limits-config.ts";
+import { readRuleFile } from "./file/node-rule-file.ts";
 import { parseYaml } from "./file/node-yaml.ts";
 import { findKeyFault } from "./node-token-keys.ts";
 import type { ConfigHost } from "./read-config.ts";
@@ -22,6 +24,7 @@ export function createConfigHost(version: string): ConfigHost {
     findTlsFault,
     findKeyFault,
     parseYaml,
+    readLimits: (path) => readRuleFile(path, readLimits),
     defaultAddress,
     build: { version, node: process.version, os: GO_OS[platform()] ?? platform(), arch: GO_ARCH[arch()] ?? arch() },
   };

@@ -16,6 +16,7 @@ function hostWith(files: Readonly<Record<string, string>> = {}): ConfigHost {
     readFile,
     readBytes: (path) => new TextEncoder().encode(readFile(path)),
     parseYaml,
+    readLimits: () => ({ value: [] }),
     defaultAddress: () => "10.1.2.3",
     build: { version: "9.9.9", node: "v20.19.0", os: "linux", arch: "amd64" },
   };

@@ -2,6 +2,7 @@
  * Reads a member's configuration from flags and the environment, or from a file instead of both. It depends only on its
  * arguments, so every rule can be tested without a process.
  */
+import type { LimitRule } from "@quorate/api";
 import { messageOf } from "@quorate/base";
 import type { Environment, FlagValues, Parsed, TlsHost } from "@quorate/flags";
 import type { AuthHost } from "./auth.ts";
@@ -22,6 +23,7 @@ export type ConfigHost = TlsHost &
     /** Reads a whole file, or throws. */
     readonly readBytes: (path: string) => Uint8Array;
     readonly parseYaml: ParseYaml;
+    readonly readLimits: (path: string) => Parsed<readonly LimitRule[]>;
     /** The IPv4 address of the default route's interface. Called only for members that listen on 0.0.0.0. */
     readonly defaultAddress: () => string | undefined;
     readonly build: Build;
@@ -70,10 +72,19 @@ export function readConfig(argv: readonly string[], env: Environment, host: Conf
     notices,
   });
   if (!("problem" in built)) {
-    const config = built.value;
+    const limits = limitsOf(values.value.text("limits"), host);
+    if ("problem" in limits) return refuse(limits.problem);
+    const config = { ...built.value, ...limits.value };
     return { kind: "run", config, warnings: notices, startLine: (version) => startLine(config, host.build, version) };
   }
   return { kind: "refuse", message: built.problem, exitCode: "exitCode" in built ? built.exitCode : 1 };
+}
+
+function limitsOf(file: string, host: ConfigHost): Parsed<Pick<Config, "limits">> {
+  if (file === "") return { value: {} };
+  const rules = host.readLimits(file);
+  if ("problem" in rules) return { problem: `--limits: ${rules.problem}` };
+  return { value: { limits: { file, rules: rules.value } } };
 }
 
 function refuse(message: string): Reading {

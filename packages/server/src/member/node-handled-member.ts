@@ -26,6 +26,7 @@ import type { MemberServer } from "./node-member-server.ts";
 export type HandledOptions = {
   readonly quotaBytes: number;
   readonly features: readonly FeatureGate[];
+  readonly limits?: MetricsSources["limits"];
 };
 
 export function handledMember(
@@ -103,7 +104,7 @@ export function promotionCounter({ server }: Metrics): Confirmed {
 function metricsSourcesOf(
   server: MemberServer,
   services: Services,
-  { quotaBytes, features }: HandledOptions,
+  { quotaBytes, features, limits }: HandledOptions,
 ): MetricsSources {
   const { raft: member } = server;
   /** As in etcd, those whose queue is full count too. */
@@ -134,6 +135,7 @@ function metricsSourcesOf(
       autoDefrags: server.controller.defragmenter.counts,
     }),
     leadership: () => server.leadership.policy,
+    limits,
     repairs: () => server.repairs,
     backendSizeBytes: () => server.backendSize.sizeBytes,
     backendSizeInUseBytes: () => server.backendSize.sizeInUseBytes,

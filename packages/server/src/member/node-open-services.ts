@@ -11,6 +11,7 @@ import { type RecentLogs, type SlowLog, type StructuredLogger, type Tracer, Turn
 import { newSecret } from "../auth/node-secret.ts";
 import type { Config } from "../config/config.ts";
 import { featureMetrics } from "../config/feature-gates.ts";
+import { MemberLimits } from "../limits/node-open-limits.ts";
 import { type CallObserverDeps, callObserver } from "../metrics/call-observer.ts";
 import { CallTrace } from "../metrics/call-trace.ts";
 import { TracedCalls } from "../tracing/traced-calls.ts";
@@ -46,11 +47,13 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
   const { observer, traces } = observersOf(deps, () => services.methods);
   const tracing = tracer && new TracedCalls(tracer, observer);
   const inspector = openInspector(member, config, { ...deps, find: (path) => services.served.find(path) });
+  const limiter = config.limits && new MemberLimits(member, config.limits, logger);
   const services: Services = new Services(deps.router, member, {
     // The dashboards of its peers still see a member whose own is turned off.
     inspector: config.dashboard === "off" ? undefined : inspector,
     observer: tracing ?? observer,
     tracing,
+    limiter,
     onPromotion: promotionCounter(metrics),
     isServingWhileDefragmenting: !featureGates.StopGRPCServiceOnDefrag,
     sha1,
@@ -60,7 +63,9 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
     unixSeconds: () => Math.floor(Date.now() / MS),
     random: () => jitter.below(JITTER_STEPS) / JITTER_STEPS,
   });
-  const handled = handledMember(member, services, metrics, { quotaBytes, features: featureMetrics(featureGates) });
+  const limits = limiter && (() => limiter.report());
+  const features = featureMetrics(featureGates);
+  const handled = handledMember(member, services, metrics, { quotaBytes, features, limits });
   const health = { server: { ...handled, inspect: inspector.peerHandler }, metrics, logger };
   return { services, inspector, health, traces };
 }
