@@ -4,7 +4,11 @@
  */
 
 /** Owned by the scheduler of the turn; work draws from it. */
-export type Budget = { left: number };
+export type Budget = {
+  left: number;
+  /** Ranges add the keys that they visit to it. */
+  tally?: { rowsScanned: number } | undefined;
+};
 
 /** For work that is done in one go. */
 export function endless(): Budget {

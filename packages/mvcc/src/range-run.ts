@@ -38,6 +38,7 @@ export class RangeRun {
   /** The count is known only when all keys were looked at. */
   #mustCount: boolean;
   #count = 0;
+  #scanned = 0;
   #passed = 0;
   #givenBytes = 0;
   /** The key that is looked at next; undefined when the walk is over. */
@@ -74,9 +75,16 @@ export class RangeRun {
     return this.#count;
   }
 
+  /** Keys that it has visited, whether or not they are returned. */
+  get scanned(): number {
+    return this.#scanned;
+  }
+
   /** Continues until the budget is used up; true when all rows are in the sink. @throws MvccError `Corrupt`. */
   step(budget: Budget): boolean {
+    const before = this.#scanned;
     if (this.#cursor !== undefined) this.#walk(this.#cursor, budget);
+    if (budget.tally !== undefined) budget.tally.rowsScanned += this.#scanned - before;
     if (this.#cursor === undefined && !this.#done) this.#done = this.#selection === undefined || this.#emit(budget);
     return this.#done;
   }
@@ -101,6 +109,7 @@ export class RangeRun {
   /** False if no later key matters. */
   #look(key: KeyIndex, budget: Budget): boolean {
     budget.left -= LOOK_UNITS;
+    this.#scanned++;
     const at = key.find(this.#rev);
     if (at < 0) return true;
     if (this.#mustCount) this.#count++;

@@ -24,6 +24,10 @@ export class Account {
   revision = 0;
   /** The result of a KV request, with the branches that ran. */
   outcome: OpOutcome | undefined = undefined;
+  /** The keys that its reads on this member have visited so far. */
+  rowsScanned = 0;
+  /** The bytes of its responses that are not in `outcome`. The load counters keep it. */
+  bytesSent = 0;
 
   constructor(method: string, client: Client, action: Action, weight: number, startedMs: number) {
     this.method = method;

@@ -119,7 +119,8 @@ export class AccountedCall<Req, Res> extends ForwardingCall<Req, Res> {
   }
 }
 
-function rowBytes(outcome: OpOutcome): number {
+/** The bytes of the keys and values in a response. */
+export function rowBytes(outcome: OpOutcome): number {
   switch (outcome.kind) {
     case "range":
       return (outcome.packed?.byteLength ?? 0) + outcome.rows.reduce((sum, row) => sum + row.length, 0);

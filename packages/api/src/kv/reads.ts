@@ -42,7 +42,7 @@ type Read = Sender & {
 
 export class KvReads {
   /** What is left of the slice under way. */
-  readonly budget: Budget = { left: 0 };
+  readonly budget: Budget = { left: 0, tally: undefined };
   readonly #server: EtcdServer;
   readonly #rotation = new FairQueue<Read>();
   readonly #line = new FairQueue<Read>();
@@ -124,6 +124,7 @@ export class KvReads {
     }
     const units = Math.min(this.#pace.sliceUnits, this.#turnLeft);
     this.budget.left = units;
+    this.budget.tally = call.account;
     let state: ReadState = "failed";
     if (call.isFinished) failCall(call, "Timeout");
     else {

@@ -29,6 +29,8 @@ export type RangeOutcome = {
   readonly rows: readonly Uint8Array[];
   readonly more: boolean;
   readonly count: number;
+  /** The keys that it visited. Only for a range of keys in a transaction that went through the log. */
+  readonly scanned?: number;
 };
 export type PutOutcome = { readonly kind: "put"; readonly revision: number; readonly prevRow: Uint8Array | undefined };
 export type DeleteRangeOutcome = {

@@ -154,7 +154,8 @@ function* executingRange(txn: WriteTxn, request: RangeRequest, { wanted, budget 
   if (!wanted) return { kind: "range", revision, rows, more: false, count: 0 };
   const run = txn.beginRange(request, rows);
   while (!run.step(budget)) yield;
-  return { kind: "range", revision, rows, more: run.more, count: run.count };
+  const outcome = { kind: "range", revision, rows, more: run.more, count: run.count } as const;
+  return request.rangeEnd === undefined ? outcome : { ...outcome, scanned: run.scanned };
 }
 
 /** A put whose lease and key have been checked. */
