@@ -1,0 +1,191 @@
+/**
+ * Counts the requests that this member receives, by user, address, prefix and key, over a sliding minute. It is always
+ * on, so its memory is fixed and it does nothing at rest: the oldest period is reused when the next request comes.
+ */
+import type { KeyRange } from "@quorate/mvcc";
+import type { LoadName, LoadTable, MemberLoad } from "@quorate/proto";
+import type { Account } from "../account/account.ts";
+import type { LoadMeter } from "../account/ports.ts";
+import type { Status } from "../call/statuses.ts";
+import { addCounts, CALLS, countsMessage, newCounts, READ, ROWS, WATCHED, WRITTEN } from "./counts.ts";
+import { cut, keyMessage, keyName, prefixName, textMessage } from "./names.ts";
+import { Period } from "./period.ts";
+import { type LoadClock, Sampler } from "./sampler.ts";
+import { type Share, sharesOf } from "./shares.ts";
+import { TopTable } from "./top-table.ts";
+
+const PERIOD_MS = 10_000;
+/** With the current one, so the window is between 50 and 60 seconds long. */
+const PERIODS = 6;
+/** A longer response to a watcher is always counted. */
+const SMALL_RESPONSE_BYTES = 16 * 1024;
+const SLOW_MS = 100;
+/** Their responses without events are only acknowledgements. */
+const CLIENT_STREAMS: ReadonlySet<string> = new Set(["Watch.Watch", "Lease.LeaseKeepAlive"]);
+/** They last as long as their client wants, or wait for another client. */
+const NEVER_SLOW: ReadonlySet<string> = new Set([
+  ...CLIENT_STREAMS,
+  ...["KV.RangeStream", "Maintenance.Snapshot", "Health.Watch", "Election.Observe", "Election.Campaign", "Lock.Lock"],
+]);
+
+export class LoadCounters implements LoadMeter {
+  readonly #clock: LoadClock;
+  readonly #startedMs: number;
+  readonly #requests: Sampler;
+  readonly #events: Sampler;
+  /** By their index modulo `PERIODS`. Each is allocated on first use. */
+  readonly #periods: (Period | undefined)[] = Array.from({ length: PERIODS });
+  /** What is being added. */
+  readonly #counts = newCounts();
+
+  constructor(clock: LoadClock) {
+    this.#clock = clock;
+    this.#startedMs = clock.now();
+    this.#requests = new Sampler(clock);
+    this.#events = new Sampler(clock);
+  }
+
+  sample(): number {
+    return this.#requests.next();
+  }
+
+  sent(account: Account, bytes: number, watched: KeyRange | undefined): void {
+    if (watched !== undefined) {
+      const weight = bytes > SMALL_RESPONSE_BYTES ? 1 : this.#events.next();
+      if (weight > 0) this.#addBytes(account, watched, WATCHED, bytes, weight);
+      return;
+    }
+    // The bytes of an outcome are divided among its keys when the call ends.
+    if (account.weight === 0 || account.outcome !== undefined || CLIENT_STREAMS.has(account.method)) return;
+    const { op } = account.action;
+    const range = op?.op === "txn" ? undefined : op?.range;
+    account.bytesSent += bytes;
+    this.#addBytes(account, range, op?.op === "watch" ? WATCHED : READ, bytes, account.weight);
+  }
+
+  ended(account: Account, status: Status): void {
+    const { weight } = account;
+    if (weight === 0) return;
+    const nowMs = this.#clock.now();
+    const period = this.#periodAt(nowMs);
+    const shares = sharesOf(account);
+    this.#setCounts(shares, weight);
+    this.#addToClient(period, account, weight);
+    if (shares.length === 1) this.#addToKey(period, shares[0]!.range);
+    else if (shares.length > 1) {
+      this.#addGrouped(period.keys, shares, keyName, weight);
+      this.#addGrouped(period.prefixes, shares, prefixName, weight);
+    }
+    if (nowMs - account.startedMs >= SLOW_MS) noteSlow(period, account, { shares, status, nowMs });
+  }
+
+  /** @param limit of the names for each count, and of the slow requests. */
+  report(limit: number): Omit<MemberLoad, "watchers"> {
+    const nowMs = this.#clock.now();
+    const first = Math.max(0, this.#indexAt(nowMs) - PERIODS + 1);
+    const periods = this.#periods.flatMap((period) => (period !== undefined && period.index >= first ? [period] : []));
+    const total = newCounts();
+    for (const period of periods) addCounts(total, period.total);
+    const slow = periods.flatMap((period) => period.slow).sort((a, b) => b.durationMs - a.durationMs);
+    const tableOf = (by: "users" | "addresses" | "prefixes" | "keys", nameOf: (name: string) => LoadName): LoadTable => {
+      const tables = periods.map((period) => period[by]);
+      const top = TopTable.top(tables, limit);
+      const rows = top.rows.map(({ name, counts, error }) => ({
+        name: nameOf(name),
+        counts: countsMessage(counts),
+        error: countsMessage(error),
+      }));
+      return { rows, unlisted: countsMessage(top.unlisted) };
+    };
+    return {
+      windowMs: Math.round(nowMs - this.#startedMs - first * PERIOD_MS),
+      total: countsMessage(total),
+      users: tableOf("users", textMessage),
+      addresses: tableOf("addresses", textMessage),
+      prefixes: tableOf("prefixes", keyMessage),
+      keys: tableOf("keys", keyMessage),
+      isSampled: periods.some(({ isSampled }) => isSampled),
+      slow: slow.slice(0, limit).map(({ endedMs, ...rest }) => ({ ...rest, ageMs: Math.round(nowMs - endedMs) })),
+    };
+  }
+
+  #indexAt(nowMs: number): number {
+    return Math.max(0, Math.floor((nowMs - this.#startedMs) / PERIOD_MS));
+  }
+
+  #periodAt(nowMs: number): Period {
+    const index = this.#indexAt(nowMs);
+    this.#periods[index % PERIODS] ??= new Period();
+    const period = this.#periods[index % PERIODS]!;
+    if (period.index !== index) period.restart(index);
+    return period;
+  }
+
+  #addBytes(account: Account, range: KeyRange | undefined, measure: number, bytes: number, weight: number): void {
+    const period = this.#periodAt(this.#clock.now());
+    this.#counts.fill(0)[measure] = bytes * weight;
+    this.#addToClient(period, account, weight);
+    if (range !== undefined) this.#addToKey(period, range);
+  }
+
+  /** One call, with the cost of these shares. */
+  #setCounts(shares: readonly Share[], weight: number): void {
+    const counts = this.#counts;
+    counts[CALLS] = weight;
+    counts[ROWS] = counts[READ] = counts[WRITTEN] = counts[WATCHED] = 0;
+    for (let i = 0; i < shares.length; i++) {
+      const share = shares[i]!;
+      counts[ROWS] += share.rows * weight;
+      counts[READ] += share.read * weight;
+      counts[WRITTEN] += share.written * weight;
+    }
+  }
+
+  #addToClient(period: Period, account: Account, weight: number): void {
+    if (weight > 1) period.isSampled = true;
+    addCounts(period.total, this.#counts);
+    period.users.add(cut(account.user), this.#counts);
+    period.addresses.add(account.origin.address, this.#counts);
+  }
+
+  #addToKey(period: Period, range: KeyRange): void {
+    period.keys.add(keyName(range), this.#counts);
+    period.prefixes.add(prefixName(range), this.#counts);
+  }
+
+  /** A transaction is one call for each name, however many of its operations have that name. */
+  #addGrouped(table: TopTable, shares: readonly Share[], nameOf: (range: KeyRange) => string, weight: number): void {
+    const groups = new Map<string, Share[]>();
+    for (const share of shares) {
+      const name = nameOf(share.range);
+      const group = groups.get(name);
+      if (group === undefined) groups.set(name, [share]);
+      else group.push(share);
+    }
+    for (const [name, group] of groups) {
+      this.#setCounts(group, weight);
+      table.add(name, this.#counts);
+    }
+  }
+}
+
+function noteSlow(
+  period: Period,
+  { method, user, origin, startedMs, bytesSent }: Account,
+  { shares, status, nowMs }: { readonly shares: readonly Share[]; readonly status: Status; readonly nowMs: number },
+): void {
+  const durationMs = Math.round(nowMs - startedMs);
+  if (NEVER_SLOW.has(method) || !period.isAmongSlowest(durationMs)) return;
+  const [costliest] = shares.toSorted((a, b) => b.rows - a.rows || b.written - a.written);
+  period.addSlow({
+    method,
+    user: cut(user),
+    address: origin.address,
+    key: costliest && keyMessage(keyName(costliest.range)),
+    durationMs,
+    rowsScanned: shares.reduce((sum, { rows }) => sum + rows, 0),
+    bytes: shares.reduce((sum, { read, written }) => sum + read + written, bytesSent),
+    error: cut(status.message),
+    endedMs: nowMs,
+  });
+}

@@ -1,0 +1,52 @@
+/**
+ * The names under which load is counted. They have a bounded length, and keep no longer string alive. Keys are latin1
+ * strings, so characters above latin1 can mark them.
+ */
+import { bytesFromLatin1 } from "@quorate/base";
+import type { KeyRange } from "@quorate/mvcc";
+import { encodeUtf8, type LoadName } from "@quorate/proto";
+
+export const MAX_NAME_LENGTH = 200;
+const CUT = "\u0100";
+const RANGE = "\u0101";
+const KUBERNETES = "/registry/";
+/** A number, a UUID or a hash. */
+const ID = /^[a-f-]*\d[\da-f-]*$/i;
+
+/** A range is named by its first key. */
+export function keyName({ from, single }: KeyRange): string {
+  const name = from.length > MAX_NAME_LENGTH ? cut(from) + CUT : from;
+  return single ? name : name + RANGE;
+}
+
+/**
+ * The first two folders of a key, without the second if it is an ID. Kubernetes has a third for services and for the
+ * kinds of an API group. A key without a slash may have colons instead. Empty if the key is in no folder.
+ */
+export function prefixName({ from }: KeyRange): string {
+  const key = cut(from);
+  const separator = key.includes("/", 1) ? "/" : ":";
+  const first = key.indexOf(separator, 1) + 1;
+  const second = first === 0 ? 0 : key.indexOf(separator, first) + 1;
+  if (second === 0) return key.slice(0, first);
+  const folder = key.slice(first, second - 1);
+  if (!key.startsWith(KUBERNETES)) return key.slice(0, ID.test(folder) ? first : second);
+  const hasKinds = folder === "services" || folder.includes(".");
+  return key.slice(0, (hasKinds && key.indexOf("/", second) + 1) || second);
+}
+
+/** The beginning of a long text, as a copy: a slice would keep all of it in memory. */
+export function cut(text: string): string {
+  return text.length > MAX_NAME_LENGTH ? text.slice(0, MAX_NAME_LENGTH).split("").join("") : text;
+}
+
+/** For a result of `keyName` or `prefixName`. */
+export function keyMessage(name: string): LoadName {
+  const [isRange, isCut] = [name.endsWith(RANGE), name.includes(CUT)];
+  return { text: bytesFromLatin1(name.slice(0, name.length - Number(isRange) - Number(isCut))), isRange, isCut };
+}
+
+/** For a user or an address. */
+export function textMessage(name: string): LoadName {
+  return { text: encodeUtf8(name), isRange: false, isCut: false };
+}

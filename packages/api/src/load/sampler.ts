@@ -1,0 +1,63 @@
+/**
+ * Chooses which of many small events are counted: all of them at ordinary rates, and about a thousand a second above.
+ * The gaps are random, so that a periodic pattern is not missed. A skipped event costs one decrement. A timer runs only
+ * while events are skipped, and ends that within two of its periods after the load has dropped.
+ */
+import { type Cancel, Prng, type Timers } from "@quorate/base";
+
+export type LoadClock = { readonly timers: Pick<Timers, "after">; now(): number };
+
+const SAMPLES_PER_MS = 1;
+/** The gap is adjusted after this many samples, so a shorter burst is counted in full. */
+const ADJUST_SAMPLES = 256;
+const ADJUST_MS = 100;
+/** Of the gap in one adjustment: a burst says little about the rate. */
+const MAX_GROWTH = 4;
+const MAX_GAP = 10_000;
+
+export class Sampler {
+  readonly #clock: LoadClock;
+  readonly #random = new Prng("sampler");
+  /** The mean distance between samples, and so the weight of each. */
+  #gap = 1;
+  /** Events up to and including the next sample. */
+  #left = 1;
+  /** Since the last adjustment. */
+  #samples = 0;
+  #adjustedMs: number;
+  #cancelTimer: Cancel | undefined = undefined;
+
+  constructor(clock: LoadClock) {
+    this.#clock = clock;
+    this.#adjustedMs = clock.now();
+  }
+
+  /** The number of events that the next one stands for; 0 if it is skipped. */
+  next(): number {
+    return --this.#left > 0 ? 0 : this.#take();
+  }
+
+  #take(): number {
+    const weight = this.#gap;
+    if (++this.#samples === ADJUST_SAMPLES) this.#adjust();
+    else this.#draw();
+    return weight;
+  }
+
+  #adjust(): void {
+    const nowMs = this.#clock.now();
+    const excess = this.#samples / (SAMPLES_PER_MS * Math.max(1, nowMs - this.#adjustedMs));
+    this.#gap = Math.min(MAX_GAP, Math.max(1, Math.ceil(this.#gap * Math.min(MAX_GROWTH, excess))));
+    this.#samples = 0;
+    this.#adjustedMs = nowMs;
+    this.#draw();
+    this.#cancelTimer?.();
+    this.#cancelTimer = this.#gap === 1 ? undefined : this.#clock.timers.after(ADJUST_MS, () => this.#adjust());
+  }
+
+  /** A geometric distribution gives every event the same chance, whenever a gap is drawn anew. */
+  #draw(): void {
+    if (this.#gap === 1) this.#left = 1;
+    else this.#left = 1 + Math.floor(Math.log(1 - this.#random.uint32() / 2 ** 32) / Math.log(1 - 1 / this.#gap));
+  }
+}

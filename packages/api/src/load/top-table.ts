@@ -1,0 +1,107 @@
+/**
+ * The names with the highest counts, in fixed memory: Space-Saving (Metwally, Agrawal and El Abbadi, 2005) for five
+ * counts at once, evicting in batches. When the table is full, it keeps the top names by each count and drops the rest,
+ * so many cheap names never displace an expensive one.
+ *
+ * A name that enters may have been dropped before. Its error is the highest count that a dropped name could have, the
+ * floor. Invariants, for each count: counted <= true <= counted + error, and error <= floor <= total / KEPT.
+ */
+import { addCounts, type Counts, MEASURES, newCounts } from "./counts.ts";
+
+/** For each count. */
+export const KEPT = 32;
+/** An eviction frees at least half. */
+export const CAPACITY: number = 2 * KEPT * MEASURES;
+/** A row has its counts, and then their errors. */
+const ROW = 2 * MEASURES;
+
+/** The true counts are between `counts` and `counts + error`. */
+export type Estimate = { readonly name: string; readonly counts: Counts; readonly error: Counts };
+/** No name that is not listed has higher counts than `unlisted`. */
+export type Top = { readonly rows: readonly Estimate[]; readonly unlisted: Counts };
+
+const sorted = new Float64Array(CAPACITY);
+const thresholds = newCounts();
+
+export class TopTable {
+  /** The offset of each name's row, in ascending order. */
+  #offsets = new Map<string, number>();
+  readonly #rows = new Float64Array(CAPACITY * ROW);
+  readonly #floor = newCounts();
+
+  /** The top `limit` names by each count, over several tables. */
+  static top(tables: readonly TopTable[], limit: number): Top {
+    const floor = newCounts();
+    for (const table of tables) addCounts(floor, table.#floor);
+    const merged = new Map<string, Estimate>();
+    for (const table of tables) table.#mergeInto(merged, floor);
+    const all = [...merged.values()];
+    const listed = new Set<Estimate>();
+    for (let m = 0; m < MEASURES; m++) {
+      const ranked = all.filter(({ counts }) => counts[m]! > 0).sort((a, b) => b.counts[m]! - a.counts[m]!);
+      for (const row of ranked.slice(0, limit)) listed.add(row);
+    }
+    for (const row of all) {
+      if (listed.has(row)) continue;
+      for (let m = 0; m < MEASURES; m++) floor[m] = Math.max(floor[m]!, row.counts[m]! + row.error[m]!);
+    }
+    return { rows: [...listed], unlisted: floor };
+  }
+
+  add(name: string, counts: Counts): void {
+    const at = this.#offsets.get(name) ?? this.#insert(name);
+    const rows = this.#rows;
+    for (let m = 0; m < MEASURES; m++) rows[at + m]! += counts[m]!;
+  }
+
+  clear(): void {
+    this.#offsets.clear();
+    this.#floor.fill(0);
+  }
+
+  #insert(name: string): number {
+    if (this.#offsets.size === CAPACITY) this.#evict();
+    const at = this.#offsets.size * ROW;
+    const rows = this.#rows;
+    for (let m = 0; m < MEASURES; m++) {
+      rows[at + m] = 0;
+      rows[at + MEASURES + m] = this.#floor[m]!;
+    }
+    this.#offsets.set(name, at);
+    return at;
+  }
+
+  #evict(): void {
+    const rows = this.#rows;
+    for (let m = 0; m < MEASURES; m++) {
+      for (let i = 0; i < CAPACITY; i++) sorted[i] = rows[i * ROW + m]! + rows[i * ROW + MEASURES + m]!;
+      thresholds[m] = sorted.sort()[CAPACITY - KEPT - 1]!;
+    }
+    const kept = new Map<string, number>();
+    this.#offsets.forEach((at, name) => {
+      if (!this.#keeps(at)) return;
+      rows.copyWithin(kept.size * ROW, at, at + ROW);
+      kept.set(name, kept.size * ROW);
+    });
+    this.#offsets = kept;
+  }
+
+  /** Whether a row is above a threshold. If not, the floor rises to it. */
+  #keeps(at: number): boolean {
+    const rows = this.#rows;
+    const floor = this.#floor;
+    for (let m = 0; m < MEASURES; m++) if (rows[at + m]! + rows[at + MEASURES + m]! > thresholds[m]!) return true;
+    for (let m = 0; m < MEASURES; m++) floor[m] = Math.max(floor[m]!, rows[at + m]! + rows[at + MEASURES + m]!);
+    return false;
+  }
+
+  /** A name begins with the floors of all tables as its error. Each table that has it replaces its share. */
+  #mergeInto(merged: Map<string, Estimate>, floors: Counts): void {
+    for (const [name, at] of this.#offsets) {
+      const row = merged.get(name) ?? { name, counts: newCounts(), error: floors.slice() };
+      merged.set(name, row);
+      addCounts(row.counts, this.#rows, at);
+      for (let m = 0; m < MEASURES; m++) row.error[m]! += this.#rows[at + MEASURES + m]! - this.#floor[m]!;
+    }
+  }
+}
