@@ -11,6 +11,7 @@ export * from "./gen/health.ts";
 export * from "./gen/kv.ts";
 export * from "./gen/lease.ts";
 export * from "./gen/leasepb.ts";
+export * from "./gen/load.ts";
 export * from "./gen/lockpb.ts";
 export * from "./gen/maintenance.ts";
 export * from "./gen/membershippb.ts";

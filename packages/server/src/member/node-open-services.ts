@@ -1,6 +1,6 @@
 /** Connects the services to a member, and to what counts, traces and inspects their calls. */
 import { randomBytes } from "node:crypto";
-import type { Passwords } from "@quorate/api";
+import { LoadCounters, type Passwords } from "@quorate/api";
 import { Prng } from "@quorate/base";
 import { type CallObserver, type HealthDeps, Services } from "@quorate/fronts";
 import type { Router } from "@quorate/grpc";
@@ -54,6 +54,7 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
     observer: tracing ?? observer,
     tracing,
     limiter,
+    load: new LoadCounters(member),
     onPromotion: promotionCounter(metrics),
     isServingWhileDefragmenting: !featureGates.StopGRPCServiceOnDefrag,
     sha1,
