@@ -2,6 +2,7 @@
 import type { AlarmMember } from "@quorate/proto";
 import type { MachineErrorCode } from "./errors.ts";
 import type { OpOutcome } from "./kv/outcome.ts";
+import type { RevokedKeys } from "./lease/revoked-keys.ts";
 
 /** An entry of type EntryNormal. */
 export type NormalEntry = { readonly index: number; readonly data: Uint8Array | undefined };
@@ -31,7 +32,12 @@ export type Outcome =
       readonly authRevision: number;
     }
   /** Done, without a response: revocations, checkpoints, attributes, versions, users and roles, empty entries. */
-  | { readonly kind: "done"; readonly revision: number }
+  | {
+      readonly kind: "done";
+      readonly revision: number;
+      /** Of a revocation that deleted keys, if a local caller waits for it. */
+      readonly revoked?: RevokedKeys;
+    }
   /** The request had no effect, except for `NoSpace` of a request that was admitted before the alarm. */
   | { readonly kind: "failed"; readonly revision: number; readonly code: MachineErrorCode }
   /** The entry had been applied before. */

@@ -29,6 +29,7 @@ import { PlainApplier } from "./kv/plain-apply.ts";
 import { type ApplyContext, applyingTxn } from "./kv/txn.ts";
 import type { Work } from "./kv/work.ts";
 import type { Lessor } from "./lease/lessor.ts";
+import { revokedKeys } from "./lease/revoked-keys.ts";
 import type { Cluster, ConfChangeOutcome } from "./membership/cluster.ts";
 import { clusterBehavior } from "./membership/version-table.ts";
 import { fitsQuota, putsOnlyNested, quotaCost } from "./quota.ts";
@@ -311,9 +312,11 @@ export class Machine {
   /** Deletes the keys of a lease in one revision, then the lease. */
   *#revoke(context: ApplyContext, { ID }: LeaseRevokeRequest): Work<Effect> {
     const { store, lessor } = this.#parts;
-    yield* deletingKeys(context, lessor.attachedTo(ID));
+    const keys = lessor.attachedTo(ID);
+    const listed = context.wanted && keys.size > 0 ? { revoked: revokedKeys(keys) } : undefined;
+    yield* deletingKeys(context, keys);
     lessor.remove(ID);
-    return { kind: "done", revision: store.currentRev };
+    return { kind: "done", revision: store.currentRev, ...listed };
   }
 
   #checkpoint({ checkpoints }: LeaseCheckpointRequest): void {

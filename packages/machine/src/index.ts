@@ -55,6 +55,7 @@ export {
   type Renewal,
   type TimeToLive,
 } from "./lease/lessor.ts";
+export { type RevokedKeys, revokedKeys } from "./lease/revoked-keys.ts";
 export { Cluster, type ConfChangeOutcome, memberRow } from "./membership/cluster.ts";
 export { formatConfState, parseConfState } from "./membership/conf-state.ts";
 export { addedMemberId, bootstrapMemberId, clusterId, type Sha1 } from "./membership/ids.ts";

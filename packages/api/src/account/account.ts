@@ -2,7 +2,7 @@
  * The account of one request: who sent it, what it does, and how it went. The gates open it and the call fills it in.
  * A small request has none, unless it is sampled, or the audit log or limits are enabled.
  */
-import type { OpOutcome } from "@quorate/machine";
+import type { OpOutcome, RevokedKeys } from "@quorate/machine";
 import type { Client, Origin } from "../call/call.ts";
 import type { Action, Details, KeyOp } from "./action.ts";
 
@@ -28,6 +28,8 @@ export class Account {
   rowsScanned = 0;
   /** The bytes of its responses that are not in `outcome`. The load counters keep it. */
   bytesSent = 0;
+  /** The keys that the revocation of a lease deleted. */
+  revoked: RevokedKeys | undefined = undefined;
 
   constructor(method: string, client: Client, action: Action, weight: number, startedMs: number) {
     this.method = method;

@@ -102,8 +102,11 @@ export class ElectionService {
     const { requests, server } = this.#queue;
     const txn = deleteIfSame({ key: leader.key, created: leader.rev });
     requests.propose(call.client.caller, { kind: "txn", value: txn }, (outcome) => {
-      if (outcome.kind === "failed") failInner(call, outcome.code);
-      else call.respond({ header: newHeader(server, outcome.revision) });
+      if (outcome.kind === "failed") return failInner(call, outcome.code);
+      const { revision, outcomes } = outcome;
+      // If the key has been created again, it stays.
+      call.account?.settle(outcomes[0] ?? { kind: "deleteRange", revision, deleted: 0, prevRows: [] });
+      call.respond({ header: newHeader(server, revision) });
     });
   }
 }

@@ -77,6 +77,7 @@ export class LeaseService {
     this.#server.propose(call.client.caller, { kind: "leaseRevoke", value: request }, (settled) => {
       if (settled.kind === "failed") return failCall(call, settled.code);
       if (settled.kind !== "done") fail(`a revocation was settled as ${settled.kind}`);
+      if (call.account !== undefined) call.account.revoked = settled.revoked;
       call.respond({ header: newHeader(this.#server, settled.revision) });
     });
   }

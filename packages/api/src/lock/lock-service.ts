@@ -41,8 +41,9 @@ export class LockService {
     const { requests, server } = this.#queue;
     const request = { kind: "deleteRange", value: newDeleteRangeRequest({ key }) } as const;
     requests.propose(call.client.caller, request, (deleted) => {
-      if (deleted.kind === "failed") failInner(call, deleted.code);
-      else call.respond({ header: newHeader(server, deleted.revision) });
+      if (deleted.kind === "failed") return failInner(call, deleted.code);
+      call.account?.settle(deleted);
+      call.respond({ header: newHeader(server, deleted.revision) });
     });
   }
 }
