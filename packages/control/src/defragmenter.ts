@@ -21,6 +21,8 @@ export type DefragmenterDeps = Runtime & { readonly cluster: ClusterPort; readon
 export class Defragmenter {
   /** Outcomes of automatic defragmentations. */
   readonly counts = { succeeded: 0, failed: 0 };
+  /** Notified when an automatic run has succeeded. */
+  onDefragmented: (() => void) | undefined = undefined;
   readonly #deps: DefragmenterDeps;
   #policy: DefragPolicy | undefined;
   #state: "idle" | "claiming" | "running" = "idle";
@@ -114,6 +116,7 @@ export class Defragmenter {
       () => {
         this.#policy?.succeeded(backend.size(), now());
         logger.info("finished automatic defragmentation", this.#sizeFields());
+        this.onDefragmented?.();
         this.#finish("succeeded");
       },
       (error) => {

@@ -5,6 +5,8 @@ export type Caller = {
   readonly user: string;
   /** The auth revision under which the request was admitted. */
   readonly authRevision: number;
+  /** The member acts on its own. This is not stored. */
+  readonly isMember?: true;
 };
 
 /** An anonymous client, or the member itself. */

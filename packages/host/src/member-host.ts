@@ -14,6 +14,7 @@ import {
   type MemberOptions,
   type MemberStart,
   type MembershipChange,
+  type OwnProposal,
   type Settled,
 } from "@quorate/member";
 import { WatchableStore } from "@quorate/mvcc";
@@ -39,6 +40,8 @@ export class MemberHost<B extends HostBackend, I> {
   readonly member: Member<Waiter>;
   /** Watches; they survive a received snapshot. */
   readonly watchable: WatchableStore;
+  /** Set by the audit log. Returns a waiter for the result of a proposal that has no client. */
+  ownWaiter: ((proposal: OwnProposal) => Waiter | undefined) | undefined = undefined;
   readonly #ports: HostPorts<B, I>;
   #around: HostEvents = SILENT;
   readonly #maxLearners: number;
@@ -63,6 +66,7 @@ export class MemberHost<B extends HostBackend, I> {
     this.member = new Member(options, start, {
       backendBytes: backends.sizeBytes,
       activeSince: (id) => peers.activeSince(id),
+      ownWaiter: (proposal) => this.ownWaiter?.(proposal),
       ...(figures === undefined ? {} : { figures }),
     });
     this.#events = new EventLine({

@@ -67,7 +67,16 @@ export class ServedMember<B extends HostBackend, I> {
     const request = newInternalRaftRequest({ header, body });
     const data = this.#slab.allocate(sizeInternalRaftRequest(request));
     writeInternalRaftRequest(new Writer(data), request);
-    this.#push({ kind: "propose", id, data, waiter: this.timed(body.kind, settle), isUrgent: this.isUrgent(body) });
+    const waiter = this.timed(body.kind, caller.isMember ? this.#observed(body, settle) : settle);
+    this.#push({ kind: "propose", id, data, waiter, isUrgent: this.isUrgent(body) });
+  }
+
+  #observed(body: InternalRaftRequestBody, settle: Waiter): Waiter {
+    const observe = this.host.ownWaiter?.({ kind: "propose", body });
+    return (settled) => {
+      observe?.(settled);
+      settle(settled);
+    };
   }
 
   /** The waiter of a proposal, for a server that measures how long it waits. */

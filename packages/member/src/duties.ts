@@ -42,6 +42,8 @@ export type Duty =
   | { readonly kind: "confirmLeadership" }
   | { readonly kind: "askVersions" };
 
+export type OwnProposal = Extract<Duty, { readonly kind: "propose" | "proposeV2" }>;
+
 export class Duties {
   readonly #options: DutiesOptions;
   readonly #compaction: AutoCompaction;

@@ -4,6 +4,7 @@ import { type Machine, minLeaseTtlSeconds } from "@quorate/machine";
 import type { ConfState, InternalRaftRequestBody } from "@quorate/proto";
 import type { Config, MemoryStorage, Peer, TraceLogger } from "@quorate/raft";
 import type { AutoCompactionOptions } from "./auto-compaction.ts";
+import type { OwnProposal } from "./duties.ts";
 import type { RetentionOptions } from "./log-retention.ts";
 import type { SnapshotPolicyOptions } from "./snapshots.ts";
 
@@ -72,13 +73,15 @@ export type MemberStart = {
 };
 
 /** What the member asks of its host while it steps. */
-export type MemberPorts = {
+export type MemberPorts<W = never> = {
   /** Bytes of the backend as they count against the quota. */
   readonly backendBytes: () => number;
   /** When the connection to a peer came up, on the clock of `step`; undefined while there is none. */
   readonly activeSince: (id: bigint) => number | undefined;
   /** For metrics only: they must not affect the member, or throw. */
   readonly figures?: MemberFigures;
+  /** For the audit log: a waiter for the result of a proposal of the member itself. */
+  readonly ownWaiter?: (proposal: OwnProposal) => W | undefined;
 };
 
 /** Notified of work, so that the host can time it. */

@@ -29,7 +29,7 @@ export class Member<W> {
   readonly #loop: ReadyLoop<W>;
 
   /** @throws RaftError `InvalidConfig`. */
-  constructor(options: MemberOptions, start: MemberStart, ports: MemberPorts) {
+  constructor(options: MemberOptions, start: MemberStart, ports: MemberPorts<W>) {
     this.#parts = newParts(options, start, ports);
     this.#loop = new ReadyLoop(this.#parts);
   }

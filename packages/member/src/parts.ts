@@ -20,7 +20,7 @@ export const LEASE_ROUND: unique symbol = Symbol("lease round");
 
 export type Parts<W> = {
   readonly options: MemberOptions;
-  readonly ports: MemberPorts;
+  readonly ports: MemberPorts<W>;
   readonly ids: RequestIds;
   readonly raft: RaftDriver;
   readonly leadership: Leadership;
@@ -38,7 +38,7 @@ export type Parts<W> = {
 };
 
 /** @throws RaftError `InvalidConfig`. */
-export function newParts<W>(options: MemberOptions, start: MemberStart, ports: MemberPorts): Parts<W> {
+export function newParts<W>(options: MemberOptions, start: MemberStart, ports: MemberPorts<W>): Parts<W> {
   const timeoutMs = requestTimeoutMs(options);
   const index = start.machine.appliedIndex;
   const applied = { index, term: index === 0 ? 0 : start.backend.committed.term };
@@ -71,6 +71,7 @@ export function newParts<W>(options: MemberOptions, start: MemberStart, ports: M
       proposals,
       backlog,
       answers,
+      ownWaiter: ports.ownWaiter,
     }),
     reads: new Reads(timeoutMs, ids),
     applier,

@@ -16,7 +16,7 @@ import {
 import { encodeConfChange } from "@quorate/raft";
 import type { Answers } from "./answers.ts";
 import type { Backlog } from "./backlog.ts";
-import type { Duty } from "./duties.ts";
+import type { OwnProposal } from "./duties.ts";
 import type { MemberEvent } from "./events.ts";
 import { LostProposals } from "./lost-proposals.ts";
 import { Outbox } from "./outbox.ts";
@@ -24,7 +24,6 @@ import type { Proposals } from "./proposals.ts";
 import type { RaftDriver } from "./raft-driver.ts";
 import type { RequestIds } from "./request-ids.ts";
 
-type OwnProposal = Extract<Duty, { readonly kind: "propose" | "proposeV2" }>;
 type EventOf<W, K extends MemberEvent<W>["kind"]> = Extract<MemberEvent<W>, { readonly kind: K }>;
 
 /** How long an old leader that is alive may take to forward requests to the next, on a busy machine. */
@@ -42,6 +41,7 @@ export type ProposerParts<W> = {
   readonly proposals: Proposals<W>;
   readonly backlog: Backlog;
   readonly answers: Answers<W>;
+  readonly ownWaiter?: ((proposal: OwnProposal) => W | undefined) | undefined;
 };
 
 export class Proposer<W> {
@@ -71,17 +71,21 @@ export class Proposer<W> {
     else this.#add(change.id, newEntry(encodeConfChange({ kind: "v1", change })), waiter, nowMs);
   }
 
-  /** The member's own request: it has no waiter, and is repeated if it is lost. @param requester on whose behalf. */
-  proposeOwn(duty: OwnProposal, requester: Requester): void {
-    const data = this.#encode(duty, requester);
+  /** The member's own request, which is repeated if it is lost. @param requester on whose behalf. */
+  proposeOwn(duty: OwnProposal, requester: Requester, nowMs: number): void {
+    const { ids, raft, proposals, ownWaiter } = this.#parts;
+    const id = ids.next();
+    const data = this.#encode(id, duty, requester);
     // A proposal made as leader must not wait here and then be forwarded to another leader.
-    if (!this.#parts.raft.takesProposals) return;
+    if (!raft.takesProposals) return;
+    // The waiter only observes: to the outbox the proposal has none.
+    const waiter = ownWaiter?.(duty);
+    if (waiter !== undefined) proposals.add(id, waiter, nowMs);
     this.#outbox.add(0n, newEntry({ data }));
     this.#dueMs = 0;
   }
 
-  #encode(duty: OwnProposal, { user: username, authRevision }: Requester): Uint8Array {
-    const ID = this.#parts.ids.next();
+  #encode(ID: bigint, duty: OwnProposal, { user: username, authRevision }: Requester): Uint8Array {
     if (duty.kind === "proposeV2")
       return encodeV2Request(newV2Request({ ID, method: "PUT", path: duty.path, val: duty.value }));
     const header = newRequestHeader({ ID, username, authRevision });

@@ -74,7 +74,8 @@ export class ReadyLoop<W> {
   perform(duty: Duty): void {
     const { proposer, reads, applier } = this.#parts;
     if (duty.kind === "askVersions") this.#effects.askVersions = true;
-    else if (duty.kind !== "confirmLeadership") proposer.proposeOwn(duty, applier.machine.parts.auth.ofMembers);
+    else if (duty.kind !== "confirmLeadership")
+      proposer.proposeOwn(duty, applier.machine.parts.auth.ofMembers, this.#nowMs);
     else if (!reads.add(LEASE_ROUND, this.#nowMs)) this.#endLeaseRound(false);
   }
 

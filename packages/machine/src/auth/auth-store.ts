@@ -79,8 +79,8 @@ export class AuthStore {
   }
 
   /** The identity of a member's own requests, such as revoking an expired lease. It may do everything. */
-  get ofMembers(): { readonly user: string; readonly authRevision: number } {
-    return this.#isEnabled ? { user: ROOT, authRevision: this.#revision } : NOBODY;
+  get ofMembers(): { readonly user: string; readonly authRevision: number; readonly isMember: true } {
+    return { ...(this.#isEnabled ? { user: ROOT, authRevision: this.#revision } : NOBODY), isMember: true };
   }
 
   user(name: string): User | undefined {

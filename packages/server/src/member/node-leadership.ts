@@ -17,12 +17,19 @@ export type NodeLeadershipDeps = LeaderPolicyDeps &
 
 export class NodeLeadership {
   readonly policy: LeaderPolicy;
+  /** Notified when a transfer that the member itself began has succeeded. */
+  onTransferred: ((target: bigint) => void) | undefined = undefined;
   readonly #deps: NodeLeadershipDeps;
   readonly #tickMs: number;
 
   constructor(options: LeadershipOptions, tickMs: number, deps: NodeLeadershipDeps) {
-    this.policy = new LeaderPolicy({ ...DEFAULT_LEADER_TUNING, ...options, tickMs }, deps);
-    this.#deps = deps;
+    const moveLeader: NodeLeadershipDeps["moveLeader"] = (target, done) =>
+      deps.moveLeader(target, (failure) => {
+        if (failure === undefined) this.onTransferred?.(target);
+        done(failure);
+      });
+    this.#deps = { ...deps, moveLeader };
+    this.policy = new LeaderPolicy({ ...DEFAULT_LEADER_TUNING, ...options, tickMs }, this.#deps);
     this.#tickMs = tickMs;
   }
 
