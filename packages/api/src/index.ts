@@ -3,6 +3,12 @@
 export { StatusCode } from "@quorate/base";
 export type { Account } from "./account/account.ts";
 export type { AccountUsers } from "./account/ports.ts";
+export { AuditLog } from "./audit/audit-log.ts";
+export type { AuditSink } from "./audit/audit-queue.ts";
+export { keyFromText, keyToText, utf8Of } from "./audit/key-text.ts";
+export { AUDIT_OUTCOMES } from "./audit/outcome.ts";
+export { type AuditRule, methodsMatching, prefixRange } from "./audit/policy.ts";
+export type { AuditKey, AuditRecord } from "./audit/record.ts";
 export { type AuthDeps, AuthService } from "./auth/auth-service.ts";
 export type { Passwords, SignedTokens } from "./auth/ports.ts";
 export { SharedWork } from "./auth/shared-work.ts";

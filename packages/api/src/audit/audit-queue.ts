@@ -1,0 +1,175 @@
+/**
+ * The lines that wait for the sink, and the responses that wait for their lines. One batch is written at a time.
+ *
+ *     ready --a batch is slow--> blocked --it is overdue, or the sink reports an error--> failing
+ *       ^------------ a batch is quick, or the last one is written ------------------------'
+ *
+ * Responses wait while the sink is ready. Those of a strict log also wait while it is blocked, and then fail.
+ */
+import { type Cancel, fail, type Logger, type Timers } from "@quorate/base";
+import type { Status } from "../call/statuses.ts";
+import { AUDIT_FAILURE } from "./outcome.ts";
+
+/** In characters. */
+export const MAX_QUEUED: number = 8 * 1024 * 1024;
+/** Queued lines are joined at this size, since one string takes much less memory than its pieces. */
+const CHUNK = 128 * 1024;
+/** A batch is slow after both waits. The second lets the sink report first if the event loop has stalled. */
+const SLOW_MS = 200;
+const SLOW_GRACE_MS = 50;
+const OVERDUE_MS = 3_000;
+
+export interface AuditSink {
+  /**
+   * Writes whole lines, and calls back later. It keeps trying until they are written.
+   * @param failing receives the errors meanwhile.
+   */
+  write(lines: string, written: () => void, failing: (reason: string) => void): void;
+}
+
+/** For metrics. */
+export type AuditCounts = { written: number; dropped: number; isBlocked: boolean };
+
+export type AuditQueueDeps = {
+  readonly sink: AuditSink;
+  readonly timers: Pick<Timers, "after">;
+  /** Runs the callback when the current batch of work is done. */
+  readonly defer: (callback: () => void) => void;
+  readonly logger: Pick<Logger, "info" | "warn">;
+};
+
+type Release = (failure: Status | undefined) => void;
+type Batch = { readonly records: number; readonly size: number; held: Release[]; isSlow: boolean };
+
+export class AuditQueue {
+  readonly counts: AuditCounts = { written: 0, dropped: 0, isBlocked: false };
+  /** Called after each batch, before the next one begins. */
+  onWritten: (() => void) | undefined = undefined;
+  readonly #isStrict: boolean;
+  readonly #deps: AuditQueueDeps;
+  #state: "ready" | "blocked" | "failing" = "ready";
+  #chunks: string[] = [];
+  #lines: string[] = [];
+  #linesSize = 0;
+  /** Of `#chunks` and `#lines` together. */
+  #size = 0;
+  #records = 0;
+  /** The responses of the queued lines. The open calls bound their number. */
+  #held: Release[] = [];
+  #writing: Batch | undefined = undefined;
+  #isScheduled = false;
+  #cancelTimer: Cancel | undefined = undefined;
+
+  constructor(isStrict: boolean, deps: AuditQueueDeps) {
+    this.#isStrict = isStrict;
+    this.#deps = deps;
+  }
+
+  /** The characters that are not written yet. */
+  get size(): number {
+    return this.#size + (this.#writing?.size ?? 0);
+  }
+
+  get unwrittenRecords(): number {
+    return this.#records + (this.#writing?.records ?? 0);
+  }
+
+  /** @param records 0 for a line that is no record. */
+  add(line: string, records: number): void {
+    this.#lines.push(line);
+    this.#records += records;
+    this.#size += line.length;
+    this.#linesSize += line.length;
+    if (this.#linesSize >= CHUNK) this.#joinLines();
+    if (this.#writing !== undefined || this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#deps.defer(() => {
+      this.#isScheduled = false;
+      this.#writeNext();
+    });
+  }
+
+  /** Calls back once the line that was just added is written, or is no longer waited for. */
+  hold(release: Release): void {
+    if (this.#state === "ready" || (this.#state === "blocked" && this.#isStrict)) this.#held.push(release);
+    else release(this.#isStrict ? AUDIT_FAILURE : undefined);
+  }
+
+  /** Gives up on what is not written. */
+  stop(): void {
+    this.#cancelTimer?.();
+    this.#releaseAll();
+  }
+
+  #joinLines(): void {
+    this.#chunks.push(this.#lines.join(""));
+    this.#lines = [];
+    this.#linesSize = 0;
+  }
+
+  #writeNext(): void {
+    if (this.#writing !== undefined || this.#size === 0) return;
+    const { sink, timers } = this.#deps;
+    this.#joinLines();
+    const lines = this.#chunks.join("");
+    const batch: Batch = { records: this.#records, size: this.#size, held: this.#held, isSlow: false };
+    this.#writing = batch;
+    this.#chunks = [];
+    this.#held = [];
+    this.#size = 0;
+    this.#records = 0;
+    this.#cancelTimer = timers.after(SLOW_MS, () => {
+      this.#cancelTimer = timers.after(SLOW_GRACE_MS, () => this.#slow(batch));
+    });
+    sink.write(
+      lines,
+      () => this.#written(),
+      (reason) => this.#fail(reason),
+    );
+  }
+
+  #slow(batch: Batch): void {
+    const { timers, logger } = this.#deps;
+    batch.isSlow = true;
+    this.#cancelTimer = timers.after(OVERDUE_MS, () => this.#fail(`a write has taken more than ${OVERDUE_MS} ms`));
+    if (this.#state !== "ready") return;
+    this.#enter("blocked");
+    logger.warn(`the audit log is blocked; ${this.#consequence}`);
+    if (!this.#isStrict) this.#releaseAll();
+  }
+
+  #fail(reason: string): void {
+    if (this.#state === "failing") return;
+    this.#enter("failing");
+    this.#deps.logger.warn(`the audit log cannot be written: ${reason}; ${this.#consequence}`);
+    this.#releaseAll();
+  }
+
+  #written(): void {
+    const batch = this.#writing ?? fail("a batch is being written");
+    this.#cancelTimer?.();
+    this.#writing = undefined;
+    this.counts.written += batch.records;
+    if (this.#state !== "ready" && (!batch.isSlow || this.#size === 0)) {
+      this.#enter("ready");
+      this.#deps.logger.info("the audit log is being written again");
+    }
+    this.onWritten?.();
+    this.#writeNext();
+    for (const release of batch.held) release(undefined);
+  }
+
+  #enter(state: "ready" | "blocked" | "failing"): void {
+    this.#state = state;
+    this.counts.isBlocked = state !== "ready";
+  }
+
+  get #consequence(): string {
+    return this.#isStrict ? "changes are refused" : "responses do not wait for their records";
+  }
+
+  #releaseAll(): void {
+    const held = [...(this.#writing?.held.splice(0) ?? []), ...this.#held.splice(0)];
+    for (const release of held) release(this.#isStrict ? AUDIT_FAILURE : undefined);
+  }
+}

@@ -1,0 +1,73 @@
+/** Classifies how a request ended. It goes by the message, because the Lock and Election services lose the code. */
+import { StatusCode } from "@quorate/base";
+import type { Account } from "../account/account.ts";
+import { type ServiceErrorCode, type Status, statusOf } from "../call/statuses.ts";
+
+/**
+ * `denied`: by auth. `refused`: by a limit, an alarm, or for lack of space, memory or an audit log. `failed`: by any
+ * other error. `cancelled`: the client left. None of these had an effect, but an `unknown` request may have had one.
+ */
+export const AUDIT_OUTCOMES = ["ok", "denied", "refused", "failed", "cancelled", "unknown"] as const;
+export type AuditOutcome = (typeof AUDIT_OUTCOMES)[number];
+
+/** A strict audit log's response to a request that it did not let through. */
+export const AUDIT_REFUSAL: Status = {
+  code: StatusCode.Unavailable,
+  message: "quorate: the audit log cannot be written, so this member refuses changes (--audit-strict)",
+};
+
+/** Its response to a request that succeeded. The code is one that no client retries. */
+export const AUDIT_FAILURE: Status = {
+  code: StatusCode.Internal,
+  message: "quorate: the request was executed, but its audit record could not be written (--audit-strict)",
+};
+
+const DENIED = messagesOf([
+  "PermissionDenied",
+  "AuthFailed",
+  "InvalidAuthToken",
+  "UserEmpty",
+  "AuthOldRevision",
+  "NoPasswordUser",
+]);
+
+const REFUSED = messagesOf([
+  "NoSpace",
+  "NoMemory",
+  "TooManyRequests",
+  "TooManyLeases",
+  "RequestTooLarge",
+  "Corrupt",
+  "DashboardOff",
+  "DashboardReadOnly",
+]);
+
+/** A proposal may be applied after these errors. One that exceeds the quota is applied, and then gets NoSpace. */
+const UNDECIDED = messagesOf([
+  "Timeout",
+  "TimeoutDueToLeaderFail",
+  "TimeoutDueToConnectionLost",
+  "TimeoutLeaderTransfer",
+  "LeaderChanged",
+  "NoLeader",
+  "Stopped",
+  "NoSpace",
+]);
+
+export function outcomeOf(account: Account, { code, message }: Status): AuditOutcome {
+  if (code === StatusCode.OK) return "ok";
+  const isCancelled = code === StatusCode.Canceled || code === StatusCode.DeadlineExceeded;
+  if (account.isAdmitted && isChange(account) && (isCancelled || UNDECIDED.has(message))) return "unknown";
+  if (isCancelled) return "cancelled";
+  if (DENIED.has(message)) return "denied";
+  const isRefused = code === StatusCode.ResourceExhausted || REFUSED.has(message) || message === AUDIT_REFUSAL.message;
+  return isRefused ? "refused" : "failed";
+}
+
+export function isChange({ action }: Account): boolean {
+  return action.kind === "write" || action.kind === "admin";
+}
+
+function messagesOf(codes: readonly ServiceErrorCode[]): ReadonlySet<string> {
+  return new Set(codes.map((code) => statusOf(code).message));
+}

@@ -1,0 +1,66 @@
+/** Describes the changes that a member makes with no client behind them, as accounts for the audit log. */
+import { idToHex } from "@quorate/base";
+import { NOBODY } from "@quorate/host";
+import { type Lessor, revokedKeys } from "@quorate/machine";
+import type { OwnProposal } from "@quorate/member";
+import { alarmActionName, alarmTypeName, decodeUtf8 } from "@quorate/proto";
+import { Account } from "../account/account.ts";
+import { type Action, type Details, deleteAction, leaseText, txnAction } from "../account/action.ts";
+import { NO_CREDENTIALS, type Origin } from "../call/call.ts";
+
+export const OWN_METHODS = [
+  "Member.ExpireLease",
+  "Member.DeleteKeys",
+  "Member.AutoCompact",
+  "Member.SetAlarm",
+  "Member.SetClusterVersion",
+  "Member.EndDowngrade",
+  "Member.Publish",
+  "Member.AutoDefragment",
+  "Member.TransferLeadership",
+  "Member.Promote",
+  "Member.Repair",
+  "Member.ForceNewCluster",
+  "Member.Restore",
+] as const;
+export type OwnMethod = (typeof OWN_METHODS)[number];
+
+const MEMBER: Origin = { front: "member", address: "", port: 0 };
+
+export function ownAccount(method: OwnMethod, details?: Details, origin: Origin = MEMBER): Account {
+  return accountOf(method, { kind: "admin", details }, origin);
+}
+
+/** Undefined for a lease checkpoint, which changes nothing that a client can see. */
+export function proposalAccount(proposal: OwnProposal, lessor: Lessor): Account | undefined {
+  if (proposal.kind === "proposeV2") {
+    if (proposal.path !== "/0/version") return ownAccount("Member.Publish");
+    return ownAccount("Member.SetClusterVersion", { version: decodeUtf8(proposal.value) ?? "" });
+  }
+  const { body } = proposal;
+  if (body.kind === "leaseRevoke") return expiryAccount(body.value.ID, lessor);
+  if (body.kind === "txn") return accountOf("Member.DeleteKeys", txnAction(body.value));
+  if (body.kind === "deleteRange") return accountOf("Member.DeleteKeys", deleteAction(body.value));
+  if (body.kind === "compaction") return ownAccount("Member.AutoCompact", { compactRevision: body.value.revision });
+  if (body.kind === "clusterVersionSet") return ownAccount("Member.SetClusterVersion", { version: body.value.ver });
+  if (body.kind === "clusterMemberAttrSet") return ownAccount("Member.Publish");
+  if (body.kind === "downgradeInfoSet") return ownAccount("Member.EndDowngrade");
+  if (body.kind !== "alarm") return undefined;
+  const { action, alarm, memberID } = body.value;
+  const details = { action: alarmActionName(action), alarm: alarmTypeName(alarm), target: idToHex(memberID) };
+  return ownAccount("Member.SetAlarm", details);
+}
+
+/** It has the keys that the lease holds now, in case the result is never known. */
+function expiryAccount(id: bigint, lessor: Lessor): Account {
+  const account = accountOf("Member.ExpireLease", { kind: "write", details: { lease: leaseText(id) } });
+  if (lessor.has(id)) account.revoked = revokedKeys(lessor.attachedTo(id));
+  return account;
+}
+
+function accountOf(method: OwnMethod, action: Action, origin: Origin = MEMBER): Account {
+  const client = { caller: NOBODY, credentials: NO_CREDENTIALS, apiVersion: "", wantsLeader: false, origin };
+  const account = new Account(method, client, action, 0, 0);
+  account.isAdmitted = true;
+  return account;
+}

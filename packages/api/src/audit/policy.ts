@@ -1,0 +1,78 @@
+/**
+ * Decides which requests are recorded. Each key or range of a request is judged alone, by the first rule that matches,
+ * and one that is to be recorded suffices. So no key can hide behind another in a transaction.
+ */
+import { type KeyRange, OPEN_END } from "@quorate/mvcc";
+import type { Account } from "../account/account.ts";
+import type { KeyOp } from "../account/action.ts";
+import { METHODS } from "../methods.ts";
+import type { AuditOutcome } from "./outcome.ts";
+import { OWN_METHODS } from "./own-changes.ts";
+import { userOf } from "./record.ts";
+
+/** A condition that is undefined matches everything. */
+export type AuditRule = {
+  readonly action: "record" | "drop";
+  readonly users?: ReadonlySet<string> | undefined;
+  /** Full names, such as "KV.Put". */
+  readonly methods?: ReadonlySet<string> | undefined;
+  readonly outcomes?: ReadonlySet<AuditOutcome> | undefined;
+  readonly prefixes?: readonly KeyRange[] | undefined;
+};
+
+const ALL_KEYS: KeyRange = { from: "", to: OPEN_END, single: false };
+
+export function isRecorded(rules: readonly AuditRule[], account: Account, outcome: AuditOutcome): boolean {
+  const byDefault = account.action.kind !== "read" || outcome === "denied" || outcome === "refused";
+  if (rules.length === 0) return byDefault;
+  const user = userOf(account);
+  const candidates = rules.filter(
+    ({ users, methods, outcomes }) =>
+      (methods?.has(account.method) ?? true) && (users?.has(user) ?? true) && (outcomes?.has(outcome) ?? true),
+  );
+  const decide = (range: KeyRange | undefined): boolean => {
+    const rule = candidates.find((candidate) => matchesKeys(candidate, range));
+    return rule === undefined ? byDefault : rule.action === "record";
+  };
+  const ranges = rangesOf(account);
+  return ranges.length === 0 ? decide(undefined) : ranges.some(decide);
+}
+
+/** The methods that "Put", "KV.Put", "Auth.*" or "*" stands for; none if it is unknown. */
+export function methodsMatching(pattern: string): string[] {
+  const capitalize = (word: string): string => (word === "kv" ? "KV" : word.charAt(0).toUpperCase() + word.slice(1));
+  const served = Object.entries(METHODS).flatMap(([service, rows]) =>
+    Object.keys(rows).map((name) => `${capitalize(service)}.${capitalize(name)}`),
+  );
+  return [...served, ...OWN_METHODS].filter((method) => {
+    const [service, name] = method.split(".");
+    return [method, name, `${service}.*`, "*"].includes(pattern);
+  });
+}
+
+/** The keys that begin with these bytes, given as a latin1 string. */
+export function prefixRange(from: string): KeyRange {
+  let length = from.length;
+  while (from.charCodeAt(length - 1) === 0xff) length--;
+  if (length === 0) return { from, to: OPEN_END, single: false };
+  return { from, to: from.slice(0, length - 1) + String.fromCharCode(from.charCodeAt(length - 1) + 1), single: false };
+}
+
+/** A range is recorded if it touches the prefix, but dropped only if it lies within. */
+function matchesKeys({ action, prefixes }: AuditRule, range: KeyRange | undefined): boolean {
+  if (prefixes === undefined) return true;
+  if (range === undefined) return false;
+  if (action === "record") return prefixes.some(({ from, to }) => range.from < to && from < range.to);
+  return prefixes.some(({ from, to }) => from <= range.from && range.to <= to);
+}
+
+function rangesOf({ action, revoked }: Account): readonly KeyRange[] {
+  if (revoked === undefined) return action.op === undefined ? [] : rangesOfOp(action.op);
+  const known = revoked.keys.map((from) => ({ from, to: `${from}\0`, single: true }));
+  return revoked.count > known.length ? [...known, ALL_KEYS] : known;
+}
+
+function rangesOfOp(op: KeyOp): readonly KeyRange[] {
+  if (op.op !== "txn") return [op.range];
+  return op.compare.concat(op.success.flatMap(rangesOfOp), op.failure.flatMap(rangesOfOp));
+}

@@ -1,0 +1,181 @@
+/**
+ * The format of an audit record: one line of JSON (docs/audit.md). It is built from an account, which holds no value,
+ * password or token. Every put passes here, so the line is concatenated directly.
+ */
+import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
+import type { OpOutcome, RevokedKeys } from "@quorate/machine";
+import { type KeyRange, OPEN_END } from "@quorate/mvcc";
+import type { Account } from "../account/account.ts";
+import { type Details, type KeyOp, leaseText } from "../account/action.ts";
+import type { Origin } from "../call/call.ts";
+import { keyToJson, utf8Of } from "./key-text.ts";
+import type { AuditOutcome } from "./outcome.ts";
+
+/** Longer keys and texts are cut, and further keys are only counted. */
+export const MAX_KEY_BYTES = 1_024;
+export const MAX_KEYS = 256;
+
+/** An entry of a record's `keys`. */
+export type AuditKey = {
+  readonly op: "put" | "delete" | "get" | "watch" | "compare";
+  readonly key: string;
+  /** Of a range; empty if it has none. */
+  readonly end?: string;
+  /** `key` or `end` is only the beginning. */
+  readonly cut?: true;
+  /** The size of a put's value. */
+  readonly bytes?: number;
+  readonly lease?: string;
+  readonly deleted?: number;
+  /** The branch of a transaction that holds it, unless that is the record's `branch`. */
+  readonly in?: string;
+};
+
+/** A line as its readers see it. Texts are those of key-text.ts. */
+export type AuditRecord = {
+  readonly time: string;
+  readonly id: string;
+  readonly member: string;
+  readonly method: string;
+  readonly user?: string;
+  readonly address?: string;
+  readonly front?: Origin["front"];
+  readonly outcome?: AuditOutcome;
+  readonly error?: string;
+  readonly revision?: number;
+  readonly branch?: "success" | "failure";
+  readonly nested?: readonly string[];
+  readonly keys?: readonly AuditKey[];
+  readonly omittedKeys?: number;
+  readonly details?: Readonly<Record<string, unknown>>;
+  /** Only in the line that reports a gap, which began at `since`. */
+  readonly dropped?: number;
+  readonly since?: string;
+};
+
+/** The fields after time, id and member, and the end of the line. */
+export function formatAccount(account: Account, outcome: AuditOutcome, error: string): string {
+  const { origin, action, revision } = account;
+  const caller = `"user":${textToJson(userOf(account))},"address":"${addressOf(origin)}","front":"${origin.front}"`;
+  let line = `${caller},"method":"${account.method}","outcome":"${outcome}"`;
+  if (outcome !== "ok") line += `,"error":${textToJson(error)}`;
+  if (revision !== 0) line += `,"revision":${revision}`;
+  if (account.revoked !== undefined) line += formatRevoked(account.revoked);
+  else if (action.op?.op === "txn") line += new TxnKeys(action.op, account.outcome).format();
+  else if (action.op !== undefined) line += `,"keys":[{${formatLeaf(action.op, account.outcome)}}]`;
+  if (action.details !== undefined) line += formatDetails(action.details);
+  return `${line}}\n`;
+}
+
+/** Of a login, the name that it claims. */
+export function userOf({ user, action }: Account): string {
+  const name = action.kind === "login" ? action.details?.["name"] : undefined;
+  return typeof name === "string" ? name : user;
+}
+
+export function textToJson(text: string): string {
+  if (text === "") return '""';
+  if (text.length <= MAX_KEY_BYTES) return keyToJson(utf8Of(text));
+  return keyToJson(`${cut(utf8Of(text.slice(0, MAX_KEY_BYTES + 1)))}...`);
+}
+
+function addressOf({ address, port }: Origin): string {
+  if (address === "") return "";
+  return address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`;
+}
+
+function formatLeaf(op: Exclude<KeyOp, { readonly op: "txn" }>, outcome: OpOutcome | undefined): string {
+  let fields = `"op":"${op.op}",${formatRange(op.range)}`;
+  if (op.op === "put" && op.valueBytes !== undefined) fields += `,"bytes":${op.valueBytes}`;
+  if (op.op === "put" && op.lease !== 0n) fields += `,"lease":"${leaseText(op.lease)}"`;
+  return outcome?.kind === "deleteRange" ? `${fields},"deleted":${outcome.deleted}` : fields;
+}
+
+function formatRange({ from, to, single }: KeyRange): string {
+  const key = `"key":${keyToJson(cut(from))}`;
+  if (single) return from.length > MAX_KEY_BYTES ? `${key},"cut":true` : key;
+  const range = `${key},"end":${keyToJson(to === OPEN_END ? "" : cut(to))}`;
+  return Math.max(from.length, to.length) > MAX_KEY_BYTES ? `${range},"cut":true` : range;
+}
+
+/** A copy, so that a queued record does not retain the whole key. */
+function cut(key: string): string {
+  return key.length > MAX_KEY_BYTES ? latin1FromBytes(bytesFromLatin1(key.slice(0, MAX_KEY_BYTES))) : key;
+}
+
+function formatKeys(entries: readonly string[], count: number): string {
+  const keys = entries.length === 0 ? "" : `,"keys":[${entries.join(",")}]`;
+  return count > entries.length ? `${keys},"omittedKeys":${count - entries.length}` : keys;
+}
+
+function formatRevoked({ keys, count }: RevokedKeys): string {
+  const entry = (from: string): string => `{"op":"delete",${formatRange({ from, to: "", single: true })}}`;
+  return formatKeys(keys.slice(0, MAX_KEYS).map(entry), count);
+}
+
+function formatDetails(details: Details): string {
+  const fields = Object.entries(details).map(([name, value]) => `"${name}":${formatDetail(value)}`);
+  return fields.length === 0 ? "" : `,"details":{${fields.join(",")}}`;
+}
+
+function formatDetail(value: Details[string]): string {
+  if (typeof value === "string") return textToJson(value);
+  if (typeof value !== "object") return JSON.stringify(value);
+  if ("from" in value) return `{${formatRange(value)}}`;
+  const texts = value.length > MAX_KEYS ? [...value.slice(0, MAX_KEYS), "..."] : value;
+  return `[${texts.map(textToJson).join(",")}]`;
+}
+
+type TxnOp = Extract<KeyOp, { readonly op: "txn" }>;
+
+/**
+ * The keys of the branches that ran, or of all if that is not known. Changes come first, so reads cannot push them out
+ * of a full record. "success.2.failure" is the failure branch of the third operation of the success branch.
+ */
+class TxnKeys {
+  readonly #changes: string[] = [];
+  readonly #reads: string[] = [];
+  /** The branches that ran; the first is the outermost. */
+  readonly #branches: string[] = [];
+  #count = 0;
+
+  constructor(txn: TxnOp, outcome: OpOutcome | undefined) {
+    this.#addTxn(txn, outcome, "");
+  }
+
+  format(): string {
+    const [branch, ...nested] = this.#branches;
+    let fields = branch === undefined ? "" : `,"branch":"${branch}"`;
+    if (nested.length > 0) fields += `,"nested":${JSON.stringify(nested)}`;
+    return fields + formatKeys(this.#changes.concat(this.#reads).slice(0, MAX_KEYS), this.#count);
+  }
+
+  #addTxn(txn: TxnOp, outcome: OpOutcome | undefined, prefix: string): void {
+    for (const range of txn.compare) {
+      if (this.#takes(this.#reads)) this.#reads.push(`{"op":"compare",${formatRange(range)}}`);
+    }
+    if (outcome?.kind !== "txn") {
+      this.#addBranch(txn.success, [], `${prefix}success`);
+      this.#addBranch(txn.failure, [], `${prefix}failure`);
+      return;
+    }
+    const branch = outcome.succeeded ? "success" : "failure";
+    if (this.#branches.length <= MAX_KEYS) this.#branches.push(prefix + branch);
+    this.#addBranch(txn[branch], outcome.outcomes, prefix + branch);
+  }
+
+  #addBranch(ops: readonly KeyOp[], outcomes: readonly OpOutcome[], path: string): void {
+    const place = path === this.#branches[0] ? "" : `,"in":"${path}"`;
+    for (const [i, op] of ops.entries()) {
+      const entries = op.op === "get" ? this.#reads : this.#changes;
+      if (op.op === "txn") this.#addTxn(op, outcomes[i], `${path}.${i}.`);
+      else if (this.#takes(entries)) entries.push(`{${formatLeaf(op, outcomes[i])}${place}}`);
+    }
+  }
+
+  /** Counts a key, and returns whether the list has capacity for it. */
+  #takes(entries: readonly string[]): boolean {
+    this.#count++;
+    return entries.length < MAX_KEYS;
+  }
+}
