@@ -11,6 +11,8 @@ export type StartErrorCode =
   | "ListenFailed"
   /** A certificate or key cannot be used. */
   | "BadTls"
+  /** The audit log cannot be opened, or its policy is invalid. */
+  | "BadAudit"
   /** This member does not support the cluster's version. */
   | "Incompatible"
   | "DiskFull"

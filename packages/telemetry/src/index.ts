@@ -8,6 +8,7 @@ export {
   type StructuredLogger,
 } from "./log/logger.ts";
 export { type NodeLog, openLog } from "./log/node-log.ts";
+export { RotatingFile } from "./log/node-rotating-file.ts";
 export { RateLimiter } from "./log/rate-limiter.ts";
 export { RecentLogs } from "./log/recent-logs.ts";
 export type { LogRotation } from "./log/rotation.ts";

@@ -53,6 +53,15 @@ export class RotatingFile {
     this.#clean();
   }
 
+  /** Of the current file. */
+  get fd(): number {
+    return this.#fd;
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
   /** Returns the number of bytes written. @throws as `writeSync` does. */
   write(bytes: Uint8Array): number {
     if (this.#size > 0 && this.#size + bytes.length > this.#rotation.maxBytes) this.#rotate();

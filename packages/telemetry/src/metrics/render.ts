@@ -11,7 +11,7 @@ import { Exposition } from "./exposition.ts";
 import { writeLimitFamilies } from "./limit-families.ts";
 import type { Metrics } from "./metrics.ts";
 import { writeMemberId, writePeerFamilies, writeServerFamilies } from "./server-families.ts";
-import type { ControlStats, LeadershipStats, MetricsSources, ProcessStats } from "./sources.ts";
+import type { AuditStats, ControlStats, LeadershipStats, MetricsSources, ProcessStats } from "./sources.ts";
 import { writeStoreFamilies } from "./store-families.ts";
 
 /** Returns the exposition. All values are read in the same turn. */
@@ -25,6 +25,7 @@ export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: 
   if (sources.leadership !== undefined) writeLeadershipFamilies(out, sources.leadership());
   if (sources.limits !== undefined) writeLimitFamilies(out, sources.limits());
   if (sources.repairs !== undefined) writeRepairFamilies(out, sources.repairs());
+  if (sources.audit !== undefined) writeAuditFamilies(out, sources.audit);
   writeProcessFamilies(out, stats);
   writeScrapeFamilies(out, metrics);
   return out.text();
@@ -97,6 +98,12 @@ function writeLeadershipFamilies(out: Exposition, { slowness, counts, priority }
   out.family("quorate_server_leader_transfers_total", "counter", "Automatic transfers of this member's leadership.");
   for (const reason of TRANSFER_REASONS) out.sample(counts[reason], ["reason", reason]);
   out.gauge("quorate_server_leader_priority", "The value of --leader-priority.", priority);
+}
+
+function writeAuditFamilies(out: Exposition, { written, dropped, isBlocked }: AuditStats): void {
+  out.counter("quorate_audit_records_written_total", "Records written to the audit log.", written);
+  out.counter("quorate_audit_records_dropped_total", "Audit records dropped because the queue was full.", dropped);
+  out.gauge("quorate_audit_blocked", "1 while the audit log is blocked or cannot be written.", Number(isBlocked));
 }
 
 function writeRepairFamilies(out: Exposition, { isInProgress, totals, recent, lastEndedMs }: RepairStatus): void {

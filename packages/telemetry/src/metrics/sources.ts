@@ -2,6 +2,8 @@
 import type { LeaderPolicy, MemoryLevel, MemorySample, RepairStatus } from "@quorate/control";
 import type { LimitsStats } from "./limit-families.ts";
 
+export type AuditStats = { readonly written: number; readonly dropped: number; readonly isBlocked: boolean };
+
 export type PeerSample = {
   readonly id: bigint;
   readonly isActive: boolean;
@@ -44,6 +46,8 @@ export interface MetricsSources {
   leadership?(): LeadershipStats;
   readonly limits?: (() => LimitsStats) | undefined;
   repairs?(): RepairStatus;
+  /** Undefined without an audit log. */
+  readonly audit?: AuditStats | undefined;
   backendSizeBytes(): number;
   backendSizeInUseBytes(): number;
   openReadTransactions(): number;
