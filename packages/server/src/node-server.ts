@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as after } from "node:timers/promises";
-import type { ServiceLimits } from "@quorate/api";
+import type { AuditLog, ServiceLimits } from "@quorate/api";
 import { assert, idToHex, messageOf, type StartError } from "@quorate/base";
 import {
   type BlankLogGate,
@@ -66,7 +66,7 @@ const CLOCK_STEP_HEARTBEATS = 3;
  */
 export async function openServer(
   options: Config,
-  deps: ServerDeps & Pick<OpenDeps, "journal">,
+  deps: ServerDeps & Pick<OpenDeps, "journal" | "audit">,
 ): Promise<RunningServer> {
   const recentLines = options.log.level === "debug" ? new RecentLogs(deps.logger, Date.now) : undefined;
   const { logger } = recentLines ?? deps;
@@ -76,11 +76,11 @@ export async function openServer(
   let lock: DataDirLock | undefined;
   try {
     await checkPortsFree([...options.listenPeerUrls, ...clientUrls(options)]);
-    const plan = await planStart(options, dir, { client: peerClient, logger, peerTls, backups: deps.backups });
+    const plan = await planStart(options, dir, { ...deps, client: peerClient, logger, peerTls });
     lock = plan.lock;
     // If a repair is still pending, the operator has chosen to use the data as it is.
     deps.journal.cancel();
-    const { claimed, journal } = deps;
+    const { claimed, journal, audit } = deps;
     const server = new QuorateServer(options, {
       dir,
       logger,
@@ -90,6 +90,7 @@ export async function openServer(
       peerTls,
       claimed,
       journal,
+      audit,
     });
     await server.open(plan);
     promoteIfJoining(options, dir, server, logger);
@@ -111,6 +112,7 @@ type OpenDeps = {
   readonly peerTls: PeerTls | undefined;
   readonly claimed: ServerDeps["claimed"];
   readonly journal: RepairJournal;
+  readonly audit?: AuditLog | undefined;
 };
 
 class QuorateServer implements RunningServer {

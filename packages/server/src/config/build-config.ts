@@ -14,6 +14,7 @@ import {
   quote,
   textsOf,
 } from "@quorate/flags";
+import { auditOf } from "../audit/audit-config.ts";
 import { authOf } from "./auth.ts";
 import type { BuildInput } from "./build-input.ts";
 import type { AutoCompaction, Config, TracingConfig } from "./config.ts";
@@ -64,6 +65,8 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
   if ("problem" in tls) return tls;
   const tracing = tracingOf(values);
   if (tracing !== undefined && "problem" in tracing) return tracing;
+  const audit = auditOf(values);
+  if ("problem" in audit) return audit;
   addNotices(input);
   const walDir = values.text("wal-dir");
   const auth = authOf(values, input, input.notices);
@@ -82,6 +85,7 @@ export function buildConfig(input: BuildInput): Parsed<Config> | Refusal {
       ...gates.value,
       autoCompaction: autoCompaction.value,
       log: log.value,
+      ...audit.value,
       ...(tracing === undefined ? {} : { tracing: tracing.value }),
       listenPeerUrls: values.urls("listen-peer-urls"),
       auth: auth.value,

@@ -6,6 +6,7 @@
 import type { RepairMode } from "@quorate/control";
 import type { MemberUrl, TlsConfig } from "@quorate/flags";
 import type { LogOptions } from "@quorate/telemetry";
+import type { AuditConfig } from "../audit/audit-config.ts";
 import type { Discovery, RemoteCluster } from "../discovery/discovery.ts";
 import type { LimitsConfig } from "../limits/limits-config.ts";
 import type { AuthConfig } from "./auth.ts";
@@ -110,6 +111,8 @@ export type Config = {
   /** Undefined: nothing is traced. */
   readonly tracing?: TracingConfig;
   readonly log: LogOptions;
+  /** Absent without --audit-log. */
+  readonly audit?: AuditConfig;
   readonly warningUnaryRequestDurationMs: number;
   readonly warningApplyDurationMs: number;
   readonly compactionBatchLimit: number;

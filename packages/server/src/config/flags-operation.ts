@@ -172,6 +172,15 @@ const UNSAFE: readonly FlagRow[] = [
 
 const QUORATE: readonly FlagRow[] = [
   ["advertise-version", "word", "3.5.30", "The etcd version to report, N.N.N; if not set, the cluster version."],
+  ["audit-log", "string", "", "Record writes, logins, refusals and administration in this file; - is standard output."],
+  ["audit-policy", "string", "", "A YAML file of rules that add records to the audit log, or drop them."],
+  [
+    "audit-rotation-config-json",
+    "string",
+    '{"maxsize": 100, "maxbackups": 10}',
+    "Rotation of the audit log, with the keys of --log-rotation-config-json.",
+  ],
+  ["audit-strict", "bool", "false", "Sync each audit record before responding, and refuse changes if that fails."],
   ["auto-defrag", "bool", "true", "Defragment online, one member at a time, when much of the database is free."],
   [
     "auto-leader-transfer",

@@ -40,9 +40,13 @@ function rotationOf(values: FlagValues, outputs: readonly string[]): Parsed<LogR
   if (files.length > 1 || (files.length === 0 && outputs.length === 1)) {
     return { problem: "--log-outputs requires a single file path when --log-rotate-config-json is defined" };
   }
+  return parseRotation(values.text("log-rotation-config-json"));
+}
+
+export function parseRotation(json: string): Parsed<LogRotation> {
   let settings: unknown;
   try {
-    settings = JSON.parse(values.text("log-rotation-config-json"));
+    settings = JSON.parse(json);
   } catch {
     return { problem: "improperly formatted log rotation config: it is not JSON" };
   }

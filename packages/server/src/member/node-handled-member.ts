@@ -1,6 +1,7 @@
 /** Adapts a running member to the interfaces that the HTTP endpoints and the metrics read. */
 
 import {
+  type AuditLog,
   type Confirmed,
   type HashKvResult,
   hashKv,
@@ -9,6 +10,7 @@ import {
   type Services,
   statusOf,
 } from "@quorate/api";
+import { idToHex } from "@quorate/base";
 import { type HandledServer, type HashedRevision, leaseHandlersOf, type RaftStatus } from "@quorate/fronts";
 import { formatVersion, memberBehavior, parseVersion, storageVersionOf } from "@quorate/machine";
 import { AlarmType, alarmTypeName } from "@quorate/proto";
@@ -23,10 +25,14 @@ import {
 } from "@quorate/telemetry";
 import type { MemberServer } from "./node-member-server.ts";
 
+/** A follower passes a promotion on to the leader, and records its client. */
+const PEER = { front: "peer", address: "", port: 0 } as const;
+
 export type HandledOptions = {
   readonly quotaBytes: number;
   readonly features: readonly FeatureGate[];
   readonly limits?: MetricsSources["limits"];
+  readonly audit?: AuditLog | undefined;
 };
 
 export function handledMember(
@@ -69,6 +75,7 @@ export function handledMember(
     promote: (id, _token, done) =>
       promoteMember(server, id, (code) => {
         if (code !== "NotLeader") countPromotion(code);
+        options.audit?.recordOwn("Member.Promote", { target: idToHex(id) }, code && statusOf(code), PEER);
         done(code === undefined ? { kind: "promoted" } : { kind: "failed", code });
       }),
     hashKv: (revision, done) => {
@@ -104,7 +111,7 @@ export function promotionCounter({ server }: Metrics): Confirmed {
 function metricsSourcesOf(
   server: MemberServer,
   services: Services,
-  { quotaBytes, features, limits }: HandledOptions,
+  { quotaBytes, features, limits, audit }: HandledOptions,
 ): MetricsSources {
   const { raft: member } = server;
   /** As in etcd, those whose queue is full count too. */
@@ -137,6 +144,7 @@ function metricsSourcesOf(
     leadership: () => server.leadership.policy,
     limits,
     repairs: () => server.repairs,
+    audit: audit?.counts,
     backendSizeBytes: () => server.backendSize.sizeBytes,
     backendSizeInUseBytes: () => server.backendSize.sizeInUseBytes,
     openReadTransactions: () => 0,

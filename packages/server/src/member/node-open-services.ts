@@ -1,6 +1,6 @@
 /** Connects the services to a member, and to what counts, traces and inspects their calls. */
 import { randomBytes } from "node:crypto";
-import { LoadCounters, type Passwords } from "@quorate/api";
+import { type AuditLog, LoadCounters, type Passwords } from "@quorate/api";
 import { Prng } from "@quorate/base";
 import { type CallObserver, type HealthDeps, Services } from "@quorate/fronts";
 import type { Router } from "@quorate/grpc";
@@ -8,6 +8,7 @@ import type { Traces } from "@quorate/http";
 import type { MemberInspector } from "@quorate/inspect";
 import { newSha256, sha1 } from "@quorate/storage";
 import { type RecentLogs, type SlowLog, type StructuredLogger, type Tracer, TurnClock } from "@quorate/telemetry";
+import { auditOwnChanges } from "../audit/node-own-changes.ts";
 import { newSecret } from "../auth/node-secret.ts";
 import type { Config } from "../config/config.ts";
 import { featureMetrics } from "../config/feature-gates.ts";
@@ -28,6 +29,7 @@ export type OpenServicesDeps = Omit<OpenInspectorDeps, "find"> & {
   readonly logger: StructuredLogger;
   readonly slow: SlowLog;
   readonly passwords: Passwords;
+  readonly audit?: AuditLog | undefined;
   readonly tracer: Tracer | undefined;
   /** Backs /debug/events. Only present at log level debug. */
   readonly recentLines: RecentLogs | undefined;
@@ -42,7 +44,8 @@ export type OpenedServices = {
 
 export function openServices(member: MemberServer, config: Config, deps: OpenServicesDeps): OpenedServices {
   const { quotaBackendBytes: quotaBytes, featureGates } = config;
-  const { metrics, logger, tracer, passwords } = deps;
+  const { metrics, logger, tracer, passwords, audit } = deps;
+  if (audit !== undefined) auditOwnChanges(member, audit);
   const jitter = new Prng(randomBytes(SEED_BYTES).toString("hex"));
   const { observer, traces } = observersOf(deps, () => services.methods);
   const tracing = tracer && new TracedCalls(tracer, observer);
@@ -55,6 +58,7 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
     tracing,
     limiter,
     load: new LoadCounters(member),
+    auditor: audit,
     onPromotion: promotionCounter(metrics),
     isServingWhileDefragmenting: !featureGates.StopGRPCServiceOnDefrag,
     sha1,
@@ -66,7 +70,7 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
   });
   const limits = limiter && (() => limiter.report());
   const features = featureMetrics(featureGates);
-  const handled = handledMember(member, services, metrics, { quotaBytes, features, limits });
+  const handled = handledMember(member, services, metrics, { quotaBytes, features, limits, audit });
   const health = { server: { ...handled, inspect: inspector.peerHandler }, metrics, logger };
   return { services, inspector, health, traces };
 }

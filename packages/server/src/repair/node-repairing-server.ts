@@ -4,8 +4,10 @@
  *
  *     open -> serve -> damage -> hand over, close -> repair -> open -> ...
  */
+import type { AuditLog } from "@quorate/api";
 import { assert } from "@quorate/base";
 import { createNodeDisk, hasWal } from "@quorate/storage";
+import { type OpenedAudit, openAudit } from "../audit/node-audit.ts";
 import { recordStart } from "../bootstrap/node-forced-start.ts";
 import type { Config } from "../config/config.ts";
 import type { MemberServer } from "../member/node-member-server.ts";
@@ -23,15 +25,21 @@ type Exit = "stop" | "abandon" | "kill";
  * @throws StartError or StorageError, with nothing left running.
  */
 export async function startServer(config: Config, deps: ServerDeps): Promise<RunningServer> {
-  const server = new RepairingServer(config, deps);
-  await server.open();
+  const audit = config.audit && (await openAudit(config.audit, config.name, deps.logger));
+  const server = new RepairingServer(config, deps, audit);
+  try {
+    await server.open();
+  } catch (error) {
+    await audit?.close();
+    throw error;
+  }
   return server;
 }
 
 class RepairingServer implements RunningServer {
   readonly ready: Promise<void>;
   readonly ended: Promise<ServerEnd>;
-  readonly #deps: ServerDeps & { readonly journal: RepairJournal };
+  readonly #deps: ServerDeps & { readonly journal: RepairJournal; readonly audit: AuditLog | undefined };
   readonly #exiting = new AbortController();
   #config: Config;
   #current: RunningServer | undefined;
@@ -39,14 +47,14 @@ class RepairingServer implements RunningServer {
   #resolveReady: () => void = () => {};
   #resolveEnded: (end: ServerEnd) => void = () => {};
 
-  constructor(config: Config, deps: ServerDeps) {
+  constructor(config: Config, deps: ServerDeps, audit: OpenedAudit | undefined) {
     this.#config = config;
-    this.#deps = { ...deps, journal: new RepairJournal(dataDirOf(config)) };
+    this.#deps = { ...deps, journal: new RepairJournal(dataDirOf(config)), audit: audit?.log };
     this.ready = new Promise((resolve) => {
       this.#resolveReady = resolve;
     });
     this.ended = new Promise((resolve) => {
-      this.#resolveEnded = resolve;
+      this.#resolveEnded = audit === undefined ? resolve : (end) => void audit.close().then(() => resolve(end));
     });
   }
 
@@ -72,6 +80,7 @@ class RepairingServer implements RunningServer {
     await this.#open(pending && this.#mayRepair ? new RepairNeeded(pending) : undefined);
     const forcedIndex = this.#config.forceNewCluster ? this.#current?.member.raft.logBounds.last : undefined;
     recordStart(dataDirOf(this.#config), forcedIndex, this.#deps.logger);
+    if (this.#config.forceNewCluster) this.#deps.audit?.recordOwn("Member.ForceNewCluster");
     // The flag is meant for one start. A later one would remove the members that have been added since.
     this.#config = { ...this.#config, forceNewCluster: false };
   }
@@ -99,6 +108,7 @@ class RepairingServer implements RunningServer {
     if (request === undefined || !this.#mayRepair) throw error;
     if (this.#exit !== undefined) return;
     if (!(await runRepair(this.#config, request, { ...this.#deps, signal: this.#exiting.signal }))) throw error;
+    if (this.#exit === undefined) this.#deps.audit?.recordOwn("Member.Repair", { cause: request.cause });
   }
 
   #follow(server: RunningServer): void {

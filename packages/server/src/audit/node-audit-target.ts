@@ -1,0 +1,167 @@
+/**
+ * Where the audit log's thread writes: a regular file, which is rotated, or a stream such as a pipe. A stream is never
+ * written in blocking mode, because a thread that is stuck in a write would keep the process from exiting.
+ */
+import {
+  closeSync,
+  constants,
+  fdatasyncSync,
+  fstatSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readSync,
+  realpathSync,
+  statSync,
+  writeSync,
+} from "node:fs";
+import { dirname } from "node:path";
+import { type LogRotation, RotatingFile } from "@quorate/telemetry";
+
+const NEW_LINE = 0x0a;
+/** A pipe does not mix a write of this size with those of others, such as the member's log. */
+const PIPE_BUF = 4_096;
+const STDOUT = 1;
+
+export interface AuditTarget {
+  /** Writes from `offset` on, and returns the new offset. @throws EAGAIN if a stream is full. */
+  write(lines: Buffer, offset: number): number;
+  sync(): void;
+  close(): Promise<void>;
+}
+
+export type TargetOptions = { readonly path: string; readonly rotation: LogRotation };
+
+/** @throws if it cannot be opened. A named pipe may get its reader later. */
+export function openTarget({ path, rotation }: TargetOptions, warn: (why: string) => void): AuditTarget {
+  if (path === "-" || path === "/dev/stdout") return new StreamTarget(openStdout);
+  const found = statSync(path, { throwIfNoEntry: false });
+  // A name for an open descriptor cannot be rotated.
+  if (found === undefined || (found.isFile() && !/^\/(proc|dev\/(fd|std))/.test(path))) {
+    return new FileTarget(found === undefined ? path : realpathSync(path), rotation, warn);
+  }
+  return new StreamTarget(() => openStream(path), found.isFIFO());
+}
+
+class FileTarget implements AuditTarget {
+  readonly #path: string;
+  readonly #open: () => RotatingFile;
+  #file: RotatingFile;
+  /** What the file was after the last write. */
+  #known: { readonly ino: number; readonly size: number };
+  /** The file ends in a part of a line, which will not be continued. */
+  #isTorn: boolean;
+  /** The file whose name is known to be on disk. */
+  #syncedIno = -1;
+
+  constructor(path: string, rotation: LogRotation, onFailure: (why: string) => void) {
+    this.#path = path;
+    this.#open = () => {
+      mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+      return new RotatingFile(path, rotation, { wallMs: Date.now, onFailure });
+    };
+    this.#file = this.#open();
+    this.#known = fstatSync(this.#file.fd);
+    this.#isTorn = isTorn(path, this.#known.size);
+  }
+
+  write(lines: Buffer, offset: number): number {
+    // A new file gets the whole of a line that was begun in the old one.
+    if (this.#reopenIfChanged() && offset > 0) return lines.lastIndexOf(NEW_LINE, offset - 1) + 1;
+    if (this.#isTorn) writeSync(this.#file.fd, "\n");
+    this.#isTorn = false;
+    const written = this.#file.write(lines.subarray(offset));
+    const { ino, size } = this.#known;
+    this.#known = this.#file.size === size + written ? { ino, size: size + written } : fstatSync(this.#file.fd);
+    return offset + written;
+  }
+
+  sync(): void {
+    fdatasyncSync(this.#file.fd);
+    if (this.#syncedIno === this.#known.ino || process.platform === "win32") return;
+    withFile(dirname(this.#path), fsyncSync);
+    this.#syncedIno = this.#known.ino;
+  }
+
+  close(): Promise<void> {
+    this.#file.close();
+    return this.#file.cleaned();
+  }
+
+  /** Another program, such as logrotate, may have moved, removed or truncated the file. */
+  #reopenIfChanged(): boolean {
+    const found = statSync(this.#path, { throwIfNoEntry: false });
+    if (found?.ino === this.#known.ino && found.size >= this.#known.size) return false;
+    const next = this.#open();
+    this.#file.close();
+    this.#file = next;
+    this.#known = fstatSync(next.fd);
+    this.#isTorn = isTorn(this.#path, this.#known.size);
+    return true;
+  }
+}
+
+class StreamTarget implements AuditTarget {
+  readonly #open: () => number;
+  #fd: number | undefined;
+
+  constructor(open: () => number, isNamedPipe = false) {
+    this.#open = open;
+    try {
+      this.#fd = open();
+    } catch (error) {
+      if (!isNamedPipe || (error as NodeJS.ErrnoException).code !== "ENXIO") throw error;
+    }
+  }
+
+  write(lines: Buffer, offset: number): number {
+    this.#fd ??= this.#open();
+    const lastEnd = lines.lastIndexOf(NEW_LINE, offset + PIPE_BUF - 1);
+    const end = (lastEnd >= offset ? lastEnd : lines.indexOf(NEW_LINE, offset)) + 1;
+    return offset + writeSync(this.#fd, lines, offset, end - offset);
+  }
+
+  /** Standard output may be redirected to a file. */
+  sync(): void {
+    if (this.#fd !== undefined && fstatSync(this.#fd).isFile()) fdatasyncSync(this.#fd);
+  }
+
+  async close(): Promise<void> {
+    if (this.#fd !== undefined && this.#fd !== STDOUT) closeSync(this.#fd);
+  }
+}
+
+function openStream(path: string): number {
+  return openSync(path, constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK | constants.O_NOCTTY);
+}
+
+/** Linux can reopen a pipe or terminal in non-blocking mode. A socket gets that mode from the main thread. */
+function openStdout(): number {
+  const stats = fstatSync(STDOUT);
+  try {
+    return stats.isFIFO() || stats.isCharacterDevice() ? openStream(`/proc/self/fd/${STDOUT}`) : STDOUT;
+  } catch {
+    return STDOUT;
+  }
+}
+
+/** A file that may be written but not read is assumed to be torn: an empty line does no harm. */
+function isTorn(path: string, size: number): boolean {
+  if (size === 0) return false;
+  const last = Buffer.alloc(1);
+  try {
+    withFile(path, (fd) => readSync(fd, last, 0, 1, size - 1));
+  } catch {
+    return true;
+  }
+  return last[0] !== NEW_LINE;
+}
+
+function withFile(path: string, use: (fd: number) => void): void {
+  const fd = openSync(path, "r");
+  try {
+    use(fd);
+  } finally {
+    closeSync(fd);
+  }
+}

@@ -1,0 +1,55 @@
+/**
+ * The audit log's thread. It writes one batch at a time, and after an error continues where it stopped, so no line is
+ * torn or repeated. The pool's threads are not used: passwords and snapshots may keep all of them busy.
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import { parentPort, workerData } from "node:worker_threads";
+import { fail, messageOf } from "@quorate/base";
+import { type AuditTarget, openTarget, type TargetOptions } from "./node-audit-target.ts";
+
+/** The pause before another attempt doubles up to this. */
+const MAX_RETRY_MS = 100;
+
+export type AuditThreadData = TargetOptions & { readonly syncs: boolean };
+/** Lines to write, or null to close the target. */
+export type AuditThreadRequest = string | null;
+/** `true`: the target is open, or the batch is written. */
+export type AuditThreadReport = true | { readonly kind: "failing" | "warning"; readonly reason: string };
+
+const port = parentPort ?? fail("this module runs in a thread");
+const options = workerData as AuditThreadData;
+const report = (message: AuditThreadReport): void => port.postMessage(message);
+
+async function writeBatch(target: AuditTarget, lines: Buffer): Promise<void> {
+  let retryMs = 1;
+  for (let offset = 0; offset < lines.length; ) {
+    try {
+      offset = target.write(lines, offset);
+      retryMs = 1;
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      const reason = code === "ENXIO" || code === "EPIPE" ? "the pipe has no reader" : messageOf(error);
+      if (code !== "EAGAIN") report({ kind: "failing", reason });
+      await delay(retryMs);
+      retryMs = Math.min(2 * retryMs, MAX_RETRY_MS);
+    }
+  }
+  try {
+    if (options.syncs) target.sync();
+  } catch (error) {
+    // A second sync would succeed without having written anything. The responses of this batch fail.
+    report({ kind: "failing", reason: messageOf(error) });
+  }
+  report(true);
+}
+
+function main(): void {
+  const target = openTarget(options, (reason) => report({ kind: "warning", reason }));
+  port.on("message", (lines: AuditThreadRequest) => {
+    if (lines === null) void target.close().finally(() => port.close());
+    else void writeBatch(target, Buffer.from(lines));
+  });
+  report(true);
+}
+
+main();

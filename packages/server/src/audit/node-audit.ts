@@ -1,0 +1,84 @@
+/** Opens and closes a member's audit log: its policy, and the thread that writes it. It outlasts repairs. */
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { setTimeout as delay } from "node:timers/promises";
+import { Worker } from "node:worker_threads";
+import { AuditLog, type AuditRule, type AuditSink } from "@quorate/api";
+import { type Logger, messageOf, StartError } from "@quorate/base";
+import { nodeTimers } from "@quorate/http";
+import { threadArgv } from "@quorate/storage";
+import { readRuleFile } from "../config/file/node-rule-file.ts";
+import type { AuditConfig } from "./audit-config.ts";
+import type { AuditThreadData, AuditThreadReport, AuditThreadRequest } from "./node-audit-worker-main.ts";
+import { readPolicy } from "./policy-file.ts";
+
+/** How long a stopping member waits for its last records. */
+const CLOSE_MS = 2_000;
+const RUN_ID_BYTES = 5;
+
+export type OpenedAudit = { readonly log: AuditLog; readonly close: () => Promise<void> };
+
+/** @throws StartError `BadAudit` */
+export async function openAudit(config: AuditConfig, member: string, logger: Logger): Promise<OpenedAudit> {
+  const { path, rotation, isStrict } = config;
+  const rules = rulesOf(config);
+  const worker = await startThread({ path, rotation, syncs: isStrict });
+  const log = new AuditLog(
+    { member, runId: randomBytes(RUN_ID_BYTES).toString("hex"), rules, isStrict },
+    {
+      sink: sinkOf(worker, logger),
+      timers: nodeTimers,
+      defer: (callback) => process.nextTick(callback),
+      logger,
+      wallMs: Date.now,
+      formatTime: (ms) => new Date(ms).toISOString(),
+    },
+  );
+  const exited = new Promise((done) => worker.once("exit", done));
+  const close = async (): Promise<void> => {
+    log.flush(() => worker.postMessage(null satisfies AuditThreadRequest));
+    await Promise.race([exited, delay(CLOSE_MS, undefined, { ref: false })]);
+    const lost = log.stop();
+    if (lost > 0) logger.warn(`up to ${lost} audit records were lost: the log was blocked when the member stopped`);
+    worker.removeAllListeners("message");
+    // It may be stuck in a file system that does not respond.
+    void worker.terminate();
+  };
+  return { log, close };
+}
+
+function rulesOf({ policyFile }: AuditConfig): readonly AuditRule[] {
+  if (policyFile === undefined) return [];
+  const rules = readRuleFile(policyFile, readPolicy);
+  if ("problem" in rules) throw new StartError("BadAudit", `--audit-policy: ${rules.problem}`);
+  return rules.value;
+}
+
+async function startThread(workerData: AuditThreadData): Promise<Worker> {
+  // Node makes a socket non-blocking when it creates the stream for it.
+  if (workerData.path === "-") void process.stdout;
+  const worker = new Worker(new URL("./node-audit-worker-main.js", import.meta.url), { workerData, ...threadArgv() });
+  try {
+    await once(worker, "message");
+    return worker;
+  } catch (error) {
+    throw new StartError("BadAudit", `--audit-log: cannot open ${workerData.path}: ${messageOf(error)}`, error);
+  }
+}
+
+function sinkOf(worker: Worker, logger: Logger): AuditSink {
+  let batch: { readonly written: () => void; readonly failing: (reason: string) => void } | undefined;
+  worker.on("message", (report: AuditThreadReport) => {
+    if (report === true) batch?.written();
+    else if (report.kind === "failing") batch?.failing(report.reason);
+    else logger.warn(`audit log: ${report.reason}`);
+  });
+  // Later batches are never written, so the log counts as blocked.
+  worker.on("error", (error) => logger.warn(`the audit log's thread has failed: ${messageOf(error)}`));
+  return {
+    write: (lines, written, failing) => {
+      batch = { written, failing };
+      worker.postMessage(lines satisfies AuditThreadRequest);
+    },
+  };
+}
