@@ -46,6 +46,11 @@ export class RingQueue<T> {
     return this.#length === 0 ? undefined : this.#slots[this.#head];
   }
 
+  /** The item at this position from the oldest, which must be below `length`. */
+  at(position: number): T {
+    return this.#slots[(this.#head + position) & (this.#slots.length - 1)] as T;
+  }
+
   /** Takes everything, oldest first. */
   drain(): T[] {
     const items: T[] = [];

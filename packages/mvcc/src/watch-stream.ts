@@ -197,6 +197,20 @@ export class WatchStream implements WatcherQueue {
     return this.#watchers.get(watchId)?.range;
   }
 
+  /** For each watcher, the revisions from the first one that has not been taken up to the current one. */
+  *lags(): Generator<{ readonly range: KeyRange; readonly revisionsBehind: number }, void> {
+    const oldest = new Map<number, EventBatch>();
+    for (let i = this.#queue.length - 1; i >= 0; i--) {
+      const { watchId, batch } = this.#queue.at(i);
+      if (batch !== undefined) oldest.set(watchId, batch);
+    }
+    const nextRev = this.#store.currentRev + 1;
+    for (const { id, range, state, waiting, minRev } of this.#watchers.values()) {
+      const first = (oldest.get(id) ?? waiting?.batches[0])?.events[0]?.change.main;
+      yield { range, revisionsBehind: Math.max(0, nextRev - (first ?? (state === "synced" ? nextRev : minRev))) };
+    }
+  }
+
   /** Cancels a watch. An unknown id gets no response. */
   cancel(watchId: number): void {
     const watcher = this.#watchers.get(watchId);

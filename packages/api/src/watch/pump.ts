@@ -5,6 +5,8 @@
  * events. Changes committed meanwhile are sent afterwards, merged.
  */
 import type { Cancel } from "@quorate/base";
+import type { WatchStream } from "@quorate/mvcc";
+import type { Account } from "../account/account.ts";
 import { stopOnDamage } from "../call/checks.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 
@@ -19,7 +21,16 @@ export interface PumpedStream {
   drain(): void;
   /** The member stops. */
   stop(): void;
+  /** Undefined if none of its watchers can be behind. The streams of locks and elections lack it. */
+  backlog?(): Backlog | undefined;
 }
+
+export type Backlog = {
+  readonly stream: WatchStream;
+  readonly account: Account | undefined;
+  /** Its call takes no more responses now. */
+  readonly isBlocked: boolean;
+};
 
 export class WatchPump {
   /** Events that were handed to calls, for metrics. */
@@ -46,6 +57,11 @@ export class WatchPump {
   /** Open streams, for metrics. */
   get size(): number {
     return this.#open.size;
+  }
+
+  /** A live view. */
+  get streams(): Iterable<PumpedStream> {
+    return this.#open;
   }
 
   /** Sends the events of the entries just applied. */

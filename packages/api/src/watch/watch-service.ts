@@ -19,7 +19,7 @@ import type { StreamCall } from "../gates/gated-stream.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
 import { WatchEncoder } from "./encoding.ts";
-import type { PumpedStream, WatchPump } from "./pump.ts";
+import type { Backlog, PumpedStream, WatchPump } from "./pump.ts";
 
 /** How far a response may exceed the request limit before it is fragmented (etcd's gRPC overhead). */
 const OVERHEAD_BYTES = 512 * 1024;
@@ -122,6 +122,11 @@ class ServedStream implements PumpedStream {
   stop(): void {
     failCall(this.#call, "Stopped");
     this.#close();
+  }
+
+  backlog(): Backlog | undefined {
+    if (this.#stream.queued === 0 && !this.#server.watchable.isBehind) return undefined;
+    return { stream: this.#stream, account: this.#call.account, isBlocked: this.#isBlocked };
   }
 
   #send(): void {
