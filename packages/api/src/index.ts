@@ -52,6 +52,7 @@ export { Limits, type RuleStats } from "./limits/limits.ts";
 export { parseNetwork } from "./limits/networks.ts";
 export { type LimitOutcome, type LimitRule, newLimitRule, newRate, prefixRange, type Quota, type Rate } from "./limits/rules.ts";
 export { LoadCounters } from "./load/load-counters.ts";
+export type { AskLoad } from "./load/load-service.ts";
 export {
   type HashKvResult,
   /** @deprecated Use `HashKvResult`. */

@@ -18,6 +18,7 @@ import {
   type HealthService,
   type KVService,
   type LeaseService,
+  type LoadService,
   type LockService,
   type MaintenanceService,
   type Method,
@@ -104,6 +105,7 @@ export const METHODS: {
   readonly lock: NeedsOf<typeof LockService>;
   readonly election: NeedsOf<typeof ElectionService>;
   readonly dashboard: NeedsOf<typeof DashboardService>;
+  readonly load: NeedsOf<typeof LoadService>;
 } = {
   kv: {
     range: {
@@ -246,6 +248,9 @@ export const METHODS: {
     },
     moveLeader: { permission: "root", describe: toMember, onLearner: always },
     defragment: { permission: "root", describe: ({ memberID }) => onMember({ ID: memberID }), onLearner: always },
+  },
+  load: {
+    report: { permission: "root", describe: healthCheck, onLearner: always },
   },
 };
 

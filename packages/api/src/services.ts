@@ -11,6 +11,7 @@ import { HealthService } from "./health/health-service.ts";
 import { KvService } from "./kv/kv-service.ts";
 import { LeaseKeeper } from "./lease/keeper.ts";
 import { LeaseService } from "./lease/lease-service.ts";
+import { type LoadDeps, LoadService } from "./load/load-service.ts";
 import { LockQueue } from "./lock/lock-queue.ts";
 import { LockService } from "./lock/lock-service.ts";
 import { MaintenanceService } from "./maintenance/maintenance-service.ts";
@@ -18,19 +19,20 @@ import type { Digest } from "./maintenance/snapshot.ts";
 import { WatchPump } from "./watch/pump.ts";
 import { WatchService } from "./watch/watch-service.ts";
 
-export type ServicesDeps = AuthDeps & {
-  /** Undefined if the dashboard is turned off. */
-  readonly inspector?: Inspector | undefined;
-  readonly sha1: Sha1;
-  readonly onPromotion?: Confirmed;
-  readonly newSha256: () => Digest;
-  /** False: grpc.health says NOT_SERVING for as long as a defragmentation lasts (etcd: StopGRPCServiceOnDefrag). */
-  readonly isServingWhileDefragmenting: boolean;
-  /** Seconds since 1970. */
-  readonly unixSeconds: () => number;
-  /** From 0 up to 1. */
-  readonly random: () => number;
-};
+export type ServicesDeps = AuthDeps &
+  LoadDeps & {
+    /** Undefined if the dashboard is turned off. */
+    readonly inspector?: Inspector | undefined;
+    readonly sha1: Sha1;
+    readonly onPromotion?: Confirmed;
+    readonly newSha256: () => Digest;
+    /** False: grpc.health says NOT_SERVING for as long as a defragmentation lasts (etcd: StopGRPCServiceOnDefrag). */
+    readonly isServingWhileDefragmenting: boolean;
+    /** Seconds since 1970. */
+    readonly unixSeconds: () => number;
+    /** From 0 up to 1. */
+    readonly random: () => number;
+  };
 
 export class Services {
   readonly keeper: LeaseKeeper;
@@ -56,6 +58,7 @@ export class Services {
     new LockService(queue).register(registry);
     new ElectionService(queue).register(registry);
     new DashboardService(server, deps).register(registry);
+    new LoadService(server, this.pump, deps).register(registry);
   }
 
   get methods(): readonly MethodName[] {

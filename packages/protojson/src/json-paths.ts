@@ -69,6 +69,7 @@ export const JSON_PATHS: ReadonlyMap<string, JsonMethod> = new Map<string, JsonM
   ["/v3/dashboard/trace-write", byPath("/quoratepb.Dashboard/TraceWrite")],
   ["/v3/dashboard/move-leader", byPath("/quoratepb.Dashboard/MoveLeader")],
   ["/v3/dashboard/defragment", byPath("/quoratepb.Dashboard/Defragment")],
+  ["/v3/load/report", byPath("/quoratepb.Load/Report")],
 ]);
 
 /** So that a bundle of the client does not get the codecs of methods that it never calls. */

@@ -160,6 +160,7 @@ describe("api/auth/permissions", () => {
       [METHODS.maintenance, proto.MaintenanceService],
       [METHODS.auth, proto.AuthService],
       [METHODS.dashboard, proto.DashboardService],
+      [METHODS.load, proto.LoadService],
     ];
     let cases = 0;
     for (const [rows, service] of services) {

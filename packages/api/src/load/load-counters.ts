@@ -87,7 +87,10 @@ export class LoadCounters implements LoadMeter {
     const total = newCounts();
     for (const period of periods) addCounts(total, period.total);
     const slow = periods.flatMap((period) => period.slow).sort((a, b) => b.durationMs - a.durationMs);
-    const tableOf = (by: "users" | "addresses" | "prefixes" | "keys", nameOf: (name: string) => LoadName): LoadTable => {
+    const tableOf = (
+      by: "users" | "addresses" | "prefixes" | "keys",
+      nameOf: (name: string) => LoadName,
+    ): LoadTable => {
       const tables = periods.map((period) => period[by]);
       const top = TopTable.top(tables, limit);
       const rows = top.rows.map(({ name, counts, error }) => ({

@@ -4,7 +4,7 @@
  */
 import { bytesFromLatin1 } from "@quorate/base";
 import type { KeyRange } from "@quorate/mvcc";
-import { encodeUtf8, type LoadName } from "@quorate/proto";
+import { decodeUtf8, encodeUtf8, type LoadName } from "@quorate/proto";
 
 export const MAX_NAME_LENGTH = 200;
 const CUT = "\u0100";
@@ -43,7 +43,17 @@ export function cut(text: string): string {
 /** For a result of `keyName` or `prefixName`. */
 export function keyMessage(name: string): LoadName {
   const [isRange, isCut] = [name.endsWith(RANGE), name.includes(CUT)];
-  return { text: bytesFromLatin1(name.slice(0, name.length - Number(isRange) - Number(isCut))), isRange, isCut };
+  const text = bytesFromLatin1(name.slice(0, name.length - Number(isRange) - Number(isCut)));
+  return { text: isCut ? toWholeCharacter(text) : text, isRange, isCut };
+}
+
+/** A key of text that was cut inside a character would be shown as binary. */
+function toWholeCharacter(bytes: Uint8Array): Uint8Array {
+  const ends = [0, 1, 2, 3].map((dropped) => bytes.length - dropped);
+  return bytes.subarray(
+    0,
+    ends.find((end) => decodeUtf8(bytes, 0, end) !== undefined),
+  );
 }
 
 /** For a user or an address. */

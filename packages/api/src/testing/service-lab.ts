@@ -7,17 +7,25 @@ import { type Client, NO_CREDENTIALS } from "../call/call.ts";
 import type { Status } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import { MethodRegistry } from "../gates/method-registry.ts";
+import { LoadCounters } from "../load/load-counters.ts";
 import { LabCall } from "./lab-call.ts";
 
 const CLIENT: Client = { caller: NOBODY, credentials: NO_CREDENTIALS, apiVersion: "unknown", wantsLeader: false };
 
 export class ServiceLab {
   readonly registry: MethodRegistry;
+  /** The gates feed them, as in a member, unless `users` has another meter. */
+  readonly load: LoadCounters;
   readonly #open = new Set<Pick<LabCall<unknown, unknown>, "cancel">>();
 
-  constructor(server: EtcdServer, register: (registry: MethodRegistry) => void, users?: AccountUsers) {
-    this.registry = new MethodRegistry(server, undefined, users);
-    register(this.registry);
+  constructor(
+    server: EtcdServer,
+    register: (registry: MethodRegistry, load: LoadCounters) => void,
+    users?: AccountUsers,
+  ) {
+    this.load = new LoadCounters(server);
+    this.registry = new MethodRegistry(server, undefined, { load: this.load, ...users });
+    register(this.registry, this.load);
   }
 
   /** The client leaves: its calls are cancelled. */

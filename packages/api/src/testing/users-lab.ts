@@ -42,8 +42,9 @@ export class UsersLab extends ServiceLab {
   constructor(options?: SingleMemberOptions) {
     const server = new RememberingMember(options);
     const made: Services[] = [];
-    super(server, (registry) => {
+    super(server, (registry, load) => {
       const services = new Services(registry, server, {
+        load,
         sha1: unused,
         newSha256: unused,
         isServingWhileDefragmenting: true,

@@ -6,6 +6,7 @@ import {
   type CallSink,
   type EtcdServer,
   hashKv,
+  LoadCounters,
   MethodRegistry,
   type PeerResponse,
   promoteMember,
@@ -87,7 +88,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly leadership: LeaderPolicy | undefined;
   readonly #process: Process;
   readonly #deps: ProcessServerDeps;
-  readonly #registry = new MethodRegistry(this);
+  readonly #registry: MethodRegistry;
   readonly #services: Services;
   readonly #controller: Controller;
   readonly #noSpace: NoSpaceDisarmer;
@@ -116,7 +117,10 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     };
     const auth = authPorts(process.clock, deps.random.fork("auth"), settings);
     this.signedTokens = auth.signedTokens;
+    const load = new LoadCounters(this);
+    this.#registry = new MethodRegistry(this, undefined, { load });
     this.#services = new Services(this.#registry, this, {
+      load,
       sha1,
       newSha256,
       isServingWhileDefragmenting: true,

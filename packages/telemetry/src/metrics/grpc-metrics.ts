@@ -12,6 +12,7 @@ import {
   HealthService,
   KVService,
   LeaseService,
+  LoadService,
   LockService,
   MaintenanceService,
   WatchService,
@@ -53,7 +54,7 @@ export class GrpcMetrics {
 
   /** @param isExtensive measure durations too: `--metrics=extensive`. */
   constructor(isExtensive: boolean) {
-    const unlisted = [...UNLISTED_SERVICES, DashboardService];
+    const unlisted = [...UNLISTED_SERVICES, DashboardService, LoadService];
     this.#methods = [...countedMethods(LISTED_SERVICES, true), ...countedMethods(unlisted, false)];
     const { length } = this.#methods;
     this.#started = new Float64Array(length);

@@ -1,0 +1,94 @@
+/** The Load service, which only Quorate has: this member's counters, and on request those of the other members. */
+import type { ClusterMember } from "@quorate/machine";
+import {
+  type LoadMember,
+  LoadService as LoadMethods,
+  type LoadRequest,
+  type LoadResponse,
+  type MemberLoad,
+} from "@quorate/proto";
+import type { Call } from "../call/call.ts";
+import { newHeader } from "../call/header.ts";
+import type { EtcdServer } from "../etcd-server.ts";
+import type { MethodRegistry } from "../gates/method-registry.ts";
+import { METHODS } from "../methods.ts";
+import type { WatchPump } from "../watch/pump.ts";
+import { findLaggingWatchers } from "./lagging-watchers.ts";
+import { LoadCounters } from "./load-counters.ts";
+
+const DEFAULT_LIMIT = 20;
+const MAX_LIMIT = 100;
+/** A member cannot vouch for a certificate to its peers: anybody who reaches the peer port could claim a name. */
+const NO_TOKEN = "a login by certificate cannot be passed on to it";
+
+/** `error` continues a sentence that names the member. */
+export type LoadResult = Pick<LoadMember, "load" | "error">;
+/** Asks another member for its own load. That member checks the token again. */
+export type AskLoad = (
+  request: { readonly memberId: bigint; readonly limit: number; readonly token: string | undefined },
+  done: (result: LoadResult) => void,
+) => void;
+
+export type LoadDeps = {
+  /** The counters that the gates feed. Without them every report is empty. */
+  readonly load?: LoadCounters | undefined;
+  /** Without it, a member reports only its own load. */
+  readonly askLoad?: AskLoad | undefined;
+};
+
+type LoadCall = Call<LoadRequest, LoadResponse>;
+
+export class LoadService {
+  readonly #server: EtcdServer;
+  readonly #pump: WatchPump;
+  readonly #counters: LoadCounters;
+  readonly #askLoad: AskLoad | undefined;
+
+  constructor(server: EtcdServer, pump: WatchPump, { load, askLoad }: LoadDeps) {
+    this.#server = server;
+    this.#pump = pump;
+    this.#counters = load ?? new LoadCounters(server);
+    this.#askLoad = askLoad;
+  }
+
+  register(registry: MethodRegistry): void {
+    registry.unary(LoadMethods.report, METHODS.load.report, (request, call) => this.#report(request, call));
+  }
+
+  #report(request: LoadRequest, call: LoadCall): void {
+    const server = this.#server;
+    const listed = server.machine.parts.cluster.list().toSorted((a, b) => a.name.localeCompare(b.name, "en"));
+    const members = listed.map(withoutLoad);
+    let pending = members.length + 1;
+    const settle = (): void => {
+      if (--pending === 0) call.respond({ header: newHeader(server, server.machine.parts.store.currentRev), members });
+    };
+    members.forEach((member, i) => {
+      this.#ask(member.ID, request, call, (result) => {
+        members[i] = { ...member, ...result };
+        settle();
+      });
+    });
+    settle();
+  }
+
+  #ask(memberId: bigint, request: LoadRequest, call: LoadCall, done: (result: LoadResult) => void): void {
+    const limit = Math.min(request.limit || DEFAULT_LIMIT, MAX_LIMIT);
+    const { token } = call.client.credentials;
+    if (memberId === this.#server.memberId) this.#ownLoad(limit, (load) => done({ load, error: "" }));
+    else if (!request.cluster || this.#askLoad === undefined) done({ load: undefined, error: "" });
+    else if (token === undefined && this.#server.machine.parts.auth.isEnabled)
+      done({ load: undefined, error: NO_TOKEN });
+    else this.#askLoad({ memberId, limit, token }, done);
+  }
+
+  #ownLoad(limit: number, done: (load: MemberLoad) => void): void {
+    findLaggingWatchers(this.#pump.streams, { limit, timers: this.#server.timers }, (watchers) =>
+      done({ ...this.#counters.report(limit), watchers }),
+    );
+  }
+}
+
+function withoutLoad({ id, name, clientUrls }: ClusterMember): LoadMember {
+  return { ID: id, name, clientURLs: [...clientUrls], load: undefined, error: "" };
+}
