@@ -1,5 +1,5 @@
 /** The work of the Dashboard service, and this member's side of it on the peer port. Idle until it gets a request. */
-import { type Inspector, type MemberCall, newHeader, type Outcome, type Status } from "@quorate/api";
+import { type AskLoad, type Inspector, type MemberCall, newHeader, type Outcome, type Status } from "@quorate/api";
 import { idToHex, messageOf, StatusCode } from "@quorate/base";
 import { INSPECT_PATH } from "@quorate/fronts";
 import type { Caller } from "@quorate/host";
@@ -16,6 +16,7 @@ import {
 import { InspectedPeers, type PeersDeps } from "./inspected-peers.ts";
 import { MemberReporter, type ReporterDeps } from "./member-reporter.ts";
 import { callLocally, type FindMethod, peerEndpoints, REPORT_PATH, STATUS_HEADER } from "./peer-endpoints.ts";
+import { loadAsker } from "./peer-load.ts";
 import type { InspectedMember, PeerReply } from "./ports.ts";
 import { TraceRecorder } from "./trace-recorder.ts";
 import { traceWrite } from "./write-tracer.ts";
@@ -28,6 +29,7 @@ const MICROS_PER_MS = 1_000;
 export type InspectorDeps = ReporterDeps &
   PeersDeps & {
     readonly isReadOnly: boolean;
+    readonly isPeerPortLessProtected: boolean;
     readonly find: FindMethod;
     readonly wallMs: () => number;
   };
@@ -37,6 +39,7 @@ export class MemberInspector implements Inspector {
   readonly reporter: MemberReporter;
   readonly recorder: TraceRecorder;
   readonly peerHandler: Handler;
+  readonly askLoad: AskLoad;
   readonly #server: InspectedMember;
   readonly #deps: InspectorDeps;
   readonly #peers: InspectedPeers;
@@ -56,12 +59,14 @@ export class MemberInspector implements Inspector {
     this.isReadOnly = deps.isReadOnly;
     this.reporter = new MemberReporter(server, deps);
     this.recorder = new TraceRecorder({ nowUs, timers: server.timers, raft: () => server.raft, connectedPeers });
+    this.askLoad = loadAsker(server, deps);
     this.peerHandler = peerEndpoints({
       clusterId: server.clusterId,
       report: () => this.reporter.report(),
       recorder: this.recorder,
       nowUs,
       find: deps.find,
+      isLessProtected: deps.isPeerPortLessProtected,
     });
   }
 

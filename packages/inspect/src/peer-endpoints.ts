@@ -7,20 +7,27 @@ import { idToHex, latin1FromBytes, StatusCode } from "@quorate/base";
 import { INSPECT_PATH, originOf, protobuf } from "@quorate/fronts";
 import { NOBODY } from "@quorate/host";
 import { type Handler, type HandlerResponse, methodNotAllowed, notFound, textLine } from "@quorate/http";
-import { encodeMemberReport, encodeTraceRecording, MaintenanceService, type MemberReport } from "@quorate/proto";
+import {
+  encodeMemberReport,
+  encodeTraceRecording,
+  LoadService,
+  MaintenanceService,
+  type MemberReport,
+} from "@quorate/proto";
 import type { Recording, TraceRecorder } from "./trace-recorder.ts";
 
 export const REPORT_PATH: string = `${INSPECT_PATH}/report`;
 /** The body of these two is the key of the traced put. */
 export const BEGIN_TRACE_PATH: string = `${INSPECT_PATH}/trace/begin`;
 export const END_TRACE_PATH: string = `${INSPECT_PATH}/trace/end`;
-/** Has the status code of a call that was passed on. The body is the status's message. */
+/** Has the status code of a call that was passed on. The body is the response, or the failure's message. */
 export const STATUS_HEADER = "grpc-status";
 
 /** Anything else would let a caller find out what other entries contain. */
 export const TRACE_KEY_PREFIX = "/quorate/trace/";
 const TRACE_KEY = new RegExp(`^${TRACE_KEY_PREFIX}[0-9a-f]{1,16}$`);
-const PASSED_ON = [MaintenanceService.moveLeader.path, MaintenanceService.defragment.path];
+const PASSED_ON = [MaintenanceService.moveLeader.path, MaintenanceService.defragment.path, LoadService.report.path];
+const LOAD_REFUSED = "it requires certificates of clients but not of peers, so its peer port does not report keys";
 
 export type FindMethod = (path: string) => ServedMethod | undefined;
 
@@ -30,10 +37,13 @@ export type PeerEndpointsDeps = {
   readonly recorder: TraceRecorder;
   readonly nowUs: () => number;
   readonly find: FindMethod;
+  /** Clients need a certificate and peers do not, so the gates alone do not protect keys here. */
+  readonly isLessProtected: boolean;
 };
 
 /** Serves the paths under `INSPECT_PATH`. All take POST. */
-export function peerEndpoints({ clusterId, report, recorder, nowUs, find }: PeerEndpointsDeps): Handler {
+export function peerEndpoints(deps: PeerEndpointsDeps): Handler {
+  const { clusterId, report, recorder, nowUs, find } = deps;
   const recorded = (recording: Recording | undefined, refusal: string): HandlerResponse =>
     recording === undefined
       ? textLine(409, refusal)
@@ -50,20 +60,22 @@ export function peerEndpoints({ clusterId, report, recorder, nowUs, find }: Peer
     }
     const called = PASSED_ON.find((known) => path === INSPECT_PATH + known);
     if (called === undefined) return respond(notFound());
+    if (called === LoadService.report.path && deps.isLessProtected) return respond(textLine(403, LOAD_REFUSED));
     const credentials: Credentials = { token: header("authorization"), commonName: undefined };
     callLocally(
       find,
       { path: called, request: body, credentials, origin: originOf("peer", remote) },
-      ({ code, message }) => respond({ status: 200, headers: [[STATUS_HEADER, `${code}`]], body: message }),
+      ({ code, message }, response) =>
+        respond({ status: 200, headers: [[STATUS_HEADER, `${code}`]], body: response ?? message }),
     );
   };
 }
 
-/** Serves a unary call as if a client had sent it to this member, and drops the response. */
+/** Serves a unary call as if a client had sent it to this member. */
 export function callLocally(
   find: FindMethod,
   { path, request, credentials, origin }: Omit<MemberCall, "memberId">,
-  done: (status: Status) => void,
+  done: (status: Status, response?: Uint8Array) => void,
 ): void {
   const method = find(path)!;
   try {
@@ -71,8 +83,9 @@ export function callLocally(
   } catch {
     return done({ code: StatusCode.InvalidArgument, message: "error unmarshalling request" });
   }
-  const end = (code: StatusCode, message: string): void => done({ code, message });
-  const sink = { message: () => {}, end, queuedBytes: () => 0 };
+  const responses: Uint8Array[] = [];
+  const end = (code: StatusCode, message: string): void => done({ code, message }, responses[0]);
+  const sink = { message: (bytes: Uint8Array) => void responses.push(bytes), end, queuedBytes: () => 0 };
   const client = { caller: NOBODY, credentials, apiVersion: "unknown", wantsLeader: false, origin };
   new MessageCall(method, sink, { client, maxQueuedBytes: Number.POSITIVE_INFINITY }).take(request);
 }

@@ -17,9 +17,11 @@ export function openInspector(member: MemberServer, config: Config, deps: OpenIn
   const hasPeerTls = config.listenPeerUrls.some(({ secure }) => secure);
   const ofClientPort = certificateReporter("server", deps.clientCredentials);
   const ofPeerPort = certificateReporter("peer", hasPeerTls ? deps.peerTls?.renewed?.serving : undefined);
+  const verifiesPeers = config.peerTls?.clientCertAuth === true && config.listenPeerUrls.every(({ secure }) => secure);
   return new MemberInspector(member, {
     ...deps,
     isReadOnly: config.dashboard === "read-only",
+    isPeerPortLessProtected: config.clientTls?.clientCertAuth === true && !verifiesPeers,
     askVersion: (urls, timeoutMs) => askVersion(deps.peerClient, urls, timeoutMs),
     wallMs: Date.now,
     certificates: () => [...ofClientPort(), ...ofPeerPort()],

@@ -59,6 +59,7 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
     limiter,
     load: new LoadCounters(member),
     auditor: audit,
+    askLoad: inspector.askLoad,
     onPromotion: promotionCounter(metrics),
     isServingWhileDefragmenting: !featureGates.StopGRPCServiceOnDefrag,
     sha1,

@@ -1,0 +1,34 @@
+/** Asks other members for their load, on behalf of a caller whose token they check again. */
+import type { AskLoad } from "@quorate/api";
+import { messageOf, StatusCode } from "@quorate/base";
+import { INSPECT_PATH } from "@quorate/fronts";
+import { decodeUtf8, LoadService, type MemberLoad } from "@quorate/proto";
+import { InspectedPeers, type PeersDeps } from "./inspected-peers.ts";
+import { STATUS_HEADER } from "./peer-endpoints.ts";
+import type { InspectedMember, PeerReply } from "./ports.ts";
+
+const TIMEOUT_MS = 2_000;
+const { report } = LoadService;
+
+export function loadAsker(server: InspectedMember, deps: PeersDeps): AskLoad {
+  // Not the dashboard's: these remember who lacks the endpoint, and an older release lacks only this one.
+  const peers = new InspectedPeers(server, deps);
+  return ({ memberId, limit, token }, done) =>
+    void peers
+      .ask(memberId, {
+        path: INSPECT_PATH + report.path,
+        headers: token === undefined ? {} : { authorization: token },
+        body: report.encodeRequest({ cluster: false, limit }),
+        timeoutMs: TIMEOUT_MS,
+        decode: (reply) => loadIn(reply, memberId),
+      })
+      .then((result) => ("value" in result ? result.value : result.error), messageOf)
+      .then((load) => done(typeof load === "string" ? { load: undefined, error: load } : { load, error: "" }));
+}
+
+/** The load, or why there is none. */
+function loadIn({ headers, body }: PeerReply, memberId: bigint): MemberLoad | string {
+  if (headers[STATUS_HEADER] !== `${StatusCode.OK}`) return decodeUtf8(body) || "it has refused the request";
+  const load = report.decodeResponse(body).members.find(({ ID }) => ID === memberId)?.load;
+  return load ?? "another member responds at its peer URL";
+}
