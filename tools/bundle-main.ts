@@ -8,6 +8,7 @@ import { basename, join, relative } from "node:path";
 import { type BuildResult, build, type Plugin } from "esbuild";
 import { bundleBackupLibraries } from "./package/backup-libraries.ts";
 import { withLazyBuiltins } from "./package/builtins.ts";
+import { clientFields } from "./package/client-fields.ts";
 import { bundleCommands } from "./package/commands-bundle.ts";
 import { withConstants } from "./package/constants.ts";
 import { bundleDashboard } from "./package/dashboard-bundle.ts";
@@ -64,12 +65,14 @@ const sharedClient: Plugin = {
 /** In a browser, size matters more than speed, and the generated codec would be a fifth of the client. */
 const tableCodec: Plugin = {
   name: "table-codec",
-  setup: (bundler) =>
+  setup(bundler) {
     bundler.onResolve({ filter: /^@quorate\/proto$/ }, ({ resolveDir }) =>
       resolveDir === compiled("protojson", "table-proto")
         ? null
         : { path: fileOf("protojson/table-proto/index", "js") },
-    ),
+    );
+    bundler.onLoad({ filter: /[\\/]gen[\\/]fields\.js$/ }, () => ({ contents: clientFields(PACKAGES), loader: "ts" }));
+  },
 };
 
 const outdir = join(ROOT, "dist");
