@@ -59,6 +59,7 @@ export { connect as connectWithFetch } from "./fetch-library.ts";
 export { readHistory } from "./history.ts";
 export { realHost } from "./host.ts";
 export * from "./library.ts";
+export * from "./load-summary.ts";
 export { resolveSrv } from "./node-connect.ts";
 export { GrpcChannel, grpcDial } from "./node-grpc.ts";
 export { saveSnapshot } from "./node-save-snapshot.ts";

@@ -14,3 +14,4 @@ export {
 export * from "../fetch-library.ts";
 export { errorOf } from "../gateway.ts";
 export { readHistory } from "../history.ts";
+export * from "../load-summary.ts";

@@ -1,0 +1,108 @@
+/**
+ * Adds up the members' load reports, for `quorate top` and the dashboard. Each member counts only the requests that it
+ * has received, over a window of its own, so the sums are rates per second.
+ */
+import { idToHex, latin1FromBytes } from "@quorate/base";
+import type { LaggingWatcher, LoadCounts, LoadMember, LoadName, MemberLoad, SlowRequest } from "@quorate/proto";
+
+export const LOAD_MEASURES = ["calls", "rowsScanned", "bytesRead", "bytesWritten", "bytesWatched"] as const;
+export const LOAD_DIMENSIONS = ["users", "addresses", "prefixes", "keys"] as const;
+export type LoadMeasure = (typeof LOAD_MEASURES)[number];
+export type LoadDimension = (typeof LOAD_DIMENSIONS)[number];
+/** Per second. */
+export type LoadRates = Readonly<Record<LoadMeasure, number>>;
+
+/** The true rates may be higher by `error`. */
+export type RankedLoad = { readonly name: LoadName; readonly rates: LoadRates; readonly error: LoadRates };
+
+export type LoadSummary = Readonly<Record<LoadDimension, readonly RankedLoad[]>> & {
+  /** A member that does not report has no rates, and an error. */
+  readonly members: readonly {
+    readonly id: bigint;
+    readonly name: string;
+    readonly rates: LoadRates | undefined;
+    readonly error: string | undefined;
+  }[];
+  readonly total: LoadRates;
+  /** The longest of the members' windows. */
+  readonly windowMs: number;
+  readonly isSampled: boolean;
+  readonly slow: readonly (SlowRequest & { readonly member: string })[];
+  readonly watchers: readonly (LaggingWatcher & { readonly member: string })[];
+};
+
+export type LoadOrder = {
+  /** Without it, rows are ranked by the largest share that they have of any total, so each measure's leader is high. */
+  readonly sort?: LoadMeasure | undefined;
+  readonly limit: number;
+};
+
+const MS = 1_000;
+const NO_NAME: LoadName = { text: new Uint8Array(0), isRange: false, isCut: false };
+
+export function summarizeLoad(members: readonly LoadMember[], { sort, limit }: LoadOrder): LoadSummary {
+  const nameOf = ({ name, ID }: LoadMember): string => name || idToHex(ID);
+  const loads = members.flatMap((one) => (one.load === undefined ? [] : [{ ...one.load, member: nameOf(one) }]));
+  const total = sum(loads.map((load) => ratesOf(load.total, load)));
+  const scoreOf = ({ rates }: RankedLoad): number =>
+    sort === undefined ? Math.max(...LOAD_MEASURES.map((m) => rates[m] / total[m] || 0)) : rates[sort];
+  const ranked = (dimension: LoadDimension): RankedLoad[] =>
+    merged(loads, dimension)
+      .filter((row) => scoreOf(row) > 0)
+      .sort((a, b) => scoreOf(b) - scoreOf(a) || b.rates.calls - a.rates.calls)
+      .slice(0, limit);
+  const slow = loads.flatMap((load) => load.slow.map((request) => ({ member: load.member, ...request })));
+  const watchers = loads.flatMap((load) => load.watchers.map((watcher) => ({ member: load.member, ...watcher })));
+  return {
+    members: members.map((member) => {
+      const { ID: id, load, error } = member;
+      return { id, name: nameOf(member), rates: load && ratesOf(load.total, load), error: load ? undefined : error };
+    }),
+    total,
+    windowMs: Math.max(0, ...loads.map(({ windowMs }) => windowMs)),
+    isSampled: loads.some(({ isSampled }) => isSampled),
+    users: ranked("users"),
+    addresses: ranked("addresses"),
+    prefixes: ranked("prefixes"),
+    keys: ranked("keys"),
+    slow: slow.sort((a, b) => b.durationMs - a.durationMs).slice(0, limit),
+    watchers: watchers.sort((a, b) => b.revisionsBehind - a.revisionsBehind).slice(0, limit),
+  };
+}
+
+/** The largest error of these rows in each measure. Undefined if they have none. */
+export function largestLoadError(rows: readonly RankedLoad[]): LoadRates | undefined {
+  const largest = eachMeasure((m) => Math.max(0, ...rows.map(({ error }) => error[m])));
+  return LOAD_MEASURES.some((m) => largest[m] > 0) ? largest : undefined;
+}
+
+/** A member that does not list a name adds its bound for unlisted names to the error. */
+function merged(loads: readonly MemberLoad[], dimension: LoadDimension): RankedLoad[] {
+  const tables = loads.map((load) => new Map(load[dimension]?.rows.map((row) => [idOf(row.name ?? NO_NAME), row])));
+  const names = new Map(tables.flatMap((table) => [...table].map(([id, { name }]) => [id, name ?? NO_NAME] as const)));
+  return [...names].map(([id, name]) => {
+    const rows = tables.map((table) => table.get(id));
+    return {
+      name,
+      rates: sum(loads.map((load, i) => ratesOf(rows[i]?.counts, load))),
+      error: sum(loads.map((load, i) => ratesOf(rows[i] ? rows[i].error : load[dimension]?.unlisted, load))),
+    };
+  });
+}
+
+function idOf({ text, isRange, isCut }: LoadName): string {
+  return `${isRange} ${isCut} ${latin1FromBytes(text)}`;
+}
+
+/** The first moments of a member would give absurd rates, so a window counts as at least a second. */
+function ratesOf(counts: LoadCounts | undefined, { windowMs }: MemberLoad): LoadRates {
+  return eachMeasure((m) => ((counts?.[m] ?? 0) * MS) / Math.max(MS, windowMs));
+}
+
+function sum(all: readonly LoadRates[]): LoadRates {
+  return eachMeasure((m) => all.reduce((total, rates) => total + rates[m], 0));
+}
+
+function eachMeasure(rateOf: (measure: LoadMeasure) => number): LoadRates {
+  return Object.fromEntries(LOAD_MEASURES.map((m) => [m, rateOf(m)])) as LoadRates;
+}
