@@ -44,6 +44,10 @@ export class StdioSink implements Sink {
     return this.#open().columns || 80;
   }
 
+  get rows(): number | undefined {
+    return this.#open().rows;
+  }
+
   write(data: string | Uint8Array): void {
     if (this.#pending.length === 0) queueMicrotask(() => this.send());
     this.#pending.push(typeof data === "string" ? Buffer.from(data) : data);

@@ -9,6 +9,7 @@ import { columnsOf, jsonOf, shown, shownLines } from "./text.ts";
 export type Sink = {
   readonly isTerminal: boolean;
   readonly columns: number;
+  readonly rows?: number | undefined;
   write(data: string | Uint8Array): void;
   /** Resolves when all that was written has left the process. Rejects if that has failed. */
   flush(): Promise<void>;
@@ -29,6 +30,10 @@ const PROGRESS_MS = { terminal: 250, log: 5_000 };
 /** A longer cell does not widen its column. */
 const MAX_COLUMN = 80;
 const GAP = 2;
+const DEFAULT_ROWS = 24;
+/** The alternate screen, without a cursor and without wrapping; and back. */
+const ENTER_SCREEN = "\x1b[?1049h\x1b[?25l\x1b[?7l";
+const LEAVE_SCREEN = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 
 export class Output {
   readonly format: OutputOptions["format"];
@@ -42,6 +47,7 @@ export class Output {
   readonly #options: OutputOptions;
   #progressAtMs: number;
   #hasProgressLine = false;
+  #hasScreen = false;
 
   constructor(stdout: Sink, stderr: Sink, options: OutputOptions) {
     this.format = options.format;
@@ -125,6 +131,22 @@ export class Output {
   endProgress(): void {
     if (this.#hasProgressLine) this.#stderr.write("\r\x1b[K");
     this.#hasProgressLine = false;
+  }
+
+  get screenSize(): { readonly columns: number; readonly rows: number } {
+    return { columns: this.#stdout.columns, rows: this.#stdout.rows || DEFAULT_ROWS };
+  }
+
+  /** Replaces what the terminal shows with these lines, until `endScreen` brings its former content back. */
+  screen(lines: readonly string[]): void {
+    const text = lines.map((line) => `${printable(line)}\x1b[K`).join("\n");
+    this.#write(`${this.#hasScreen ? "" : ENTER_SCREEN}\x1b[H${text}\x1b[J`);
+    this.#hasScreen = true;
+  }
+
+  endScreen(): void {
+    if (this.#hasScreen) this.#write(LEAVE_SCREEN);
+    this.#hasScreen = false;
   }
 
   /** Await it in a loop that prints much, so that a slow reader bounds the memory. Throws if the reader is gone. */
