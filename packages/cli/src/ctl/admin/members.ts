@@ -20,7 +20,7 @@ export function findMember(members: readonly Member[], word: string): Member {
 }
 
 /** The member's client URLs. A user who gave only TLS endpoints never has a token sent in plain text. */
-export function advertisedUrls(db: Client, { clientUrls }: Member): string[] {
+export function advertisedUrls(db: Client, { clientUrls }: Pick<Member, "clientUrls">): string[] {
   const isSecure = (url: string): boolean => /^(https|unixs):/.test(url);
   const needsTls = db.endpoints.every(({ url }) => isSecure(url));
   return clientUrls.filter((url) => "value" in parseMemberUrl(url) && (isSecure(url) || !needsTls));

@@ -1,5 +1,6 @@
 /** The commands that administer a cluster, in the order of `quorate help`. */
 import type { Command } from "../command.ts";
+import { top } from "../top/node-top.ts";
 import { auth, role, user } from "./auth.ts";
 import { endpoint } from "./endpoint.ts";
 import { alarm, compact, defrag } from "./maintenance.ts";
@@ -9,6 +10,6 @@ import { snapshot } from "./node-snapshot.ts";
 import { status } from "./node-status.ts";
 
 export const CLUSTER_COMMANDS: readonly Command[] = [
-  ...[dev, status, endpoint, member, moveLeader, snapshot, alarm],
+  ...[dev, status, top, endpoint, member, moveLeader, snapshot, alarm],
   ...[compact, defrag, user, role, auth],
 ];

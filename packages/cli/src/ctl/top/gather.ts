@@ -1,0 +1,78 @@
+/**
+ * Collects the load of all members. The connected member asks its peers, which works behind a port mapping too. Those
+ * that it could not ask are asked at their client URLs, as for a login by certificate, or if the connected one is etcd.
+ */
+import { messageOf } from "@quorate/base";
+import type { Client } from "@quorate/client";
+import { type LoadMember, LoadService } from "@quorate/proto";
+import { advertisedUrls, type Direct, direct, givenUrls } from "../admin/members.ts";
+import { hasCode } from "../failure.ts";
+
+/** So that a member that hangs does not freeze the screen. */
+const DIRECT_TIMEOUT_MS = 2_000;
+const UNSUPPORTED = "it runs etcd, or an older release of Quorate";
+
+export class LoadGatherer {
+  readonly #db: Client;
+  readonly #limit: number;
+  readonly #timeoutMs: number;
+  /** By URL. They are kept, since each new one would log in again. */
+  readonly #directs = new Map<string, Direct>();
+
+  constructor(db: Client, limit: number, timeoutMs: number = DIRECT_TIMEOUT_MS) {
+    this.#db = db;
+    this.#limit = limit;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  async gather(signal: AbortSignal): Promise<LoadMember[]> {
+    const members = await this.#throughOne(signal);
+    const urlsOf = ({ clientURLs }: LoadMember): string[] => advertisedUrls(this.#db, { clientUrls: clientURLs });
+    const missing = members.filter(({ load }) => load === undefined);
+    if (missing.length === 0) return members;
+    const given = givenUrls(this.#db);
+    const urls = [...new Set([...missing.flatMap(urlsOf), ...(given.length > 1 ? given : [])])];
+    const results = await Promise.all(urls.map((url) => this.#askAt(url, signal)));
+    const reported = results.flatMap((result) => (typeof result === "string" ? [] : result));
+    return members.map((member) => {
+      if (member.load !== undefined) return member;
+      const own = results[urls.indexOf(urlsOf(member)[0] ?? "")];
+      const error = typeof own === "string" ? own : "it does not respond at a client URL of its own";
+      const found = reported.find(({ ID, load }) => ID === member.ID && load !== undefined);
+      return found ?? { ...member, error: member.error.startsWith("it runs") ? member.error : error };
+    });
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#directs.values()].map(({ client }) => client.close({ force: true })));
+  }
+
+  async #throughOne(signal: AbortSignal): Promise<LoadMember[]> {
+    try {
+      return (await this.#db.call(LoadService.report, { cluster: true, limit: this.#limit }, { signal })).members;
+    } catch (error) {
+      if (!hasCode(error, "Unimplemented")) throw error;
+    }
+    const members = await this.#db.cluster.members({ serializable: true, signal });
+    return members
+      .map(({ id, name, clientUrls }) => ({ ID: id, name, clientURLs: [...clientUrls], load: undefined, error: "" }))
+      .sort((a, b) => a.name.localeCompare(b.name, "en"));
+  }
+
+  /** Resolves to the reason if there is no report. */
+  async #askAt(url: string, interruption: AbortSignal): Promise<LoadMember[] | string> {
+    const connection = this.#directs.get(url) ?? direct(this.#db, url);
+    this.#directs.set(url, connection);
+    const { client, down } = connection;
+    const options = { signal: AbortSignal.any([down, interruption]), timeoutMs: this.#timeoutMs };
+    try {
+      return (await client.call(LoadService.report, { cluster: false, limit: this.#limit }, options)).members;
+    } catch (error) {
+      if (hasCode(error, "Unimplemented")) return UNSUPPORTED;
+      if (!down.aborted) return `${url}: ${messageOf(error)}`;
+      this.#directs.delete(url);
+      await client.close({ force: true });
+      return `${url}: ${messageOf(down.reason)}`;
+    }
+  }
+}

@@ -1,0 +1,156 @@
+/** The cluster's load as lines of text and as JSON. Names are escaped also for a pipe, so that none can forge a line. */
+import { formatBytes, toHex } from "@quorate/base";
+import {
+  LOAD_MEASURES,
+  type LoadDimension,
+  type LoadRates,
+  type LoadSummary,
+  largestLoadError,
+  type RankedLoad,
+} from "@quorate/client";
+import type { LoadName } from "@quorate/proto";
+import { columnsOf, shown } from "../text.ts";
+
+export type Layout = {
+  readonly dimensions: readonly LoadDimension[];
+  readonly isHex: boolean;
+  /** Lines that must fit; Infinity for all. */
+  readonly height: number;
+};
+
+type Cells = readonly string[];
+type Section = { readonly heading: Cells; readonly rows: readonly Cells[]; readonly numbers: number };
+
+const TITLES: Readonly<Record<LoadDimension, string>> = {
+  users: "USER",
+  addresses: "ADDRESS",
+  prefixes: "PREFIX",
+  keys: "KEY",
+};
+const RATE_HEADING = ["CALLS/s", "ROWS/s", "READ/s", "WRITTEN/s", "WATCHED/s"];
+/** So that the tables line up, and do not shift between two refreshes. */
+const NUMBER_COLUMNS = 7;
+/** Of a text that is not the last of its line. */
+const MAX_TEXT_COLUMNS = 24;
+const ELLIPSIS = "...";
+
+/** Shortens all tables alike until they fit, and then drops the empty lines between them. */
+export function loadLines(summary: LoadSummary, layout: Layout): string[] {
+  const { slow, watchers } = summary;
+  const longest = Math.max(1, slow.length, watchers.length, ...layout.dimensions.map((one) => summary[one].length));
+  for (let limit = longest; ; limit--) {
+    const tables = sectionsOf(summary, layout, limit).map(tableLines);
+    const spaced = [...headLines(summary), ...tables.flatMap((lines) => ["", ...lines])];
+    if (spaced.length <= layout.height) return spaced;
+    const dense = spaced.filter((line) => line !== "");
+    if (limit === 1 || (limit <= 3 && dense.length <= layout.height)) return dense.slice(0, layout.height);
+  }
+}
+
+export function loadJson(summary: LoadSummary, dimensions: readonly LoadDimension[]): object {
+  const { members, total, windowMs, isSampled, slow, watchers } = summary;
+  const keyOf = (key: LoadName | undefined): object => ({ key: key?.text, isRange: key?.isRange, isCut: key?.isCut });
+  const rowOf = ({ name: { text, ...marks }, rates, error }: RankedLoad): object => ({
+    ...{ name: text, ...marks },
+    ...{ perSecond: rates, maxError: error },
+  });
+  return {
+    ...{ windowMs, isSampled, perSecond: total },
+    members: members.map(({ rates, ...member }) => ({ ...member, isReporting: rates !== undefined, perSecond: rates })),
+    ...Object.fromEntries(dimensions.map((dimension) => [dimension, summary[dimension].map(rowOf)])),
+    slow: slow.map((request) => ({ ...request, ...keyOf(request.key), error: request.error || undefined })),
+    watchers: watchers.map((watcher) => ({ ...watcher, ...keyOf(watcher.key) })),
+  };
+}
+
+/** Cuts a text that is wider than `columns`. */
+export function fitted(text: string, columns: number): string {
+  if (columnsOf(text) <= columns) return text;
+  let left = columns - ELLIPSIS.length;
+  const kept = [...text].filter((character) => {
+    left -= columnsOf(character);
+    return left >= 0;
+  });
+  return kept.join("") + ELLIPSIS.slice(0, columns);
+}
+
+function headLines({ members, windowMs, isSampled }: LoadSummary): string[] {
+  const silent = members.filter(({ rates }) => rates === undefined);
+  const window = `over the last ${Math.max(1, Math.round(windowMs / 1000))} s${isSampled ? ", partly sampled" : ""}`;
+  return [
+    `Load on ${members.length - silent.length} of ${members.length} members ${window}`,
+    ...silent.map(({ name, error }) => shown(`${name} is not reporting: ${error}`)),
+  ];
+}
+
+function sectionsOf(summary: LoadSummary, { dimensions, isHex }: Layout, limit: number): Section[] {
+  const keyText = (key: LoadName | undefined): string => (key === undefined ? "-" : nameText(key, isHex));
+  const members = summary.members.flatMap(({ name, rates }) => (rates ? [[...rateCells(rates), shown(name)]] : []));
+  const tables = dimensions.map((dimension) => {
+    const top = summary[dimension].slice(0, limit);
+    const isKey = dimension === "keys" || dimension === "prefixes";
+    const rows = top.map(({ name, rates }) => [...rateCells(rates), nameText(name, isKey && isHex)]);
+    const error = largestLoadError(top);
+    if (error !== undefined) rows.push([...rateCells(error).map((cell) => `+${cell}`), "(largest error)"]);
+    return { heading: [...RATE_HEADING, TITLES[dimension]], rows, numbers: RATE_HEADING.length };
+  });
+  const slow = summary.slow
+    .slice(0, limit)
+    .map((one) => [
+      ...[`${formatCount(one.durationMs / 1000)} s`, formatCount(one.rowsScanned), formatBytes(one.bytes)],
+      ...[`${shown(one.method)}${one.error === "" ? "" : " failed"}`, ...clientCells(one), keyText(one.key)],
+    ]);
+  const watchers = summary.watchers
+    .slice(0, limit)
+    .map((one) => [
+      formatCount(one.revisionsBehind),
+      one.isBlocked ? "yes" : "no",
+      ...clientCells(one),
+      keyText(one.key),
+    ]);
+  const total = [...rateCells(summary.total), "(all)"];
+  const client = ["MEMBER", "CLIENT", "KEY"];
+  return [
+    {
+      heading: [...RATE_HEADING, "MEMBER"],
+      rows: limit > 3 ? [...members, total] : [total],
+      numbers: RATE_HEADING.length,
+    },
+    ...tables,
+    { heading: ["TOOK", "ROWS", "BYTES", "SLOW REQUEST", ...client], rows: slow, numbers: 3 },
+    { heading: ["WATCH LAG", "BLOCKED", ...client], rows: watchers, numbers: 1 },
+  ].filter(({ rows }) => rows.length > 0);
+}
+
+/** The numbers come first, so that a long name is cut at the edge of the screen and moves nothing. */
+function tableLines({ heading, rows, numbers }: Section): string[] {
+  const last = heading.length - 1;
+  const all = [heading, ...rows].map((row) => row.map((cell, i) => (i < last ? fitted(cell, MAX_TEXT_COLUMNS) : cell)));
+  const widths = heading.map((_, i) =>
+    Math.max(i < numbers ? NUMBER_COLUMNS : 0, ...all.map((row) => columnsOf(row[i]!))),
+  );
+  const padded = (cell: string, i: number): string => {
+    const padding = i === last ? "" : " ".repeat(widths[i]! - columnsOf(cell));
+    return i < numbers ? padding + cell : cell + padding;
+  };
+  return all.map((row) => row.map(padded).join("  "));
+}
+
+function clientCells({ member, user, address }: Readonly<Record<"member" | "user" | "address", string>>): string[] {
+  return [shown(member), shown([user, address].filter((part) => part !== "").join("@") || "-")];
+}
+
+function nameText({ text, isRange, isCut }: LoadName, isHex: boolean): string {
+  const name = isHex ? toHex(text).replaceAll(/../g, "\\x$&") : shown(text);
+  return `${name || "(none)"}${isCut ? ELLIPSIS : ""}${isRange ? " (range)" : ""}`;
+}
+
+function rateCells(rates: LoadRates): string[] {
+  return LOAD_MEASURES.map((m) => (m.startsWith("bytes") ? formatBytes(Math.ceil(rates[m])) : formatCount(rates[m])));
+}
+
+/** At most six characters: 0.02, 3.1, 250, 12000, 1.2M. */
+function formatCount(count: number): string {
+  if (count >= 999_500) return `${Number((count / 1e6).toPrecision(3))}M`;
+  return `${count >= 10 ? Math.round(count) : Number(count.toFixed(count < 1 ? 2 : 1))}`;
+}

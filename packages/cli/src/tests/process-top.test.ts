@@ -1,0 +1,195 @@
+/** `quorate top` against real members. The tests of a cluster build on each other. */
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, before, describe, it } from "node:test";
+import { idToHex } from "@quorate/base";
+import { type Client, createClient } from "@quorate/client";
+import { ETCD_RELEASES, get, LabCluster, type LabMember, MixedCluster, putOp, urlOf } from "@quorate/harness";
+import { KVService, LoadService, newPutRequest, newRangeRequest, newTxnRequest } from "@quorate/proto";
+import { createCertificateAuthority, rounds, tempFolder } from "@quorate/testkit";
+import { Ctl, type Ended, skipWithoutTerminal } from "../testing/node-ctl.ts";
+
+const KEYS = rounds(10_000, 1_000_000);
+const BATCH = 125;
+const HOT = "/app/items/hot";
+const HOSTILE = ['/x/\x1b[2J\x07"quoted"\n\u202eevil\x9b', `/x/${"\u5bbd".repeat(60)}`].map((key) => Buffer.from(key));
+const BINARY = Buffer.from("/x/\xff\x1b]0;", "latin1");
+const HIDDEN = /(?!\n)[\p{Cc}\p{Cf}\ufffd]/u;
+
+type Rates = Readonly<Record<"calls" | "rowsScanned" | "bytesWritten", number>>;
+type Row = { readonly name: unknown; readonly perSecond: Rates };
+type Top = Readonly<Record<"users" | "addresses" | "prefixes" | "keys", readonly Row[]>> & {
+  readonly members: readonly { readonly isReporting: boolean; readonly error?: string; readonly perSecond?: Rates }[];
+};
+
+const ctl = new Ctl({ ETCDCTL_COMMAND_TIMEOUT: "60s" });
+const endpointOf = ({ place }: LabMember): string => urlOf(place.clientPort);
+const keyOf = (i: number): string => `/app/items/k${i}`;
+
+function outputOf({ code, out, err }: Ended): string {
+  assert.equal(code, 0, out + err);
+  return out;
+}
+
+async function inParallel(count: number, width: number, work: (i: number) => Promise<unknown>): Promise<void> {
+  let next = 0;
+  const worker = async (): Promise<void> => {
+    while (next < count) await work(next++);
+  };
+  await Promise.all(Array.from({ length: width }, worker));
+}
+
+/** The status and the body with which a peer port responds to a request for the load. */
+async function askPeerPort({ place }: LabMember, clusterId: bigint): Promise<string> {
+  const headers = { "x-etcd-cluster-id": idToHex(clusterId) };
+  const url = `${urlOf(place.peerPort)}/quorate/inspect${LoadService.report.path}`;
+  const response = await fetch(url, { method: "POST", headers });
+  return `${response.status} ${await response.text()}`;
+}
+
+describe("cli/process-top", () => {
+  let cluster: LabCluster;
+  let top: Ctl;
+  let clients: Client[];
+  const json = async (...flags: string[]): Promise<Top> =>
+    JSON.parse(outputOf(await top.run("top", "--json", ...flags)));
+
+  before(async () => {
+    const flags = ["--dashboard=off", "--bcrypt-cost=4", "--election-timeout=3000"];
+    cluster = await LabCluster.start({ mode: "spawned", size: 3, flags });
+    clients = cluster.members.map((member) =>
+      createClient({ endpoints: endpointOf(member), sync: false, timeoutMs: 60_000 }),
+    );
+    top = ctl.with({ ETCDCTL_ENDPOINTS: endpointOf(cluster.members[0]!) });
+  });
+  after(async () => {
+    await Promise.all(clients.map((client) => client.close({ force: true })));
+    await cluster.stop();
+  });
+
+  it("keeps any key text, in a pipe and in JSON, and counts a write only where it was received", async () => {
+    for (const key of [...HOSTILE, BINARY]) await clients[1]!.call(KVService.put, newPutRequest({ key }));
+    const [text, line] = [outputOf(await top.run("top")), outputOf(await top.run("top", "--json"))];
+    assert.doesNotMatch(text + line, HIDDEN);
+    assert.match(text, /^Load on 3 of 3 members/);
+    assert.ok(text.includes(String.raw`  /x/\u001b[2J\u0007"quoted"\n\u202eevil\u009b`), text);
+    assert.ok(text.includes(String.raw`  /x/\xff\x1b]0;`), text);
+    const { keys, members }: Top = JSON.parse(line);
+    const names = [...HOSTILE.map(String), { base64: BINARY.toString("base64") }];
+    assert.deepEqual(new Set(keys.map(({ name }) => name)), new Set(names));
+    assert.deepEqual(
+      members.map(({ perSecond }) => perSecond!.bytesWritten > 0),
+      [false, true, false],
+    );
+  });
+
+  it("refreshes within a terminal's size, and restores it", { skip: skipWithoutTerminal() }, async () => {
+    const running = top.onTerminal("top", "--interval=50ms");
+    await running.shows(/Sorted by largest share/);
+    await clients[2]!.put("/live/key", "v".repeat(1_000));
+    await running.shows(/\/live\/key/);
+    running.child.stdin.write("s");
+    const out = outputOf(await running.answer(/Sorted by calls/, "q"));
+    const [enter, leave] = ["\x1b[?1049h\x1b[?25l\x1b[?7l", "\x1b[?7h\x1b[?25h\x1b[?1049l"];
+    assert.ok(out.startsWith(enter) && out.endsWith(leave));
+    for (const frame of out.slice(enter.length, -leave.length).split("\x1b[H").slice(1)) {
+      const lines = frame.replace("\x1b[K\x1b[J", "").split("\x1b[K\r\n");
+      assert.ok(lines.length <= 24, frame);
+      for (const line of lines) assert.ok(!HIDDEN.test(line) && line.replaceAll("\u5bbd", "xx").length < 80, line);
+    }
+  });
+
+  it(`finds a hot key and an expensive reader among ${KEYS} keys`, async () => {
+    const [first, second, third] = clients as [Client, Client, Client];
+    await inParallel(KEYS / BATCH, 8, (batch) => {
+      const success = Array.from({ length: BATCH }, (_, i) => putOp(keyOf(batch * BATCH + i), "v"));
+      return first.call(KVService.txn, newTxnRequest({ success }));
+    });
+    // It returns nothing, so only its rows give it away.
+    const scan = newRangeRequest({
+      key: Buffer.from("/app/"),
+      rangeEnd: Buffer.from("/app0"),
+      minModRevision: 2 ** 40,
+    });
+    await inParallel(KEYS / 4, 64, (i) =>
+      (i % 2 === 0 ? second : third).call(KVService.range, i % (KEYS / 20) === 1 ? scan : get(i % 25 === 0 ? HOT : keyOf(4 * i))),
+    );
+    const { keys } = await json("--by=key");
+    const [reader] = (await json("--by=key", "--sort=rows")).keys;
+    const [hot] = (await json("--by=key", "--sort=calls")).keys;
+    assert.deepEqual([reader?.name, hot?.name], ["/app/", HOT]);
+    assert.ok(
+      [HOT, "/app/"].every((planted) => keys.some(({ name }) => name === planted)),
+      JSON.stringify(keys),
+    );
+  });
+
+  it("needs root, on the peer port too, and names a member that is down", async () => {
+    const { auth, maintenance } = clients[0]!;
+    const { clusterId } = await maintenance.status();
+    for (const name of ["root", "ann"]) await auth.users.add(name, "secret");
+    await auth.users.grantRole("root", "root");
+    await auth.enable();
+    for (const client of clients) await assert.rejects(client.get("any"), /user name is empty/);
+    assert.match((await top.run("top", "--user=ann:secret")).err, /permission denied/);
+    assert.equal(await askPeerPort(cluster.members[1]!, clusterId), "200 etcdserver: user name is empty");
+    const leader = await cluster.leader();
+    const down = cluster.members.findLast((member) => member !== leader)!;
+    await down.dispose();
+    const text = outputOf(await top.run("top", "--user=root:secret"));
+    assert.match(text, new RegExp(`^Load on 2 of 3 .*\n${down.place.name} is not reporting: `));
+  });
+
+  it("refuses a limit that members do not serve", async () => {
+    const { code, err } = await top.run("top", "--limit=0");
+    assert.deepEqual([code, err], [2, "Error: --limit must be from 1 to 100, not 0\n"]);
+  });
+});
+
+it("cli/process-top asks each member itself for a user with a certificate", async (t) => {
+  const [dir, authority] = [tempFolder(), createCertificateAuthority("test CA")];
+  const pems = { ca: authority.ca, ...authority.issue("root") };
+  for (const name of ["ca", "cert", "key"] as const) writeFileSync(join(dir, name), pems[name]);
+  const flags = [
+    `--trusted-ca-file=${dir}/ca`,
+    `--cert-file=${dir}/cert`,
+    `--key-file=${dir}/key`,
+    "--client-cert-auth",
+  ];
+  const cluster = new LabCluster({ mode: "inside", size: 2, flags });
+  t.after(() => cluster.stop());
+  const members = [await cluster.place(), await cluster.place()];
+  const urls = members.map(({ place }) => `https://127.0.0.1:${place.clientPort}`);
+  await Promise.all(
+    members.map((member, i) =>
+      cluster.boot(member, [`--listen-client-urls=${urls[i]}`, `--advertise-client-urls=${urls[i]}`]),
+    ),
+  );
+  const db = createClient({
+    endpoints: urls[0]!,
+    tls: { ca: pems.ca, cert: pems.cert, key: pems.key },
+    timeoutMs: 60_000,
+  });
+  t.after(() => db.close({ force: true }));
+  await db.auth.users.add("root", "secret");
+  assert.match(
+    await askPeerPort(members[1]!, (await db.maintenance.status()).clusterId),
+    /^403 it requires certificates/,
+  );
+  await db.auth.users.grantRole("root", "root");
+  await db.auth.enable();
+  const tls = [`--endpoints=${urls[0]}`, `--cacert=${dir}/ca`, `--cert=${dir}/cert`, `--key=${dir}/key`];
+  assert.match(outputOf(await ctl.run("top", ...tls)), /^Load on 2 of 2 members/);
+});
+
+it("cli/process-top names a member of etcd, whichever member it connects to", {
+  skip: ETCD_RELEASES[0]!.skip,
+}, async (t) => {
+  const cluster = await MixedCluster.start(["quorate", "etcd"]);
+  t.after(() => cluster.stop());
+  for (const { ours } of cluster.members) {
+    const text = outputOf(await ctl.run("top", `--endpoints=${endpointOf(ours)}`));
+    assert.match(text, /^Load on 1 of 2 .*\nm2 is not reporting: it runs etcd/);
+  }
+});
