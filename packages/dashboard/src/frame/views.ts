@@ -18,6 +18,13 @@ export type View = {
 export const VIEWS: readonly View[] = [
   { id: "cluster", title: "Cluster", icon: "cluster", needsSession: true, component: ClusterView },
   { id: "keys", title: "Keys", icon: "key", needsSession: true, component: KeysView },
+  {
+    id: "load",
+    title: "Load",
+    icon: "load",
+    needsSession: true,
+    component: lazyView(async () => (await import("../load/load-view.tsx")).LoadView),
+  },
   { id: "raft", title: "Raft", icon: "raft", needsSession: true, component: RaftView },
   {
     id: "playground",
