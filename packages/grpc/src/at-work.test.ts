@@ -132,6 +132,18 @@ describe("grpc/at-work", () => {
     assert.equal(client.calls.length, 1);
   });
 
+  it("stops counting a call that becomes cancellable after its handler has returned", () => {
+    const client = new RawClient({ maxRunningCalls: 1 });
+    client.call(1);
+    client.call(3);
+    client.frames();
+    assert.equal(client.calls.length, 1);
+    client.calls[0]!.onCancel = () => {};
+    client.calls[0]!.settle();
+    client.frames();
+    assert.equal(client.calls.length, 2);
+  });
+
   it("refuses calls when the queue is full, and loses none that are queued", () => {
     const client = new RawClient({ maxRunningCalls: 2, maxWaitingCalls: 3 });
     for (let id = 1; id < 15; id += 2) client.call(id);

@@ -130,7 +130,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   /** Sends the single response of a call, however much is queued for the client: completed work is always reported. */
   respond(response: Res): void {
     assert(!this.#method.descriptor.isServerStreaming, "respond needs a unary response");
-    if (this.#finished) return this.#settle();
+    if (this.#finished) return this.settle();
     const bytes = this.#method.descriptor.encodeResponse(response);
     this.#method.observer?.sent(bytes.length);
     this.#sendHead();
@@ -172,7 +172,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   respondSliced(byteLength: number, areGiven = false): void {
     assert(!this.#method.descriptor.isServerStreaming, "respondSliced needs a unary response");
     assert(this.#sliceBytesLeft === 0 && byteLength > 0, "a sliced response begins once, and is not empty");
-    if (this.#finished) return this.#settle();
+    if (this.#finished) return this.settle();
     this.#sliceBytesLeft = byteLength;
     this.#method.observer?.sent(byteLength);
     this.#sendHead();
@@ -185,7 +185,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
    */
   writeSlice(bytes: Uint8Array): boolean {
     if (this.#finished) {
-      this.#settle();
+      this.settle();
       return false;
     }
     assert(bytes.length <= this.#sliceBytesLeft, "slices are as long as respondSliced promised");
@@ -361,7 +361,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     if (!this.#isCompressed) return this.#handle(bytes);
     const { gzip, maxReceiveBytes } = this.#context;
     gzip.inflate(bytes, maxReceiveBytes, (result) => {
-      if (this.#finished) return this.#settle();
+      if (this.#finished) return this.settle();
       if (!(result instanceof Uint8Array)) return this.fail(result.code, result.message);
       this.#holdRequest(result.length);
       this.#handle(result);
@@ -371,13 +371,13 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   #handle(bytes: Uint8Array): void {
     const { onRequest, observer } = this.#method;
     const request = this.#decode(bytes);
-    if (request === undefined) return this.#settle();
+    if (request === undefined) return this.settle();
     this.#observed = true;
     this.#started = observer?.started() ?? 0;
     observer?.received(bytes.length);
     onRequest?.(request, this as unknown as ServerCall);
     // A cancellable call costs nothing once its client is gone.
-    if (this.onCancel !== undefined) this.#settle();
+    if (this.onCancel !== undefined) this.settle();
   }
 
   #openInbox(): Inbox {
@@ -409,8 +409,8 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   #mayFinish(code: StatusCode): boolean {
     const isFirst = !this.#finished;
     if (isFirst) this.#finish(code);
-    if (isFirst && this.#gzipResponses !== undefined) this.#gzipResponses.onEnded = () => this.#settle();
-    else this.#settle();
+    if (isFirst && this.#gzipResponses !== undefined) this.#gzipResponses.onEnded = () => this.settle();
+    else this.settle();
     return isFirst;
   }
 
@@ -428,8 +428,8 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#reservedBytes = bytes;
   }
 
-  /** The call's handler is no longer running. */
-  #settle(): void {
+  /** The call no longer counts as running. A handler that sets `onCancel` after it has returned calls this too. */
+  settle(): void {
     this.#holdRequest(0);
     if (!this.#isRunning) return;
     this.#isRunning = false;
@@ -446,7 +446,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     const wasToRead = this.#context.workload.forget(this);
     this.onCancel?.();
     // Any other handler continues, and counts until it responds.
-    if (wasToRead || !this.#isRunning || this.onCancel !== undefined) this.#settle();
+    if (wasToRead || !this.#isRunning || this.onCancel !== undefined) this.settle();
   }
 
   #sendStatus(status: Status): void {

@@ -40,6 +40,7 @@ export class AccountedCall<Req, Res> extends ForwardingCall<Req, Res> {
   set onCancel(onCancel: (() => void) | undefined) {
     this.#onCancel = onCancel;
     this.inner.onCancel = onCancel && (() => this.#cancelled());
+    if (onCancel !== undefined) this.inner.settle?.();
   }
 
   override get isFinished(): boolean {

@@ -53,6 +53,8 @@ export interface Call<Req, Res> {
   onEnd: (() => void) | undefined;
   /** The client is gone, or its deadline has passed. A call without it counts as running until it responds. */
   onCancel: (() => void) | undefined;
+  /** Stops counting the call as running. Needed if `onCancel` is set late, as after a token was verified. */
+  settle?(): void;
   /** The queued output has been sent, and more may be written. */
   onDrain: (() => void) | undefined;
   /** Delivers no messages until `resume`. */

@@ -102,6 +102,10 @@ export class HttpCall extends MessageCall {
     });
   }
 
+  settle(): void {
+    this.#work?.finish();
+  }
+
   override waitsForRoom(byteLength = 0, retry: () => void = () => {}): boolean {
     const stream = this.#stream;
     if (this.isFinished || stream === undefined || this.#reservation !== undefined) return false;

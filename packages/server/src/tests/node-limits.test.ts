@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
+import { type ClientHttp2Stream, connect } from "node:http2";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
+import { gzipSync } from "node:zlib";
 import { Metadata, NO_METADATA } from "@quorate/grpc";
-import { deleteOp, get, LabCluster, type LabMember, metricSum, put, watchPrefix } from "@quorate/harness";
+import { deleteOp, get, LabCluster, type LabMember, metricSum, put, urlOf, watchPrefix } from "@quorate/harness";
 import {
   AuthService,
   ElectionService,
@@ -88,6 +91,28 @@ describe("server/node-limits", () => {
     });
   }
 
+  it("does not count calls as running that are delayed after their token was verified", async (t) => {
+    const { member } = await start(t, `{name: slow, user: noisy, ${CRAWL}}`, ["--bcrypt-cost=4", jwtFlag()]);
+    const [metadata] = await enableAuth(member);
+    const session = connect(urlOf(member.place.clientPort));
+    t.after(() => session.destroy());
+    // Only about 64 compressed requests of a connection run at once.
+    const send = (path: string, request: Uint8Array): ClientHttp2Stream => {
+      const grpc = { "content-type": "application/grpc", "grpc-encoding": "gzip", te: "trailers" };
+      const stream = session.request({ ":method": "POST", ":path": path, ...grpc, token: metadata?.get("token") });
+      const message = Buffer.concat([Buffer.from([1, 0, 0, 0, 0]), gzipSync(request)]);
+      message.writeUInt32BE(message.length - 5, 1);
+      stream.on("error", () => {}).end(message);
+      return stream.resume();
+    };
+    for (let i = 0; i < 100; i++) send(KVService.put.path, KVService.put.encodeRequest(put("k", "v")));
+    const status = once(send(MaintenanceService.status.path, new Uint8Array(0)), "trailers");
+    await reaches(member, "quorate_limit_queued_calls", 99);
+    assert.equal((await status)[0]["grpc-status"], "0");
+    session.destroy();
+    await reaches(member, "quorate_limit_queued_calls", 0);
+  });
+
   it("paces a watch, keeps its limits beside a bad file, and releases calls and streams at a reload", async (t) => {
     const rules = (bytes: string, mode: string): string =>
       `{name: events, prefix: w/, only: reads, bytes-per-second: ${bytes}}, {name: k, prefix: k, ${CRAWL}, mode: ${mode}}`;
@@ -123,7 +148,10 @@ describe("server/node-limits", () => {
     await member.client.ok(LeaseService.leaseGrant, { ID: 7n, TTL: 600 });
     const writes = Array.from({ length: 9 }, (_, i) => put(`q/${i}`, "value", { lease: 7n }));
     const results = await Promise.all(writes.map((write) => member.client.call(KVService.put, write)));
-    assert.deepEqual(results.map(({ status }) => status.code), [0, 0, 0, 0, 0, 8, 8, 8, 8]);
+    assert.deepEqual(
+      results.map(({ status }) => status.code),
+      [0, 0, 0, 0, 0, 8, 8, 8, 8],
+    );
 
     await other.stop();
     await cluster.boot(other);
