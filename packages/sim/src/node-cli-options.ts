@@ -28,6 +28,7 @@ many runs
 
 both
   --hint JSON      what the drawn plans must have: {"favour":["crash"],"voters":3}
+  --limits         every drawn plan has rate limits and a quota; a fifth of them without it
   --out DIR        where a failure leaves its page and its plan; data-sim without it
   --no-shrink      a failure stays as large as it was
 `;
@@ -89,7 +90,7 @@ export function parseCommand(argv: readonly string[]): Command {
   const many = FOR_MANY.find((name) => values[name] !== undefined);
   if (one !== undefined && many !== undefined) throw new UsageError(`--${one} is for one run, --${many} for many`);
   const both = {
-    hint: hintOf(values.hint),
+    hint: { ...hintOf(values.hint), ...(values.limits === true && { limits: true }) },
     isQuiet: values.quiet === true,
     shrinks: values["no-shrink"] !== true,
     out: values.out ?? "data-sim",
@@ -109,8 +110,9 @@ type Both = Pick<OneCommand, "hint" | "isQuiet" | "shrinks" | "out">;
 function parseOne(values: Values, both: Both): OneCommand {
   if (values.plan !== undefined && values.seed !== undefined)
     throw new UsageError("--seed and --plan name two different runs");
-  if (values.plan !== undefined && values.hint !== undefined)
-    throw new UsageError("--hint is for drawn plans, not for --plan");
+  const drawing = (["hint", "limits"] as const).find((name) => values[name] !== undefined);
+  if (values.plan !== undefined && drawing !== undefined)
+    throw new UsageError(`--${drawing} is for drawn plans, not for --plan`);
   const source: OneCommand["source"] =
     values.plan === undefined
       ? {
@@ -176,7 +178,17 @@ function withUnnamedPage(argv: readonly string[]): string[] {
 }
 
 const TEXTS = ["seed", "plan", "html", "ndjson", "seeds", "from", "minutes", "jobs", "hint", "out"] as const;
-const FLAGS = ["quiet", "hash", "stop-at-first", "json", "ledger", "no-shrink", "regressions", "help"] as const;
+const FLAGS = [
+  "quiet",
+  "hash",
+  "stop-at-first",
+  "json",
+  "ledger",
+  "limits",
+  "no-shrink",
+  "regressions",
+  "help",
+] as const;
 
 /** The first sentence of what Node says. */
 function sentence(message: string): string {

@@ -36,6 +36,7 @@ import { type CorruptionWorld, repairMonitorOf, startCorruptionChecks } from "./
 import { type DiskWorld, ProcessDisk } from "./process-disk.ts";
 import { type HistoryWorld, historyKeeperOf } from "./process-history.ts";
 import { type LeadershipWorld, leaderPolicyOf } from "./process-leadership.ts";
+import { type LimitsWorld, ProcessLimits } from "./process-limits.ts";
 import { disarmerOf } from "./process-nospace.ts";
 import { type AuthPorts, authPorts } from "./sim-auth.ts";
 import type { SimBackend } from "./sim-backend.ts";
@@ -62,6 +63,7 @@ export type ProcessServerDeps = {
   readonly disk: DiskWorld;
   readonly history: HistoryWorld;
   readonly leadership: LeadershipWorld;
+  readonly limits: LimitsWorld;
   readonly log: MemberStart["log"];
 };
 
@@ -86,6 +88,8 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly history: HistoryKeeper | undefined;
   /** Undefined for an etcd. */
   readonly leadership: LeaderPolicy | undefined;
+  /** Undefined unless the plan has limits. */
+  readonly limiter: ProcessLimits | undefined;
   readonly #process: Process;
   readonly #deps: ProcessServerDeps;
   readonly #registry: MethodRegistry;
@@ -119,6 +123,8 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     this.signedTokens = auth.signedTokens;
     const load = new LoadCounters(this);
     this.#registry = new MethodRegistry(this, undefined, { load });
+    this.limiter = settings.limits && new ProcessLimits(this, settings.limits, deps.limits);
+    this.#registry = new MethodRegistry(this, undefined, { limiter: this.limiter });
     this.#services = new Services(this.#registry, this, {
       load,
       sha1,

@@ -163,6 +163,7 @@ export class SimMember {
       progressReportOn: this.#deps.progressReportOn,
       history: this.#deps.history,
       leadership: this.#deps.leadership,
+      limits: this.#deps.limits,
       log: start.log,
       control,
       corruption,

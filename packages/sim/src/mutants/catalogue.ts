@@ -9,6 +9,7 @@ import { HOST_MUTANTS } from "./catalogue/host.ts";
 import { KEYSPACE_MUTANTS } from "./catalogue/keyspace.ts";
 import { LEADERSHIP_MUTANTS } from "./catalogue/leadership.ts";
 import { LEASE_MUTANTS } from "./catalogue/leases.ts";
+import { LIMIT_MUTANTS } from "./catalogue/limits.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
 import { READ_MUTANTS } from "./catalogue/reads.ts";
 import { RESTORE_FROM_MUTANTS } from "./catalogue/restore-from.ts";
@@ -28,6 +29,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LEASE_MUTANTS,
   ...WATCH_MUTANTS,
   ...SERVICE_MUTANTS,
+  ...LIMIT_MUTANTS,
   ...CLIENT_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
   ...START_MUTANTS,

@@ -23,6 +23,7 @@ import { SimNetwork } from "../world/network.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
 import { DefragCheck } from "./defrag-check.ts";
 import { FullDiskCheck } from "./full-disk-check.ts";
+import { limitsWorldOf } from "./limits-check.ts";
 import type { MemberObserver } from "./member-observer.ts";
 import { networkHostOf } from "./network-host.ts";
 import { PeerRequests } from "./peer-requests.ts";
@@ -332,6 +333,7 @@ export class Cluster {
           requestStatus: (to, done) => this.#policyRequests.ask({ from: id, to, request: STATUS_REQUEST }, done),
           transferring: (to) => this.#transferring(member, to),
         },
+        limits: limitsWorldOf(this, () => member),
         control: {
           memoryLimitBytes: () => (this.isHealing ? Infinity : (slot + 1) * (options.member.memoryBytes ?? Infinity)),
           defragmenting: () => this.#defragCheck.begin(member),

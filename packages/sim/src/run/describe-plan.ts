@@ -48,6 +48,7 @@ function describeMember({ member }: SimOptions): string[] {
     member.backendDeferMs === undefined ? "" : `small commits wait ${member.backendDeferMs} ms`,
     member.corruptCheckMs === undefined ? "" : `corruption checks every ${member.corruptCheckMs} ms`,
     member.priorities === undefined ? "" : `leader priorities ${member.priorities.join(" ")}`,
+    member.limits === undefined ? "" : `limits of ${member.limits.callsPerSecond} calls a second and a quota`,
     member.keepsHistory === true ? "history IDs" : "",
     member.autoRepair === true ? "automatic repair" : "",
     member.guardsDisk === true ? "full-disk policy" : "",

@@ -5,22 +5,33 @@
 import { Prng } from "@quorate/base";
 import { drawFaults } from "./draw-faults.ts";
 import { drawLasting, drawLastingFaults } from "./draw-lasting.ts";
+import { drawLimits } from "./draw-limits.ts";
 import { drawMix } from "./draw-mix.ts";
 import { drawOptions } from "./draw-options.ts";
 import { type Plan, slotsOf } from "./plan.ts";
 import type { PlanHint } from "./plan-hint.ts";
 
 const LASTING_SHARE = 0.14;
+const LIMITS_SHARE = 0.2;
 /** The shares of plans with priorities. */
 const PRIORITIES = { plain: 0.2, lasting: 0.55 };
 
 /**
  * The plan of a seed. The same seed and hint give the same plan, for ever within one version. A hint aims at one bug,
- * so its plans have lasting faults only if it names them, and otherwise no drawn priorities.
+ * so its plans have lasting faults only if it names them, and otherwise no drawn priorities or limits.
  */
-export function drawPlan(seed: number, hint: PlanHint = {}): Plan {
-  const prng = new Prng(seed).fork("plan");
+export function drawPlan(seed: number, { limits, ...hint }: PlanHint = {}): Plan {
   const isFree = Object.keys(hint).length === 0;
+  const plan = drawUnlimited(seed, hint, isFree);
+  const { options } = plan;
+  const prng = new Prng(seed).fork("limits");
+  const isDrawn = prng.chance(LIMITS_SHARE) && isFree;
+  if (!(limits ?? isDrawn) || options.member.limits !== undefined) return plan;
+  return { ...plan, options: { ...options, member: { ...options.member, limits: drawLimits(prng, options) } } };
+}
+
+function drawUnlimited(seed: number, hint: PlanHint, isFree: boolean): Plan {
+  const prng = new Prng(seed).fork("plan");
   const lasting = drawLasting(prng.fork("lasting"), hint, isFree ? LASTING_SHARE : 0);
   if (lasting === undefined) return withPriorities(drawHinted(seed, prng, hint), prng, isFree ? PRIORITIES.plain : 0);
   const { options, faults } = drawHinted(seed, prng, lasting.hint);

@@ -6,6 +6,7 @@ import { replayLog } from "../check/replay.ts";
 import type { History, LogEntry, Violation } from "../history/history.ts";
 import type { SimMember } from "../member/sim-member.ts";
 import { judgeHistory } from "./judge-history.ts";
+import { checkUsage } from "./limits-check.ts";
 import type { Plan } from "./plan.ts";
 import { liveDump, rebuiltDump } from "./rebuild.ts";
 
@@ -30,7 +31,8 @@ export function judge(evidence: Evidence): Violation[] {
   const { plan, history, log, core } = evidence;
   const { workload } = plan.options;
   const leases = leaseOptions(evidence);
-  return [...checkMembers(core), ...judgeHistory(history, replayLog(log), { workload, leases })];
+  const inside = [...checkMembers(core), ...checkUsage(core, plan)];
+  return [...inside, ...judgeHistory(history, replayLog(log), { workload, leases })];
 }
 
 function checkMembers(core: readonly SimMember[]): Violation[] {

@@ -9,6 +9,8 @@ export type PlanHint = {
   readonly only?: readonly FaultKind[];
   /** Scenarios that are part of every plan. */
   readonly scenarios?: readonly ScenarioName[];
+  /** Every plan has drawn limits. It changes no other draw. */
+  readonly limits?: boolean;
   readonly voters?: number;
   readonly spares?: number;
   readonly durationMs?: number;

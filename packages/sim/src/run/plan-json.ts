@@ -36,6 +36,15 @@ const NETWORK = {
   level: oneOf(["messages", "bytes"]),
 };
 const DISK = { meanSyncMs: number, maxSyncMs: number, segmentBytes: whole };
+const LIMITS = {
+  callsPerSecond: whole,
+  bytesPerSecond: whole,
+  maxQueuedCalls: whole,
+  maxKeys: whole,
+  maxBytes: whole,
+  reloadMs: whole,
+  sparesCanary: flag,
+};
 const MEMBER = {
   tickMs: whole,
   electionTicks: whole,
@@ -59,6 +68,7 @@ const MEMBER = {
   corruptCheckMs: optional(whole),
   autoRepair: optional(flag),
   guardsDisk: optional(flag),
+  limits: optional(record(LIMITS)),
   priorities: optional(list(whole)),
   clockRates: list(number),
   versions: list(text),
@@ -93,6 +103,7 @@ const hint = partial({
   favour: list(oneOf(FAULT_KINDS)),
   only: list(oneOf(FAULT_KINDS)),
   scenarios: list(oneOf(SCENARIOS)),
+  limits: flag,
   voters: whole,
   spares: whole,
   durationMs: number,

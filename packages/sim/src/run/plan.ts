@@ -137,6 +137,18 @@ export type DiskOptions = {
 /** Simple tokens, simple tokens that expire after a second, or signed ones. */
 export const TOKEN_KINDS = ["simple", "shortLived", "signed"] as const;
 
+/** Of each member. The rates are doubled, and then all is lifted, in turns of `reloadMs`. */
+export type LimitSettings = {
+  readonly callsPerSecond: number;
+  readonly bytesPerSecond: number;
+  readonly maxQueuedCalls: number;
+  readonly maxKeys: number;
+  readonly maxBytes: number;
+  readonly reloadMs: number;
+  /** Only calls with the workload's keys are limited, because the canary's progress is checked. */
+  readonly sparesCanary: boolean;
+};
+
 export type MemberSettings = {
   readonly tickMs: number;
   readonly electionTicks: number;
@@ -173,6 +185,8 @@ export type MemberSettings = {
   readonly autoRepair?: boolean | undefined;
   /** Turns on the full-disk policy. `diskFull` needs it. */
   readonly guardsDisk?: boolean | undefined;
+  /** Turns on rate limits and a prefix quota. */
+  readonly limits?: LimitSettings | undefined;
   /** The --leader-priority of slot i; 0 where the list has none. */
   readonly priorities?: readonly number[] | undefined;
   /** The clock of slot i runs this much faster than the world's (1: exact). */

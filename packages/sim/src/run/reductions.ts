@@ -141,6 +141,7 @@ function plainerMembers(plan: Plan): Plan[] {
     { autoRepair: undefined },
     { guardsDisk: undefined },
     { priorities: undefined },
+    { limits: undefined },
   ];
   return changed(member, plain).map((plainer) => withOptions(plan, { member: { ...member, ...plainer } }));
 }

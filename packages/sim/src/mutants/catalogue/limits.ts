@@ -1,0 +1,34 @@
+/** Bugs in rate limits and prefix quotas. */
+import type { Mutant } from "../mutant.ts";
+
+const LIMITS = { limits: true };
+
+export const LIMIT_MUTANTS: readonly Mutant[] = [
+  {
+    name: "limits-delay-exempt-calls",
+    bug: "Keep-alives and deletions waited for a rate like other calls.",
+    expects: "limits exempt",
+    hint: LIMITS,
+    module: "api/dist/gates/request-gates.js",
+    find: "|| account.action.isExempt",
+    replace: "",
+  },
+  {
+    name: "reload-forgets-delayed-calls",
+    bug: "Calls that waited for a rule were never served after a reload had removed it.",
+    expects: "limits left behind",
+    hint: LIMITS,
+    module: "api/dist/limits/rates.js",
+    find: "?.bucket ?? this.#released);",
+    replace: "?.bucket ?? waiter.queue); if (waiter.dues.length === 0) waiter.queue.remove(waiter);",
+  },
+  {
+    name: "usage-ignores-snapshot",
+    bug: "A quota kept following the store that a received snapshot had replaced.",
+    expects: "limits usage",
+    hint: { ...LIMITS, favour: ["crash"], member: { snapshotCount: 10, catchUpEntries: 1 } },
+    module: "api/dist/limits/quotas.js",
+    find: "if (store === this.#store) return;",
+    replace: "this.#store = store; return;",
+  },
+];

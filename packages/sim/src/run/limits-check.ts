@@ -1,0 +1,33 @@
+/** Turns what the members' limits find wrong with themselves (member/process-limits.ts) into violations. */
+import { RuleBroken } from "../check/raft-rule-broken.ts";
+import type { Violation } from "../history/history.ts";
+import type { LimitsWorld } from "../member/process-limits.ts";
+import type { SimMember } from "../member/sim-member.ts";
+import type { EventQueue } from "../world/event-queue.ts";
+import type { Plan } from "./plan.ts";
+
+type World = { readonly queue: EventQueue; readonly isHealing: boolean };
+
+export function limitsWorldOf(world: World, member: () => SimMember): LimitsWorld {
+  return {
+    isHealing: () => world.isHealing,
+    // Not from inside the process, which would take it for a failure of its own.
+    broken: (rule, sentence) =>
+      void world.queue.after(0, () => {
+        throw new RuleBroken(violationOf(rule, `At ${member().lane}, ${sentence}`));
+      }),
+  };
+}
+
+/** At the end of a run, the usage of each quota must equal a recount. */
+export function checkUsage(core: readonly SimMember[], { faults }: Plan): Violation[] {
+  const hasAlteredRows = faults.some(({ kind }) => kind === "diverge");
+  return core.flatMap(({ lane, running }) => {
+    const miscount = running?.server.limiter?.findMiscount(hasAlteredRows);
+    return miscount === undefined ? [] : violationOf("limits usage", `${lane} ${miscount}.`);
+  });
+}
+
+function violationOf(rule: string, sentence: string): Violation {
+  return { rule, sentence, at: undefined, operations: [] };
+}
