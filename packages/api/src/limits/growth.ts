@@ -74,11 +74,12 @@ function ofPut(put: PutOp, scope: Scope, credited: Set<string>): Growth {
   return { keys: 0, bytes: bytes - bytesOf(before, scope) };
 }
 
+/** The range overlaps that of the usage. */
 function ofDeletion(range: RangeUsage["range"], scope: Scope, credited: Set<string>): Growth {
   const { store, usage, budget } = scope;
   const sum = { keys: 0, bytes: 0 };
-  const from = range.from > usage.range.from ? range.from : usage.range.from;
-  const to = range.to < usage.range.to ? range.to : usage.range.to;
+  const from = contains(usage.range, range.from) ? range.from : usage.range.from;
+  const to = contains(usage.range, range.to) ? range.to : usage.range.to;
   if (budget.left <= 0 || from >= to) return NONE;
   store.index.scan(from, to, (key, index) => {
     budget.left -= DELETED_KEY_UNITS;

@@ -49,7 +49,10 @@ describe("api/limits/quotas", () => {
   it("counts writes in flight until they end, and names the rule and its maximum", () => {
     const lab = new LimitsLab(quota(2, 100));
     const first = lab.send(writing(putOf("q/a", 57)));
-    assert.equal(lab.send(writing(putOf("q/b", 38))).fate, 'quorate: prefix quota exceeded: rule "q" has max-bytes 100');
+    assert.equal(
+      lab.send(writing(putOf("q/b", 38))).fate,
+      'quorate: prefix quota exceeded: rule "q" has max-bytes 100',
+    );
     assert.equal(lab.send(writing(putOf("q/b", 37))).fate, "now");
     lab.limiter.setRules([quota(2, 1_000)]);
     assert.equal(lab.send(writing(putOf("q/c"))).fate, 'quorate: prefix quota exceeded: rule "q" has max-keys 2');
@@ -63,7 +66,10 @@ describe("api/limits/quotas", () => {
     lab.store("q/lock/a", 0);
     assert.ok(passes(lab, putOf("q/lock/*", 0, 0xbn)));
     lab.store("q/lock/b", 0);
-    assert.deepEqual([0xan, 0xcn, 0n].map((lease) => passes(lab, putOf("q/lock/*", 0, lease))), [true, false, false]);
+    assert.deepEqual(
+      [0xan, 0xcn, 0n].map((lease) => passes(lab, putOf("q/lock/*", 0, lease))),
+      [true, false, false],
+    );
   });
 
   it("checks a delayed write when its turn comes", () => {

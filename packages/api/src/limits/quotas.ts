@@ -50,7 +50,9 @@ export class Quotas {
       if (quota === undefined) return [];
       const { range } = quota;
       const countsBytes = Number.isFinite(quota.maxBytes);
-      const kept = [...unused].find(({ usage }) => usage.range.from === range.from && usage.countsBytes === countsBytes);
+      const kept = [...unused].find(
+        ({ usage }) => usage.range.from === range.from && usage.countsBytes === countsBytes,
+      );
       const ledger = kept ?? { usage: store.trackUsage(range, countsBytes), inFlight: { keys: 0, bytes: 0 } };
       unused.delete(ledger);
       return { rule, quota, ledger };

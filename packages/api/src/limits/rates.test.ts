@@ -5,7 +5,17 @@ import { MaintenanceService as Maintenance, newSnapshotRequest } from "@quorate/
 import type { Account } from "../account/account.ts";
 import type { Action } from "../account/action.ts";
 import { MaintenanceService } from "../maintenance/maintenance-service.ts";
-import { getOf, LimitsLab, putOf, reading, type Sender, type Sent, txnOf, under, writing } from "../testing/limits-lab.ts";
+import {
+  getOf,
+  LimitsLab,
+  putOf,
+  reading,
+  type Sender,
+  type Sent,
+  txnOf,
+  under,
+  writing,
+} from "../testing/limits-lab.ts";
 import { ServiceLab } from "../testing/service-lab.ts";
 import { LabImage } from "../testing/single-member.ts";
 import { parseNetwork } from "./networks.ts";
@@ -61,7 +71,8 @@ describe("api/limits/rates", () => {
 
   it("releases large reads one at a time, although their size is known only afterwards", () => {
     const lab = new LimitsLab(rule({ bytesPerSecond: 1_000 }));
-    const respond = (account: Account): void => void lab.timers.after(10, () => lab.limiter.sent(account, 5_000, undefined));
+    const respond = (account: Account): void =>
+      void lab.timers.after(10, () => lab.limiter.sent(account, 5_000, undefined));
     const list = (): Sent => lab.send(reading(getOf("k*")), {}, respond);
     list();
     lab.pass(10);
@@ -93,7 +104,10 @@ describe("api/limits/rates", () => {
   });
 
   it("makes a call wait for every rule that it matches", () => {
-    const lab = new LimitsLab(rule({ callsPerSecond: 1 }, { users: ["a"] }), rule({ bytesPerSecond: 100 }, { name: "b" }));
+    const lab = new LimitsLab(
+      rule({ callsPerSecond: 1 }, { users: ["a"] }),
+      rule({ bytesPerSecond: 100 }, { name: "b" }),
+    );
     const calls = sendMany(lab, 2, PUT, { user: "a" });
     lab.pass(900);
     lab.send(writing(putOf("k", 399)));
@@ -119,17 +133,35 @@ describe("api/limits/rates", () => {
 
   it("matches a prefix by any overlap, in any part of a transaction", () => {
     const prefixes = [under("/a/")];
-    const inside = [getOf("/a/1"), getOf("*"), getOf("/a/b*"), txnOf([], [], "/a/1"), txnOf([], [txnOf([getOf("/*")])])];
+    const inside = [
+      getOf("/a/1"),
+      getOf("*"),
+      getOf("/a/b*"),
+      txnOf([], [], "/a/1"),
+      txnOf([], [txnOf([getOf("/*")])]),
+    ];
     for (const op of inside) assert.ok(isMatched({ prefixes }, reading(op)), JSON.stringify(op));
-    for (const op of [getOf("/a"), getOf("/a0*"), txnOf([getOf("/b/")])]) assert.ok(!isMatched({ prefixes }, reading(op)));
+    for (const op of [getOf("/a"), getOf("/a0*"), txnOf([getOf("/b/")])])
+      assert.ok(!isMatched({ prefixes }, reading(op)));
     assert.ok(!isMatched({ prefixes }, { kind: "write" }));
   });
 
   it("separates reads from writes, and counts a list inside a write as both", () => {
     const update = writing(txnOf([putOf("k")], [getOf("k")]));
-    const actions: Action[] = [reading(getOf("k")), update, writing(txnOf([putOf("k"), getOf("k*")])), { kind: "admin" }];
-    assert.deepEqual(actions.map((action) => isMatched({ only: "reads" }, action)), [true, false, true, false]);
-    assert.deepEqual(actions.map((action) => isMatched({ only: "writes" }, action)), [false, true, true, false]);
+    const actions: Action[] = [
+      reading(getOf("k")),
+      update,
+      writing(txnOf([putOf("k"), getOf("k*")])),
+      { kind: "admin" },
+    ];
+    assert.deepEqual(
+      actions.map((action) => isMatched({ only: "reads" }, action)),
+      [true, false, true, false],
+    );
+    assert.deepEqual(
+      actions.map((action) => isMatched({ only: "writes" }, action)),
+      [false, true, true, false],
+    );
   });
 
   it("matches addresses and blocks of both families", () => {
@@ -143,7 +175,11 @@ describe("api/limits/rates", () => {
       ["::ffff:10.0.0.0/104", "10.9.9.9", "11.0.0.0"],
     ] as const) {
       const networks = [parseNetwork(network)!];
-      assert.deepEqual([inside, outside].map((address) => isMatched({ networks }, PUT, { address })), [true, false], network);
+      assert.deepEqual(
+        [inside, outside].map((address) => isMatched({ networks }, PUT, { address })),
+        [true, false],
+        network,
+      );
     }
     for (const text of ["", "localhost", "10.0.0.0/33", "::/129", "10.0.0/8", "10.0.0.0/", "1.1.1.1/8/8"])
       assert.equal(parseNetwork(text), undefined, text);

@@ -35,7 +35,6 @@ export type LimitRule = {
   readonly quota: Quota | undefined;
 };
 
-
 export type LimitOutcome = "delayed" | "queue_full" | "over_quota";
 
 export function newLimitRule(fields: Partial<LimitRule> & Pick<LimitRule, "name">): LimitRule {

@@ -25,7 +25,9 @@ function follow(file: string) {
   const loads: string[] = [];
   const errors: string[] = [];
   const logger = { info() {}, error: (_line: string, fields?: object) => void errors.push(JSON.stringify(fields)) };
-  const limits = new LimitsFile(reading.config.limits, logger, (rules) => loads.push(rules.map(({ name }) => name).join()));
+  const limits = new LimitsFile(reading.config.limits, logger, (rules) =>
+    loads.push(rules.map(({ name }) => name).join()),
+  );
   const poll = async (times: number): Promise<void> => {
     for (let i = 0; i < times; i++) await limits.poll();
   };
@@ -51,17 +53,27 @@ describe("server/limits/file", () => {
         name: "a",
         users: ["007", "no"],
         networks: [parseNetwork("::1")!],
-        prefixes: [{ from: "x", to: "y", single: false }, { from: "", to: "\u0100", single: false }],
+        prefixes: [
+          { from: "x", to: "y", single: false },
+          { from: "", to: "\u0100", single: false },
+        ],
         only: "reads",
         rate: newRate({ ...rate, maxQueuedBytes: 2_000, per: "address" }),
       }),
-      newLimitRule({ name: "b", isEnforced: false, prefixes: [range], quota: { range, maxKeys: 1_000, maxBytes: 2 ** 30 } }),
+      newLimitRule({
+        name: "b",
+        isEnforced: false,
+        prefixes: [range],
+        quota: { range, maxKeys: 1_000, maxBytes: 2 ** 30 },
+      }),
     ]);
   });
 
   it("enforces no rule of a file that only reports", () => {
     const rate = newRate({ callsPerSecond: 5 });
-    assert.deepEqual(parse(`mode: report\n${FIRST}    mode: enforce`), [newLimitRule({ name: "a", isEnforced: false, rate })]);
+    assert.deepEqual(parse(`mode: report\n${FIRST}    mode: enforce`), [
+      newLimitRule({ name: "a", isEnforced: false, rate }),
+    ]);
   });
 
   it("reads the examples of the manual", () => {
@@ -106,7 +118,10 @@ describe("server/limits/file", () => {
   });
 
   it("refuses to start with a bad or missing file", () => {
-    for (const [file, cause] of [[newFile(`${FIRST}    per: key`), /limits.yaml:4:10: per must be/], [join(tempFolder(), "no"), /ENOENT/]] as const) {
+    for (const [file, cause] of [
+      [newFile(`${FIRST}    per: key`), /limits.yaml:4:10: per must be/],
+      [join(tempFolder(), "no"), /ENOENT/],
+    ] as const) {
       const reading = readConfig([`--limits=${file}`], {}, createConfigHost("0"));
       assert.match(reading.kind === "refuse" ? reading.message : "", cause);
     }
@@ -143,7 +158,12 @@ describe("server/limits/file", () => {
   it("lifts nothing while a file is truncated and written, and everything once it stays empty", async () => {
     const file = newFile(FIRST + SECOND);
     const { loads, errors, poll } = follow(file);
-    for (const [text, polls] of [["", 5], [FIRST, 5], [FIRST + SECOND.slice(0, 20), 1], [FIRST + SECOND, 10]] as const) {
+    for (const [text, polls] of [
+      ["", 5],
+      [FIRST, 5],
+      [FIRST + SECOND.slice(0, 20), 1],
+      [FIRST + SECOND, 10],
+    ] as const) {
       writeFileSync(file, text);
       await poll(polls);
     }
