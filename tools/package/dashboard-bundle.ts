@@ -31,7 +31,10 @@ export async function bundleDashboard(): Promise<Map<string, string>> {
   const hashed = (_: string, stem: string): string =>
     `"${[...files.keys()].find((name) => name.startsWith(`${stem}-`))}"`;
   const page = readFileSync(join(SOURCES, "index.html"), "utf8");
-  files.set("index.html", page.replaceAll(/"(\w+)\.(?:js|css)"/g, hashed));
+  const main = Object.values(metafile.outputs).find(({ entryPoint }) => entryPoint?.endsWith("src/main.ts"))!;
+  const chunks = main.imports.filter(({ kind }) => kind === "import-statement").map(({ path }) => basename(path));
+  const preloads = (line: string): string => chunks.map((name) => line.replace("chunk.js", name)).join("");
+  files.set("index.html", page.replace(/.*"chunk\.js".*\n/, preloads).replaceAll(/"(\w+)\.(?:js|css)"/g, hashed));
   files.set("icon.svg", readFileSync(join(SOURCES, "icon.svg"), "utf8"));
   files.set("licenses.txt", licensesOf(Object.keys(metafile.inputs)));
   return files;

@@ -46,10 +46,11 @@ describe("dashboard/frame/process-serving", () => {
     assert.deepEqual([headers.get("x-frame-options"), headers.get("cache-control")], ["DENY", "no-cache"]);
   });
 
-  it("loads at most 150 kB before the playground, compressed and cacheable", async (t) => {
+  it("loads at most 150 kB for the first page, compressed and cacheable", async (t) => {
     const page = await (await fetch(`${on}/ui/`)).text();
     const names = new Set(Array.from(page.matchAll(/"([\w-]+\.(?:js|css))"/g), ([, name]) => name));
-    assert.equal(names.size, 3);
+    const named = [...names];
+    assert.ok(named.length >= 3, page);
     let size = page.length;
     for (const name of names) {
       const response = await fetch(`${on}/ui/${name}`);
@@ -59,6 +60,7 @@ describe("dashboard/frame/process-serving", () => {
       size += gzipSync(text).length;
       for (const [, imported] of text.matchAll(/(?:from|import)"\.\/([\w-]+\.js)"/g)) names.add(imported);
     }
+    assert.deepEqual([...names], named, "the page preloads what its script imports");
     t.diagnostic(`${size} bytes`);
     assert.ok(size <= MAX_GZIPPED_BYTES, `${size} bytes`);
     assert.ok(![...names].some((name) => name?.startsWith("playground")));

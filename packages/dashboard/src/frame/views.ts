@@ -1,8 +1,6 @@
-/** The views, in the order of the navigation. */
+/** The views, in the order of the navigation. Only the first is part of the first page's script. */
 import type { FunctionComponent } from "preact";
 import { ClusterView } from "../cluster/cluster-view.tsx";
-import { KeysView } from "../keys/keys-view.tsx";
-import { RaftView } from "../raft/raft-view.tsx";
 import type { IconName } from "../ui/icon.tsx";
 import { lazyView } from "./lazy-view.tsx";
 
@@ -14,6 +12,9 @@ export type View = {
   readonly needsSession: boolean;
   readonly component: FunctionComponent;
 };
+
+const KeysView = lazyView(async () => (await import("../keys/keys-view.tsx")).KeysView);
+const RaftView = lazyView(async () => (await import("../raft/raft-view.tsx")).RaftView);
 
 export const VIEWS: readonly View[] = [
   { id: "cluster", title: "Cluster", icon: "cluster", needsSession: true, component: ClusterView },
