@@ -13,6 +13,7 @@ export function observationsOf(cluster: ClusterReport): Observations {
       name: member.name,
       endpoint: member.clientURLs[0],
       peerUrls: member.peerURLs,
+      isAskedByPeer: true,
       isLearner: member.isLearner,
       state: isDown(member) ? undefined : (stateOf(member) ?? assumedState(member, cluster)),
       error: isDown(member) ? member.error : undefined,

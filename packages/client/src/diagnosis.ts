@@ -41,9 +41,11 @@ export type ObservedMember = {
   readonly id: bigint | undefined;
   /** Empty if it is unknown. */
   readonly name: string;
-  /** Where it was asked. Undefined if it has never started, and so has no client URL. */
+  /** Its client URL. Undefined if it has never started, and so has none. */
   readonly endpoint: string | undefined;
   readonly peerUrls: readonly string[];
+  /** Another member has asked it, at `peerUrls`. Otherwise the observer has, at `endpoint`. */
+  readonly isAskedByPeer?: boolean | undefined;
   readonly isLearner: boolean;
   readonly state: MemberState | undefined;
   /** Why there is no state. */
@@ -199,7 +201,8 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
   }
   if (state === undefined) {
     const summary = `${label} cannot be reached: ${member.error}`;
-    const check = { text: `Start it if it is down. If it is running, read its log and check the path to ${endpoint}` };
+    const urls = member.isAskedByPeer === true ? `its peer URL ${peerUrls.join(",")}` : endpoint;
+    const check = { text: `Start it if it is down. If it is running, read its log and check the path to ${urls}` };
     const advice = [check, ...command("Only if its data is lost, remove it, and then add a new member", "remove")];
     return [{ code: "MemberUnreachable", severity: "error", summary, advice }];
   }
