@@ -1,4 +1,4 @@
-/** The work of the Dashboard service, and this member's side of it on the peer port. Idle until it gets a request. */
+/** The work of the Dashboard service, and this member's side of it on the peer port. */
 import { type AskLoad, type Inspector, type MemberCall, newHeader, type Outcome, type Status } from "@quorate/api";
 import { idToHex, messageOf, StatusCode } from "@quorate/base";
 import { INSPECT_PATH } from "@quorate/fronts";
@@ -10,12 +10,20 @@ import {
   Contact,
   decodeMemberReport,
   decodeUtf8,
+  encodeUtf8,
   type ReportedMember,
   type WriteTrace,
 } from "@quorate/proto";
 import { InspectedPeers, type PeersDeps } from "./inspected-peers.ts";
 import { MemberReporter, type ReporterDeps } from "./member-reporter.ts";
-import { callLocally, type FindMethod, peerEndpoints, REPORT_PATH, STATUS_HEADER } from "./peer-endpoints.ts";
+import {
+  callLocally,
+  type FindMethod,
+  peerEndpoints,
+  REPORT_PATH,
+  STATUS_HEADER,
+  WITH_HISTORY,
+} from "./peer-endpoints.ts";
 import { loadAsker } from "./peer-load.ts";
 import type { InspectedMember, PeerReply } from "./ports.ts";
 import { TraceRecorder } from "./trace-recorder.ts";
@@ -44,8 +52,8 @@ export class MemberInspector implements Inspector {
   readonly #deps: InspectorDeps;
   readonly #peers: InspectedPeers;
   readonly #nowUs = (): number => Math.round(this.#server.now() * MICROS_PER_MS);
-  /** Calls share the report that is being gathered, so each peer has one request at a time however many pages ask. */
-  #gathering: Promise<Outcome<ClusterReport>> | undefined;
+  /** By `withHistory`. Calls share a report that is being gathered, so more pages cause no more requests to peers. */
+  readonly #gathering = new Map<boolean, Promise<Outcome<ClusterReport>>>();
 
   constructor(server: InspectedMember, deps: InspectorDeps) {
     const nowUs = this.#nowUs;
@@ -62,7 +70,7 @@ export class MemberInspector implements Inspector {
     this.askLoad = loadAsker(server, deps);
     this.peerHandler = peerEndpoints({
       clusterId: server.clusterId,
-      report: () => this.reporter.report(),
+      report: (withHistory) => this.reporter.report(withHistory),
       recorder: this.recorder,
       nowUs,
       find: deps.find,
@@ -70,13 +78,14 @@ export class MemberInspector implements Inspector {
     });
   }
 
-  report(done: (outcome: Outcome<ClusterReport>) => void): void {
-    this.#gathering ??= this.#gather()
-      .then((value) => ({ value }), failed)
-      .finally(() => {
-        this.#gathering = undefined;
-      });
-    void this.#gathering.then(done);
+  report(done: (outcome: Outcome<ClusterReport>) => void, withHistory = false): void {
+    const gathering =
+      this.#gathering.get(withHistory) ??
+      this.#gather(withHistory)
+        .then((value) => ({ value }), failed)
+        .finally(() => this.#gathering.delete(withHistory));
+    this.#gathering.set(withHistory, gathering);
+    void gathering.then(done);
   }
 
   traceWrite(caller: Caller, done: (outcome: Outcome<WriteTrace>) => void): void {
@@ -104,9 +113,9 @@ export class MemberInspector implements Inspector {
     return { code: StatusCode.FailedPrecondition, message };
   }
 
-  async #gather(): Promise<ClusterReport> {
+  async #gather(withHistory: boolean): Promise<ClusterReport> {
     const server = this.#server;
-    const members = await Promise.all(this.#peers.members().map((member) => this.#reportOf(member)));
+    const members = await Promise.all(this.#peers.members().map((member) => this.#reportOf(member, withHistory)));
     const { store, alarms, cluster } = server.machine.parts;
     return {
       header: newHeader(server, store.currentRev),
@@ -117,14 +126,15 @@ export class MemberInspector implements Inspector {
     };
   }
 
-  async #reportOf(member: ClusterMember): Promise<ReportedMember> {
+  async #reportOf(member: ClusterMember, withHistory: boolean): Promise<ReportedMember> {
     const { id, name, peerUrls, clientUrls, isLearner } = member;
     const listed = { ID: id, name, peerURLs: [...peerUrls], clientURLs: [...clientUrls], isLearner };
     const result =
       id === this.#server.memberId
-        ? { value: this.reporter.report() }
+        ? { value: this.reporter.report(withHistory) }
         : await this.#peers.ask(id, {
             path: REPORT_PATH,
+            body: encodeUtf8(withHistory ? WITH_HISTORY : ""),
             timeoutMs: REPORT_TIMEOUT_MS,
             decode: ({ body }) => decodeMemberReport(body),
           });

@@ -1,4 +1,4 @@
-/** Writes this member's report. Between reports it keeps nothing but its latest changes of role. */
+/** Writes this member's report. Between reports it keeps only its latest changes of role and its recent load. */
 import type {
   CertificateReport,
   DurationHistogram,
@@ -11,6 +11,7 @@ import type {
 } from "@quorate/proto";
 import { type Histogram, type Metrics, Operation } from "@quorate/telemetry";
 import { summarize } from "./entry-summary.ts";
+import { LoadRing, type LoadSources, samplePeriodMs } from "./load-ring.ts";
 import type { InspectedMember } from "./ports.ts";
 
 const MAX_ENTRIES = 24;
@@ -21,6 +22,9 @@ const WRITES = [Operation.Put, Operation.DeleteRange, Operation.Txn];
 
 export type ReporterDeps = {
   readonly metrics: Metrics;
+  /** The member then keeps no history of its load, but still reports to its peers. */
+  readonly isDashboardOff: boolean;
+  readonly tickMs: number;
   readonly certificates: () => CertificateReport[];
 };
 
@@ -28,12 +32,18 @@ export class MemberReporter {
   readonly #server: InspectedMember;
   readonly #deps: ReporterDeps;
   readonly #startedMs: number;
+  readonly #ring: LoadRing | undefined;
   readonly #changes: (Omit<RoleChange, "ageMs"> & { readonly atMs: number })[] = [];
 
   constructor(server: InspectedMember, deps: ReporterDeps) {
     this.#server = server;
     this.#deps = deps;
     this.#startedMs = server.now();
+    if (deps.isDashboardOff) return;
+    const ring = new LoadRing(sourcesOf(deps.metrics), () => server.now());
+    this.#ring = ring;
+    // It ends with the member's ticks.
+    server.housekeeping.every(samplePeriodMs(deps.tickMs), () => ring.sample());
   }
 
   /** Call it when the leader or this member's role has changed. */
@@ -43,7 +53,7 @@ export class MemberReporter {
     if (this.#changes.length > MAX_CHANGES) this.#changes.shift();
   }
 
-  report(): MemberReport {
+  report(withHistory = false): MemberReport {
     const server = this.#server;
     const nowMs = server.now();
     const { totals, ...repairs } = server.repairs;
@@ -58,6 +68,8 @@ export class MemberReporter {
       repair: { ...repairs, total: totals.damage + totals.divergence },
       slowness: slowness && { ...slowness, ownMs: Math.round(slowness.ownMs), peersMs: Math.round(slowness.peersMs) },
       leaderPriority: priority,
+      ...(withHistory && this.#ring !== undefined ? { history: this.#ring.history() } : {}),
+      isDashboardOff: this.#deps.isDashboardOff,
     };
   }
 
@@ -97,15 +109,25 @@ function storeOf({ machine, watchable, backendSize, limits, controller }: Inspec
   };
 }
 
-function loadOf({ server: { requestSeconds }, disk }: Metrics): LoadReport {
+function sourcesOf({ server: { requestSeconds }, disk }: Metrics): LoadSources {
   const timesOf = (operations: readonly Operation[]): Histogram[] =>
     operations.flatMap((operation) => [requestSeconds.of(operation, true), requestSeconds.of(operation, false)]);
   return {
-    reads: merged(timesOf(READS)),
-    writes: merged(timesOf(WRITES)),
-    failures: sum([...READS, ...WRITES], (operation) => requestSeconds.of(operation, false).count),
-    walFsyncs: merged([disk.walFsyncSeconds]),
-    backendCommits: merged([disk.backendCommitSeconds]),
+    reads: timesOf(READS),
+    writes: timesOf(WRITES),
+    failed: [...READS, ...WRITES].map((operation) => requestSeconds.of(operation, false)),
+    walFsyncs: [disk.walFsyncSeconds],
+  };
+}
+
+function loadOf(metrics: Metrics): LoadReport {
+  const { reads, writes, failed, walFsyncs } = sourcesOf(metrics);
+  return {
+    reads: merged(reads),
+    writes: merged(writes),
+    failures: sum(failed, ({ count }) => count),
+    walFsyncs: merged(walFsyncs),
+    backendCommits: merged([metrics.disk.backendCommitSeconds]),
   };
 }
 

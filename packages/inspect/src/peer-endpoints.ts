@@ -17,6 +17,8 @@ import {
 import type { Recording, TraceRecorder } from "./trace-recorder.ts";
 
 export const REPORT_PATH: string = `${INSPECT_PATH}/report`;
+/** The body of a request to `REPORT_PATH` that asks for the history. Older releases ignore it. */
+export const WITH_HISTORY = "history";
 /** The body of these two is the key of the traced put. */
 export const BEGIN_TRACE_PATH: string = `${INSPECT_PATH}/trace/begin`;
 export const END_TRACE_PATH: string = `${INSPECT_PATH}/trace/end`;
@@ -33,7 +35,7 @@ export type FindMethod = (path: string) => ServedMethod | undefined;
 
 export type PeerEndpointsDeps = {
   readonly clusterId: bigint;
-  readonly report: () => MemberReport;
+  readonly report: (withHistory: boolean) => MemberReport;
   readonly recorder: TraceRecorder;
   readonly nowUs: () => number;
   readonly find: FindMethod;
@@ -51,7 +53,8 @@ export function peerEndpoints(deps: PeerEndpointsDeps): Handler {
   return ({ method, path, header, body, remote }, respond) => {
     if (method !== "POST") return respond(methodNotAllowed("POST"));
     if (header("x-etcd-cluster-id") !== idToHex(clusterId)) return respond(textLine(412, "cluster ID mismatch"));
-    if (path === REPORT_PATH) return respond(protobuf(encodeMemberReport(report())));
+    if (path === REPORT_PATH)
+      return respond(protobuf(encodeMemberReport(report(latin1FromBytes(body) === WITH_HISTORY))));
     if (path === BEGIN_TRACE_PATH || path === END_TRACE_PATH) {
       const key = latin1FromBytes(body);
       if (!TRACE_KEY.test(key)) return respond(textLine(400, "not the key of a trace"));

@@ -1,5 +1,6 @@
 /** What an inspector needs of its member, and of the connections to the other members. */
 import type { EtcdServer, PeerResponse } from "@quorate/api";
+import type { Timers } from "@quorate/base";
 import type { Controller, LeaderPolicy, PeerGet, RepairStatus } from "@quorate/control";
 import type { Waiter } from "@quorate/host";
 import type { Member } from "@quorate/member";
@@ -9,6 +10,8 @@ export type InspectedMember = EtcdServer & {
   readonly controller: Pick<Controller, "status">;
   readonly leadership: { readonly policy: Pick<LeaderPolicy, "slowness" | "priority"> };
   readonly repairs: RepairStatus;
+  /** Runs with the member's tick, if the period is a multiple of that. */
+  readonly housekeeping: Pick<Timers, "every">;
 };
 
 export type PeerRequest = Omit<Parameters<PeerGet>[0], "method"> & { readonly method: "GET" | "POST" };

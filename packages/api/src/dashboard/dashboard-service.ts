@@ -47,7 +47,9 @@ export class DashboardService {
     ): void => void registry.unary(method, needs, this.#ifEnabled(effect, handle));
     const rows = METHODS.dashboard;
     const { report, reportByPassword, traceWrite, moveLeader, defragment } = DashboardMethods;
-    serve(report, rows.report, "reads", (inspector, _request, call) => inspector.report(responder(call)));
+    serve(report, rows.report, "reads", (inspector, { history }, call) =>
+      inspector.report(responder(call), history !== undefined),
+    );
     serve(reportByPassword, rows.reportByPassword, "reads", (inspector, request, call) =>
       this.#asRootByPassword(request, call, () => inspector.report(responder(call))),
     );

@@ -19,7 +19,7 @@ export type MemberCall = {
 export interface Inspector {
   /** The dashboard may change nothing. */
   readonly isReadOnly: boolean;
-  report(done: (outcome: Outcome<ClusterReport>) => void): void;
+  report(done: (outcome: Outcome<ClusterReport>) => void, withHistory?: boolean): void;
   traceWrite(caller: Caller, done: (outcome: Outcome<WriteTrace>) => void): void;
   callMember(call: MemberCall, done: (status: Status) => void): void;
 }

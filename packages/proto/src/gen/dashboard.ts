@@ -9,28 +9,55 @@ import type { Method } from "../wire/method.ts";
 import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeInt, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
 
-export type ReportRequest = Record<never, never>;
+export type ReportRequest = {
+  /** Adds each member's LoadHistory. */
+  history?: LoadHistoryRequest | undefined;
+};
 
-/** The ReportRequest. */
-export function newReportRequest(): ReportRequest {
-  return {};
+/** A ReportRequest with defaults for what `init` leaves out. */
+export function newReportRequest(init: Partial<ReportRequest> = {}): ReportRequest {
+  return {
+    history: init.history,
+  };
 }
 
 /** Encoded length in bytes. */
-export function sizeReportRequest(_x: ReportRequest): number {
-  return 0;
+export function sizeReportRequest(x: ReportRequest): number {
+  let size = 0;
+  if (x.history !== undefined) {
+    const length = sizeLoadHistoryRequest(x.history);
+    size += 1 + sizeNumber(length) + length;
+  }
+  return size;
 }
 
 /** Writes the fields; the writer's array must have space for `sizeReportRequest` bytes. */
-export function writeReportRequest(_w: Writer, _x: ReportRequest): void {
+export function writeReportRequest(w: Writer, x: ReportRequest): void {
+  if (x.history !== undefined) {
+    w.number(10);
+    w.number(sizeLoadHistoryRequest(x.history));
+    writeLoadHistoryRequest(w, x.history);
+  }
 }
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
 export function readReportRequest(r: Reader): ReportRequest {
+  let history: LoadHistoryRequest | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
-    r.skip(tag, 0);
+    switch (tag) {
+      case 10: {
+        const outer = r.enter();
+        history = readLoadHistoryRequest(r);
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, 1);
+    }
   }
-  return {};
+  return {
+    history,
+  };
 }
 
 /** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
@@ -43,6 +70,42 @@ export function encodeReportRequest(x: ReportRequest): Uint8Array {
 /** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
 export function decodeReportRequest(bytes: Uint8Array): ReportRequest {
   return readReportRequest(new Reader(bytes));
+}
+
+export type LoadHistoryRequest = Record<never, never>;
+
+/** The LoadHistoryRequest. */
+export function newLoadHistoryRequest(): LoadHistoryRequest {
+  return {};
+}
+
+/** Encoded length in bytes. */
+export function sizeLoadHistoryRequest(_x: LoadHistoryRequest): number {
+  return 0;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeLoadHistoryRequest` bytes. */
+export function writeLoadHistoryRequest(_w: Writer, _x: LoadHistoryRequest): void {
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readLoadHistoryRequest(r: Reader): LoadHistoryRequest {
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    r.skip(tag, 0);
+  }
+  return {};
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeLoadHistoryRequest(x: LoadHistoryRequest): Uint8Array {
+  const bytes = new Uint8Array(sizeLoadHistoryRequest(x));
+  writeLoadHistoryRequest(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeLoadHistoryRequest(bytes: Uint8Array): LoadHistoryRequest {
+  return readLoadHistoryRequest(new Reader(bytes));
 }
 
 export type ReportByPasswordRequest = {
@@ -169,12 +232,12 @@ export function decodeMoveLeaderToRequest(bytes: Uint8Array): MoveLeaderToReques
 
 export type PassedOnResponse = Record<never, never>;
 
-export const newPassedOnResponse: typeof newReportRequest = newReportRequest;
-export const sizePassedOnResponse: typeof sizeReportRequest = sizeReportRequest;
-export const writePassedOnResponse: typeof writeReportRequest = writeReportRequest;
-export const readPassedOnResponse: typeof readReportRequest = readReportRequest;
-export const encodePassedOnResponse: typeof encodeReportRequest = encodeReportRequest;
-export const decodePassedOnResponse: typeof decodeReportRequest = decodeReportRequest;
+export const newPassedOnResponse: typeof newLoadHistoryRequest = newLoadHistoryRequest;
+export const sizePassedOnResponse: typeof sizeLoadHistoryRequest = sizeLoadHistoryRequest;
+export const writePassedOnResponse: typeof writeLoadHistoryRequest = writeLoadHistoryRequest;
+export const readPassedOnResponse: typeof readLoadHistoryRequest = readLoadHistoryRequest;
+export const encodePassedOnResponse: typeof encodeLoadHistoryRequest = encodeLoadHistoryRequest;
+export const decodePassedOnResponse: typeof decodeLoadHistoryRequest = decodeLoadHistoryRequest;
 
 export type DefragmentMemberRequest = {
   memberID: bigint;
@@ -568,6 +631,10 @@ export type MemberReport = {
   slowness: SlownessReport | undefined;
   /** Its --leader-priority; 0 by default. */
   leaderPriority: number;
+  /** Only on request, and only from a member that keeps one. */
+  history?: LoadHistory | undefined;
+  /** It runs with --dashboard=off. */
+  isDashboardOff: boolean;
 };
 
 /** A MemberReport with defaults for what `init` leaves out. */
@@ -582,6 +649,8 @@ export function newMemberReport(init: Partial<MemberReport> = {}): MemberReport 
     repair: init.repair,
     slowness: init.slowness,
     leaderPriority: init.leaderPriority ?? 0,
+    history: init.history,
+    isDashboardOff: init.isDashboardOff ?? false,
   };
 }
 
@@ -615,6 +684,11 @@ export function sizeMemberReport(x: MemberReport): number {
     size += 1 + sizeNumber(length) + length;
   }
   if (x.leaderPriority !== 0) size += 1 + sizeInt(x.leaderPriority);
+  if (x.history !== undefined) {
+    const length = sizeLoadHistory(x.history);
+    size += 1 + sizeNumber(length) + length;
+  }
+  if (x.isDashboardOff) size += 2;
   return size;
 }
 
@@ -662,6 +736,15 @@ export function writeMemberReport(w: Writer, x: MemberReport): void {
     w.number(72);
     w.int(x.leaderPriority);
   }
+  if (x.history !== undefined) {
+    w.number(82);
+    w.number(sizeLoadHistory(x.history));
+    writeLoadHistory(w, x.history);
+  }
+  if (x.isDashboardOff) {
+    w.number(88);
+    w.bool(x.isDashboardOff);
+  }
 }
 
 /** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
@@ -675,6 +758,8 @@ export function readMemberReport(r: Reader): MemberReport {
   let repair: RepairReport | undefined;
   let slowness: SlownessReport | undefined;
   let leaderPriority = 0;
+  let history: LoadHistory | undefined;
+  let isDashboardOff = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -722,8 +807,17 @@ export function readMemberReport(r: Reader): MemberReport {
       case 72:
         leaderPriority = r.int();
         break;
+      case 82: {
+        const outer = r.enter();
+        history = readLoadHistory(r);
+        r.leave(outer);
+        break;
+      }
+      case 88:
+        isDashboardOff = r.bool();
+        break;
       default:
-        r.skip(tag, 9);
+        r.skip(tag, 11);
     }
   }
   return {
@@ -736,6 +830,8 @@ export function readMemberReport(r: Reader): MemberReport {
     repair,
     slowness,
     leaderPriority,
+    history,
+    isDashboardOff,
   };
 }
 
@@ -1769,6 +1865,213 @@ export function decodeLoadReport(bytes: Uint8Array): LoadReport {
   return readLoadReport(new Reader(bytes));
 }
 
+/** The last 15 minutes, or the time since the member started. */
+export type LoadHistory = {
+  /** Oldest first and without gaps. The last one ends with the report. */
+  intervals: LoadInterval[];
+};
+
+/** A LoadHistory with defaults for what `init` leaves out. */
+export function newLoadHistory(init: Partial<LoadHistory> = {}): LoadHistory {
+  return {
+    intervals: init.intervals ?? [],
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeLoadHistory(x: LoadHistory): number {
+  let size = 0;
+  for (let i = 0; i < x.intervals.length; i++) {
+    const length = sizeLoadInterval(x.intervals[i]!);
+    size += 1 + sizeNumber(length) + length;
+  }
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeLoadHistory` bytes. */
+export function writeLoadHistory(w: Writer, x: LoadHistory): void {
+  for (let i = 0; i < x.intervals.length; i++) {
+    w.number(10);
+    w.number(sizeLoadInterval(x.intervals[i]!));
+    writeLoadInterval(w, x.intervals[i]!);
+  }
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readLoadHistory(r: Reader): LoadHistory {
+  const intervals: LoadInterval[] = [];
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10: {
+        const outer = r.enter();
+        intervals.push(readLoadInterval(r));
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, 1);
+    }
+  }
+  return {
+    intervals,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeLoadHistory(x: LoadHistory): Uint8Array {
+  const bytes = new Uint8Array(sizeLoadHistory(x));
+  writeLoadHistory(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeLoadHistory(bytes: Uint8Array): LoadHistory {
+  return readLoadHistory(new Reader(bytes));
+}
+
+/** What the totals of a LoadReport have grown by. The lists are the counts of its histograms, without final zeros. */
+export type LoadInterval = {
+  durationMs: number;
+  reads: number[];
+  writes: number[];
+  failures: number;
+  walFsyncs: number[];
+};
+
+/** A LoadInterval with defaults for what `init` leaves out. */
+export function newLoadInterval(init: Partial<LoadInterval> = {}): LoadInterval {
+  return {
+    durationMs: init.durationMs ?? 0,
+    reads: init.reads ?? [],
+    writes: init.writes ?? [],
+    failures: init.failures ?? 0,
+    walFsyncs: init.walFsyncs ?? [],
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeLoadInterval(x: LoadInterval): number {
+  let size = 0;
+  if (x.durationMs !== 0) size += 1 + sizeInt(x.durationMs);
+  if (x.reads.length !== 0) {
+    let length = 0;
+    for (let i = 0; i < x.reads.length; i++) length += sizeInt(x.reads[i]!);
+    size += 1 + sizeNumber(length) + length;
+  }
+  if (x.writes.length !== 0) {
+    let length = 0;
+    for (let i = 0; i < x.writes.length; i++) length += sizeInt(x.writes[i]!);
+    size += 1 + sizeNumber(length) + length;
+  }
+  if (x.failures !== 0) size += 1 + sizeInt(x.failures);
+  if (x.walFsyncs.length !== 0) {
+    let length = 0;
+    for (let i = 0; i < x.walFsyncs.length; i++) length += sizeInt(x.walFsyncs[i]!);
+    size += 1 + sizeNumber(length) + length;
+  }
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeLoadInterval` bytes. */
+export function writeLoadInterval(w: Writer, x: LoadInterval): void {
+  if (x.durationMs !== 0) {
+    w.number(8);
+    w.int(x.durationMs);
+  }
+  if (x.reads.length !== 0) {
+    let length = 0;
+    for (let i = 0; i < x.reads.length; i++) length += sizeInt(x.reads[i]!);
+    w.number(18);
+    w.number(length);
+    for (let i = 0; i < x.reads.length; i++) w.int(x.reads[i]!);
+  }
+  if (x.writes.length !== 0) {
+    let length = 0;
+    for (let i = 0; i < x.writes.length; i++) length += sizeInt(x.writes[i]!);
+    w.number(26);
+    w.number(length);
+    for (let i = 0; i < x.writes.length; i++) w.int(x.writes[i]!);
+  }
+  if (x.failures !== 0) {
+    w.number(32);
+    w.int(x.failures);
+  }
+  if (x.walFsyncs.length !== 0) {
+    let length = 0;
+    for (let i = 0; i < x.walFsyncs.length; i++) length += sizeInt(x.walFsyncs[i]!);
+    w.number(42);
+    w.number(length);
+    for (let i = 0; i < x.walFsyncs.length; i++) w.int(x.walFsyncs[i]!);
+  }
+}
+
+/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+export function readLoadInterval(r: Reader): LoadInterval {
+  let durationMs = 0;
+  const reads: number[] = [];
+  const writes: number[] = [];
+  let failures = 0;
+  const walFsyncs: number[] = [];
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        durationMs = r.int();
+        break;
+      case 16:
+        reads.push(r.int());
+        break;
+      case 18: {
+        const outer = r.enter();
+        while (r.pos < r.end) reads.push(r.int());
+        r.leave(outer);
+        break;
+      }
+      case 24:
+        writes.push(r.int());
+        break;
+      case 26: {
+        const outer = r.enter();
+        while (r.pos < r.end) writes.push(r.int());
+        r.leave(outer);
+        break;
+      }
+      case 32:
+        failures = r.int();
+        break;
+      case 40:
+        walFsyncs.push(r.int());
+        break;
+      case 42: {
+        const outer = r.enter();
+        while (r.pos < r.end) walFsyncs.push(r.int());
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, 5);
+    }
+  }
+  return {
+    durationMs,
+    reads,
+    writes,
+    failures,
+    walFsyncs,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeLoadInterval(x: LoadInterval): Uint8Array {
+  const bytes = new Uint8Array(sizeLoadInterval(x));
+  writeLoadInterval(new Writer(bytes), x);
+  return bytes;
+}
+
+/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+export function decodeLoadInterval(bytes: Uint8Array): LoadInterval {
+  return readLoadInterval(new Reader(bytes));
+}
+
 export type DurationHistogram = {
   /** Inclusive upper bounds. */
   boundsUs: number[];
@@ -1970,12 +2273,12 @@ export function decodeCertificateReport(bytes: Uint8Array): CertificateReport {
 
 export type TraceWriteRequest = Record<never, never>;
 
-export const newTraceWriteRequest: typeof newReportRequest = newReportRequest;
-export const sizeTraceWriteRequest: typeof sizeReportRequest = sizeReportRequest;
-export const writeTraceWriteRequest: typeof writeReportRequest = writeReportRequest;
-export const readTraceWriteRequest: typeof readReportRequest = readReportRequest;
-export const encodeTraceWriteRequest: typeof encodeReportRequest = encodeReportRequest;
-export const decodeTraceWriteRequest: typeof decodeReportRequest = decodeReportRequest;
+export const newTraceWriteRequest: typeof newLoadHistoryRequest = newLoadHistoryRequest;
+export const sizeTraceWriteRequest: typeof sizeLoadHistoryRequest = sizeLoadHistoryRequest;
+export const writeTraceWriteRequest: typeof writeLoadHistoryRequest = writeLoadHistoryRequest;
+export const readTraceWriteRequest: typeof readLoadHistoryRequest = readLoadHistoryRequest;
+export const encodeTraceWriteRequest: typeof encodeLoadHistoryRequest = encodeLoadHistoryRequest;
+export const decodeTraceWriteRequest: typeof decodeLoadHistoryRequest = decodeLoadHistoryRequest;
 
 export type WriteTrace = {
   /** Of the member that made the put, with the put's revision. */

@@ -22,6 +22,8 @@ export function openInspector(member: MemberServer, config: Config, deps: OpenIn
     ...deps,
     isReadOnly: config.dashboard === "read-only",
     isPeerPortLessProtected: config.clientTls?.clientCertAuth === true && !verifiesPeers,
+    isDashboardOff: config.dashboard === "off",
+    tickMs: config.heartbeatIntervalMs,
     askVersion: (urls, timeoutMs) => askVersion(deps.peerClient, urls, timeoutMs),
     wallMs: Date.now,
     certificates: () => [...ofClientPort(), ...ofPeerPort()],

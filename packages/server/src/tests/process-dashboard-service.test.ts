@@ -13,6 +13,7 @@ import {
   type MemberTrace,
   ProgressMode,
   RaftRole,
+  type ReportRequest,
   TracePoint,
   type WriteTrace,
 } from "@quorate/proto";
@@ -203,6 +204,8 @@ describe("server/dashboard-service: three members", () => {
     const report = await reportWith(lab, db, [Contact.REPORTING, Contact.UNREACHABLE, Contact.UNREACHABLE]);
     const codes = diagnose(observationsOf(report)).map(({ code }) => code);
     assert.deepEqual(codes, ["NoLeader", "MemberUnreachable", "MemberUnreachable"]);
+    const [check] = diagnose(observationsOf(report))[1]!.advice;
+    assert.ok(check!.text.endsWith(` ${lab.members[1]!.peerUrl}`), check!.text);
     const byPassword = (name: string, password: string) =>
       anonymous.call(Dashboard.reportByPassword, { name, password });
     assert.equal((await byPassword("root", ROOT.password)).members.length, 3);
@@ -253,6 +256,12 @@ describe("server/dashboard-service", () => {
     await Promise.all([lab.boot(first, ["--dashboard=read-only"]), lab.boot(second, ["--dashboard=off"])]);
     const [readOnly, off] = [await pageOf(t, first), await pageOf(t, second)];
     const { ID } = (await reportWith(lab, readOnly, [Contact.REPORTING, Contact.REPORTING])).members[0]!;
+    const histories = async (request: ReportRequest): Promise<boolean[]> =>
+      (await readOnly.call(Dashboard.report, request)).members.map(({ report }) => report?.history !== undefined);
+    assert.deepEqual(await Promise.all([histories({}), histories({ history: {} })]), [
+      [false, false],
+      [true, false],
+    ]);
     await assert.rejects(readOnly.call(Dashboard.traceWrite, {}), /read-only/);
     await assert.rejects(readOnly.call(Dashboard.moveLeader, { targetID: ID }), /read-only/);
     await assert.rejects(readOnly.call(Dashboard.defragment, { memberID: ID }), /read-only/);
@@ -265,6 +274,11 @@ describe("server/dashboard-service", () => {
     await lab.letLead(lab.members[2]!);
     const db = await pageOf(t, lab.members[0]!.ours);
     const report = await reportWith(lab, db, [Contact.REPORTING, Contact.REPORTING, Contact.ETCD]);
+    const { members: asked } = await db.call(Dashboard.report, { history: {} });
+    assert.deepEqual(
+      asked.map((member) => member.report?.history !== undefined),
+      [true, true, false],
+    );
     assert.match(report.members[2]!.version, /^3\.\d+\.\d+$/);
     assert.deepEqual(diagnose(observationsOf(report)), []);
     const { members } = await db.call(Dashboard.traceWrite, {});
