@@ -1,20 +1,20 @@
-/** The charts of the last minutes. Members keep no history, so the charts start when the view is first opened. */
+/** The charts of the last 15 minutes: from the members' histories at first, then from each report. */
 import type { ClusterReport } from "@quorate/proto";
 import { useMemo } from "preact/hooks";
 import { useSession } from "../frame/session.ts";
-import { Chart } from "../ui/chart.tsx";
+import { Chart, formatClock } from "../ui/chart.tsx";
 import { formatMs, formatNumber } from "../ui/format.ts";
 import { labelOf } from "./member-label.ts";
 import { extended, type History, NO_HISTORY, type Sample } from "./samples.ts";
 
-/** By session, so that the charts survive a visit to another view but not a logout. */
+/** By the session's client, so that the charts survive a visit to another view but not a logout. */
 const histories = new WeakMap<object, History>();
 
 export function Charts({ report }: { readonly report: ClusterReport }) {
-  const session = useSession();
-  const { samples } = useMemo(() => {
-    const history = extended(histories.get(session) ?? NO_HISTORY, report);
-    histories.set(session, history);
+  const { client } = useSession();
+  const { samples, lacking } = useMemo(() => {
+    const history = extended(histories.get(client) ?? NO_HISTORY, report);
+    histories.set(client, history);
     return history;
   }, [report]);
   const times = samples.map(({ seconds }) => seconds);
@@ -34,10 +34,25 @@ export function Charts({ report }: { readonly report: ClusterReport }) {
   ];
   const fsyncs = report.members.map((member) => line(labelOf(member), ({ fsyncP99Ms }) => fsyncP99Ms.get(member.ID)));
   return (
-    <div class="grid">
-      <Chart title="Requests" hint="per second" times={times} series={rates} format={formatNumber} />
-      <Chart title="Latency" hint="inside the members" times={times} series={latencies} format={formatMs} />
-      <Chart title="WAL fsync" hint="p99" times={times} series={fsyncs} format={formatMs} />
-    </div>
+    <>
+      <div class="grid">
+        <Chart title="Requests" hint="per second" times={times} series={rates} format={formatNumber} />
+        <Chart title="Latency" hint="inside the members" times={times} series={latencies} format={formatMs} />
+        <Chart title="WAL fsync" hint="p99" times={times} series={fsyncs} format={formatMs} />
+      </div>
+      {lacking && <Lacking report={report} {...lacking} />}
+    </>
+  );
+}
+
+/** Without this, the rates would seem to rise when the view is opened. */
+function Lacking({ report, ids, untilSeconds }: NonNullable<History["lacking"]> & { readonly report: ClusterReport }) {
+  const names = report.members.filter(({ ID }) => ids.includes(ID)).map(labelOf);
+  if (names.length === 0) return null;
+  return (
+    <p class="muted small">
+      Before {formatClock(untilSeconds)} the charts lack <bdi>{names.join(", ")}</bdi>: a member keeps no history with{" "}
+      <code>--dashboard=off</code>, or in an older release.
+    </p>
   );
 }

@@ -13,6 +13,7 @@ import { labelOf } from "./member-label.ts";
 import { MemberList } from "./member-list.tsx";
 import { Overview, subtitleOf } from "./overview.tsx";
 import { leaderOf, ownMemberOf } from "./report-facts.ts";
+import { MAX_INTERVAL_MS } from "./samples.ts";
 
 type Controls = { readonly report: ClusterReport; readonly start: (task: Task) => void };
 
@@ -22,7 +23,7 @@ export function ClusterView() {
 
 function RootView() {
   const { isReadOnly } = useSession();
-  const loaded = useReport();
+  const loaded = useReport({ historyAfterMs: MAX_INTERVAL_MS });
   const { value: report, error } = loaded;
   const [task, start] = useState<Task>();
   const isStale = report !== undefined && error !== undefined;
@@ -96,7 +97,7 @@ function MemberButtons({ report, member, start }: Controls & { readonly member: 
 function Stale({ report, error }: { readonly report: ClusterReport; readonly error: unknown }) {
   const links = report.members.flatMap((member) => {
     const url = member.clientURLs.find((candidate) => /^https?:\/\//.test(candidate));
-    if (url === undefined || member === ownMemberOf(report) || member.contact !== Contact.REPORTING) return [];
+    if (url === undefined || member === ownMemberOf(report) || member.report?.isDashboardOff !== false) return [];
     return (
       <a key={url} href={`${url}/ui/`}>
         <Name value={labelOf(member)} />

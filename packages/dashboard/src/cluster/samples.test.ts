@@ -3,6 +3,7 @@ import { describe, it } from "node:test";
 import {
   type ClusterReport,
   newClusterReport,
+  newLoadInterval,
   newLoadReport,
   newMemberReport,
   newReportedMember,
@@ -20,6 +21,19 @@ function reportAt(seconds: number, ...members: (readonly [number, ...number[]] |
       return newReportedMember({ ID: BigInt(i + 1), report: member && report });
     }),
   });
+}
+
+/** Gives each member a history: its intervals as their seconds and their writes, oldest first. */
+function withHistory(report: ClusterReport, ...histories: (readonly [number, number])[][]): ClusterReport {
+  histories.forEach((given, i) => {
+    const intervals = given.map(([seconds, count]) => newLoadInterval({ durationMs: 1000 * seconds, writes: [count] }));
+    Object.assign(report.members[i]!.report!, { history: { intervals } });
+  });
+  return report;
+}
+
+function writesOf(samples: readonly Sample[]): (number | undefined)[][] {
+  return samples.map(({ seconds, load }) => [seconds, load?.writes]);
 }
 
 function samplesOf(...reports: ClusterReport[]): readonly Sample[] {
@@ -54,13 +68,45 @@ describe("dashboard/cluster/samples", () => {
     );
     assert.deepEqual(
       samples.map(({ load }) => load?.writes),
-      [4, undefined],
+      [4, ...Array(12).fill(undefined)],
     );
   });
 
-  it("keeps five minutes, and starts again if the clock is set back", () => {
-    const reports = Array.from({ length: 400 }, (_, i) => reportAt(i, [i, i, 0, 0]));
-    assert.equal(samplesOf(...reports).length, 300);
-    assert.equal(samplesOf(...reports, reportAt(7, [400, 400, 0, 0])).length, 0);
+  it("starts with the members' histories, aligned at their ends, and names a member without one", () => {
+    const first: [number, number][] = [
+      [5, 50],
+      [5, 100],
+      [2.5, 0],
+    ];
+    const report = withHistory(reportAt(1000, [12, 150, 0, 0], [5, 5, 0, 0], [9, 7, 0, 0], undefined), first, [[5, 5]]);
+    const { samples, lacking } = extended(NO_HISTORY, report);
+    assert.deepEqual(writesOf(samples), [
+      [990, 10],
+      [995, 15],
+      [1000, 11],
+    ]);
+    assert.equal(samples[2]?.load?.writeP50Ms, 0.5);
+    assert.deepEqual(lacking, { untilSeconds: 1000, ids: [3n] });
+  });
+
+  it("fills a pause from the histories, and keeps what it has seen before", () => {
+    const after = withHistory(reportAt(23, [23, 240, 0, 0]), [
+      [8, 0],
+      [10, 200],
+      [5, 40],
+    ]);
+    const samples = samplesOf(reportAt(10, [10, 0, 0, 0]), reportAt(11, [11, 3, 0, 0]), after);
+    assert.deepEqual(writesOf(samples), [
+      [11, 3],
+      [13, 20],
+      [18, 20],
+      [23, 8],
+    ]);
+  });
+
+  it("keeps 15 minutes, and starts again if the clock is set back", () => {
+    const reports = Array.from({ length: 1000 }, (_, i) => reportAt(i, [i, i, 0, 0]));
+    assert.equal(samplesOf(...reports).length, 900);
+    assert.equal(samplesOf(...reports, reportAt(7, [1000, 1000, 0, 0])).length, 0);
   });
 });

@@ -1,10 +1,13 @@
-/** Turns the totals in successive reports into rates and latencies for the charts. It is pure. */
-import type { ClusterReport, DurationHistogram, LoadReport } from "@quorate/proto";
+/**
+ * Turns reports into rates and latencies for the charts: the totals of two successive ones, or the members' histories
+ * where the page has missed a time. It is pure.
+ */
+import type { ClusterReport, LoadInterval, LoadReport, MemberReport } from "@quorate/proto";
 
-/** What happened between two reports. A latency is null if nothing was measured. */
+/** What happened since the sample before. A latency is null if nothing was measured. */
 export type Sample = {
   readonly seconds: number;
-  /** Undefined if no member could be compared. The rates are per second, over all members. */
+  /** Undefined if no member has measured that time. The rates are per second, over all members. */
   readonly load?: {
     readonly reads: number;
     readonly writes: number;
@@ -16,64 +19,124 @@ export type Sample = {
   };
 };
 
-export type History = { readonly last: ClusterReport | undefined; readonly samples: readonly Sample[] };
+export type History = {
+  readonly last: ClusterReport | undefined;
+  readonly samples: readonly Sample[];
+  /** The samples up to this time lack these members, which report their load but keep no history. */
+  readonly lacking?: { readonly untilSeconds: number; readonly ids: readonly bigint[] } | undefined;
+};
 
-type Interval = { readonly id: bigint; readonly seconds: number; readonly from: LoadReport; readonly to: LoadReport };
+/** One member's part of a sample. `totals` has the bounds of the buckets; each interval counts with its weight. */
+type Share = {
+  readonly id: bigint;
+  readonly totals: LoadReport;
+  readonly parts: readonly { readonly interval: LoadInterval; readonly weight: number }[];
+};
 type Kind = "reads" | "writes" | "walFsyncs";
 /** Counts by the upper bound of their bucket, in microseconds, with that bucket's lower bound. */
 type Buckets = Map<number, { readonly lowerUs: number; count: number }>;
 
 export const NO_HISTORY: History = { last: undefined, samples: [] };
-const WINDOW_SECONDS = 300;
-/** After a longer pause, as in a hidden tab, the lines have a gap instead of an average. */
-const MAX_INTERVAL_MS = 10_000;
+/** Over a longer pause, as in a hidden tab, an average would hide too much. */
+export const MAX_INTERVAL_MS = 10_000;
+const WINDOW_MS = 15 * 60_000;
+/** As the members sample. */
+const HISTORY_STEP_MS = 5_000;
 
 export function extended(history: History, report: ClusterReport): History {
-  const { last, samples } = history;
-  if (report === last) return history;
+  if (report === history.last) return history;
+  const { nowMs, members } = report;
   // The member's clock may have been set back.
-  if (last === undefined || report.nowMs <= last.nowMs) return { last: report, samples: [] };
-  const seconds = report.nowMs / 1000;
-  const intervals = intervalsOf(last, report);
-  const sample = intervals.length === 0 ? { seconds } : { seconds, load: loadOf(intervals) };
-  return { last: report, samples: [...samples.filter((old) => old.seconds > seconds - WINDOW_SECONDS), sample] };
-}
-
-/** Leaves out the members that are missing from a report, or have restarted in between. */
-function intervalsOf(earlier: ClusterReport, later: ClusterReport): Interval[] {
-  return later.members.flatMap(({ ID: id, report }) => {
-    const before = earlier.members.find(({ ID }) => ID === id)?.report;
-    if (before?.load === undefined || report?.load === undefined) return [];
-    const ms = report.uptimeMs - before.uptimeMs;
-    return ms > 0 && ms <= MAX_INTERVAL_MS ? [{ id, seconds: ms / 1000, from: before.load, to: report.load }] : [];
-  });
-}
-
-function loadOf(intervals: readonly Interval[]): NonNullable<Sample["load"]> {
-  const rate = (total: (load: LoadReport) => number): number =>
-    sum(intervals.map(({ from, to, seconds }) => Math.max(0, total(to) - total(from)) / seconds));
-  const writes = bucketsOf(intervals, "writes");
+  const { last, samples, lacking } = nowMs > (history.last?.nowMs ?? 0) ? history : NO_HISTORY;
+  const startSeconds = (nowMs - WINDOW_MS) / 1000;
+  const kept = samples.filter(({ seconds }) => seconds > startSeconds);
+  if (last !== undefined && nowMs - last.nowMs <= MAX_INTERVAL_MS) {
+    const shown = lacking !== undefined && lacking.untilSeconds > startSeconds ? lacking : undefined;
+    return { last: report, samples: [...kept, sampleOf(nowMs, sharesBetween(last, report))], lacking: shown };
+  }
+  const all = [...kept, ...missedSamples(report, Math.min(nowMs - (last?.nowMs ?? -Infinity), WINDOW_MS))];
+  const first = all.findIndex(({ load }) => load !== undefined);
+  const ids = members.flatMap((member) => (member.report && !member.report.history ? [member.ID] : []));
   return {
-    reads: rate((load) => countOf(load.reads)),
-    writes: rate((load) => countOf(load.writes)),
-    failures: rate((load) => load.failures),
-    readP99Ms: quantileMs(bucketsOf(intervals, "reads"), 0.99),
-    writeP50Ms: quantileMs(writes, 0.5),
-    writeP99Ms: quantileMs(writes, 0.99),
-    fsyncP99Ms: new Map(intervals.map((one) => [one.id, quantileMs(bucketsOf([one], "walFsyncs"), 0.99)])),
+    last: report,
+    samples: first < 0 ? [] : all.slice(first),
+    lacking: ids.length === 0 ? undefined : { untilSeconds: nowMs / 1000, ids },
   };
 }
 
-function bucketsOf(intervals: readonly Interval[], kind: Kind): Buckets {
-  const buckets: Buckets = new Map();
-  for (const { from, to } of intervals) {
-    const { boundsUs = [], counts = [] } = to[kind] ?? {};
-    counts.forEach((count, i) => {
-      const upperUs = boundsUs[i] ?? Number.POSITIVE_INFINITY;
-      const bucket = buckets.get(upperUs) ?? { lowerUs: boundsUs[i - 1] ?? 0, count: 0 };
-      bucket.count += Math.max(0, count - (from[kind]?.counts[i] ?? 0));
-      buckets.set(upperUs, bucket);
+/** Leaves out the members that are missing from a report, or have restarted in between. */
+function sharesBetween(earlier: ClusterReport, later: ClusterReport): Share[] {
+  return later.members.flatMap(({ ID: id, report }) => {
+    const before = earlier.members.find(({ ID }) => ID === id)?.report;
+    if (before?.load === undefined || report?.load === undefined) return [];
+    const [from, to] = [before.load, report.load];
+    const growth = (kind: Kind): number[] =>
+      (to[kind]?.counts ?? []).map((count, i) => Math.max(0, count - (from[kind]?.counts[i] ?? 0)));
+    const interval = {
+      durationMs: report.uptimeMs - before.uptimeMs,
+      failures: Math.max(0, to.failures - from.failures),
+      ...{ reads: growth("reads"), writes: growth("writes"), walFsyncs: growth("walFsyncs") },
+    };
+    return interval.durationMs > 0 ? [{ id, totals: to, parts: [{ interval, weight: 1 }] }] : [];
+  });
+}
+
+/** Each member samples at its own times, and its history ends with its report. So their clocks need not agree. */
+function missedSamples({ nowMs, members }: ClusterReport, missedMs: number): Sample[] {
+  const steps = Math.ceil(missedMs / HISTORY_STEP_MS);
+  return Array.from({ length: steps }, (_, i) => {
+    const endAgeMs = (steps - 1 - i) * HISTORY_STEP_MS;
+    const shares = members.flatMap(({ ID: id, report }) => {
+      const parts = report === undefined ? [] : partsOfStep(report, endAgeMs);
+      return report?.load === undefined || parts.length === 0 ? [] : [{ id, totals: report.load, parts }];
     });
+    return sampleOf(nowMs - endAgeMs, shares);
+  });
+}
+
+/** The intervals that overlap the step which ended so long ago, each weighted by its part inside that step. */
+function partsOfStep({ history }: MemberReport, endAgeMs: number): Share["parts"] {
+  let ageMs = 0;
+  return (history?.intervals ?? []).toReversed().flatMap((interval) => {
+    const fromMs = Math.max(ageMs, endAgeMs);
+    ageMs += interval.durationMs;
+    const overlapMs = Math.min(ageMs, endAgeMs + HISTORY_STEP_MS) - fromMs;
+    return overlapMs > 0 ? [{ interval, weight: overlapMs / interval.durationMs }] : [];
+  });
+}
+
+function sampleOf(atMs: number, shares: readonly Share[]): Sample {
+  const seconds = atMs / 1000;
+  if (shares.length === 0) return { seconds };
+  const total = ({ parts }: Share, of: (interval: LoadInterval) => number): number =>
+    sum(parts.map(({ interval, weight }) => weight * of(interval)));
+  const rate = (of: (interval: LoadInterval) => number): number =>
+    sum(shares.map((share) => (1000 * total(share, of)) / total(share, ({ durationMs }) => durationMs)));
+  const writes = bucketsOf(shares, "writes");
+  const load = {
+    reads: rate((interval) => sum(interval.reads)),
+    writes: rate((interval) => sum(interval.writes)),
+    failures: rate((interval) => interval.failures),
+    readP99Ms: quantileMs(bucketsOf(shares, "reads"), 0.99),
+    writeP50Ms: quantileMs(writes, 0.5),
+    writeP99Ms: quantileMs(writes, 0.99),
+    fsyncP99Ms: new Map(shares.map((one) => [one.id, quantileMs(bucketsOf([one], "walFsyncs"), 0.99)])),
+  };
+  return { seconds, load };
+}
+
+function bucketsOf(shares: readonly Share[], kind: Kind): Buckets {
+  const buckets: Buckets = new Map();
+  for (const { totals, parts } of shares) {
+    const boundsUs = totals[kind]?.boundsUs ?? [];
+    for (const { interval, weight } of parts) {
+      interval[kind].forEach((count, i) => {
+        const upperUs = boundsUs[i] ?? Number.POSITIVE_INFINITY;
+        const bucket = buckets.get(upperUs) ?? { lowerUs: boundsUs[i - 1] ?? 0, count: 0 };
+        bucket.count += weight * count;
+        buckets.set(upperUs, bucket);
+      });
+    }
   }
   return buckets;
 }
@@ -87,10 +150,6 @@ function quantileMs(buckets: Buckets, quantile: number): number | null {
     rank -= count;
   }
   return null;
-}
-
-function countOf(histogram: DurationHistogram | undefined): number {
-  return sum(histogram?.counts ?? []);
 }
 
 function sum(values: readonly number[]): number {

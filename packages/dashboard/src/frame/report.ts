@@ -1,5 +1,6 @@
 /** The report on all members, which the member that served the page gathers. It needs root, but no quorum. */
 import { type ClusterReport, DashboardService } from "@quorate/proto";
+import { useRef } from "preact/hooks";
 import { type Loaded, usePoll } from "./hooks.ts";
 import { useSession } from "./session.ts";
 
@@ -7,9 +8,16 @@ const INTERVAL_MS = 1_000;
 /** Shorter than the client's default, so that the page soon says when its member is gone. */
 const TIMEOUT_MS = 5_000;
 
-export function useReport(): Loaded<ClusterReport> {
+/** With `historyAfterMs`, the first report and the one after such a pause include the members' load histories. */
+export function useReport({ historyAfterMs }: { readonly historyAfterMs?: number } = {}): Loaded<ClusterReport> {
   const { client } = useSession();
-  return usePoll((signal) => client.call(DashboardService.report, {}, { signal, timeoutMs: TIMEOUT_MS }), INTERVAL_MS, [
-    client,
-  ]);
+  const lastMs = useRef(0);
+  const load = async (signal: AbortSignal): Promise<ClusterReport> => {
+    const withHistory = historyAfterMs !== undefined && Date.now() - lastMs.current > historyAfterMs;
+    const request = withHistory ? { history: {} } : {};
+    const report = await client.call(DashboardService.report, request, { signal, timeoutMs: TIMEOUT_MS });
+    lastMs.current = Date.now();
+    return report;
+  };
+  return usePoll(load, INTERVAL_MS, [client]);
 }

@@ -26,6 +26,11 @@ const MIN_SPAN_SECONDS = 60;
 const FONT = "11px Inter, system-ui, sans-serif";
 const clock = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23" });
 
+/** As the time axis shows it. */
+export function formatClock(seconds: number): string {
+  return clock.format(1000 * seconds);
+}
+
 export function Chart({ title, hint, times, series, format }: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot>();
@@ -48,7 +53,7 @@ export function Chart({ title, hint, times, series, format }: ChartProps) {
   useEffect(() => plot.current?.setData([[...times], ...series.map(({ values }) => [...values])]), [times, series]);
   const isEmpty = series.every(({ values }) => values.every((value) => value === null));
   const at = pointed ?? times.length - 1;
-  const note = pointed === undefined ? hint : clock.format(1000 * (times[at] ?? 0));
+  const note = pointed === undefined ? hint : formatClock(times[at] ?? 0);
   return (
     <Card title={title} actions={note && <span class="muted small">{note}</span>}>
       <div class="chart-box">
@@ -109,7 +114,7 @@ function optionsOf(
 /** A label near the right edge would be cut off. */
 function timeLabels(plot: UPlot, seconds: readonly number[]): (string | null)[] {
   const right = plot.valToPos(plot.scales["x"]?.max ?? 0, "x");
-  return seconds.map((at) => (right - plot.valToPos(at, "x") < 14 ? null : clock.format(1000 * at)));
+  return seconds.map((at) => (right - plot.valToPos(at, "x") < 14 ? null : formatClock(at)));
 }
 
 /** The values that no line reaches, as on a cluster with only occasional requests. */
