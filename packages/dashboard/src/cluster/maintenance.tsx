@@ -11,6 +11,7 @@ import { saveFile } from "../ui/save-file.ts";
 import { Notice } from "../ui/states.tsx";
 import { Name } from "../ui/text.tsx";
 import { toast } from "../ui/toast.tsx";
+import { proposedRevision } from "./compact-proposal.ts";
 import { labelOf } from "./member-label.ts";
 import { leaderOf, newestStoreOf, ownMemberOf } from "./report-facts.ts";
 
@@ -90,9 +91,10 @@ function Compact({ report, onClose }: Props) {
   const { revision: current = 0, compactRevision = 0 } = newestStoreOf(report) ?? {};
   // Fixed when the dialog opens, so that the range does not change under the user's eyes.
   const [oldest] = useState(Math.max(1, compactRevision));
-  const [text, setText] = useState(`${current}`);
+  const [text, setText] = useState(`${proposedRevision(oldest, current)}`);
   const revision = /^\d+$/.test(text.trim()) ? Number(text) : 0;
   const isValid = revision > oldest && revision <= current;
+  const kept = revision === current ? "no history" : `${plural(current - revision, "revision")} before the current one`;
   const range = `from ${oldest + 1} to ${current}`;
   const run = async (): Promise<void> => {
     await client.compact(revision, { physical: true, ...NO_TIMEOUT });
@@ -105,7 +107,7 @@ function Compact({ report, onClose }: Props) {
       ) : (
         <Field
           label="Oldest revision to keep"
-          hint={`A number ${range}.`}
+          hint={`A number ${range}. This keeps ${kept}.`}
           error={isValid ? undefined : `Enter a number ${range}.`}
         >
           <input inputMode="numeric" value={text} onInput={({ currentTarget }) => setText(currentTarget.value)} />
