@@ -1,24 +1,25 @@
 /** The Cluster view of a user who is not root: what etcd's API tells every user. */
 import { idToHex } from "@quorate/base";
 import type { Client, Member } from "@quorate/client";
+import { Alarms } from "../frame/alarms.tsx";
 import { usePoll } from "../frame/hooks.ts";
 import { useSession } from "../frame/session.ts";
 import { escapeText } from "../ui/bytes.ts";
-import { Badge, Card, PageHeader } from "../ui/layout.tsx";
+import { Card, PageHeader } from "../ui/layout.tsx";
 import { Await, Notice } from "../ui/states.tsx";
 import { type Column, Table } from "../ui/table.tsx";
 import { Name } from "../ui/text.tsx";
+import { RoleBadge } from "./role-badge.tsx";
 
 type Row = Member & { readonly isLeader: boolean };
 
 const INTERVAL_MS = 3_000;
 const COLUMNS: readonly Column<Row>[] = [
-  { title: "Member", cell: ({ name }) => <Name value={name} /> },
+  { title: "Member", cell: ({ name, id }) => <Name value={name || idToHex(id)} /> },
   { title: "ID", cell: ({ id }) => <span class="mono">{idToHex(id)}</span> },
   {
     title: "Role",
-    cell: ({ isLeader, isLearner }) =>
-      isLeader ? <Badge tone="accent">Leader</Badge> : <Badge>{isLearner ? "Learner" : "Voter"}</Badge>,
+    cell: ({ isLeader, isLearner }) => <RoleBadge of={isLeader ? "Leader" : isLearner ? "Learner" : "Voter"} />,
   },
   {
     title: "Client URLs",
@@ -32,6 +33,7 @@ export function MemberList() {
   return (
     <>
       <PageHeader title="Cluster" subtitle="Health, charts and maintenance need the root role." />
+      <Alarms />
       <Await loaded={loaded}>
         {(rows) => (
           <>

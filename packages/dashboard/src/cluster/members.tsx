@@ -1,16 +1,16 @@
 /** The table of the members. */
 import { formatBytes, idToHex } from "@quorate/base";
 import { lagOf, NEARLY_FULL, type Observations } from "@quorate/client";
-import { type ClusterReport, Contact, RaftRole, type ReportedMember, type StoreReport } from "@quorate/proto";
+import { type ClusterReport, Contact, type ReportedMember, type StoreReport } from "@quorate/proto";
 import type { ComponentChildren } from "preact";
 import { escapeText } from "../ui/bytes.ts";
 import { formatCount, formatSeconds, plural } from "../ui/format.ts";
-import { Icon } from "../ui/icon.tsx";
 import { Badge, Card, Meter } from "../ui/layout.tsx";
 import { type Column, Table } from "../ui/table.tsx";
 import { Name } from "../ui/text.tsx";
 import { labelOf } from "./member-label.ts";
-import { leaderOf, ownMemberOf } from "./report-facts.ts";
+import { ownMemberOf, roleOf } from "./report-facts.ts";
+import { RoleBadge } from "./role-badge.tsx";
 
 type MembersProps = {
   readonly report: ClusterReport;
@@ -32,7 +32,7 @@ export function Members({ report, cluster, actionsOf }: MembersProps) {
     const { repair, slowness, leaderPriority = 0 } = member.report ?? {};
     return (
       <span class="row cluster-badges">
-        <Role member={member} isLeader={member === leaderOf(report)} />
+        <RoleBadge of={roleOf(member, report)} />
         {slowness !== undefined && <Badge tone="warn">Slow</Badge>}
         {leaderPriority > 0 && <Badge>Priority {formatCount(leaderPriority)}</Badge>}
         {repair !== undefined && repair.recent > 0 && <Badge tone="warn">{plural(repair.recent, "repair")}</Badge>}
@@ -74,24 +74,6 @@ function Identity({ member, isOwn }: { readonly member: ReportedMember; readonly
       <div class="muted small mono">{escapeText(member.clientURLs[0] ?? member.peerURLs[0] ?? "")}</div>
     </div>
   );
-}
-
-function Role({ member, isLeader }: { readonly member: ReportedMember; readonly isLeader: boolean }) {
-  const raft = member.report?.raft;
-  if (member.isRepairing) return <Badge tone="warn">Repairing</Badge>;
-  if (member.contact === Contact.UNREACHABLE)
-    return <Badge tone="danger">{member.name === "" ? "Not started" : "Unreachable"}</Badge>;
-  if (isLeader) {
-    return (
-      <Badge tone="accent">
-        <Icon name="crown" />
-        Leader
-      </Badge>
-    );
-  }
-  if (raft?.leader === 0n)
-    return <Badge tone="warn">{raft.role === RaftRole.FOLLOWER ? "No leader" : "Candidate"}</Badge>;
-  return member.isLearner ? <Badge>Learner</Badge> : <Badge tone="ok">Follower</Badge>;
 }
 
 function Version({ member: { contact, version } }: { readonly member: ReportedMember }) {

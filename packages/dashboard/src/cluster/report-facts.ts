@@ -1,5 +1,33 @@
 /** What follows from the members' reports together, where they may disagree. */
-import type { ClusterReport, ReportedMember, StoreReport } from "@quorate/proto";
+import { type ClusterReport, Contact, RaftRole, type ReportedMember, type StoreReport } from "@quorate/proto";
+
+/** A "Voter" is one of which no more is known. An "Old leader" has not noticed yet that there is a later term. */
+export type Role =
+  | "Leader"
+  | "Follower"
+  | "Learner"
+  | "Voter"
+  | "Candidate"
+  | "Pre-candidate"
+  | "No leader"
+  | "Old leader"
+  | "Repairing"
+  | "Not started"
+  | "Unreachable";
+
+export function roleOf(member: ReportedMember, report: ClusterReport): Role {
+  const raft = member.report?.raft;
+  const leader = leaderOf(report);
+  if (member.isRepairing) return "Repairing";
+  if (member.contact === Contact.UNREACHABLE) return member.name === "" ? "Not started" : "Unreachable";
+  if (raft?.role === RaftRole.CANDIDATE) return "Candidate";
+  if (raft?.role === RaftRole.PRE_CANDIDATE) return "Pre-candidate";
+  if (raft?.leader === 0n) return "No leader";
+  if (member === leader) return "Leader";
+  if (raft?.role === RaftRole.LEADER) return "Old leader";
+  if (member.isLearner) return "Learner";
+  return raft === undefined && leader === undefined ? "Voter" : "Follower";
+}
 
 /** The leader of the highest term that has one. It may be a member that sends no report, such as one of etcd. */
 export function leaderOf({ members }: ClusterReport): ReportedMember | undefined {

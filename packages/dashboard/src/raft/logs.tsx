@@ -1,33 +1,15 @@
 /** The end of each member's log, with the marks up to which it is stored, committed and applied. */
 import { formatBytes } from "@quorate/base";
-import {
-  type ClusterReport,
-  Contact,
-  type EntrySummary,
-  type RaftReport,
-  RaftRole,
-  type ReportedMember,
-} from "@quorate/proto";
+import type { ClusterReport, EntrySummary, RaftReport, ReportedMember } from "@quorate/proto";
+import { leaderOf, roleOf } from "../cluster/report-facts.ts";
+import { RoleBadge } from "../cluster/role-badge.tsx";
 import { escapeText } from "../ui/bytes.ts";
 import { formatCount } from "../ui/format.ts";
-import { Icon } from "../ui/icon.tsx";
-import { Badge, Card, type Tone } from "../ui/layout.tsx";
+import { Card } from "../ui/layout.tsx";
 import { Table } from "../ui/table.tsx";
 import { axisOf, CELLS, type LogAxis, positionOf } from "./log-axis.ts";
 import { MemberName } from "./member-name.tsx";
 
-const ROLES: Readonly<Record<RaftRole, readonly [string, Tone]>> = {
-  [RaftRole.LEADER]: ["Leader", "accent"],
-  [RaftRole.FOLLOWER]: ["Follower", "neutral"],
-  [RaftRole.CANDIDATE]: ["Candidate", "warn"],
-  [RaftRole.PRE_CANDIDATE]: ["Pre-candidate", "warn"],
-};
-const CONTACTS: Readonly<Record<Contact, readonly [string, Tone]>> = {
-  [Contact.REPORTING]: ["No report", "warn"],
-  [Contact.UNREACHABLE]: ["Unreachable", "danger"],
-  [Contact.ETCD]: ["etcd", "neutral"],
-  [Contact.OLDER_QUORATE]: ["Older release", "neutral"],
-};
 /** What fits into a cell. */
 const SHORT_KINDS: Readonly<Record<string, string>> = {
   membership: "conf",
@@ -46,7 +28,7 @@ const MARKS = [
 export function Logs({ cluster }: { readonly cluster: ClusterReport }) {
   const logs = cluster.members.flatMap(({ report }) => report?.raft ?? []);
   const axis = axisOf(logs);
-  const longest = logs.find(({ role }) => role === RaftRole.LEADER) ?? logs[0];
+  const longest = leaderOf(cluster)?.report?.raft ?? logs[0];
   const legend = MARKS.map(([mark, , meaning]) => (
     <span key={mark} class={`raft-key raft-${mark} small`}>
       <span class="raft-key-swatch" /> {mark} <span class="muted raft-wide">{meaning}</span>
@@ -73,19 +55,13 @@ type RowProps = { readonly member: ReportedMember; readonly cluster: ClusterRepo
 
 function LogRow({ member, cluster, axis }: RowProps) {
   const raft = member.report?.raft;
-  const isLearner = member.isLearner && raft !== undefined;
-  const absent = member.isRepairing ? (["Repairing", "warn"] as const) : CONTACTS[member.contact];
-  const [label, tone] = raft === undefined ? absent : (ROLES[raft.role] ?? ROLES[RaftRole.FOLLOWER]);
   return (
     <li class="raft-log">
       <div class="raft-member">
         <h3>
           <MemberName id={member.ID} members={cluster.members} />
         </h3>
-        <Badge tone={tone}>
-          {raft?.role === RaftRole.LEADER && <Icon name="crown" />}
-          {isLearner ? "Learner" : label}
-        </Badge>
+        <RoleBadge of={roleOf(member, cluster)} />
         {raft && <span class="muted small">Term {formatCount(raft.term)}</span>}
       </div>
       {raft === undefined ? <NoLog member={member} cluster={cluster} /> : <Log raft={raft} axis={axis} />}

@@ -1,6 +1,8 @@
 /** The Raft view: the logs, the followers' progress and the elections of the running cluster, and a traced write. */
+import { observationsOf } from "@quorate/client";
 import type { ClusterReport } from "@quorate/proto";
 import { useState } from "preact/hooks";
+import { AlarmNotices } from "../frame/alarms.tsx";
 import { NeedsRoot } from "../frame/needs-root.tsx";
 import { useReport } from "../frame/report.ts";
 import { href, route } from "../frame/router.ts";
@@ -48,6 +50,7 @@ function RaftForRoot() {
         {(cluster) => (
           <>
             {!hasLeader(cluster) && <NoLeader />}
+            <AlarmNotices texts={observationsOf(cluster).alarms?.map(({ type }) => type) ?? []} />
             {isTrace ? <Trace cluster={cluster} /> : <Replication cluster={paused ?? cluster} />}
           </>
         )}
