@@ -7,8 +7,9 @@ import { Badge } from "../ui/layout.tsx";
 import { Name } from "../ui/text.tsx";
 import { Toasts } from "../ui/toast.tsx";
 import { logOut } from "./access.ts";
-import { href, navigate } from "./router.ts";
+import { href } from "./router.ts";
 import type { Session } from "./session.ts";
+import { listenForShortcuts } from "./shortcuts.ts";
 import { isDark, toggleTheme } from "./theme.ts";
 import { VIEWS, type View } from "./views.ts";
 
@@ -66,17 +67,4 @@ function Account({ session }: { readonly session: Session | undefined }) {
       />
     </div>
   );
-}
-
-/** `g` and then a view's first letter opens that view. */
-function listenForShortcuts(): () => void {
-  let lastKey = "";
-  const onKey = ({ key, target, ctrlKey, metaKey, altKey }: KeyboardEvent): void => {
-    const isTyping = target instanceof Element && target.closest("input, textarea, select, dialog") !== null;
-    const view = lastKey === "g" ? VIEWS.find(({ id }) => id[0] === key) : undefined;
-    lastKey = isTyping || ctrlKey || metaKey || altKey ? "" : key;
-    if (view !== undefined && lastKey !== "") navigate(view.id);
-  };
-  addEventListener("keydown", onKey);
-  return () => removeEventListener("keydown", onKey);
 }

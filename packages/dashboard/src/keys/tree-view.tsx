@@ -5,6 +5,7 @@ import { Icon } from "../ui/icon.tsx";
 import type { Node } from "./listing.ts";
 import { KeyText } from "./path.tsx";
 import { idOf, type Row, type Tree } from "./tree.ts";
+import { TypeAhead } from "./type-ahead.ts";
 
 type TreeViewProps = {
   readonly tree: Tree;
@@ -25,6 +26,7 @@ export function TreeView({ tree, selected, onSelect, onChange }: TreeViewProps) 
   const found = rows.findIndex(({ id }) => id === active.id);
   const index = found >= 0 ? found : Math.min(active.index, rows.length - 1);
   const element = useRef<HTMLDivElement>(null);
+  const typeAhead = useMemo(() => new TypeAhead(), []);
   useLayoutEffect(() => setActive((last) => ({ ...last, id: selectedId ?? last.id })), [selectedId]);
   useLayoutEffect(() => scrollTo(element.current?.children[found]), [active, found >= 0]);
 
@@ -46,7 +48,9 @@ export function TreeView({ tree, selected, onSelect, onChange }: TreeViewProps) 
   const onKeyDown = (event: KeyboardEvent): void => {
     const row = rows[index];
     if (row === undefined || event.altKey || event.ctrlKey || event.metaKey) return;
-    const to = rowAfterKey(event.key, rows, index);
+    const isLetter = /^\S$/u.test(event.key);
+    if (!isLetter && event.key !== "Shift") typeAhead.reset();
+    const to = isLetter ? typeAhead.type(event.key, event.timeStamp, rows, index) : rowAfterKey(event.key, rows, index);
     if (event.key === "Enter" || event.key === " ") activate(row);
     else if (row.kind === "folder" && event.key === (row.isOpen ? "ArrowLeft" : "ArrowRight")) toggle(row);
     else if (to !== undefined) moveTo(to);
@@ -99,10 +103,7 @@ function rowAfterKey(key: string, rows: readonly Row[], index: number): number |
     ArrowLeft: rows.findLastIndex((row, i) => i < index && row.level < level),
     ArrowRight: (rows[index + 1]?.level ?? 0) > level ? index + 1 : index,
   };
-  if (key.length > 1) return moves[key];
-  const matches = (row: Row): boolean => "name" in row && row.name[0]?.toLowerCase() === key.toLowerCase();
-  const next = rows.findIndex((row, i) => i > index && matches(row));
-  return next >= 0 ? next : rows.findIndex(matches);
+  return moves[key];
 }
 
 type ItemProps = { readonly id: string; readonly row: Row; readonly isActive: boolean; readonly isSelected: boolean };

@@ -1,0 +1,24 @@
+/** `g` and then a view's first letter opens that view. */
+import { navigate } from "./router.ts";
+import { VIEWS } from "./views.ts";
+
+/** Where letters are text, or choose a row. */
+const TAKES_LETTERS = 'input, textarea, select, dialog, [contenteditable], [role="tree"], [role="listbox"]';
+const SEQUENCE_MS = 2_000;
+
+/** Returns a function that stops listening. */
+export function listenForShortcuts(): () => void {
+  let deadlineMs = 0;
+  const onKey = (event: KeyboardEvent): void => {
+    const { key, target, timeStamp, ctrlKey, metaKey, altKey } = event;
+    const isTaken = ctrlKey || metaKey || altKey || (target instanceof Element && target.closest(TAKES_LETTERS));
+    const view = !isTaken && timeStamp < deadlineMs ? VIEWS.find(({ id }) => id[0] === key) : undefined;
+    deadlineMs = !isTaken && key === "g" ? timeStamp + SEQUENCE_MS : 0;
+    if (view === undefined) return;
+    // The letter may also be a shortcut of the open view, whose listener runs later.
+    event.preventDefault();
+    navigate(view.id);
+  };
+  addEventListener("keydown", onKey, { capture: true });
+  return () => removeEventListener("keydown", onKey, { capture: true });
+}

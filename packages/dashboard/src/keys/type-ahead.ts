@@ -1,0 +1,35 @@
+/** Finds a row by the first letters of its name, as a file manager does. */
+import { bytesFromLatin1 } from "@quorate/base";
+import { decodeUtf8 } from "@quorate/proto";
+import type { Row } from "./tree.ts";
+
+/** After a longer pause, a letter starts a new name. */
+const PAUSE_MS = 1_000;
+
+export class TypeAhead {
+  #typed = "";
+  #lastMs = 0;
+
+  /** Returns the row to move to from the one at `index`, or -1. */
+  type(letter: string, nowMs: number, rows: readonly Row[], index: number): number {
+    const lower = letter.toLowerCase();
+    const before = nowMs - this.#lastMs < PAUSE_MS ? this.#typed : "";
+    this.#typed = before + lower;
+    this.#lastMs = nowMs;
+    const found = before === "" ? -1 : find(rows, this.#typed, index);
+    // One letter, also a repeated one, steps through the names that start with it.
+    return found < 0 && before.replaceAll(lower, "") === "" ? find(rows, lower, index + 1) : found;
+  }
+
+  reset(): void {
+    this.#typed = "";
+  }
+}
+
+/** Continues at the top after the last row. */
+function find(rows: readonly Row[], start: string, from: number): number {
+  const matches = (row: Row): boolean =>
+    "name" in row && (decodeUtf8(bytesFromLatin1(row.name)) ?? row.name).toLowerCase().startsWith(start);
+  const next = rows.findIndex((row, i) => i >= from && matches(row));
+  return next >= 0 ? next : rows.findIndex(matches);
+}
