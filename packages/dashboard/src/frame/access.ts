@@ -86,6 +86,26 @@ async function open({ isReadOnly }: Settings, login: Login | undefined): Promise
   }
 }
 
+/** Changes the session of `connection`, if that is still open. Its views stay, with their state. */
+export function amend(connection: Connection, changes: Partial<Omit<Session, "client">>): void {
+  const current = access.peek();
+  if (current.kind !== "open" || current.connection !== connection) return;
+  const session = { ...current.session, ...changes };
+  const textOf = ({ user, isRoot, isReadOnly }: Session): string => JSON.stringify([user, isRoot, isReadOnly]);
+  if (textOf(session) === textOf(current.session)) return;
+  const { user, isRoot } = session;
+  if (user === undefined) {
+    connection.token = undefined;
+    writeStored("sessionStorage", STORED_LOGIN, undefined);
+  } else if (connection.token !== undefined) store({ name: user.name, token: connection.token, isRoot });
+  access.value = { ...current, session };
+}
+
+export async function rightsOfUser(name: string, connection: Connection): Promise<Pick<Session, "user" | "isRoot">> {
+  const permissions = await permissionsOf(name, connection);
+  return { user: { name, permissions }, isRoot: permissions === EVERY_KEY };
+}
+
 /** Every user may read their own roles. */
 async function permissionsOf(name: string, { client: { auth } }: Connection): Promise<readonly Permission[]> {
   const { roles } = await auth.users.get(name);

@@ -4,6 +4,7 @@ import { PageHeader } from "../ui/layout.tsx";
 import { Empty, Failure, Loading } from "../ui/states.tsx";
 import { access, resume } from "./access.ts";
 import { needsLogin } from "./activity.ts";
+import { useFreshSession } from "./fresh-session.ts";
 import { LoginDialog, LoginPage } from "./login.tsx";
 import { href, route } from "./router.ts";
 import { SessionContext } from "./session.ts";
@@ -42,10 +43,16 @@ function Content({ view: { title, needsSession, component: Component } }: { read
     case "open":
       return (
         <SessionContext.Provider value={current.session}>
-          <Component key={current.session} />
+          <FreshSession />
+          <Component key={current.session.client} />
         </SessionContext.Provider>
       );
   }
+}
+
+function FreshSession() {
+  useFreshSession();
+  return null;
 }
 
 function FailedPage(props: { readonly title: string; readonly error: unknown; readonly onRetry: () => void }) {

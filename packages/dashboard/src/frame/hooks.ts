@@ -1,7 +1,8 @@
 /** Hooks that load data. They stop while the tab is hidden or the login has expired, and restart afterwards. */
+import { hasCode } from "@quorate/base";
 import { useCallback, useEffect, useMemo, useState } from "preact/hooks";
 import type { Loaded } from "../ui/states.tsx";
-import { isActive } from "./activity.ts";
+import { isActive, wasDenied } from "./activity.ts";
 
 export type { Loaded };
 
@@ -39,6 +40,7 @@ export function usePoll<T>(load: Load<T>, intervalMs: number | undefined, deps: 
           const value = await load(signal);
           if (!signal.aborted) setResult({ owner, value, error: undefined });
         } catch (error) {
+          if (hasCode(error, "PermissionDenied")) wasDenied.value = true;
           if (!signal.aborted)
             setResult((last) => ({ owner, value: last?.owner === owner ? last.value : undefined, error }));
         }

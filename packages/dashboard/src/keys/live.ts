@@ -47,12 +47,15 @@ export function useReader(): (signal: AbortSignal) => Reader {
 export function useLive<T>(read: Read<T>, deps: readonly unknown[], options: LiveOptions = {}): Loaded<T> {
   const newReader = useReader();
   const { client } = useSession();
+  const { readable } = useRights();
   const unread = () => ({ value: undefined as T | undefined, revision: -1, dueMs: 0, history: client.history });
-  const state = useMemo(() => ({ ...unread(), writes: -1 }), deps);
+  const state = useMemo(() => ({ ...unread(), writes: -1, readable }), deps);
   const load = async (signal: AbortSignal): Promise<T> => {
     await options.before?.(newReader(signal));
     // A restored cluster uses its revisions again, for other values.
     if (state.history !== client.history) Object.assign(state, unread());
+    // Other rights show other keys at the same revision.
+    if (state.readable !== readable) Object.assign(state, { readable, revision: -1, dueMs: 0 });
     const seenWrites = writes.peek();
     if (state.writes === seenWrites && performance.now() < state.dueMs) return state.value as T;
     const reader = newReader(signal);
@@ -67,8 +70,8 @@ export function useLive<T>(read: Read<T>, deps: readonly unknown[], options: Liv
   };
   const loaded = usePoll(load, POLL_MS, deps);
   useEffect(() => {
-    if (state.writes >= 0) loaded.reload();
-  }, [writes.value]);
+    if (state.writes >= 0 || state.readable !== readable) loaded.reload();
+  }, [writes.value, readable]);
   return loaded;
 }
 

@@ -1,0 +1,33 @@
+/** Keeps an open session up to date: the user's rights, and the member's settings, change while a page is open. */
+import { useEffect } from "preact/hooks";
+import { access, amend, loadSettings, rightsOfUser } from "./access.ts";
+import { wasDenied } from "./activity.ts";
+import { usePoll } from "./hooks.ts";
+
+const INTERVAL_MS = 3_000;
+
+export function useFreshSession(): void {
+  // A failure needs no notice: the view's own requests fail too, and the next round tries again.
+  const { reload } = usePoll(refresh, INTERVAL_MS, []);
+  useEffect(() => {
+    if (wasDenied.value) reload();
+  }, [wasDenied.value]);
+}
+
+async function refresh(signal: AbortSignal): Promise<void> {
+  const { isReadOnly, isAuthEnabled, hasLeader } = await loadSettings(signal);
+  const current = access.peek();
+  if (current.kind !== "open") return;
+  const { connection, session } = current;
+  const { user, isRoot } = session;
+  amend(connection, { isReadOnly });
+  if (user !== undefined && !isAuthEnabled) amend(connection, { user: undefined, isRoot: true });
+  // Root can only lose rights, which a refusal shows. Looking up roles needs a quorum.
+  else if (user !== undefined && hasLeader && (!isRoot || wasDenied.peek())) {
+    const rights = await rightsOfUser(user.name, connection);
+    // A later round may have seen a later state.
+    signal.throwIfAborted();
+    amend(connection, rights);
+  }
+  wasDenied.value = false;
+}
