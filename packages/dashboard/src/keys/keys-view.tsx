@@ -1,5 +1,6 @@
 /** The Keys view: its sections, and the notices that apply to all of them. */
 import { loadSettings } from "../frame/access.ts";
+import { Alarms } from "../frame/alarms.tsx";
 import { usePoll } from "../frame/hooks.ts";
 import { href, route } from "../frame/router.ts";
 import { Icon } from "../ui/icon.tsx";
@@ -39,13 +40,14 @@ export function KeysView() {
       </PageHeader>
       <Tabs label="Sections" items={tabs} />
       <NoLeader />
+      <Alarms />
       <OtherDrafts />
       {readable.length > 0 ? (
         <Section name={section} />
       ) : (
         <Card>
           <Empty icon="lock" title="You may not read any key">
-            An administrator can grant a permission to one of your roles. Reload the page afterwards.
+            An administrator can grant a permission to one of your roles.
           </Empty>
         </Card>
       )}
@@ -54,9 +56,10 @@ export function KeysView() {
 }
 
 function Section({ name }: { readonly name: string }) {
+  const { readable } = useRights();
   const prefix = keyParam("prefix") ?? "";
   const lease = route.value.params.get("id");
-  if (name === "space") return <Space key={prefix} prefix={prefix} />;
+  if (name === "space") return <Space key={JSON.stringify([prefix, readable])} prefix={prefix} />;
   if (name === "leases") return lease === null ? <Leases /> : <Lease text={lease} />;
   return name === "locks" ? <Locks name={keyParam("name")} /> : <Browse />;
 }
