@@ -1,7 +1,12 @@
-/** The difference between two values. Signs mark the lines as well as colours. */
+/** The difference between two values. Signs mark the lines as well as colours, and changed white space is visible. */
+import { equalBytes } from "@quorate/base";
+import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
+import { Button } from "../ui/button.tsx";
+import { escapeAll } from "../ui/bytes.ts";
 import { plural } from "../ui/format.ts";
-import { type DiffLine, diffValues } from "./diff.ts";
+import { diffValues, readableForm } from "./diff.ts";
+import type { DiffLine, TextLine } from "./diff-line.ts";
 import { Pager, pageOf } from "./pager.tsx";
 import { Code, visible } from "./value-view.tsx";
 
@@ -11,16 +16,26 @@ const PAGE_LINES = 200;
 const SIGNS = { same: " ", removed: "-", added: "+" } as const;
 
 export function DiffView({ label, before, after }: DiffViewProps) {
-  const lines = useMemo(() => diffValues(before, after), [before, after]);
+  const [isExact, setExact] = useState(false);
+  const form = useMemo(() => readableForm(before, after), [before, after]);
+  const diff = useMemo(() => diffValues(before, after, isExact ? undefined : form), [before, after, form, isExact]);
   const [wanted, setPage] = useState(0);
-  const { items, page, pages } = pageOf(lines, wanted, PAGE_LINES);
-  if (lines.every(({ kind }) => kind === "skipped"))
+  const { items, page, pages } = pageOf(diff.lines, wanted, PAGE_LINES);
+  if (equalBytes(before, after))
     return <p class="keys-code muted">{after.length === 0 ? "The value is empty." : "The values are equal."}</p>;
   return (
     <>
-      <Code label={label} class="keys-diff">
+      <Code label={label} class={diff.isHex ? "keys-diff keys-hex" : "keys-diff"}>
         {items.map(lineOf)}
       </Code>
+      {(isExact ? form !== undefined : diff.omits !== undefined) && (
+        <div class="spread">
+          <span class="muted small">{diff.omits}</span>
+          <Button small kind="quiet" onClick={() => setExact(!isExact)}>
+            {isExact ? "Compare the readable form" : "Compare as stored"}
+          </Button>
+        </div>
+      )}
       <Pager noun="Part" page={page} pages={pages} onChange={setPage} />
     </>
   );
@@ -28,9 +43,33 @@ export function DiffView({ label, before, after }: DiffViewProps) {
 
 function lineOf(line: DiffLine) {
   if (line.kind === "skipped") return <div class="keys-diff-skipped">{plural(line.count, "unchanged line")}</div>;
+  if (line.kind === "note") return <div class="keys-diff-skipped">{line.text}</div>;
   return (
     <div class={`keys-diff-${line.kind}`}>
-      {SIGNS[line.kind]} {visible(line.text)}
+      {SIGNS[line.kind] + (line.isContinued ? "\u2026" : " ")}
+      {line.kind === "same" ? visible(line.text) : changedText(line)}
     </div>
   );
+}
+
+/** White space at the end is shown as escapes, and so is a line feed if that is the change. */
+function changedText({ text, marks }: TextLine): ComponentChildren {
+  const blankFrom = text.search(/(?<![ \t\r\n])[ \t\r\n]*$/);
+  const isLineFeedMarked = text.endsWith("\n") && marks.at(-1)?.[0] === text.length - 1;
+  const end = text.endsWith("\n") && !isLineFeedMarked ? text.length - 1 : text.length;
+  const bounds = [0, ...marks.flat(), text.length].map((at) => Math.min(at, end));
+  const parts = bounds.slice(1).map((to, i) => {
+    const from = bounds[i]!;
+    const blank = text.slice(Math.max(from, blankFrom), to);
+    const part = [
+      withTabs(text.slice(from, to - blank.length)),
+      blank && <span class="escape">{escapeAll(blank)}</span>,
+    ];
+    return i % 2 === 0 || from === to ? part : <mark>{part}</mark>;
+  });
+  return [parts, text.slice(end)];
+}
+
+function withTabs(text: string): ComponentChildren {
+  return text.split(/(\t)/).map((run) => (run === "\t" ? <span class="keys-tab">{run}</span> : visible(run)));
 }

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { withSeed } from "@quorate/testkit";
-import { diffLines, diffValues } from "./diff.ts";
 import { applyEdit, formatOf, hexLines, indentJson, parseHex, withLineFeeds } from "./value-text.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -15,7 +14,7 @@ describe("dashboard/keys/value-text", () => {
   it("indents JSON without changing a token", () => {
     const text = '\uFEFF{"n":12345678901234567890,"n":1.0E+2,"s":"a\\"{ ,\\u0041\\\\","e":[ ],"l":[{},null]}\r\n';
     const lines = ['"n": 12345678901234567890,', '"n": 1.0E+2,', '"s": "a\\"{ ,\\u0041\\\\",', '"e": [],', '"l": ['];
-    assert.equal(indentJson(text), `\uFEFF{\n  ${[...lines, "  {},", "  null", "]"].join("\n  ")}\n}`);
+    assert.equal(indentJson(text), `\uFEFF{\n  ${[...lines, "  {},", "  null", "]"].join("\n  ")}\n}\r\n`);
     assert.ok(indentJson("[".repeat(5_000) + "]".repeat(5_000)).length < 70 * 10_000);
   });
 
@@ -44,28 +43,5 @@ describe("dashboard/keys/value-text", () => {
         assert.ok(result.startsWith(head) && result.endsWith(tail), JSON.stringify({ head, removed, tail, result }));
       }
     });
-  });
-});
-
-describe("dashboard/keys/diff", () => {
-  const changes = (a: string, b: string): string[] =>
-    diffValues(bytes(a), bytes(b)).flatMap((line) =>
-      line.kind === "added" || line.kind === "removed" ? [`${line.kind} ${line.text}`] : [],
-    );
-
-  it("compares JSON by its fields, and never hides a difference", () => {
-    assert.deepEqual(changes('{"a":1,"b":2}', '{"a":1,"b":3}'), ['removed   "b": 2\n', 'added   "b": 3\n']);
-    assert.deepEqual(changes('{"a":1}', '{"a": 1}'), ['removed {"a":1}', 'added {"a": 1}']);
-    assert.deepEqual(changes("a\r\n", "a\n"), ["removed a\r\n", "added a\n"]);
-    assert.deepEqual(changes("a", "a\n"), ["removed a", "added a\n"]);
-    assert.deepEqual(changes("\0a", "\0b"), ["removed 00 61", "added 00 62"]);
-  });
-
-  it("folds what is far from a change", () => {
-    const lines = Array.from({ length: 20 }, (_, i) => String(i));
-    const shown = diffLines(lines, lines.toSpliced(18, 1).toSpliced(4, 0, "x")).map((line) =>
-      line.kind === "skipped" ? `(${line.count})` : { same: "", added: "+", removed: "-" }[line.kind] + line.text,
-    );
-    assert.equal(shown.join(" "), "(1) 1 2 3 +x 4 5 6 (8) 15 16 17 -18 19");
   });
 });

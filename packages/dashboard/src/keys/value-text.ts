@@ -2,6 +2,7 @@
 import { fromHex, toHex } from "@quorate/base";
 
 export type Format = "text" | "json" | "hex";
+export type LineEnding = "\n" | "\r\n";
 
 export const HEX_COLUMNS = 16;
 
@@ -40,15 +41,18 @@ export function jsonProblem(text: string): string | undefined {
   }
 }
 
-/** Changes only the white space of valid JSON, so big numbers, escapes, duplicate names and their order stay. */
-export function indentJson(text: string): string {
+/**
+ * Changes only the white space between the tokens of valid JSON. So big numbers, escapes, duplicate names and their
+ * order stay, and so do a byte order mark and a final newline.
+ */
+export function indentJson(text: string, ending: LineEnding = "\n"): string {
   const pattern = new RegExp(JSON_TOKEN);
   let depth = 0;
   const newLine = (change: number): string => {
     depth += change;
-    return `\n${"  ".repeat(Math.min(depth, MAX_INDENT))}`;
+    return `${ending}${"  ".repeat(Math.min(depth, MAX_INDENT))}`;
   };
-  let out = text.startsWith("\uFEFF") ? "\uFEFF" : "";
+  let out = text.slice(0, text.length - text.trimStart().length);
   for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
     const [token] = match;
     if (token === '"') {
@@ -59,7 +63,7 @@ export function indentJson(text: string): string {
     else if (token === ",") out += token + newLine(0);
     else out += token === ":" ? ": " : token.replace(/\s+/, "");
   }
-  return out;
+  return out + text.slice(text.trimEnd().length);
 }
 
 /** The index after the string that starts at `start`. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { encodeUtf8 } from "@quorate/proto";
-import { escapeBytes, escapeText, unescapeBytes } from "./bytes.ts";
+import { escapeBytes, escapeOuterSpaces, escapeText, unescapeBytes } from "./bytes.ts";
 
 describe("dashboard/ui/bytes", () => {
   it("keeps what is visible, and escapes the rest", () => {
@@ -9,6 +9,23 @@ describe("dashboard/ui/bytes", () => {
     assert.equal(escapeBytes(encodeUtf8("a\n\\x41\u202e\u00a0")), "a\\x0a\\\\x41\\xe2\\x80\\xae\\xc2\\xa0");
     assert.equal(escapeBytes(Uint8Array.of(0xff, 0xc3, 0xa9, 0xe2, 0x41, 0xf0)), "\\xffé\\xe2A\\xf0");
     assert.equal(escapeText("a\\b\u200b"), "a\\b\\xe2\\x80\\x8b");
+  });
+
+  it("tells normal forms and outer spaces apart", () => {
+    const escaped = {
+      "caf\u00e9 \u0915\u093f": "caf\u00e9 \u0915\u093f",
+      "cafe\u0301": "cafe\\xcc\\x81",
+      "\u0301": "\\xcc\\x81",
+      "\u212a": "\\xe2\\x84\\xaa",
+      "\u1100\u1161": "\u1100\\xe1\\x85\\xa1",
+      "\u2800": "\\xe2\\xa0\\x80",
+    };
+    for (const [text, shown] of Object.entries(escaped)) {
+      assert.equal(escapeBytes(encodeUtf8(text)), shown);
+      assert.equal(escapeBytes(Uint8Array.of(...encodeUtf8(text), 0xff)), `${shown}\\xff`);
+      assert.deepEqual([...unescapeBytes(shown)], [...encodeUtf8(text)]);
+    }
+    assert.equal(escapeOuterSpaces(" a b  "), "\\x20a b\\x20\\x20");
   });
 
   it("reads back every short sequence of awkward bytes", () => {

@@ -1,26 +1,33 @@
 /**
  * Bytes as one line of text that hides nothing: a backslash is doubled, and bytes that are not UTF-8 or that encode an
- * invisible character become `\xNN`. So different keys never look alike through control or direction characters.
+ * invisible character become `\xNN`. So different keys never look alike through control or direction characters,
+ * nor through Unicode's normal forms: what is not in the usual one, NFC, is escaped too.
  */
 import { concatBytes, toHex } from "@quorate/base";
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
 
 /** One escape of `escapeBytes`, captured. */
 export const ESCAPE = /(\\\\|\\x[0-9a-fA-F]{2})/;
-const INVISIBLE = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/gu;
+/** U+2800 is the blank Braille pattern. */
+export const INVISIBLE = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]/gu;
+/** A character and what combines with it: marks, and Hangul's vowels and final consonants. */
+const CLUSTER = /(.)([\p{M}\u1160-\u11ff]*)/gsu;
+const FIRST_MARKS = /^\p{M}+/u;
 
 export function escapeBytes(bytes: Uint8Array): string {
   const whole = decodeUtf8(bytes);
   if (whole !== undefined) return escapeUtf8(whole);
   let text = "";
+  let valid = "";
   for (let at = 0; at < bytes.length; ) {
     const first = bytes[at]!;
     const end = Math.min(bytes.length, at + (first < 0xc0 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4));
     const character = decodeUtf8(bytes, at, end);
-    text += character === undefined ? hexEscape(first) : escapeUtf8(character);
+    if (character === undefined) text += escapeUtf8(valid) + hexEscape(first);
+    valid = character === undefined ? "" : valid + character;
     at = character === undefined ? at + 1 : end;
   }
-  return text;
+  return text + escapeUtf8(valid);
 }
 
 /** The inverse of `escapeBytes`. A backslash that starts no escape stands for itself. */
@@ -32,9 +39,28 @@ export function unescapeBytes(text: string): Uint8Array {
   return concatBytes(parts);
 }
 
-/** For names and messages, which are never read back: only invisible characters are escaped. */
+/** For names and messages, which are never read back: a backslash stays as it is. */
 export function escapeText(text: string): string {
-  return text.replace(INVISIBLE, (character) => Array.from(encodeUtf8(character), hexEscape).join(""));
+  // A mark at the start would combine with whatever is shown before the text.
+  const rest = text.replace(FIRST_MARKS, escapeAll);
+  return (isNormal(rest) ? rest : rest.replace(CLUSTER, escapeCluster)).replace(INVISIBLE, escapeAll);
+}
+
+/** Escapes the spaces at both ends, which nothing else would show. */
+export function escapeOuterSpaces(text: string): string {
+  return text.replace(/^ +|(?<! ) +$/g, escapeAll);
+}
+
+export function escapeAll(text: string): string {
+  return Array.from(encodeUtf8(text), hexEscape).join("");
+}
+
+function escapeCluster(cluster: string, base: string, marks: string): string {
+  return isNormal(cluster) ? cluster : (isNormal(base) ? base : escapeAll(base)) + escapeAll(marks);
+}
+
+function isNormal(text: string): boolean {
+  return text.normalize() === text;
 }
 
 function escapeUtf8(text: string): string {

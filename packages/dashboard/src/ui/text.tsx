@@ -1,10 +1,10 @@
 /** Text that users have chosen. It is isolated, so that right-to-left text cannot reorder what surrounds it. */
 import { encodeUtf8 } from "@quorate/proto";
-import { ESCAPE, escapeBytes, escapeText } from "./bytes.ts";
+import { ESCAPE, escapeBytes, escapeOuterSpaces, escapeText } from "./bytes.ts";
 
 /** A key or a short value, with its escapes marked. */
 export function Bytes({ value }: { readonly value: Uint8Array | string }) {
-  const parts = escapeBytes(typeof value === "string" ? encodeUtf8(value) : value).split(ESCAPE);
+  const parts = escapeOuterSpaces(escapeBytes(typeof value === "string" ? encodeUtf8(value) : value)).split(ESCAPE);
   return (
     <bdi class="bytes" dir="ltr">
       {parts.map((part, i) => (i % 2 === 0 ? part : <span class="escape">{part}</span>))}
@@ -14,5 +14,5 @@ export function Bytes({ value }: { readonly value: Uint8Array | string }) {
 
 /** The name of a member or a user. */
 export function Name({ value }: { readonly value: string }) {
-  return <bdi class="name">{escapeText(value)}</bdi>;
+  return <bdi class="name">{escapeOuterSpaces(escapeText(value))}</bdi>;
 }
