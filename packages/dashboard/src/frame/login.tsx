@@ -1,9 +1,12 @@
 /** The login form: as a page before the first login, and as a dialog over the view when the token has expired. */
+import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Leaderless } from "../cluster/leaderless.tsx";
+import { discardDrafts, hasDraftsOfOther, NEW_KEY, unsavedKeys } from "../keys/drafts.ts";
+import { KeyText } from "../keys/path.tsx";
 import { useAction } from "../ui/action.ts";
 import { Button } from "../ui/button.tsx";
-import { Dialog } from "../ui/dialog.tsx";
+import { Confirm, Dialog } from "../ui/dialog.tsx";
 import { isNoLeader } from "../ui/explain.ts";
 import { Field } from "../ui/layout.tsx";
 import { explain, Notice } from "../ui/states.tsx";
@@ -49,17 +52,55 @@ export function LoginPage() {
   );
 }
 
-/** `name` is undefined if auth was enabled while the page was open. */
+/** `name` is undefined if auth was enabled while the page was open. Escape does nothing: it would end the session. */
 export function LoginDialog({ name }: { readonly name: string | undefined }) {
+  const submit = async (credentials: Credentials): Promise<void> => {
+    try {
+      await logIn(credentials);
+    } catch (error) {
+      // Auth may have been disabled meanwhile.
+      if ((await loadSettings()).isAuthEnabled) throw error;
+      await resume();
+    }
+  };
   return (
-    <Dialog title={name === undefined ? "Log in" : "Log in again"} onClose={logOut}>
+    <Dialog title={name === undefined ? "Log in" : "Log in again"} onClose={undefined}>
       <p class="muted">
         {name === undefined
           ? "Auth has been enabled in this cluster."
           : "Your login has expired. Log in to continue where you left off."}
       </p>
-      <LoginForm onSubmit={logIn} name={name} />
+      <LoginForm onSubmit={submit} name={name} />
+      {name === undefined ? (
+        <Button onClick={logOut}>Cancel</Button>
+      ) : (
+        <LogOut>{(start) => <Button onClick={start}>Log out instead</Button>}</LogOut>
+      )}
     </Dialog>
+  );
+}
+
+/** Logs out, and asks first if that discards drafts. The child renders the button. */
+export function LogOut({ children }: { readonly children: (start: () => void) => ComponentChildren }) {
+  const [isAsking, setAsking] = useState(false);
+  const leave = async (): Promise<void> => {
+    discardDrafts();
+    logOut();
+  };
+  return (
+    <>
+      {children(() => (unsavedKeys().length > 0 ? setAsking(true) : void leave()))}
+      {isAsking && (
+        <Confirm danger title="Log out?" action="Discard and log out" run={leave} onClose={() => setAsking(false)}>
+          <p>You have not saved your changes to:</p>
+          <ul class="keys-list">
+            {unsavedKeys().map((key) => (
+              <li key={key}>{key === NEW_KEY ? "a new key" : <KeyText path={key} />}</li>
+            ))}
+          </ul>
+        </Confirm>
+      )}
+    </>
   );
 }
 
@@ -102,6 +143,9 @@ function LoginForm(props: FormProps) {
           onInput={({ currentTarget }) => setPassword(currentTarget.value)}
         />
       </Field>
+      {name !== "" && hasDraftsOfOther(name) && (
+        <Notice tone="warn">Logging in as another user discards the changes that have not been saved.</Notice>
+      )}
       {error !== undefined && <Notice tone="danger">{explain(error)}</Notice>}
       <Button type="submit" kind="primary" busy={isRunning}>
         Log in

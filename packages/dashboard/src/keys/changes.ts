@@ -1,34 +1,56 @@
 /** The view's writes. Each applies only to the state that the user has seen, so none overwrites a concurrent change. */
 import { bytesFromLatin1, equalBytes } from "@quorate/base";
-import { compare, type Entry, type Keyspace, type Op, op } from "@quorate/client";
+import { ClientError, compare, type Entry, type Keyspace, type Op, op } from "@quorate/client";
 import { type Key, rangeOf, under } from "./intervals.ts";
 
 /** A key at a revision of the store. `entry` is undefined if it does not exist. */
 export type KeyState = { readonly entry: Entry | undefined; readonly revision: number };
 
-/** If the change was refused, `state` is what somebody else has made of the key. */
-export type Outcome = { readonly isDone: boolean; readonly state: KeyState };
+export type Outcome = {
+  /** The key is as the user wants it. If not, `state` is what somebody else has made of it. */
+  readonly isDone: boolean;
+  /** This request has changed the key. */
+  readonly isWritten: boolean;
+  readonly state: KeyState;
+};
 
 /** An existing key keeps its lease. */
 export async function saveKey(db: Keyspace, key: Key, seen: Entry | undefined, value: Uint8Array): Promise<Outcome> {
   const outcome = await swap(db, key, seen, (bytes) => op.put(bytes, value, { keepLease: seen !== undefined }));
   // An earlier attempt with an unknown outcome, or one that the browser has repeated, may have been applied.
   const { entry } = outcome.state;
-  return { ...outcome, isDone: outcome.isDone || (entry !== undefined && equalBytes(entry.value, value)) };
+  const isSame = entry !== undefined && equalBytes(entry.value, value);
+  // A new key is meant to stay.
+  return { ...outcome, isDone: isSame && (seen !== undefined || entry.lease === undefined) };
 }
 
-/** Creates a key that is deleted after `ttl` seconds. */
-export async function createExpiringKey(db: Keyspace, key: Key, value: Uint8Array, ttl: number): Promise<Outcome> {
-  const { lease } = await db.leases.grant(ttl);
-  const outcome = await swap(db, key, undefined, (bytes) => op.put(bytes, value, { lease }));
-  const isDone = outcome.state.entry?.lease === lease;
-  if (!isDone) await db.leases.revoke(lease);
-  return { ...outcome, isDone };
+/** For a save that is done. */
+export function describeSave({ isWritten, state }: Outcome): string {
+  return `${isWritten ? "Saved at" : "The key has had this value since"} revision ${state.entry?.modRevision}`;
+}
+
+export function isUnknownOutcome(error: unknown): boolean {
+  return error instanceof ClientError && error.code === "OutcomeUnknown";
+}
+
+/** Creates a key that is deleted after `seconds`. `ttl` is what the member has granted, which can be more. */
+export async function createExpiringKey(
+  db: Keyspace,
+  key: Key,
+  value: Uint8Array,
+  seconds: number,
+): Promise<Outcome & { readonly ttl: number }> {
+  const { lease, ttl } = await db.leases.grant(seconds);
+  const { state } = await swap(db, key, undefined, (bytes) => op.put(bytes, value, { lease }));
+  const isDone = state.entry?.lease === lease;
+  // A failure must not hide the outcome: the lease has no key, and expires by itself.
+  if (!isDone) await db.leases.revoke(lease).catch(() => undefined);
+  return { isDone, isWritten: isDone, state, ttl };
 }
 
 export async function deleteKey(db: Keyspace, key: Key, seen: Entry | undefined): Promise<Outcome> {
-  const { state } = await swap(db, key, seen, op.delete);
-  return { isDone: state.entry === undefined, state };
+  const outcome = await swap(db, key, seen, op.delete);
+  return { ...outcome, isDone: outcome.state.entry === undefined };
 }
 
 /** Resolves to the number of deleted keys, or to undefined if one was created or changed after `seenRevision`. */
@@ -54,5 +76,5 @@ async function swap(
     failure: [op.get(bytes)],
   });
   const entry = result.succeeded ? result.results[1] : result.results[0];
-  return { isDone: result.succeeded, state: { entry, revision: result.revision } };
+  return { isDone: result.succeeded, isWritten: result.succeeded, state: { entry, revision: result.revision } };
 }

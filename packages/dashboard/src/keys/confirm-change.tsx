@@ -1,10 +1,11 @@
 /** Asks before a key is deleted or its value replaced, and changes only the version that it has shown. */
 import { EMPTY_BYTES, formatBytes } from "@quorate/base";
+import type { Entry } from "@quorate/client";
 import { useState } from "preact/hooks";
 import { useSession } from "../frame/session.ts";
 import { Confirm } from "../ui/dialog.tsx";
 import { toast } from "../ui/toast.tsx";
-import { deleteKey, type KeyState, saveKey } from "./changes.ts";
+import { deleteKey, describeSave, type KeyState, saveKey } from "./changes.ts";
 import { DiffView } from "./diff-view.tsx";
 import type { Key } from "./intervals.ts";
 import { KeyText } from "./path.tsx";
@@ -17,7 +18,7 @@ type ChangeProps = KeyProps & {
   readonly action: string;
   /** Without a value, the key is deleted. */
   readonly value?: Uint8Array;
-  readonly onDone?: () => void;
+  readonly onDone?: (entry: Entry | undefined) => void;
   readonly onClose: () => void;
 };
 
@@ -31,8 +32,9 @@ export function ConfirmChange({ path, state, onState, title, action, value, onDo
       setSeen(outcome.state.entry);
       throw new Error("Nothing was written, because somebody else has just changed the key. Check it again above.");
     }
-    toast(value === undefined ? "Deleted" : `Saved at revision ${outcome.state.entry?.modRevision}`, "ok");
-    onDone?.();
+    if (value !== undefined) toast(describeSave(outcome), "ok");
+    else toast(outcome.isWritten ? "Deleted" : "The key was deleted already", "ok");
+    onDone?.(outcome.state.entry);
   };
   return (
     <Confirm title={title} action={action} danger={seen !== undefined} run={run} onClose={onClose}>

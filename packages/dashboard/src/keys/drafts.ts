@@ -1,12 +1,13 @@
 /**
  * What the user has typed and not saved. It outlives the editor, so neither another page of the dashboard nor a new
  * login loses it. It is only in memory, because values can be secrets; the browser asks before the tab is closed.
+ * Drafts belong to a user name, and end when another user logs in. Those typed without auth go to the first user.
  */
 import { signal } from "@preact/signals";
 import { equalBytes } from "@quorate/base";
 import type { Entry } from "@quorate/client";
 import { useLayoutEffect } from "preact/hooks";
-import { useSession } from "../frame/session.ts";
+import { access } from "../frame/access.ts";
 import type { Key } from "./intervals.ts";
 import { formatOf, hexLines, parseHex, utf8Of } from "./value-text.ts";
 
@@ -15,47 +16,75 @@ export type Draft = {
   readonly seen: Entry | undefined;
   readonly format: "text" | "hex";
   readonly text: string;
-  /** The other fields of a new key. */
+  /** The value of a save that may have been applied, or may still be. */
+  readonly sent?: Uint8Array | undefined;
+  /** The other fields of a new key, and the name that the form has suggested. */
   readonly name?: string;
   readonly ttl?: string;
+  readonly suggested?: string;
 };
+
+/** Takes the next draft, or a function of the current one, and returns what is kept. */
+export type SetDraft = (next: Draft | undefined | ((now: Draft | undefined) => Draft | undefined)) => Draft | undefined;
 
 /** Where the draft of a new key is kept. No key is empty. */
 export const NEW_KEY: Key = "";
 
-const NONE: ReadonlyMap<Key, Draft> = new Map();
 const encoder = new TextEncoder();
 const encoded = new WeakMap<Draft, Uint8Array | undefined>();
-/** `owner` is the client of a session, so the next user gets none. */
-const kept = signal<{ readonly owner?: object; readonly drafts: ReadonlyMap<Key, Draft> }>({ drafts: NONE });
+const kept = signal<ReadonlyMap<Key, Draft>>(new Map());
+/** The last user who has logged in. */
+let owner: string | undefined;
 
 addEventListener("beforeunload", (event) => {
-  if ([...kept.peek().drafts.values()].some(isChanged)) event.preventDefault();
+  if (unsavedKeys().length > 0) event.preventDefault();
+});
+
+// It runs before the next user's page is rendered.
+access.subscribe((current) => {
+  const name = current.kind === "open" ? current.session.user?.name : undefined;
+  if (name !== undefined && owner !== undefined && name !== owner) discardDrafts();
+  owner = name ?? owner;
 });
 
 export function useDrafts(): ReadonlyMap<Key, Draft> {
-  return draftsOf(useSession().client);
+  return kept.value;
+}
+
+export function unsavedKeys(): Key[] {
+  return [...kept.value].flatMap(([key, draft]) => (isChanged(draft) ? [key] : []));
+}
+
+/** Whether there are drafts that a login of this user would discard. */
+export function hasDraftsOfOther(name: string): boolean {
+  return owner !== undefined && name !== owner && unsavedKeys().length > 0;
+}
+
+export function discardDrafts(): void {
+  kept.value = new Map();
 }
 
 /** A draft without a change ends with its editor. */
-export function useDraft(key: Key): readonly [Draft | undefined, (draft: Draft | undefined) => void] {
-  const { client } = useSession();
-  const set = (draft: Draft | undefined): void => {
-    const drafts = new Map(draftsOf(client));
+export function useDraft(key: Key): readonly [Draft | undefined, SetDraft] {
+  const user = owner;
+  const set: SetDraft = (next) => {
+    // The response to a save can come after another user has logged in.
+    if (user !== undefined && user !== owner) return undefined;
+    const drafts = new Map(kept.peek());
+    const draft = typeof next === "function" ? next(drafts.get(key)) : next;
     if (draft === undefined) drafts.delete(key);
     else drafts.set(key, draft);
-    kept.value = { owner: client, drafts };
+    kept.value = drafts;
+    return draft;
   };
-  const dropUnchanged = (): void => {
-    const draft = draftsOf(client).get(key);
-    if (draft !== undefined && !isChanged(draft)) set(undefined);
-  };
-  useLayoutEffect(() => dropUnchanged, [key]);
-  return [draftsOf(client).get(key), set];
+  useLayoutEffect(() => () => void set((now) => (now && isChanged(now) ? now : undefined)), [key]);
+  return [kept.value.get(key), set];
 }
 
-function draftsOf(owner: object): ReadonlyMap<Key, Draft> {
-  return kept.value.owner === owner ? kept.value.drafts : NONE;
+/** What is left of a draft once `saved` is stored: nothing, unless the user has typed more since. */
+export function afterSave(draft: Draft | undefined, saved: Entry): Draft | undefined {
+  const rest = draft && { ...draft, seen: saved, sent: undefined };
+  return rest && isChanged(rest) ? rest : undefined;
 }
 
 export function draftOf(seen: Entry): Draft {
@@ -77,5 +106,8 @@ export function draftBytes(draft: Draft): Uint8Array | undefined {
 
 export function isChanged(draft: Draft): boolean {
   const bytes = draftBytes(draft);
-  return bytes === undefined || (draft.seen === undefined ? bytes.length > 0 : !equalBytes(bytes, draft.seen.value));
+  // After a save with an unknown outcome, even the old value may be a change.
+  if (bytes === undefined || draft.sent !== undefined) return true;
+  if (draft.seen !== undefined) return !equalBytes(bytes, draft.seen.value);
+  return bytes.length > 0 || draft.name !== draft.suggested || Boolean(draft.ttl);
 }

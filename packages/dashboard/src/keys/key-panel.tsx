@@ -1,22 +1,22 @@
 /** One key, kept up to date: its facts, and its value, its editor or its history. */
 import { formatBytes } from "@quorate/base";
 import type { Entry } from "@quorate/client";
-import { useRef, useState } from "preact/hooks";
+import { useMemo, useRef, useState } from "preact/hooks";
 import { route } from "../frame/router.ts";
 import { Button, CopyButton } from "../ui/button.tsx";
 import { formatCount } from "../ui/format.ts";
 import { Card, Facts, Tabs } from "../ui/layout.tsx";
 import { Await, Empty } from "../ui/states.tsx";
 import type { KeyState } from "./changes.ts";
-import { ConfirmChange, type KeyProps } from "./confirm-change.tsx";
+import type { KeyProps } from "./confirm-change.tsx";
 import { draftOf, useDraft } from "./drafts.ts";
-import { Editor } from "./editor.tsx";
-import { History } from "./history.tsx";
 import { covers, type Key, only } from "./intervals.ts";
+import { ConfirmChange, Editor, History, StrandedDraft } from "./lazy-parts.ts";
 import { browseHref, textOf } from "./links.ts";
 import { noteWrite, useLive, useRights } from "./live.ts";
 import { LeaseLink, Path } from "./path.tsx";
 import type { Reader } from "./reader.ts";
+import { describeEndings, formatOf, utf8Of } from "./value-text.ts";
 import { ValueView } from "./value-view.tsx";
 
 export function KeyPanel({ path }: { readonly path: Key }) {
@@ -31,9 +31,12 @@ export function KeyPanel({ path }: { readonly path: Key }) {
       {covers(useRights().readable, only(path)) ? (
         <ReadableKey path={path} />
       ) : (
-        <Empty icon="lock" title="You may not read this key">
-          None of your roles has a permission for it.
-        </Empty>
+        <>
+          <Empty icon="lock" title="You may not read this key">
+            None of your roles has a permission for it.
+          </Empty>
+          <DraftWithoutKey path={path} />
+        </>
       )}
     </Card>
   );
@@ -66,8 +69,14 @@ function ReadableKey({ path }: { readonly path: Key }) {
           </>
         )}
       </Await>
+      {value === undefined && live.error !== undefined && <DraftWithoutKey path={path} />}
     </div>
   );
+}
+
+function DraftWithoutKey({ path }: { readonly path: Key }) {
+  const [draft, setDraft] = useDraft(path);
+  return draft === undefined ? null : <StrandedDraft draft={draft} onDraft={setDraft} />;
 }
 
 /** The value is read again only if it has changed. */
@@ -79,6 +88,8 @@ async function readKey(reader: Reader, key: Key, last: KeyState | undefined): Pr
 }
 
 function KeyFacts({ entry }: { readonly entry: Entry }) {
+  const { value } = entry;
+  const endings = useMemo(() => (formatOf(value) === "hex" ? undefined : describeEndings(utf8Of(value)!)), [value]);
   return (
     <Facts
       items={[
@@ -87,6 +98,7 @@ function KeyFacts({ entry }: { readonly entry: Entry }) {
         ["Changed at revision", entry.modRevision],
         ["Created at revision", entry.createRevision],
         ["Lease", entry.lease === undefined ? "None" : <LeaseLink id={entry.lease} />],
+        ...(endings === undefined ? [] : [["Line endings", endings] as const]),
       ]}
     />
   );

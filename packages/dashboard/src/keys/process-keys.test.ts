@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { it } from "node:test";
 import { op } from "@quorate/client";
 import type { Locator, Page } from "playwright-core";
-import { describeInBrowser } from "../testing/node-browser-lab.ts";
+import { describeInBrowser, typeValue, valueEditor } from "../testing/node-browser-lab.ts";
 
 const button = (page: Page | Locator, name: string | RegExp) => page.getByRole("button", { name, exact: true });
 const link = (page: Page, name: string) => page.getByRole("link", { name, exact: true });
@@ -37,7 +37,7 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
     await lab.db.put("app/config/api", settings(2, "info"));
     await link(page, "New key").click();
     await field(page, "Key").fill("app/config/api");
-    await field(page, "Value").fill("mine");
+    await typeValue(page, "mine");
     await page.getByLabel("Expires after").fill("3600");
     await button(page, "Create").click();
     await page.getByText("This key exists already").waitFor();
@@ -122,7 +122,7 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
     const page = await lab.open(t, "#/keys?key=edit/text");
     await shows(region(page, "Value"), "12345678901234567890");
     await button(page, "Edit").click();
-    await field(page, "Value").waitFor();
+    await valueEditor(page).waitFor();
     for (const key of ["ArrowDown", "End", "Enter", "x", "Control+Enter"]) await page.keyboard.press(key);
     await page.getByText("Saved at revision").waitFor();
     const saved = (await lab.db.get("edit/text"))!;
@@ -133,9 +133,9 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
     await button(page, "Edit").click();
     await button(page, "Text").click();
     await page.getByText("These bytes are not UTF-8 text").waitFor();
-    await field(page, "Value").fill("ff c3 00 1");
+    await typeValue(page, "ff c3 00 1");
     await page.getByText("Type two hex digits for each byte.").waitFor();
-    await field(page, "Value").fill("ff c3 00 1f");
+    await typeValue(page, "ff c3 00 1f");
     await button(page, "Save").click();
     await shows(region(page, "Value"), "ff c3 00 1f");
     assert.deepEqual([...(await lab.db.get("edit/binary"))!.value], [0xff, 0xc3, 0, 0x1f]);
@@ -146,7 +146,7 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
     const key = "app/config/api";
     const page = await lab.open(t, `#/keys?key=${key}`);
     await button(page, "Edit").click();
-    await field(page, "Value").fill(settings(5, "info"));
+    await typeValue(page, settings(5, "info"));
     await link(page, "Leases").click();
     await link(page, key).click();
     // The other write comes after the user has clicked, so only the comparison at the member can notice it.
@@ -161,7 +161,7 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
     await button(page, "Save").click();
     await shows(region(page, "Their change"), '+     "level": "debug"');
     assert.deepEqual(
-      [await textOf(key), await field(page, "Value").inputValue()],
+      [await textOf(key), await valueEditor(page).textContent()],
       [settings(2, "debug"), settings(5, "info")],
     );
     await lab.check(page, "keys-conflict");
@@ -330,7 +330,7 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
     const [member, ...others] = lab.cluster.members;
     const page = await lab.open(t, "#/keys?key=outage/a", { member: member!, expectFailedRequests: true });
     await button(page, "Edit").click();
-    await field(page, "Value").fill("draft");
+    await typeValue(page, "draft");
     for (const other of others) await other.kill();
     await page.getByText("This member has no leader", { exact: true }).waitFor();
     await row(page, "sub/ 1 key").click();
@@ -371,7 +371,7 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
       "1007",
     ]);
     await button(page, "Edit").click();
-    await field(page, "Value").fill("by ann");
+    await typeValue(page, "by ann");
     await button(page, "Save").click();
     await shows(region(page, "Value"), "by ann");
     await link(page, "History").click();

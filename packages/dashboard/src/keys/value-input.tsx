@@ -1,17 +1,26 @@
 /** The field in which a value is typed, as text or as hex. */
 import { formatBytes } from "@quorate/base";
-import { useLayoutEffect, useRef } from "preact/hooks";
+import { useMemo, useRef } from "preact/hooks";
+import { lazyView } from "../frame/lazy-view.tsx";
 import { Button } from "../ui/button.tsx";
-import { Field, Segmented } from "../ui/layout.tsx";
+import { Segmented } from "../ui/layout.tsx";
 import { toast } from "../ui/toast.tsx";
 import { type Draft, draftBytes, typed } from "./drafts.ts";
-import { applyEdit, indentJson, jsonProblem, looksLikeJson, withLineFeeds } from "./value-text.ts";
+import {
+  BYTE_ORDER_MARK,
+  describeEndings,
+  indentJson,
+  jsonProblem,
+  lineEndingOf,
+  looksLikeJson,
+  looksLikeYaml,
+} from "./value-text.ts";
 
 type ValueInputProps = {
   readonly draft: Draft;
   readonly onDraft: (draft: Draft) => void;
   readonly hasFocus?: boolean;
-  /** While it is being saved: what was typed then would be lost. */
+  /** While it is being saved. */
   readonly isBusy: boolean;
 };
 
@@ -20,56 +29,70 @@ const FORMATS = [
   { value: "hex", label: "Hex" },
 ] as const;
 
-/** Ctrl+Enter submits its form. */
+const CodeInput = lazyView(async () => (await import("./code/code-input.tsx")).CodeInput);
+
 export function ValueInput({ draft, onDraft, hasFocus, isBusy }: ValueInputProps) {
-  const area = useRef<HTMLTextAreaElement>(null);
-  useLayoutEffect(() => {
-    if (!hasFocus) return;
-    area.current!.setSelectionRange(0, 0);
-    area.current!.focus();
-  }, []);
   const { format, text } = draft;
   const bytes = draftBytes(draft);
-  const isJson = format === "text" && looksLikeJson(text);
-  const problem = isJson ? jsonProblem(text) : undefined;
+  const { language, isValidJson, hasMark, notes } = useMemo(() => factsOf(draft), [format, text]);
+  const note =
+    bytes === undefined ? "Type two hex digits for each byte." : [formatBytes(bytes.length), ...notes].join(", ");
+  const onText = (next: string): void => onDraft({ ...draft, text: next });
   const setFormat = (next: Draft["format"]): void => {
+    if (next === format) return;
     const converted = bytes && typed(bytes, next);
     if (converted !== undefined) onDraft({ ...draft, ...converted });
     else toast(bytes === undefined ? "The hex digits are incomplete" : "These bytes are not UTF-8 text", "warn");
   };
-  const onInput = (): void =>
-    onDraft({ ...draft, text: applyEdit(text, area.current!.value, area.current!.selectionEnd) });
-  const onKeyDown = (event: KeyboardEvent): void => {
-    if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) area.current!.form?.requestSubmit();
-  };
-  const kind = !isJson ? "" : problem === undefined ? ", valid JSON" : `, not valid JSON: ${problem}`;
+  // While the editor was loading, the user may have gone to another control.
+  const opener = useRef(document.activeElement);
+  const takesFocus = (): boolean =>
+    hasFocus === true && [document.body, opener.current].includes(document.activeElement);
   return (
-    <div class="keys-input">
-      <Field
-        label="Value"
-        hint={bytes && formatBytes(bytes.length) + kind}
-        error={bytes === undefined ? "Type two hex digits for each byte." : undefined}
-      >
-        <textarea
-          ref={area}
-          rows={9}
-          readOnly={isBusy}
-          dir="ltr"
-          autocapitalize="off"
-          spellcheck={false}
-          value={withLineFeeds(text)}
-          onInput={onInput}
-          onKeyDown={onKeyDown}
-        />
-      </Field>
-      <div class="row">
-        {isJson && problem === undefined && (
-          <Button small kind="quiet" onClick={() => onDraft({ ...draft, text: indentJson(text) })}>
-            Indent JSON
-          </Button>
-        )}
-        <Segmented label="Edit as" value={format} options={FORMATS} onChange={setFormat} />
+    <div class="field keys-input">
+      <div class="spread">
+        <span class="keys-input-label">Value</span>
+        <div class="row">
+          {hasMark && (
+            <Button small kind="quiet" disabled={isBusy} onClick={() => onText(text.slice(1))}>
+              Remove the byte order mark
+            </Button>
+          )}
+          {isValidJson && (
+            <Button small kind="quiet" disabled={isBusy} onClick={() => onText(indentJson(text, lineEndingOf(text)))}>
+              Indent JSON
+            </Button>
+          )}
+          <Segmented label="Edit as" value={format} options={FORMATS} onChange={setFormat} />
+        </div>
       </div>
+      <CodeInput
+        key={format}
+        label="Value"
+        description={note}
+        text={text}
+        onText={onText}
+        language={language}
+        isInvalid={bytes === undefined}
+        isReadOnly={isBusy}
+        takesFocus={takesFocus}
+      />
+      <div class={bytes === undefined ? "field-error small" : "muted small"}>{note}</div>
     </div>
   );
+}
+
+/** `notes` say what the text itself does not show. */
+function factsOf({ format, text: typedText }: Draft) {
+  const text = format === "text" ? typedText : "";
+  const language = looksLikeJson(text) ? "json" : looksLikeYaml(text) ? "yaml" : "plain";
+  const problem = language === "json" ? jsonProblem(text) : undefined;
+  const hasMark = text.startsWith(BYTE_ORDER_MARK);
+  const notes = [
+    hasMark && "starts with a byte order mark",
+    describeEndings(text),
+    text.normalize() !== text && "not in Unicode's form NFC",
+    language === "json" && (problem === undefined ? "valid JSON" : `not valid JSON: ${problem}`),
+  ].filter(Boolean);
+  return { language, isValidJson: language === "json" && problem === undefined, hasMark, notes } as const;
 }

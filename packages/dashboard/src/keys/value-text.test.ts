@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { withSeed } from "@quorate/testkit";
-import { applyEdit, formatOf, hexLines, indentJson, parseHex, withLineFeeds } from "./value-text.ts";
+import { describeEndings, formatOf, hexLines, indentJson, looksLikeYaml, parseHex } from "./value-text.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
@@ -24,24 +23,21 @@ describe("dashboard/keys/value-text", () => {
     assert.deepEqual(["a b", "abc", "0g"].map(parseHex), [undefined, undefined, undefined]);
   });
 
-  it("gives new lines the text's line ending, and removes the one at the caret", () => {
-    assert.equal(applyEdit("a\r\nb", "a\nb\nc", 5), "a\r\nb\r\nc");
-    assert.equal(applyEdit("a\r\n\nb", "a\nb", 1), "a\nb");
-    assert.equal(applyEdit("a\r\n\nb", "a\nb", 2), "a\r\nb");
+  it("indents JSON with the given line ending", () => {
+    assert.equal(indentJson("[1]\r\n", "\r\n"), "[\r\n  1\r\n]\r\n");
   });
 
-  it("changes nothing outside an edit", () => {
-    withSeed("keys/edits", ({ prng }) => {
-      const some = (parts: readonly string[]) => Array.from({ length: prng.below(6) }, () => prng.pick(parts)).join("");
-      const parts = ["a", "b", "\r\n", "\n", "\r", "\uFEFF"];
-      for (let i = 0; i < 5_000; i++) {
-        const [head, removed, tail] = [`${some(parts)}<`, some(parts), `>${some(parts)}`];
-        const start = withLineFeeds(head) + some(["a", "c", "\n"]);
-        const edited = start + withLineFeeds(tail);
-        const result = applyEdit(head + removed + tail, edited, start.length);
-        assert.equal(withLineFeeds(result), edited);
-        assert.ok(result.startsWith(head) && result.endsWith(tail), JSON.stringify({ head, removed, tail, result }));
-      }
-    });
+  it("describes line endings", () => {
+    assert.deepEqual(["a", "a\n", "a\r\nb", "a\n\r\n\r"].map(describeEndings), [
+      undefined,
+      "LF, final newline",
+      "CRLF, no final newline",
+      "LF and CRLF and CR, final newline",
+    ]);
+  });
+
+  it("recognizes YAML", () => {
+    const texts = ["a: 1", "# about\r\nspec:\r\n", "- a", "---\n", "http://host:80", "some words: here"];
+    assert.deepEqual(texts.map(looksLikeYaml), [true, true, true, true, false, false]);
   });
 });

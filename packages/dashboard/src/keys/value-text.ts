@@ -5,6 +5,7 @@ export type Format = "text" | "json" | "hex";
 export type LineEnding = "\n" | "\r\n";
 
 export const HEX_COLUMNS = 16;
+export const BYTE_ORDER_MARK = "\uFEFF";
 
 /** Keeps a byte order mark. */
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -12,6 +13,10 @@ const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const JSON_TOKEN = /"|[{[]\s*[}\]]|[{}[\],:]|[^\s"{}[\],:]+/g;
 /** Deeper levels are not indented further, or the text would grow quadratically. */
 const MAX_INDENT = 32;
+const ENDINGS: Readonly<Record<string, RegExp>> = { LF: /(?<!\r)\n/, CRLF: /\r\n/, CR: /\r(?!\n)/ };
+/** The start of a document, an item of a list, or a key. */
+const YAML_LINE = /^\uFEFF?(---|- |[\w"'./-]+:(\s|$))/m;
+const YAML_WITHIN = 4_096;
 
 /** Undefined if the bytes are not UTF-8. */
 export function utf8Of(bytes: Uint8Array): string | undefined {
@@ -30,6 +35,10 @@ export function formatOf(bytes: Uint8Array): Format {
 
 export function looksLikeJson(text: string): boolean {
   return /^\s*[{[]/.test(text);
+}
+
+export function looksLikeYaml(text: string): boolean {
+  return YAML_LINE.test(text.slice(0, YAML_WITHIN));
 }
 
 export function jsonProblem(text: string): string | undefined {
@@ -86,38 +95,19 @@ export function parseHex(text: string): Uint8Array | undefined {
   return words.every((word) => word.length % 2 === 0 && /^[\da-f]*$/i.test(word)) ? fromHex(words.join("")) : undefined;
 }
 
-/** What a textarea makes of a text. */
-export function withLineFeeds(text: string): string {
-  return text.replace(/\r\n?/g, "\n");
+/** That of the first line. */
+export function lineEndingOf(text: string): LineEnding | undefined {
+  return /\r?\n/.exec(text)?.[0] as LineEnding | undefined;
 }
 
-/**
- * Applies one edit of a textarea to the text that it shows. A textarea turns every line ending into LF, so only the
- * changed part is taken from it. New line endings follow the text's first one.
- * @param caret is in `edited`, after what was inserted. It tells which of several equal lines was changed.
- */
-export function applyEdit(text: string, edited: string, caret: number): string {
-  const shown = withLineFeeds(text);
-  let tail = 0;
-  const mostTail = Math.min(shown.length, edited.length - caret);
-  while (tail < mostTail && shown[shown.length - 1 - tail] === edited[edited.length - 1 - tail]) tail++;
-  let head = 0;
-  const mostHead = Math.min(shown.length, edited.length) - tail;
-  while (head < mostHead && shown[head] === edited[head]) head++;
-  const ending = /\r?\n/.exec(text)?.[0] ?? "\n";
-  const inserted = edited.slice(head, edited.length - tail).replaceAll("\n", ending);
-  const before = text.slice(0, indexIn(text, head));
-  return joinLines(joinLines(before, inserted), text.slice(indexIn(text, shown.length - tail)));
+/** The names of those that occur. */
+export function lineEndingsIn(text: string): string[] {
+  return Object.keys(ENDINGS).filter((name) => ENDINGS[name]!.test(text));
 }
 
-/** The index in `text` of an index in `withLineFeeds(text)`. */
-function indexIn(text: string, shownIndex: number): number {
-  let index = shownIndex;
-  for (let at = text.indexOf("\r\n"); at >= 0 && at < index; at = text.indexOf("\r\n", at + 2)) index++;
-  return index;
-}
-
-/** A lone CR and an LF that meet must stay two line endings. */
-function joinLines(a: string, b: string): string {
-  return a.endsWith("\r") && b.startsWith("\n") ? `${a}\n${b}` : a + b;
+/** Such as "CRLF, final newline". Undefined for a single line without an ending. */
+export function describeEndings(text: string): string | undefined {
+  const names = lineEndingsIn(text);
+  if (names.length === 0) return undefined;
+  return `${names.join(" and ")}, ${/[\r\n]/.test(text.slice(-1)) ? "" : "no "}final newline`;
 }

@@ -9,7 +9,7 @@ import { type Client, type ConnectOptions, createClient, type Permission } from 
 import { LabCluster, type LabMember, urlOf } from "@quorate/harness";
 import { findChromium, NO_CHROMIUM } from "@quorate/testkit";
 import axe from "axe-core";
-import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
+import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
 
 export type LabOptions = {
   /** Default: 3. */
@@ -156,6 +156,17 @@ export async function logIn(page: Page, user: string, password: string = PASSWOR
   await page.getByLabel("User", { exact: true }).fill(user);
   await page.getByLabel("Password", { exact: true }).fill(password);
   await page.keyboard.press("Enter");
+}
+
+/** The editor of a key's value. */
+export function valueEditor(page: Page): Locator {
+  return page.getByRole("textbox", { name: "Value", exact: true });
+}
+
+/** Replaces the text in the editor of a value, as a user would. */
+export async function typeValue(page: Page, text: string): Promise<void> {
+  await valueEditor(page).press("ControlOrMeta+a");
+  await (text === "" ? page.keyboard.press("Delete") : page.keyboard.insertText(text));
 }
 
 async function setTheme(page: Page, colorScheme: "light" | "dark"): Promise<void> {

@@ -9,8 +9,8 @@ import { toast } from "./toast.tsx";
 
 type DialogProps = {
   readonly title: string;
-  /** Must stop rendering the dialog. */
-  readonly onClose: () => void;
+  /** Must stop rendering the dialog. Without it, the user cannot dismiss the dialog. */
+  readonly onClose: (() => void) | undefined;
   readonly wide?: boolean;
   readonly footer?: ComponentChildren;
   readonly children: ComponentChildren;
@@ -29,21 +29,42 @@ export function Dialog({ title, onClose, wide, footer, children }: DialogProps) 
     // A file input reports a cancelled choice with the same event.
     if (event.target !== element.current) return;
     event.preventDefault();
-    onClose();
+    onClose?.();
+  };
+  // Otherwise the browser may also close the dialogs below this one.
+  const ignoreEscape = (event: KeyboardEvent): void => {
+    const isOwn = (event.target as Element).closest("dialog") === element.current;
+    if (event.key === "Escape" && onClose === undefined && isOwn) event.preventDefault();
+  };
+  // A page cannot always prevent that the browser closes a dialog.
+  const onClosed = (): void => {
+    if (element.current?.open !== false) return;
+    if (onClose === undefined) element.current.showModal();
+    else onClose();
   };
   return (
-    <dialog ref={element} class={wide ? "dialog wide" : "dialog"} aria-labelledby={titleId} onCancel={cancel}>
+    <dialog
+      ref={element}
+      class={wide ? "dialog wide" : "dialog"}
+      aria-labelledby={titleId}
+      onCancel={cancel}
+      onKeyDown={ignoreEscape}
+      onClose={onClosed}
+    >
       <h2 id={titleId}>{title}</h2>
       <div class="dialog-body stack">{children}</div>
       {footer && <div class="dialog-footer row">{footer}</div>}
-      <span class="dialog-close">
-        <IconButton icon="close" label="Close" onClick={onClose} />
-      </span>
+      {onClose && (
+        <span class="dialog-close">
+          <IconButton icon="close" label="Close" onClick={onClose} />
+        </span>
+      )}
     </dialog>
   );
 }
 
-type ConfirmProps = Pick<DialogProps, "title" | "onClose" | "children"> & {
+type ConfirmProps = Pick<DialogProps, "title" | "children"> & {
+  readonly onClose: () => void;
   /** The label of the button, such as "Delete 3 keys". */
   readonly action: string;
   readonly danger?: boolean;
