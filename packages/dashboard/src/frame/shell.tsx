@@ -6,7 +6,7 @@ import { Icon } from "../ui/icon.tsx";
 import { Badge } from "../ui/layout.tsx";
 import { Name } from "../ui/text.tsx";
 import { Toasts } from "../ui/toast.tsx";
-import { logOut } from "./access.ts";
+import { LogOut } from "./login.tsx";
 import { href } from "./router.ts";
 import type { Session } from "./session.ts";
 import { listenForShortcuts } from "./shortcuts.ts";
@@ -59,7 +59,7 @@ function Account({ session }: { readonly session: Session | undefined }) {
         {session !== undefined && <Icon name="user" />}
         {session !== undefined && (user === undefined ? "Auth is disabled" : <Name value={user.name} />)}
       </span>
-      {user !== undefined && <IconButton icon="logout" label="Log out" onClick={logOut} />}
+      {user !== undefined && <LogOut>{(start) => <IconButton icon="logout" label="Log out" onClick={start} />}</LogOut>}
       <IconButton
         icon={isDark.value ? "sun" : "moon"}
         label={isDark.value ? "Switch to the light theme" : "Switch to the dark theme"}

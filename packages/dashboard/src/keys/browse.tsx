@@ -7,10 +7,10 @@ import { Await, Empty } from "../ui/states.tsx";
 import { FolderPanel } from "./folder-panel.tsx";
 import { folderOf, type Key } from "./intervals.ts";
 import { KeyPanel } from "./key-panel.tsx";
+import { NewKey } from "./lazy-parts.ts";
 import { browseHref, browseParams, keyParam, parseKey, textOf } from "./links.ts";
 import type { Node } from "./listing.ts";
 import { useLive, useRights } from "./live.ts";
-import { NewKey } from "./new-key.tsx";
 import { Tree } from "./tree.ts";
 import { TreeView } from "./tree-view.tsx";
 
