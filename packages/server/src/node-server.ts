@@ -33,7 +33,8 @@ import { type KnownPeers, lostDiskDeps, undoFirstStart, verifyRestart } from "./
 import { planStart, type StartPlan } from "./bootstrap/node-start-plan.ts";
 import type { Config } from "./config/config.ts";
 import { promoteIfJoining } from "./join/node-joining.ts";
-import { MemberServer, type MemberServerDeps, type MemberServerOptions } from "./member/node-member-server.ts";
+import type { MemberServerDeps, MemberServerOptions } from "./member/node-member-parts.ts";
+import { MemberServer } from "./member/node-member-server.ts";
 import { type FirstStart, type OpenedMember, openMember } from "./member/node-open-member.ts";
 import { openServices } from "./member/node-open-services.ts";
 import { warmUp } from "./member/warm-up.ts";

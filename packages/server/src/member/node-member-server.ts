@@ -24,35 +24,32 @@ import {
   type HistoryKeeper,
   NoSpaceDisarmer,
   type PeerAckTracker,
-  type RepairMode,
   RepairMonitor,
-  type RepairRequest,
   type RepairStatus,
   type Slowness,
   SPACE_PATH,
   STATUS_PATH,
 } from "@quorate/control";
-import { type HostEvents, MemberHost, ServedMember, type Waiter } from "@quorate/host";
+import { type HostEvents, ServedMember, type Waiter } from "@quorate/host";
 import { nodeTimers } from "@quorate/http";
-import type { MemberOptions } from "@quorate/member";
 import type { InternalRaftRequestBody } from "@quorate/proto";
 import type { Transport } from "@quorate/rafthttp";
-import { type DurableStorage, freeBytes, type LmdbBackend, LOW_DISK_BYTES, withCallbacks } from "@quorate/storage";
-import type { SlowLog } from "@quorate/telemetry";
+import { type DurableStorage, freeBytes, type LmdbBackend, LOW_DISK_BYTES } from "@quorate/storage";
 import { askVersion } from "../bootstrap/node-join.ts";
-import { EtcdCopy, type EtcdCopyMode } from "../etcd-backend/node-etcd-copy.ts";
+import { EtcdCopy } from "../etcd-backend/node-etcd-copy.ts";
 import { NodeMemory } from "../memory/node-memory.ts";
-import { memberObserver, timed, timedExport } from "../metrics/observers.ts";
+import { timed, timedExport } from "../metrics/observers.ts";
 import { ServiceTimes } from "../metrics/service-times.ts";
 import { TickLog } from "../metrics/tick-log.ts";
 import type { PeerRequest } from "../peers/node-peer-client.ts";
-import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
+import type { PeerImage, PeerLinks } from "../peers/node-peer-links.ts";
 import { discardDamaged } from "../repair/node-damaged-backend.ts";
-import { NodeBackends, readerOf } from "./node-backends.ts";
-import { NodeHistory, type NodeHistoryDeps } from "./node-history.ts";
+import { type NodeBackends, readerOf } from "./node-backends.ts";
+import { NodeHistory } from "./node-history.ts";
 import { IndexCheckpoints } from "./node-index-checkpoints.ts";
-import { type LeadershipOptions, NodeLeadership } from "./node-leadership.ts";
-import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
+import { NodeLeadership } from "./node-leadership.ts";
+import { type MemberServerDeps, type MemberServerOptions, partsOf } from "./node-member-parts.ts";
+import type { OpenedMember } from "./node-open-member.ts";
 import { TickTimers } from "./tick-timers.ts";
 
 /** A commit that finds the disk full waits until the backend is closed. */
@@ -65,41 +62,6 @@ const VERSION_TIMEOUT_MS = 3_000;
 const LINGER_AFTER_REMOVAL_MS = 1_000;
 /** The longest that slices of background work hold the event loop. */
 const SLICE_MS = 2;
-
-export type MemberServerOptions = PeerLinksOptions & {
-  readonly member: MemberOptions;
-  readonly limits: ServiceLimits;
-  readonly signedTokens: SignedTokens | undefined;
-  readonly backend: BackendOptions;
-  /** etcd's feature gate PriorityRequest: lease revocations are accepted even when the proposal queue is full. */
-  readonly priorityRequests: boolean;
-  readonly initialElectionTickAdvance: boolean;
-  readonly autoDefrag: boolean;
-  readonly leadership: LeadershipOptions;
-  readonly autoDisarmNospace: boolean;
-  readonly autoRepair: RepairMode;
-  readonly etcdCopy: EtcdCopyMode;
-  /** As `--memory-limit-bytes`. */
-  readonly memoryLimitBytes: number;
-};
-
-export type MemberServerDeps = Omit<PeerLinksDeps, "host"> &
-  Pick<NodeHistoryDeps, "firstMembers" | "onOtherHistory"> & {
-    readonly slow: SlowLog;
-    /** Called after each step of the member. */
-    readonly afterStep: () => void;
-    readonly onLeadChanged: () => void;
-    /** Redirects clients to other members until `resumeClients`. Resolves when their open calls have ended. */
-    readonly suspendClients: () => Promise<void>;
-    readonly resumeClients: () => void;
-    readonly onFatal: (error: unknown) => void;
-    readonly repairs: () => RepairStatus;
-    /** The member must stop for a repair. */
-    readonly onRepair: (request: RepairRequest, error: unknown) => void;
-  };
-
-type Host = MemberHost<LmdbBackend, PeerImage>;
-type Parts = { readonly host: Host; readonly links: PeerLinks; readonly backends: NodeBackends };
 
 export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implements EtcdServer {
   readonly clusterId: bigint;
@@ -476,28 +438,4 @@ export class MemberServer extends ServedMember<LmdbBackend, PeerImage> implement
     }
     return undefined;
   }
-}
-
-/** Builds the host on the opened WAL and backend, the transport and the event loop. */
-function partsOf(options: MemberServerOptions, opened: OpenedMember, deps: MemberServerDeps): Parts {
-  const { metrics, slow, logger } = deps;
-  const { storage, start, state } = opened;
-  const fail = (error: unknown): void => host.fail(error);
-  const links = new PeerLinks(options, opened, { ...deps, host: () => host });
-  const backends = new NodeBackends(state.backend, { dir: options.dir, options: options.backend, metrics, fail });
-  const host: Host = new MemberHost(
-    options.member,
-    { ...start, backend: state.backend },
-    {
-      log: { ...withCallbacks(storage, fail), read: (lo, hi, use) => void storage.read(lo, hi).then(use).catch(fail) },
-      peers: links,
-      backends,
-      now: () => performance.now(),
-      timers: nodeTimers,
-      schedule: (turn) => void setImmediate(turn),
-      logger,
-      figures: memberObserver(metrics, slow, logger),
-    },
-  );
-  return { host, links, backends };
 }

@@ -7,7 +7,8 @@ import type { Caller } from "@quorate/host";
 import type { InternalRaftRequestBody } from "@quorate/proto";
 import { type Metrics, SpanExporter, type StructuredLogger, Tracer } from "@quorate/telemetry";
 import type { TracingConfig } from "../config/config.ts";
-import { MemberServer, type MemberServerDeps, type MemberServerOptions } from "../member/node-member-server.ts";
+import type { MemberServerDeps, MemberServerOptions } from "../member/node-member-parts.ts";
+import { MemberServer } from "../member/node-member-server.ts";
 import type { OpenedMember } from "../member/node-open-member.ts";
 
 const SEED_BYTES = 16;

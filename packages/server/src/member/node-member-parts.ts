@@ -1,0 +1,74 @@
+/** What a running member is made from: its options and callbacks, and the host, transport and backends. */
+import type { ServiceLimits, SignedTokens } from "@quorate/api";
+import type { RepairMode, RepairRequest, RepairStatus } from "@quorate/control";
+import { MemberHost } from "@quorate/host";
+import { nodeTimers } from "@quorate/http";
+import type { MemberOptions } from "@quorate/member";
+import { type LmdbBackend, withCallbacks } from "@quorate/storage";
+import type { SlowLog } from "@quorate/telemetry";
+import type { EtcdCopyMode } from "../etcd-backend/node-etcd-copy.ts";
+import { memberObserver } from "../metrics/observers.ts";
+import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
+import { NodeBackends } from "./node-backends.ts";
+import type { NodeHistoryDeps } from "./node-history.ts";
+import type { LeadershipOptions } from "./node-leadership.ts";
+import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
+
+export type MemberServerOptions = PeerLinksOptions & {
+  readonly member: MemberOptions;
+  readonly limits: ServiceLimits;
+  readonly signedTokens: SignedTokens | undefined;
+  readonly backend: BackendOptions;
+  /** etcd's feature gate PriorityRequest: lease revocations are accepted even when the proposal queue is full. */
+  readonly priorityRequests: boolean;
+  readonly initialElectionTickAdvance: boolean;
+  readonly autoDefrag: boolean;
+  readonly leadership: LeadershipOptions;
+  readonly autoDisarmNospace: boolean;
+  readonly autoRepair: RepairMode;
+  readonly etcdCopy: EtcdCopyMode;
+  /** As `--memory-limit-bytes`. */
+  readonly memoryLimitBytes: number;
+};
+
+export type MemberServerDeps = Omit<PeerLinksDeps, "host"> &
+  Pick<NodeHistoryDeps, "firstMembers" | "onOtherHistory"> & {
+    readonly slow: SlowLog;
+    /** Called after each step of the member. */
+    readonly afterStep: () => void;
+    readonly onLeadChanged: () => void;
+    /** Redirects clients to other members until `resumeClients`. Resolves when their open calls have ended. */
+    readonly suspendClients: () => Promise<void>;
+    readonly resumeClients: () => void;
+    readonly onFatal: (error: unknown) => void;
+    readonly repairs: () => RepairStatus;
+    /** The member must stop for a repair. */
+    readonly onRepair: (request: RepairRequest, error: unknown) => void;
+  };
+
+type Host = MemberHost<LmdbBackend, PeerImage>;
+type MemberParts = { readonly host: Host; readonly links: PeerLinks; readonly backends: NodeBackends };
+
+/** Builds the host on the opened WAL and backend, the transport and the event loop. */
+export function partsOf(options: MemberServerOptions, opened: OpenedMember, deps: MemberServerDeps): MemberParts {
+  const { metrics, slow, logger } = deps;
+  const { storage, start, state } = opened;
+  const fail = (error: unknown): void => host.fail(error);
+  const links = new PeerLinks(options, opened, { ...deps, host: () => host });
+  const backends = new NodeBackends(state.backend, { dir: options.dir, options: options.backend, metrics, fail });
+  const host: Host = new MemberHost(
+    options.member,
+    { ...start, backend: state.backend },
+    {
+      log: { ...withCallbacks(storage, fail), read: (lo, hi, use) => void storage.read(lo, hi).then(use).catch(fail) },
+      peers: links,
+      backends,
+      now: () => performance.now(),
+      timers: nodeTimers,
+      schedule: (turn) => void setImmediate(turn),
+      logger,
+      figures: memberObserver(metrics, slow, logger),
+    },
+  );
+  return { host, links, backends };
+}
