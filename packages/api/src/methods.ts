@@ -1,6 +1,6 @@
 /**
- * Every method, its requirements and what it does. The compiler rejects a method without a row, and the registry one without
- * requirements, so nothing is served by accident. The leader requirement applies to all methods, and is in no row.
+ * Every method, its requirements and what it does. The compiler rejects a method without a row, so nothing is served by
+ * accident. The leader requirement applies to all methods, and is in no row.
  */
 import { idToHex } from "@quorate/base";
 import { memberBehavior, putCost, quotaCost, txnCost } from "@quorate/machine";

@@ -1,6 +1,6 @@
 /**
  * A call with one request, and its account. It sees the service's result even if the client has left by then, so the
- * account of a write tells what became of it. A stream of responses is audited at its first one, since it may never end.
+ * account of a write tells what became of it. A stream of responses may never end, so its first is audited.
  */
 import { StatusCode } from "@quorate/base";
 import type { OpOutcome } from "@quorate/machine";

@@ -11,7 +11,7 @@ export type ActionKind = "read" | "write" | "login" | "admin";
 
 export type KeyOp =
   | { readonly op: "get" | "watch" | "delete"; readonly range: KeyRange }
-  /** The range is a prefix while the key is not known, as for a lock. `valueBytes` is undefined if the value is kept. */
+  /** The range is a prefix until the key is known, as for a lock. No `valueBytes` if the value is kept. */
   | { readonly op: "put"; readonly range: KeyRange; readonly valueBytes: number | undefined; readonly lease: bigint }
   | {
       readonly op: "txn";
@@ -64,8 +64,10 @@ export function deleteAction({ key, rangeEnd }: Keys): Action {
 export function txnAction(txn: TxnRequest): Action {
   const op = txnOp(txn);
   const leaves = leavesOf(op);
-  const isWrite = leaves.some((leaf) => leaf.op !== "get");
-  return { kind: isWrite ? "write" : "read", op, isExempt: isWrite && leaves.every(freesSpace) };
+  const gets = leaves.filter((leaf) => leaf.op === "get").length;
+  const writes = leaves.length - gets;
+  if (writes === 0) return { kind: "read", op, isExempt: false };
+  return { kind: "write", op, isExempt: gets <= writes && leaves.every(freesSpace) };
 }
 
 /** The keys of the lock or election with this name. */
