@@ -119,6 +119,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 /** What the tests of a package may import in addition. All tests may import testkit and harness. */
 export const TESTS_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   fronts: ["storage"],
+  server: ["protojson"],
 };
 
 /** Matches a path in any package except those for development, whose tests run whole simulated or real clusters. */

@@ -7,7 +7,7 @@ export { AuditLog } from "./audit/audit-log.ts";
 export type { AuditSink } from "./audit/audit-queue.ts";
 export { keyFromText, keyToText, utf8Of } from "./audit/key-text.ts";
 export { AUDIT_OUTCOMES } from "./audit/outcome.ts";
-export { type AuditRule, methodsMatching, prefixRange } from "./audit/policy.ts";
+export { type AuditRule, methodsMatching } from "./audit/policy.ts";
 export type { AuditKey, AuditRecord } from "./audit/record.ts";
 export { type AuthDeps, AuthService } from "./auth/auth-service.ts";
 export type { Passwords, SignedTokens } from "./auth/ports.ts";
@@ -50,7 +50,15 @@ export {
 export { LeaseService } from "./lease/lease-service.ts";
 export { Limits, type RuleStats } from "./limits/limits.ts";
 export { parseNetwork } from "./limits/networks.ts";
-export { type LimitOutcome, type LimitRule, newLimitRule, newRate, prefixRange, type Quota, type Rate } from "./limits/rules.ts";
+export {
+  type LimitOutcome,
+  type LimitRule,
+  newLimitRule,
+  newRate,
+  prefixRange,
+  type Quota,
+  type Rate,
+} from "./limits/rules.ts";
 export { LoadCounters } from "./load/load-counters.ts";
 export type { AskLoad } from "./load/load-service.ts";
 export {

@@ -50,14 +50,6 @@ export function methodsMatching(pattern: string): string[] {
   });
 }
 
-/** The keys that begin with these bytes, given as a latin1 string. */
-export function prefixRange(from: string): KeyRange {
-  let length = from.length;
-  while (from.charCodeAt(length - 1) === 0xff) length--;
-  if (length === 0) return { from, to: OPEN_END, single: false };
-  return { from, to: from.slice(0, length - 1) + String.fromCharCode(from.charCodeAt(length - 1) + 1), single: false };
-}
-
 /** A range is recorded if it touches the prefix, but dropped only if it lies within. */
 function matchesKeys({ action, prefixes }: AuditRule, range: KeyRange | undefined): boolean {
   if (prefixes === undefined) return true;

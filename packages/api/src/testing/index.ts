@@ -1,4 +1,6 @@
 /** Shared test helpers for services: an in-memory member, and services with a client. Never part of the server. */
+
+export { METHODS } from "../methods.ts";
 export { labPasswords } from "./lab-passwords.ts";
 export { ServiceLab } from "./service-lab.ts";
 export { LabImage, SingleMember, type SingleMemberOptions } from "./single-member.ts";
