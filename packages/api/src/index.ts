@@ -5,7 +5,7 @@ export type { Account } from "./account/account.ts";
 export type { AccountUsers } from "./account/ports.ts";
 export { AuditLog } from "./audit/audit-log.ts";
 export type { AuditSink } from "./audit/audit-queue.ts";
-export { keyFromText, keyToText, utf8Of } from "./audit/key-text.ts";
+export { keyFromText } from "./audit/key-text.ts";
 export { AUDIT_OUTCOMES } from "./audit/outcome.ts";
 export { type AuditRule, methodsMatching } from "./audit/policy.ts";
 export type { AuditKey, AuditRecord } from "./audit/record.ts";

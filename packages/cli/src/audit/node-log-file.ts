@@ -1,0 +1,84 @@
+/** Reads the records of one audit log, a chunk at a time. Lines that are no records are skipped and counted. */
+import { createReadStream } from "node:fs";
+import { pipeline, type Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
+import type { AuditRecord } from "@quorate/api";
+import { messageOf } from "@quorate/base";
+import { parseRecord } from "./record-text.ts";
+
+/** No record is this long, so the file is something else. */
+const MAX_LINE = 64 * 1024 * 1024;
+
+export type Entry = { readonly record: AuditRecord; readonly line: string };
+
+export class LogFile {
+  readonly #path: string;
+  #chunks: AsyncIterator<string> | undefined = undefined;
+  /** Newest first. */
+  #entries: Entry[] = [];
+  /** The beginning of a line that the next chunk continues. */
+  #rest = "";
+  #isAtEnd = false;
+  #lines = 0;
+  #hasRecords = false;
+  #skipped = 0;
+  #firstSkipped = 0;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** The next record; undefined if `fill` must be called, or after it at the end of the file. */
+  get next(): Entry | undefined {
+    return this.#entries.at(-1);
+  }
+
+  /** What was skipped, for the operator. */
+  get note(): string | undefined {
+    if (this.#skipped === 0) return undefined;
+    if (this.#skipped === 1) return `${this.#path}:${this.#firstSkipped}: skipped a line that is torn, or no record`;
+    return `${this.#path}: skipped ${this.#skipped} lines that are no records, first line ${this.#firstSkipped}`;
+  }
+
+  drop(): void {
+    this.#entries.pop();
+  }
+
+  /** Reads up to the next record. @throws if the file cannot be read, or is no audit log. */
+  async fill(): Promise<void> {
+    try {
+      while (this.#entries.length === 0 && !this.#isAtEnd) await this.#readChunk();
+    } catch (error) {
+      throw new Error(`${this.#path}: ${messageOf(error)}`, { cause: error });
+    }
+  }
+
+  async #readChunk(): Promise<void> {
+    this.#chunks ??= open(this.#path).setEncoding("utf8")[Symbol.asyncIterator]();
+    const chunk = await this.#chunks.next();
+    this.#isAtEnd = chunk.done === true;
+    const lines: string[] = chunk.done ? ["", ""] : chunk.value.split("\n");
+    lines[0] = this.#rest + lines[0];
+    this.#rest = lines.pop() ?? "";
+    this.#entries = lines.flatMap((line) => this.#entryOf(line) ?? []).reverse();
+    const isOther = this.#isAtEnd && !this.#hasRecords && this.#skipped > 0 && !lines[0]?.startsWith('{"time"');
+    if (isOther || this.#rest.length > MAX_LINE) throw new Error("it is not an audit log");
+  }
+
+  #entryOf(text: string): Entry | undefined {
+    this.#lines++;
+    // This also removes a byte order mark and a carriage return.
+    const line = text.trim();
+    if (line === "") return undefined;
+    const record = parseRecord(line);
+    if (record === undefined && this.#skipped++ === 0) this.#firstSkipped = this.#lines;
+    this.#hasRecords ||= record !== undefined;
+    return record && { record, line };
+  }
+}
+
+function open(path: string): Readable {
+  if (path === "-") return process.stdin;
+  // An error of either stream ends the iteration of the last.
+  return path.endsWith(".gz") ? pipeline(createReadStream(path), createGunzip(), () => {}) : createReadStream(path);
+}

@@ -1,0 +1,73 @@
+/** Parses the lines of an audit log, and prints records for people. Files are not trusted to be ours. */
+import type { AuditKey, AuditRecord } from "@quorate/api";
+import { printable } from "@quorate/flags";
+
+/** The keys that a line shows. `--json` has all of them. */
+const MAX_SHOWN_KEYS = 10;
+
+/** Undefined for anything else, such as a torn line or a line of the member's log. */
+export function parseRecord(line: string): AuditRecord | undefined {
+  let value: unknown;
+  try {
+    value = JSON.parse(line);
+  } catch {
+    return undefined;
+  }
+  if (!hasTexts(value, ["time", "member", "method"], ["user", "address", "error"])) return undefined;
+  const { keys = [] } = value;
+  const hasKeys = Array.isArray(keys) && keys.every((key) => hasTexts(key, ["op", "key"], ["end"]));
+  return hasKeys ? (value as AuditRecord) : undefined;
+}
+
+function hasTexts(value: unknown, required: string[], optional: string[]): value is Record<string, unknown> {
+  if (typeof value !== "object" || value === null) return false;
+  const fields = value as Record<string, unknown>;
+  const isText = (name: string): boolean => typeof fields[name] === "string";
+  return required.every(isText) && optional.every((name) => fields[name] === undefined || isText(name));
+}
+
+/** @param keys those of the record that were asked for. */
+export function formatRecord(record: AuditRecord, keys: readonly AuditKey[]): string {
+  const { time, member, user, address, front, method, outcome, dropped, since } = record;
+  const columns =
+    dropped === undefined
+      ? [
+          user ? word(user) : "-",
+          address || "-",
+          front,
+          method,
+          outcome,
+          ...factsOf(record),
+          describeKeys(record, keys),
+        ]
+      : [`GAP: ${dropped} records were dropped since ${since}`];
+  return printable([time, word(member), ...columns].filter((column) => column).join("  "));
+}
+
+function factsOf({ revision, branch, details, error }: AuditRecord): string[] {
+  const facts = Object.entries({ revision, branch, ...details, error }).filter(([, value]) => value !== undefined);
+  return facts.map(([name, value]) => `${name}=${typeof value === "string" ? word(value) : JSON.stringify(value)}`);
+}
+
+function describeKeys({ keys: listed = [], omittedKeys }: AuditRecord, keys: readonly AuditKey[]): string {
+  const parts = keys.slice(0, MAX_SHOWN_KEYS).map(describeKey);
+  if (listed.length > parts.length) parts.push(`${listed.length - parts.length} more`);
+  if (omittedKeys !== undefined) parts.push(`${omittedKeys} not recorded`);
+  return parts.join(", ");
+}
+
+function describeKey({ op, key, end, cut, lease, deleted, in: branch }: AuditKey): string {
+  const range = end === undefined ? word(key) : `${word(key)} to ${end === "" ? "the end" : word(end)}`;
+  const notes = [
+    cut && "cut",
+    lease && `lease ${lease}`,
+    deleted !== undefined && `${deleted} deleted`,
+    branch && `in ${branch}`,
+  ].filter((note) => note);
+  return notes.length === 0 ? `${op} ${range}` : `${op} ${range} (${notes.join(", ")})`;
+}
+
+/** Quoted if it could be taken for several words. What is between the quotes can be given to `--key`. */
+function word(text: string): string {
+  return /^[^ ",]+$/.test(text) && text !== "-" ? text : `"${text.replaceAll('"', "\\x22")}"`;
+}

@@ -1,0 +1,61 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { examplesRunBy } from "@quorate/testkit";
+import { parseRuleFile } from "../config/file/node-rule-file.ts";
+import { readPolicy } from "./policy-file.ts";
+
+const POLICY = `# Reads of secrets.
+rules:
+  - action: record
+    method: [Range, Watch.*]
+    prefix: /caf\u00e9/
+  - action: drop
+    user: 007
+`;
+
+const parse = (text: string | Buffer) => parseRuleFile(Buffer.from(text), "p.yaml", readPolicy);
+
+describe("server/audit/policy-file", () => {
+  it("reads a policy as editors save it", () => {
+    const none = { users: undefined, methods: undefined, outcomes: undefined, prefixes: undefined };
+    const prefixes = [{ from: "/caf\xc3\xa9/", to: "/caf\xc3\xa90", single: false }];
+    const value = [
+      { ...none, action: "record", methods: new Set(["KV.Range", "Watch.Watch"]), prefixes },
+      { ...none, action: "drop", users: new Set(["007"]) },
+    ];
+    const windows = `\ufeff${POLICY.replaceAll("\n", "\r\n")}`;
+    const utf16 = (): Buffer => Buffer.from(windows, "utf16le");
+    for (const saved of [POLICY, POLICY.trimEnd(), `---\n${POLICY}`, windows, utf16(), utf16().swap16()]) {
+      assert.deepEqual(parse(saved), { value });
+    }
+    for (const empty of ["", "\ufeff", "# Nothing yet.\r\n", "---\n", "rules:\n#  - action: drop\n"]) {
+      assert.deepEqual(parse(empty), { value: [] });
+    }
+  });
+
+  it("reads the manual's example", () => {
+    const [example] = examplesRunBy("packages/server/src/audit/node-policy-file.test.ts");
+    const parsed = parse(example?.text ?? "");
+    assert.deepEqual("value" in parsed ? parsed.value.map(({ action }) => action) : parsed, [
+      "record",
+      "record",
+      "drop",
+    ]);
+  });
+
+  it("names the line of each mistake", () => {
+    for (const [from, to, expected] of [
+      ["Range", "Rnage", /^p\.yaml:4:\d+: unknown method "Rnage"/],
+      ["prefix:", "prefx:", /^p\.yaml:5:\d+: unknown key "prefx"/],
+      ["drop", "ignore", /^p\.yaml:6:\d+: action must be record or drop/],
+      ["- action: drop", "- outcome: ok", /^p\.yaml:6:\d+: a rule needs an action/],
+      [" 007", "", /^p\.yaml:7:\d+: user has no value/],
+      ["007", "[]", /^p\.yaml:7:\d+: user is an empty list/],
+      ["007", "a\n    user: b", /^p\.yaml:8:\d+: .*duplicate key user/],
+      ["    user", "\tuser", /^p\.yaml:7:\d+: invalid YAML/],
+    ] as const) {
+      const parsed = parse(POLICY.replace(from, to));
+      assert.match("problem" in parsed ? parsed.problem : "", expected);
+    }
+  });
+});
