@@ -29,6 +29,7 @@ const programs = {
   quorate: "cli/quorate-main",
   "server-main": "cli/server-main",
   "snapshot-main": "cli/snapshot-main",
+  "audit-main": "cli/audit-main",
   "backup-main": "cli/backup-main",
   "export-main": "cli/export-main",
   "gateway-main": "cli/gateway-main",

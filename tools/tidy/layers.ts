@@ -83,6 +83,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "mvcc",
     "machine",
     "member",
+    "api",
     "control",
     "storage",
     "tls",

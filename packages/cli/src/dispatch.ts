@@ -1,7 +1,15 @@
 /** Decides which program a command line is for. Every start runs this, so it imports nothing. */
 
 /** `quorate export` is export-main.ts, and so on. */
-export const PROGRAMS: readonly string[] = ["snapshot", "backup", "gateway", "grpc-proxy", "migrate", "export"];
+export const PROGRAMS: readonly string[] = [
+  "snapshot",
+  "backup",
+  "gateway",
+  "grpc-proxy",
+  "migrate",
+  "export",
+  "audit",
+];
 
 /** The flags that may come before a client command (ctl/global-flags.ts), without and with a value. */
 const SWITCH = /^--(json|hex|debug|insecure-(transport|discovery|skip-tls-verify))(=|$)/;

@@ -9,6 +9,7 @@ const USAGE = [
   ["quorate help", "List the client commands: get, put, watch, status and others."],
   ["quorate snapshot [restore FILE | status FILE]", "Restore a data directory from a snapshot, or inspect a snapshot."],
   ["quorate export --to DIR", "Convert a stopped member's data into a data directory for etcd."],
+  ["quorate audit FILE...", "Search the audit logs of members by key, user or time."],
   ["quorate migrate check", "Check a running cluster, and print the commands that migrate it to Quorate or back."],
   ["quorate gateway start", "Forward TCP connections to the members of a cluster."],
   ["quorate grpc-proxy start", "Forward gRPC calls to the members of a cluster."],
