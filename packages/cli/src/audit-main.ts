@@ -3,6 +3,12 @@ import { readAuditCommand } from "./audit/command.ts";
 import { searchLogs } from "./audit/node-search.ts";
 import { runCommand } from "./node-command.ts";
 
+// The reader, such as `head`, has seen enough.
+process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+  if (error.code === "EPIPE") process.exit();
+  throw error;
+});
+
 await runCommand(async (argv) => {
   const clock = { nowMs: Date.now(), offsetAt: (ms: number) => 0 - new Date(ms).getTimezoneOffset() };
   const command = readAuditCommand(argv, clock);

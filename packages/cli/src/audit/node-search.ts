@@ -9,11 +9,6 @@ import { Search } from "./search.ts";
 
 export async function searchLogs({ files: paths, query, isJson }: SearchCommand): Promise<void> {
   const { stdout, stderr } = process;
-  // The reader, such as `head`, has seen enough.
-  stdout.on("error", (error: NodeJS.ErrnoException) => {
-    if (error.code === "EPIPE") process.exit();
-    throw error;
-  });
   const files = distinct(paths).map((path) => new LogFile(path));
   const search = new Search(query);
   const waiting: LogFile[] = [];
