@@ -107,7 +107,7 @@ describe("api/load", () => {
     const lab = start(t, { limits: { readPace: { turnUnits: 20, sliceUnits: 10 } } });
     fill(lab, "big/", 1_000);
     const call = lab.stream(KVService.range);
-    call.write(under("big/", { minModRevision: 1_000 }));
+    call.write(under("big/", { minModRevision: 1_000, serializable: true }));
     call.cancel();
     await nextTurn();
     assert.deepEqual(column((await loadOf(lab)).keys, "rowsScanned"), { "big/": 10 });

@@ -113,7 +113,10 @@ describe("cli/process-top", () => {
       minModRevision: 2 ** 40,
     });
     await inParallel(KEYS / 4, 64, (i) =>
-      (i % 2 === 0 ? second : third).call(KVService.range, i % (KEYS / 20) === 1 ? scan : get(i % 25 === 0 ? HOT : keyOf(4 * i))),
+      (i % 2 === 0 ? second : third).call(
+        KVService.range,
+        i % (KEYS / 20) === 1 ? scan : get(i % 25 === 0 ? HOT : keyOf(4 * i)),
+      ),
     );
     const { keys } = await json("--by=key");
     const [reader] = (await json("--by=key", "--sort=rows")).keys;

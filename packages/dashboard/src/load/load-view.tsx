@@ -71,7 +71,9 @@ function ClusterLoad({ response }: { readonly response: LoadResponse }) {
   const choices = (
     <>
       <Segmented label="Group by" value={by} options={DIMENSIONS} onChange={(value) => choose({ by: value })} />
-      <Segmented label="Sort by" value={sort} options={ORDERS} onChange={(value) => choose({ sort: value })} />
+      <select aria-label="Sort by" value={sort ?? ""} onChange={(event) => choose({ sort: event.currentTarget.value || undefined })}>
+{ORDERS.map((order) => (<option key={order.label} value={order.value ?? ""}>Sort by {order.label.toLowerCase()}</option>))}
+</select>
     </>
   );
   return (

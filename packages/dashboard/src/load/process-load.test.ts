@@ -8,10 +8,6 @@ function rowsOf(page: Page, table: string): Locator {
   return page.getByRole("table", { name: table }).locator("tbody tr");
 }
 
-function choose(page: Page, group: string, name: string): Promise<void> {
-  return page.getByRole("group", { name: group }).getByRole("button", { name }).click();
-}
-
 describeInBrowser("dashboard/load", { flags: [STEADY_LEADER] }, (lab) => {
   it("ranks the load of other members, and shows any key as text", async (t) => {
     const page = await lab.open(t, "#/load");
@@ -25,12 +21,12 @@ describeInBrowser("dashboard/load", { flags: [STEADY_LEADER] }, (lab) => {
     await other.put(Buffer.from("/x/\xff", "latin1"), "v");
     await rowsOf(page, "Load by prefix").filter({ hasText: "/x/" }).waitFor();
     await lab.check(page, "load");
-    await choose(page, "Sort by", "Calls");
+    await page.getByLabel("Sort by").selectOption("calls");
     await rowsOf(page, "Load by prefix").first().filter({ hasText: "/registry/leases/" }).waitFor();
     await Promise.all(
       [1, 2].flatMap(() => [other.get('/x/<img src=x>"\n\u202e'), other.get(Buffer.from("/x/\xff", "latin1"))]),
     );
-    await choose(page, "Group by", "Key");
+    await page.getByRole("button", { name: "Key", exact: true }).click();
     await page.getByRole("link", { name: String.raw`/x/<img src=x>"\x0a\xe2\x80\xae` }).waitFor();
     await page.getByRole("link", { name: String.raw`/x/\xff` }).waitFor();
     assert.equal(await page.locator("main img").count(), 0);
@@ -39,10 +35,10 @@ describeInBrowser("dashboard/load", { flags: [STEADY_LEADER] }, (lab) => {
   });
 
   it("is for root only, passes the login on, and names a member that is down", async (t) => {
+    const leader = await lab.cluster.leader();
     await lab.enableAuth({ ann: [] });
     const denied = await lab.open(t, "#/load", { user: "ann", expectFailedRequests: true });
     await denied.getByText("This needs the root role").waitFor();
-    const leader = await lab.cluster.leader();
     const down = lab.cluster.members.findLast((member) => member !== leader)!;
     await down.dispose();
     const page = await lab.open(t, "#/load?by=users", { user: "root", expectFailedRequests: true });
