@@ -93,13 +93,17 @@ describe("server/node-limits", () => {
 
   it("does not count calls as running that are delayed after their token was verified", async (t) => {
     const { member } = await start(t, `{name: slow, user: noisy, ${CRAWL}}`, ["--bcrypt-cost=4", jwtFlag()]);
-    const [metadata] = await enableAuth(member);
+    await enableAuth(member);
+    // A token that was verified before is accepted at once, so each call needs its own.
+    const login = () => member.client.ok(AuthService.authenticate, { name: "noisy", password: "p" });
+    const tokens: string[] = [];
+    while (tokens.length <= 100) tokens.push((await login()).token);
     const session = connect(urlOf(member.place.clientPort));
     t.after(() => session.destroy());
     // Only about 64 compressed requests of a connection run at once.
     const send = (path: string, request: Uint8Array): ClientHttp2Stream => {
       const grpc = { "content-type": "application/grpc", "grpc-encoding": "gzip", te: "trailers" };
-      const stream = session.request({ ":method": "POST", ":path": path, ...grpc, token: metadata?.get("token") });
+      const stream = session.request({ ":method": "POST", ":path": path, ...grpc, token: tokens.pop() });
       const message = Buffer.concat([Buffer.from([1, 0, 0, 0, 0]), gzipSync(request)]);
       message.writeUInt32BE(message.length - 5, 1);
       stream.on("error", () => {}).end(message);
