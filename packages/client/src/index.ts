@@ -55,6 +55,8 @@ export {
   type ObservedMember,
   type Problem,
 } from "./diagnosis.ts";
+export { type DumpRow, dumpRecordsOf, dumpRowsOf } from "./dump/format.ts";
+export { type Line, linesOf } from "./dump/lines.ts";
 export { connect as connectWithFetch } from "./fetch-library.ts";
 export { readHistory } from "./history.ts";
 export { realHost } from "./host.ts";

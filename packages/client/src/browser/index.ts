@@ -11,6 +11,7 @@ export {
   type ObservedMember,
   type Problem,
 } from "../diagnosis.ts";
+export { dumpRecordsOf, dumpRowsOf } from "../dump/format.ts";
 export * from "../fetch-library.ts";
 export { errorOf } from "../gateway.ts";
 export { readHistory } from "../history.ts";

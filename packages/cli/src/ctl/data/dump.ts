@@ -1,23 +1,12 @@
-/** `dump`, and the lines that it writes and `load` reads. */
-import { base64Decode } from "@quorate/base";
-import type { Client, Entry } from "@quorate/client";
-import { quote } from "@quorate/flags";
+/** `dump`. */
+import { dumpRecordsOf } from "@quorate/client";
+import { encodeUtf8 } from "@quorate/proto";
 import { type Command, command } from "../command.ts";
-import { usageError } from "../failure.ts";
-import { counted, jsonBytes } from "../text.ts";
+import { counted } from "../text.ts";
 import { toggle } from "../values.ts";
 import { inPages } from "./entries.ts";
 import { ALWAYS_PREFIX } from "./range.ts";
 import { GET_FLAGS } from "./read.ts";
-
-export type DumpedKey = { readonly key: Uint8Array; readonly value: Uint8Array; readonly ttl: number | undefined };
-
-/** The last four are what `get --json` adds. They cannot be restored, and are ignored. */
-const FIELDS = ["key", "value", "ttl", "createRevision", "modRevision", "version", "lease"];
-const EXAMPLE = '{"key": "a", "value": "b"}';
-/** etcd's limit. */
-const MAX_TTL = 9_000_000_000;
-const encoder = new TextEncoder();
 
 export const dump: Command = command({
   name: "dump",
@@ -30,12 +19,10 @@ export const dump: Command = command({
   examples: ["quorate dump config/ > config.jsonl"],
   async run({ connect, out }, [prefix = ""], { rev, stripPrefix }) {
     const db = await connect();
-    const stripped = stripPrefix ? encoder.encode(prefix).length : 0;
+    const stripped = stripPrefix ? encodeUtf8(prefix).length : 0;
     let count = 0;
     for await (const page of inPages(db.list({ prefix, revision: rev }))) {
-      const ttls = await ttlsOf(db, page);
-      for (const { keyBytes, value, lease } of page)
-        out.json({ key: jsonBytes(keyBytes.subarray(stripped)), value: jsonBytes(value), ttl: ttls.get(lease) });
+      for (const record of await dumpRecordsOf(db, page, stripped)) out.json(record);
       await out.flush();
       count += page.length;
       out.progress(`dumped ${counted(count, "key")}`);
@@ -43,51 +30,3 @@ export const dump: Command = command({
     out.hint(`Dumped ${counted(count, "key")}.`);
   },
 });
-
-/** A lease that has ended since the dump's revision gets the shortest TTL. */
-async function ttlsOf(db: Client, page: readonly Entry[]): Promise<Map<bigint | undefined, number>> {
-  const leases = [...new Set(page.flatMap(({ lease }) => lease ?? []))];
-  const infos = await Promise.all(leases.map((lease) => db.leases.get(lease)));
-  return new Map(leases.map((lease, i) => [lease, Math.max(1, infos[i]?.ttl ?? 0)]));
-}
-
-/** Errors do not repeat the line, which may hold a secret. */
-export function parseDumpedKey(line: string): DumpedKey {
-  if (line.startsWith("[")) throw usageError("expected one object per line, not an array; jq -c '.[]' converts one");
-  const record = parseJson(line);
-  if (!isObject(record)) throw usageError(`expected an object such as ${EXAMPLE}`);
-  const unknown = Object.keys(record).find((name) => !FIELDS.includes(name));
-  if (unknown !== undefined)
-    throw usageError(`unknown field ${quote(unknown.slice(0, 40))}; the fields are key, value and ttl`);
-  const ttl = record["ttl"] ?? undefined;
-  if (ttl !== undefined && (typeof ttl !== "number" || !Number.isInteger(ttl) || ttl < 1 || ttl > MAX_TTL))
-    throw usageError(`"ttl" must be a whole number of seconds, from 1 to ${MAX_TTL}`);
-  return { key: bytesIn(record, "key"), value: bytesIn(record, "value"), ttl };
-}
-
-function parseJson(line: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch {
-    throw usageError(`it is not valid JSON; each line must be a complete object, such as ${EXAMPLE}`);
-  }
-}
-
-function bytesIn(record: Readonly<Record<string, unknown>>, name: string): Uint8Array {
-  const field = record[name];
-  if (field === undefined) throw usageError(`"${name}" is missing`);
-  if (typeof field === "string") {
-    if (/\p{Surrogate}/u.test(field)) throw usageError(`"${name}" has half of a surrogate pair, which UTF-8 lacks`);
-    return encoder.encode(field);
-  }
-  const base64 = isObject(field) && Object.keys(field).length === 1 ? field["base64"] : undefined;
-  if (typeof base64 !== "string")
-    throw usageError(`"${name}" must be a string, or {"base64": "..."}; put quotes around a number or JSON text`);
-  const bytes = base64Decode(base64);
-  if (bytes === undefined) throw usageError(`"${name}" is not valid base64`);
-  return bytes;
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null;
-}

@@ -1,11 +1,7 @@
 /** Checks the lines of a dump, and writes them in transactions that fit the cluster's limits. */
-import { compareBytes, concatBytes, latin1FromBytes } from "@quorate/base";
-import { type Client, op } from "@quorate/client";
-import { Failure, failureOf, hasCode, usageError } from "../failure.ts";
-import { type DumpedKey, parseDumpedKey } from "./dump.ts";
-import { atLine, linesOf } from "./lines.ts";
-
-export type Row = DumpedKey & { readonly line: number };
+import { compareBytes, latin1FromBytes } from "@quorate/base";
+import { type Client, op, type DumpRow as Row } from "@quorate/client";
+import { Failure, failureOf, hasCode } from "../failure.ts";
 
 export type Survey = {
   readonly count: number;
@@ -16,16 +12,6 @@ export type Survey = {
 /** The default of --max-txn-ops, and a third of that of --max-request-bytes. */
 const BATCH_ROWS = 128;
 export const BATCH_BYTES: number = 512 * 1024;
-
-export async function* rowsOf(chunks: AsyncIterable<Uint8Array>, prefix: Uint8Array): AsyncGenerator<Row, void> {
-  for await (const line of linesOf(chunks)) {
-    // Some Windows tools end a file with Ctrl-Z.
-    if (line.text === "" || line.text === "\x1a") continue;
-    const { key, value, ttl } = atLine(line, parseDumpedKey);
-    if (key.length + prefix.length === 0) throw usageError(`line ${line.number}: the key is empty`);
-    yield { key: prefix.length === 0 ? key : concatBytes([prefix, key]), value, ttl, line: line.number };
-  }
-}
 
 export async function survey(rows: AsyncIterable<Row>, onProgress: (count: number) => void): Promise<Survey> {
   let count = 0;

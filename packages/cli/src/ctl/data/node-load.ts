@@ -1,13 +1,14 @@
 /** `load`. It reads its input twice, first to check it and then to write it, so a pipe is copied to a file. */
 import { closeSync, fstatSync, openSync, readSync, writeFileSync } from "node:fs";
 import { messageOf } from "@quorate/base";
+import { dumpRowsOf } from "@quorate/client";
 import { encodeUtf8 } from "@quorate/proto";
 import { openTempFile } from "../../node-temp-file.ts";
 import { type Command, type Context, command } from "../command.ts";
 import { EXIT, Failure, failureOf, usageError } from "../failure.ts";
 import { counted } from "../text.ts";
 import { option, text, toggle } from "../values.ts";
-import { Loader, probe, rowsOf, survey } from "./loader.ts";
+import { Loader, probe, survey } from "./loader.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 
@@ -34,7 +35,7 @@ export const load: Command = command({
     const onChecked = (done: number): void => out.progress(`checked ${counted(done, "key")}`);
     let total = 0;
     try {
-      const { count, extremes } = await survey(rowsOf(input.first, prefix), onChecked);
+      const { count, extremes } = await survey(dumpRowsOf(input.first, prefix), onChecked);
       if (db === undefined) return out.result({ checked: count }, `Would load ${counted(count, "key")}.`);
       for (const row of extremes) await probe(db, row);
       total = count;
@@ -45,7 +46,7 @@ export const load: Command = command({
     const loader = new Loader(db);
     const signal = context.interruption();
     try {
-      await loader.load(rowsOf(input.again(), prefix), () => {
+      await loader.load(dumpRowsOf(input.again(), prefix), () => {
         signal.throwIfAborted();
         out.progress(`loaded ${loader.count} of ${counted(total, "key")}`);
       });

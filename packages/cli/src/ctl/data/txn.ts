@@ -1,14 +1,13 @@
 /** `txn`, which reads etcdctl's format: comparisons, then the requests for success, then those for failure. */
-import { type Comparison, compare, type Op, type Operator, op } from "@quorate/client";
+import { type Comparison, compare, type Line, linesOf, type Op, type Operator, op } from "@quorate/client";
 import { quote } from "@quorate/flags";
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
 import { type Command, type Context, command, type Flags, flagName, type ValuesOf } from "../command.ts";
-import { usageError } from "../failure.ts";
+import { Failure, failureOf, hasCode, usageError } from "../failure.ts";
 import type { Output } from "../output.ts";
 import { leaseId, toggle, whole } from "../values.ts";
 import { entryJson } from "./entries.ts";
 import { goUnquote } from "./go-string.ts";
-import { atLine, linesOf } from "./lines.ts";
 import { rangeOf } from "./range.ts";
 import { entryPrinter, GET_FLAGS, readOptionsOf } from "./read.ts";
 import { DELETE_FLAGS, deleteJson, PUT_FLAGS, printDelete, printPut, putJson, putOptionsOf } from "./write.ts";
@@ -60,7 +59,7 @@ export async function readParts(
   let part = 0;
   let characters = 0;
   prompt?.(0);
-  for await (const line of linesOf(input())) {
+  for await (const line of inputLines(input())) {
     characters += line.text.length;
     if (characters > MAX_CHARACTERS) throw usageError("the transaction is longer than 64 MiB");
     if (line.text !== "") atLine(line, (text) => addLine(parts, part, text));
@@ -69,6 +68,25 @@ export async function readParts(
   }
   if (characters === 0) throw usageError("the transaction is empty\nRun 'quorate help txn' for its format.");
   return parts;
+}
+
+/** Input that is not text is a usage error, also by etcdctl's exit codes. */
+async function* inputLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Line, void> {
+  try {
+    yield* linesOf(chunks);
+  } catch (error) {
+    throw hasCode(error, "InvalidArgument") ? usageError(error.message) : error;
+  }
+}
+
+/** Runs `read`, and names the line in its error. */
+function atLine<T>({ number, text }: Line, read: (text: string) => T): T {
+  try {
+    return read(text);
+  } catch (error) {
+    const { message, exitCode } = failureOf(error);
+    throw new Failure(`line ${number}: ${message}`, exitCode);
+  }
 }
 
 function addLine(parts: Parts, part: number, text: string): void {

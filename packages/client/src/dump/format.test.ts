@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { rowsOf } from "./loader.ts";
+import { dumpRowsOf } from "./format.ts";
 
 const LINES = ['{"key":"é","value":"😀\\n"}', "", ' {"value":{"base64":"/wA="},"key":"b","ttl":5} '];
 const ROWS = [
@@ -14,12 +14,12 @@ async function read(file: Buffer, chunkBytes = file.length): Promise<unknown[]> 
   }
   const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
   const rows = [];
-  for await (const { line, key, value, ttl } of rowsOf(chunks(), new Uint8Array(0)))
+  for await (const { line, key, value, ttl } of dumpRowsOf(chunks(), new Uint8Array(0)))
     rows.push([line, hex(key), hex(value), ttl]);
   return rows;
 }
 
-describe("cli/ctl/data/loader", () => {
+describe("client/dump/format", () => {
   it("reads a file in every encoding and line ending, however it is split", async () => {
     for (const ending of ["\n", "\r\n", "\r"])
       for (const text of ["", "\ufeff"].flatMap((bom) => ["", ending].map((last) => bom + LINES.join(ending) + last)))

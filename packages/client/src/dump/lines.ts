@@ -1,7 +1,6 @@
 /** Reads lines of text as editors and shells save them: UTF-8 or UTF-16, with or without a BOM, any line ending. */
 import { concatBytes } from "@quorate/base";
-import { Failure, failureOf, usageError } from "../failure.ts";
-import { utf8Of } from "../text.ts";
+import { invalidArgument } from "../core/errors.ts";
 
 /** `text` has no white space or byte order mark at either end. */
 export type Line = { readonly number: number; readonly text: string };
@@ -10,6 +9,7 @@ export type Line = { readonly number: number; readonly text: string };
 const MAX_LINE_BYTES = 64 * 1024 * 1024;
 const CR = 13;
 const LF = 10;
+const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** The chunks must not be changed afterwards. */
 export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Line, void> {
@@ -19,7 +19,7 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
   let previous = 0;
   const finish = (): Line => {
     const text = utf8Of(parts.length === 1 ? parts[0]! : concatBytes(parts));
-    if (text === undefined) throw usageError(`line ${number}: it is not UTF-8; save the file as UTF-8`);
+    if (text === undefined) throw invalidArgument(`line ${number}: it is not UTF-8; save the file as UTF-8`);
     parts = [];
     size = 0;
     return { number: number++, text: text.trim() };
@@ -37,18 +37,17 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
     previous = chunk.at(-1) ?? previous;
     if (start < chunk.length) parts.push(chunk.subarray(start));
     size += chunk.length - start;
-    if (size > MAX_LINE_BYTES) throw usageError(`line ${number}: it is longer than 64 MiB`);
+    if (size > MAX_LINE_BYTES) throw invalidArgument(`line ${number}: it is longer than 64 MiB`);
   }
   if (size > 0) yield finish();
 }
 
-/** Runs `read`, and names the line in its error. */
-export function atLine<T>({ number, text }: Line, read: (text: string) => T): T {
+/** Undefined if the bytes are not UTF-8. */
+export function utf8Of(bytes: Uint8Array): string | undefined {
   try {
-    return read(text);
-  } catch (error) {
-    const { message, exitCode } = failureOf(error);
-    throw new Failure(`line ${number}: ${message}`, exitCode);
+    return strict.decode(bytes);
+  } catch {
+    return undefined;
   }
 }
 
@@ -85,7 +84,7 @@ function converterFor([first, second]: Uint8Array): (chunk?: Uint8Array) => Uint
     try {
       return encoder.encode(decoder.decode(chunk, { stream: chunk !== undefined }));
     } catch {
-      throw usageError("the input starts like UTF-16, but is not valid UTF-16; save the file as UTF-8");
+      throw invalidArgument("the input starts like UTF-16, but is not valid UTF-16; save the file as UTF-8");
     }
   };
 }
