@@ -63,17 +63,33 @@ export function Dialog({ title, onClose, wide, footer, children }: DialogProps) 
   );
 }
 
+/** Fields in which Enter does what a button elsewhere in the dialog does. */
+export function Form(props: { readonly onSubmit: (() => void) | undefined; readonly children: ComponentChildren }) {
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    props.onSubmit?.();
+  };
+  return (
+    <form class="stack" onSubmit={submit}>
+      {props.children}
+      <button type="submit" hidden />
+    </form>
+  );
+}
+
 type ConfirmProps = Pick<DialogProps, "title" | "children"> & {
   readonly onClose: () => void;
   /** The label of the button, such as "Delete 3 keys". */
   readonly action: string;
   readonly danger?: boolean;
   readonly disabled?: boolean;
+  /** Enter in a field starts the action. */
+  readonly isForm?: boolean;
   readonly run: () => Promise<unknown>;
 };
 
 /** Asks before an action; the children say what it will affect. Closes when it succeeds, and shows why it failed. */
-export function Confirm({ title, action, danger, disabled = false, run, onClose, children }: ConfirmProps) {
+export function Confirm({ title, action, danger, disabled = false, isForm, run, onClose, children }: ConfirmProps) {
   const state = useAction();
   const body = useRef<HTMLDivElement>(null);
   // The user may close the dialog while the action runs.
@@ -98,7 +114,7 @@ export function Confirm({ title, action, danger, disabled = false, run, onClose,
   return (
     <Dialog title={title} onClose={onClose} footer={footer}>
       <div ref={body} class="stack">
-        {children}
+        {isForm ? <Form onSubmit={disabled ? undefined : start}>{children}</Form> : children}
       </div>
       {state.error !== undefined && <Notice tone="danger">{explain(state.error)}</Notice>}
     </Dialog>
