@@ -59,17 +59,25 @@ export function rightsOf(permissions: readonly Permission[]): Rights {
   return { readable, writable: granted("read").flatMap((interval) => clip(readable, interval)) };
 }
 
-/** The folders that contain `key`, outermost first. A folder ends with `/`. */
-export function foldersOf(key: Key, most: number = Number.POSITIVE_INFINITY): Key[] {
+/** The folders that contain `key`, outermost first. A folder ends with the separator. */
+export function foldersOf(key: Key, separator: Key, most: number): Key[] {
   const folders: Key[] = [];
-  for (let at = key.indexOf("/"); at >= 0 && folders.length < most; at = key.indexOf("/", at + 1))
-    folders.push(key.slice(0, at + 1));
+  for (let end = folderEnd(key, separator, 0); end >= 0 && folders.length < most; end = folderEnd(key, separator, end))
+    folders.push(key.slice(0, end));
   return folders;
 }
 
-/** Up to and including the last `/`. */
-export function folderOf(key: Key): Key {
-  return key.slice(0, key.lastIndexOf("/") + 1);
+/** Up to and including the last separator. Like the tree it reads from the left, so `a:::b` is in `a::`. */
+export function folderOf(key: Key, separator: Key): Key {
+  let last = 0;
+  for (let end = 0; end >= 0; end = folderEnd(key, separator, end)) last = end;
+  return key.slice(0, last);
+}
+
+/** The index after the first separator from `start` on, or -1. An empty separator makes no folders. */
+export function folderEnd(key: Key, separator: Key, start: number): number {
+  const at = separator === "" ? -1 : key.indexOf(separator, start);
+  return at < 0 ? -1 : at + separator.length;
 }
 
 export function commonLength(a: Key, b: Key): number {

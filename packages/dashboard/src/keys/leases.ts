@@ -84,7 +84,7 @@ export async function findLocks(reader: Reader): Promise<{ readonly prefixes: Ke
   const searched = ownKeys === undefined ? ids.slice(0, MAX_SEARCHED_LEASES) : ids;
   const found = await mapFew(searched, async (id) => {
     const keys = ownKeys?.get(id) ?? (await readLease(reader, id))?.keys ?? [];
-    return keys.filter((key) => isContender(key, id)).map(folderOf);
+    return keys.filter((key) => isContender(key, id)).map((key) => folderOf(key, "/"));
   });
   const prefixes = [...new Set(found.flat())].filter((prefix) => covers(reader.readable, under(prefix)));
   return { prefixes: prefixes.sort(compareKeys), isComplete: isComplete && searched.length === ids.length };

@@ -16,6 +16,7 @@ import { covers, folderOf, type Key, only } from "./intervals.ts";
 import { browseParams, parseKey, textOf } from "./links.ts";
 import { noteWrite, useRights } from "./live.ts";
 import { KeyLink } from "./path.tsx";
+import { separator } from "./separator.ts";
 import { ValueInput } from "./value-input.tsx";
 
 /** `name` is the start of the key, unless an earlier draft continues. */
@@ -30,7 +31,7 @@ export function NewKey({ name }: { readonly name: Key }) {
   const mayWrite = covers(useRights().writable, only(key));
   const discard = (): void => {
     onDraft(undefined);
-    navigate("keys", browseParams("folder", folderOf(name)));
+    navigate("keys", browseParams("folder", folderOf(name, separator.value)));
   };
   const onSubmit = (event: Event): void => {
     event.preventDefault();
@@ -90,7 +91,7 @@ function NameFields({ draft, onDraft, isDenied, isBusy }: NameFieldsProps) {
     <div class="keys-fields">
       <Field
         label="Key"
-        hint={"A slash makes a folder. Write any byte as \\xNN, and a backslash as \\\\."}
+        hint={"The separator makes a folder. Write any byte as \\xNN, and a backslash as \\\\."}
         error={isDenied ? "You may not write this key." : undefined}
       >
         <input
