@@ -4,10 +4,20 @@
  * split where further names are likely, and one transaction probes many gaps. The work does not depend on the number of
  * keys in the subfolders.
  */
-import { clip, commonLength, compareKeys, type Interval, type Key, keyOf, only, under } from "./intervals.ts";
+import {
+  clip,
+  commonLength,
+  compareKeys,
+  folderEnd,
+  type Interval,
+  type Key,
+  keyOf,
+  only,
+  under,
+} from "./intervals.ts";
 import { BATCH, type Reader } from "./reader.ts";
 
-/** A key that ends with `/` has the same path as its folder. */
+/** A key that ends with the separator has the same path as its folder. */
 export type Node = { readonly kind: "key" | "folder"; readonly path: Key };
 
 export type Child =
@@ -23,6 +33,8 @@ export type Listing = {
 
 export type ListRequest = {
   readonly prefix: Key;
+  /** Default: `/`. */
+  readonly separator?: Key;
   /** The path of the page's first child, or anything below it. */
   readonly start: Key;
   readonly size: number;
@@ -38,19 +50,20 @@ const GUESSES = 9;
 const PROBE_LIMIT = 2;
 
 /** The child of `prefix` that is `key` or contains it. */
-export function childTowards(key: Key, prefix: Key): Node {
-  const slash = key.indexOf("/", prefix.length);
-  return slash < 0 ? { kind: "key", path: key } : { kind: "folder", path: key.slice(0, slash + 1) };
+export function childTowards(key: Key, prefix: Key, separator: Key = "/"): Node {
+  const end = folderEnd(key, separator, prefix.length);
+  return end < 0 ? { kind: "key", path: key } : { kind: "folder", path: key.slice(0, end) };
 }
 
 export function intervalOf({ kind, path }: Node): Interval {
   return kind === "folder" ? under(path) : only(path);
 }
 
-export async function list(reader: Reader, { prefix, start, size, known }: ListRequest): Promise<Listing> {
+export async function list(reader: Reader, request: ListRequest): Promise<Listing> {
+  const { prefix, start, size, known } = request;
   const whole = under(prefix);
-  const from = start > whole.from ? start : whole.from;
-  const found = await scan(reader, prefix, size, firstGaps(reader, { from, to: whole.to }, size, known));
+  const from = compareKeys(start, whole.from) > 0 ? start : whole.from;
+  const found = await scan(reader, request, firstGaps(reader, { from, to: whole.to }, size, known));
   const folders = found.filter(({ kind }) => kind === "folder");
   const last = found.at(-1);
   const end = last === undefined || found.length < size ? whole.to : intervalOf(last).to;
@@ -63,7 +76,8 @@ export async function list(reader: Reader, { prefix, start, size, known }: ListR
     .map((child) => (child.kind === "folder" ? { ...child, count: counts.shift() ?? 0 } : child))
     .filter((child) => child.kind === "key" || child.count > 0);
   // Known folders that are gone have kept others off the page.
-  if (known !== undefined && children.length < found.length && after > 0) return list(reader, { prefix, start, size });
+  if (known !== undefined && children.length < found.length && after > 0)
+    return list(reader, { ...request, known: undefined });
   return { children, before, after };
 }
 
@@ -90,7 +104,7 @@ function firstGaps({ readable }: Reader, page: Interval, size: number, known: Li
 }
 
 /** The first `size` children in order, without the counts of folders. */
-async function scan(reader: Reader, prefix: Key, size: number, first: { found: Child[]; gaps: Gap[] }) {
+async function scan(reader: Reader, { prefix, separator, size }: ListRequest, first: { found: Child[]; gaps: Gap[] }) {
   let { found, gaps } = first;
   while (gaps.length > 0) {
     const probes = nextProbes(gaps, size);
@@ -98,7 +112,7 @@ async function scan(reader: Reader, prefix: Key, size: number, first: { found: C
     const left: Gap[] = [];
     for (const [i, { entries, more }] of (await reader.firstKeys(probes)).entries()) {
       const children = entries.map((entry): Child => {
-        const { kind, path } = childTowards(keyOf(entry), prefix);
+        const { kind, path } = childTowards(keyOf(entry), prefix, separator);
         if (kind === "folder") return { kind, path, count: 0 };
         return { kind, path, hasLease: entry.lease !== undefined };
       });

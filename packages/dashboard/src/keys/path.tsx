@@ -5,6 +5,7 @@ import { Bytes } from "../ui/text.tsx";
 import { foldersOf, type Key } from "./intervals.ts";
 import { leaseText } from "./leases.ts";
 import { browseHref, leaseHref } from "./links.ts";
+import { separator } from "./separator.ts";
 
 /** A key can be as long as a value. */
 const MAX_SHOWN_BYTES = 1_000;
@@ -37,7 +38,7 @@ export function LeaseLink({ id }: { readonly id: bigint }) {
 
 /** A path in which each enclosing folder is a link. */
 export function Path({ path, hrefOf }: { readonly path: Key; readonly hrefOf: (folder: Key) => string }) {
-  const folders = foldersOf(path.slice(0, -1), MAX_LINKED_FOLDERS);
+  const folders = foldersOf(path.slice(0, -1), separator.value, MAX_LINKED_FOLDERS);
   return (
     <span class="keys-path">
       {folders.map((folder, i) => (

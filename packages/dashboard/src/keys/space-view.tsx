@@ -13,6 +13,7 @@ import { browseHref, spaceHref } from "./links.ts";
 import { useReader } from "./live.ts";
 import { Pager, pageOf } from "./pager.tsx";
 import { KeyText, Path } from "./path.tsx";
+import { separator } from "./separator.ts";
 import { bytesOf, measure, type Share, sharesOf } from "./space.ts";
 
 const PAGE_ROWS = 20;
@@ -30,7 +31,7 @@ export function Space({ prefix }: { readonly prefix: Key }) {
     async (signal) => {
       if (!isRunning) return;
       const reader = newReader(signal);
-      show(latest.shares ?? (await sharesOf(reader, prefix)));
+      show(latest.shares ?? (await sharesOf(reader, prefix, separator.value)));
       for await (const next of measure(reader, latest.shares!)) show(next);
       setRunning(false);
     },
@@ -111,7 +112,10 @@ function Shares({ prefix, shares }: { readonly prefix: Key; readonly shares: rea
   const total = sum(shares, bytesOf) || 1;
   const sorted = shares.toSorted((a, b) => bytesOf(b) - bytesOf(a));
   const columns: Column<Share>[] = [
-    { title: "Name", cell: (share) => <ShareName share={share} nameStart={folderOf(prefix).length} /> },
+    {
+      title: "Name",
+      cell: (share) => <ShareName share={share} nameStart={folderOf(prefix, separator.value).length} />,
+    },
     { title: "Share", cell: (share) => <Meter label="Share of the size" fraction={bytesOf(share) / total} /> },
     { title: "Size", numeric: true, cell: sizeText },
     { title: "Keys", numeric: true, cell: ({ count }) => formatCount(count) },

@@ -29,8 +29,8 @@ export function bytesOf({ count, readKeys, readBytes, unread }: Share): number {
 }
 
 /** The children, with nothing read yet. */
-export async function sharesOf(reader: Reader, prefix: Key): Promise<Share[]> {
-  const { children, after } = await list(reader, { prefix, start: "", size: MAX_CHILDREN });
+export async function sharesOf(reader: Reader, prefix: Key, separator: Key = "/"): Promise<Share[]> {
+  const { children, after } = await list(reader, { prefix, separator, start: "", size: MAX_CHILDREN });
   const share = (kind: Share["kind"], path: Key, count: number, keys: Interval): Share => {
     return { kind, path, count, readKeys: 0, readBytes: 0, unread: clip(reader.readable, keys) };
   };

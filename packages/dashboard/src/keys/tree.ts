@@ -31,13 +31,15 @@ export function idOf({ kind, path }: Node): string {
 }
 
 export class Tree {
-  /** The tree has the keys that start with this. It need not end with `/`. */
+  /** The tree has the keys that start with this. It need not end with the separator. */
   readonly root: Key;
+  readonly #separator: Key;
   /** In the order of opening. */
   readonly #folders = signal<ReadonlyMap<Key, Folder>>(new Map());
 
-  constructor(root: Key) {
+  constructor(root: Key, separator: Key = "/") {
     this.root = root;
+    this.#separator = separator;
     this.#set(root, UNREAD);
   }
 
@@ -79,7 +81,7 @@ export class Tree {
     if (!node.path.startsWith(this.root) || this.rows.some((row) => row.id === id)) return false;
     let prefix = this.root;
     for (let level = 0; level < MAX_REVEALED_LEVELS; level++) {
-      const next = childTowards(node.path, prefix);
+      const next = childTowards(node.path, prefix, this.#separator);
       const isReached = node.kind === "folder" && prefix === node.path;
       this.open(prefix, isReached ? undefined : next.path);
       if (next.kind === "key") break;
@@ -99,7 +101,8 @@ export class Tree {
 
   async #read(reader: Reader, prefix: Key, folder: Folder): Promise<void> {
     const known = folder.listing;
-    const listing = await list(reader, { prefix, start: folder.starts.at(-1)!, size: PAGE_SIZE, known });
+    const start = folder.starts.at(-1)!;
+    const listing = await list(reader, { prefix, separator: this.#separator, start, size: PAGE_SIZE, known });
     // It was closed or turned meanwhile.
     if (this.#folders.value.get(prefix) !== folder) return;
     this.#set(prefix, { starts: folder.starts, listing, isLoaded: true });
@@ -107,7 +110,7 @@ export class Tree {
     for (const { kind, path } of known?.children ?? [])
       if (kind === "folder" && !paths.has(path) && this.#folders.value.has(path)) this.close(path);
     const [first, second] = listing.children;
-    if (folder.sought !== undefined) this.#seek(prefix, folder.sought, folder.starts.at(-1)!, listing);
+    if (folder.sought !== undefined) this.#seek(prefix, folder.sought, start, listing);
     else if (known === undefined && first?.kind === "folder" && second === undefined) this.#openOnlyChild(first.path);
   }
 
@@ -134,7 +137,7 @@ export class Tree {
     if (listing === undefined) return [{ id: `loading ${folder}`, level, folder, kind: "loading" }];
     const pager = (kind: "earlier" | "later", count: number): Row[] =>
       count === 0 ? [] : [{ id: `${kind} ${folder}`, level, folder, kind, count }];
-    const nameStart = folderOf(folder).length;
+    const nameStart = folderOf(folder, this.#separator).length;
     const rows = listing.children.flatMap((child) => {
       const isOpen = child.kind === "folder" && folders.has(child.path);
       const row = { ...child, id: idOf(child), level, folder, name: child.path.slice(nameStart), isOpen };
