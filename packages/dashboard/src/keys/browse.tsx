@@ -1,6 +1,6 @@
 /** The tree beside what is selected in it. On a phone, a key or a form takes the tree's place. */
 import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
-import { navigate } from "../frame/router.ts";
+import { href, navigate } from "../frame/router.ts";
 import { Icon } from "../ui/icon.tsx";
 import { Card } from "../ui/layout.tsx";
 import { Await, Empty } from "../ui/states.tsx";
@@ -8,9 +8,10 @@ import { FolderPanel } from "./folder-panel.tsx";
 import { folderOf, type Key } from "./intervals.ts";
 import { KeyPanel } from "./key-panel.tsx";
 import { NewKey } from "./lazy-parts.ts";
-import { browseHref, browseParams, keyParam, parseKey, textOf } from "./links.ts";
+import { browseHref, browseParams, findParams, keyParam, parseKey, textOf } from "./links.ts";
 import type { Node } from "./listing.ts";
 import { useLive, useRights } from "./live.ts";
+import { separator } from "./separator.ts";
 import { Tree } from "./tree.ts";
 import { TreeView } from "./tree-view.tsx";
 
@@ -30,7 +31,7 @@ export function Browse() {
       <TreeCard prefix={prefix} selected={selected} />
       <div class="stack">
         {detail !== undefined && (
-          <a class="keys-back" href={browseHref("folder", folderOf(detail))}>
+          <a class="keys-back" href={browseHref("folder", folderOf(detail, separator.value))}>
             {"\u2190"} Back to the keys
           </a>
         )}
@@ -47,7 +48,7 @@ export function Browse() {
 }
 
 function TreeCard({ prefix, selected }: { readonly prefix: Key; readonly selected: Node | undefined }) {
-  const tree = useMemo(() => new Tree(prefix), [prefix]);
+  const tree = useMemo(() => new Tree(prefix, separator.value), [prefix, separator.value]);
   const live = useLive((reader) => tree.load(reader, true), [tree], { before: (reader) => tree.load(reader, false) });
   // It runs before the first load, which then includes the way to the selected node.
   useLayoutEffect(() => {
@@ -56,7 +57,7 @@ function TreeCard({ prefix, selected }: { readonly prefix: Key; readonly selecte
   const onSelect = ({ kind, path }: Node): void => navigate("keys", browseParams(kind, path));
   return (
     <Card flush>
-      <Filter prefix={prefix} />
+      <Filter prefix={prefix} hasNoMatch={tree.isEmpty === true} />
       <Await loaded={{ ...live, value: tree.isEmpty }}>
         {(isEmpty) =>
           !isEmpty ? (
@@ -66,9 +67,7 @@ function TreeCard({ prefix, selected }: { readonly prefix: Key; readonly selecte
               Keys appear here as soon as they are written.
             </Empty>
           ) : (
-            <Empty icon="search" title="No key starts with this">
-              The filter matches the start of a key, including any first slash.
-            </Empty>
+            <NoMatch prefix={prefix} />
           )
         }
       </Await>
@@ -76,7 +75,21 @@ function TreeCard({ prefix, selected }: { readonly prefix: Key; readonly selecte
   );
 }
 
-function Filter({ prefix }: { readonly prefix: Key }) {
+function NoMatch({ prefix }: { readonly prefix: Key }) {
+  const search = (
+    <a class="button" href={href("keys/search", findParams(prefix, ""))}>
+      Search inside all keys
+    </a>
+  );
+  return (
+    <Empty icon="search" title="No key starts with this" action={search}>
+      The filter matches the start of a key, including any first slash. <kbd>Enter</kbd> searches for it anywhere in a
+      key.
+    </Empty>
+  );
+}
+
+function Filter({ prefix, hasNoMatch }: { readonly prefix: Key; readonly hasNoMatch: boolean }) {
   const input = useRef<HTMLInputElement>(null);
   // An escape that is being typed must stay as it is.
   useEffect(() => {
@@ -84,6 +97,9 @@ function Filter({ prefix }: { readonly prefix: Key }) {
   }, [prefix]);
   const onInput = (): void =>
     navigate("keys", { prefix: input.current!.value || undefined }, { replace: prefix !== "" });
+  const onKeyDown = ({ key, isComposing }: KeyboardEvent): void => {
+    if (key === "Enter" && !isComposing && hasNoMatch && prefix !== "") navigate("keys/search", findParams(prefix, ""));
+  };
   return (
     <label class="keys-filter">
       <Icon name="search" />
@@ -96,6 +112,7 @@ function Filter({ prefix }: { readonly prefix: Key }) {
         autocapitalize="off"
         spellcheck={false}
         onInput={onInput}
+        onKeyDown={onKeyDown}
       />
     </label>
   );

@@ -1,6 +1,7 @@
 /** A folder or a filter's prefix: how many keys it has, and what can be done with all of them. */
 import { useState } from "preact/hooks";
 import { useLoad } from "../frame/hooks.ts";
+import { lazyView } from "../frame/lazy-view.tsx";
 import { useSession } from "../frame/session.ts";
 import { Button } from "../ui/button.tsx";
 import { Confirm } from "../ui/dialog.tsx";
@@ -15,21 +16,40 @@ import { noteWrite, useLive, useReader, useRights } from "./live.ts";
 import { KeyList, KeyText, Path } from "./path.tsx";
 
 const NAMED_KEYS = 5;
+const CopyDialog = lazyView(async () => (await import("./bulk/copy-dialog.tsx")).CopyDialog);
+const ExportDialog = lazyView(async () => (await import("./bulk/export-dialog.tsx")).ExportDialog);
 
 export function FolderPanel({ prefix }: { readonly prefix: Key }) {
   const { readable, writable } = useRights();
-  const [isDeleting, setDeleting] = useState(false);
+  const [dialog, open] = useState<"export" | "copy" | "rename" | "delete">();
+  const close = (): void => open(undefined);
   const keys = under(prefix);
   const live = useLive(async (reader) => (await reader.counts([keys]))[0]!, [prefix]);
   const isWhole = covers(readable, keys);
   const mayWrite = covers(writable, keys);
+  const hasKeys = Boolean(live.value);
   const actions = (
     <>
       <a class="button compact" href={spaceHref(prefix)}>
         Measure space
       </a>
-      {mayWrite && prefix !== "" && Boolean(live.value) && (
-        <Button small icon="trash" onClick={() => setDeleting(true)}>
+      {hasKeys && (
+        <Button small icon="download" onClick={() => open("export")}>
+          Export
+        </Button>
+      )}
+      {hasKeys && writable.length > 0 && (
+        <Button small icon="copy" onClick={() => open("copy")}>
+          Copy to
+        </Button>
+      )}
+      {hasKeys && mayWrite && prefix !== "" && (
+        <Button small icon="edit" onClick={() => open("rename")}>
+          Rename
+        </Button>
+      )}
+      {hasKeys && mayWrite && prefix !== "" && (
+        <Button small icon="trash" onClick={() => open("delete")}>
           Delete all
         </Button>
       )}
@@ -49,14 +69,16 @@ export function FolderPanel({ prefix }: { readonly prefix: Key }) {
           />
         )}
       </Await>
-      {Boolean(live.value) && (
+      {hasKeys && (
         <div class="keys-hint">
           <Empty icon="file" title="Select a key to see its value">
             In the tree, the arrow keys move and open folders, and <kbd>Enter</kbd> selects.
           </Empty>
         </div>
       )}
-      {isDeleting && <DeleteFolder prefix={prefix} onClose={() => setDeleting(false)} />}
+      {dialog === "export" && <ExportDialog prefix={prefix} onClose={close} />}
+      {(dialog === "copy" || dialog === "rename") && <CopyDialog kind={dialog} from={prefix} onClose={close} />}
+      {dialog === "delete" && <DeleteFolder prefix={prefix} onClose={close} />}
     </Card>
   );
 }

@@ -1,8 +1,11 @@
 /** The Keys view: its sections, and the notices that apply to all of them. */
+import { useState } from "preact/hooks";
 import { loadSettings } from "../frame/access.ts";
 import { Alarms } from "../frame/alarms.tsx";
 import { usePoll } from "../frame/hooks.ts";
+import { lazyView } from "../frame/lazy-view.tsx";
 import { href, route } from "../frame/router.ts";
+import { Button } from "../ui/button.tsx";
 import { Icon } from "../ui/icon.tsx";
 import { Card, PageHeader, Tabs } from "../ui/layout.tsx";
 import { Empty, Notice } from "../ui/states.tsx";
@@ -10,27 +13,45 @@ import { Browse } from "./browse.tsx";
 import { isChanged, NEW_KEY, useDrafts } from "./drafts.ts";
 import { covers, folderOf, under } from "./intervals.ts";
 import { Lease, Leases } from "./leases-view.tsx";
-import { browseHref, keyParam } from "./links.ts";
+import { browseHref, keyParam, parseKey, textOf } from "./links.ts";
 import { useRights } from "./live.ts";
 import { Locks } from "./locks-view.tsx";
 import { KeyLink } from "./path.tsx";
+import { chooseSeparator, separator } from "./separator.ts";
 import { Space } from "./space-view.tsx";
 
-const SECTIONS = { "": "Browse", space: "Space", leases: "Leases", locks: "Locks" };
+const SECTIONS = {
+  "": "Browse",
+  search: "Search",
+  deleted: "Deleted",
+  space: "Space",
+  leases: "Leases",
+  locks: "Locks",
+};
 const LEADER_POLL_MS = 3_000;
+const Search = lazyView(async () => (await import("./find/search-view.tsx")).Search);
+const Deleted = lazyView(async () => (await import("./find/deleted-view.tsx")).Deleted);
+const ImportDialog = lazyView(async () => (await import("./bulk/import-dialog.tsx")).ImportDialog);
 
 export function KeysView() {
   const { readable, writable } = useRights();
+  const [isImporting, setImporting] = useState(false);
   const section = Object.hasOwn(SECTIONS, route.value.section) ? route.value.section : "";
   const tabs = Object.entries(SECTIONS).map(([name, label]) => {
     return { label, href: href(name === "" ? "keys" : `keys/${name}`), isCurrent: name === section };
   });
-  const here = keyParam("folder") ?? keyParam("prefix") ?? folderOf(keyParam("key") ?? "");
+  const here = keyParam("folder") ?? keyParam("prefix") ?? folderOf(keyParam("key") ?? "", separator.value);
   const newName = covers(writable, under(here)) ? here : (writable[0]?.from.replace(/^\0$/, "") ?? "");
   const isRestricted = readable.length > 0 && !covers(readable, under(""));
   return (
     <div class="stack">
       <PageHeader title="Keys" subtitle={isRestricted && "Only the keys that your roles may read are shown."}>
+        {(section === "" || section === "space") && <SeparatorField />}
+        {writable.length > 0 && (
+          <Button icon="upload" onClick={() => setImporting(true)}>
+            Import
+          </Button>
+        )}
         {writable.length > 0 && (
           <a class="button primary" href={browseHref("new", newName)}>
             <Icon name="plus" />
@@ -51,7 +72,30 @@ export function KeysView() {
           </Empty>
         </Card>
       )}
+      {isImporting && <ImportDialog onClose={() => setImporting(false)} />}
     </div>
+  );
+}
+
+function SeparatorField() {
+  // An escape that is being typed must stay as it is.
+  const [text, setText] = useState(textOf(separator.value));
+  const change = (typed: string): void => {
+    setText(typed);
+    chooseSeparator(parseKey(typed));
+  };
+  return (
+    <label class="row muted keys-separator">
+      Separator
+      <input
+        class="mono"
+        placeholder="none"
+        autocapitalize="off"
+        spellcheck={false}
+        value={text}
+        onInput={({ currentTarget }) => change(currentTarget.value)}
+      />
+    </label>
   );
 }
 
@@ -59,7 +103,9 @@ function Section({ name }: { readonly name: string }) {
   const { readable } = useRights();
   const prefix = keyParam("prefix") ?? "";
   const lease = route.value.params.get("id");
-  if (name === "space") return <Space key={JSON.stringify([prefix, readable])} prefix={prefix} />;
+  if (name === "search") return <Search key={JSON.stringify(readable)} />;
+  if (name === "deleted") return <Deleted key={JSON.stringify(readable)} />;
+  if (name === "space") return <Space key={JSON.stringify([prefix, readable, separator.value])} prefix={prefix} />;
   if (name === "leases") return lease === null ? <Leases /> : <Lease text={lease} />;
   return name === "locks" ? <Locks name={keyParam("name")} /> : <Browse />;
 }

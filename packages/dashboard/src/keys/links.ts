@@ -36,6 +36,11 @@ export function spaceHref(prefix: Key): string {
   return href("keys/space", { prefix: textOf(prefix) || undefined });
 }
 
+/** A search among the keys that exist, or among the deleted ones. */
+export function findParams(part: Key, prefix: Key): Record<string, string | undefined> {
+  return { part: textOf(part) || undefined, prefix: textOf(prefix) || undefined };
+}
+
 export function leaseHref(id: bigint): string {
   return href("keys/leases", { id: leaseText(id) });
 }

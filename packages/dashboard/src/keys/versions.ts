@@ -24,6 +24,11 @@ const SEARCH_MS = 2_000;
 const REVISIONS_PER_MS = 50;
 const MAX_SEARCH_MS = 30_000;
 
+/** How long a watch of so many revisions must be silent to count as ended. */
+export function silenceMs(revisions: number): number {
+  return Math.min(SEARCH_MS + revisions / REVISIONS_PER_MS, MAX_SEARCH_MS);
+}
+
 export function versionOf(entry: Entry): Version {
   return { revision: entry.modRevision, entry };
 }
@@ -59,7 +64,7 @@ export async function searchVersions(db: Keyspace, key: Key, to: number, signal:
     range: { key: bytesFromLatin1(key) },
     from: 1,
     to,
-    timeoutMs: Math.min(SEARCH_MS + to / REVISIONS_PER_MS, MAX_SEARCH_MS),
+    timeoutMs: silenceMs(to),
     signal,
     async onCompacted(_, kept) {
       isCompacted = true;

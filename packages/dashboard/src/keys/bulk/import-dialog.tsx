@@ -1,0 +1,81 @@
+/** Imports a file of an export or of `quorate dump`. It checks every line before it writes anything. */
+import { useState } from "preact/hooks";
+import { plural } from "../../ui/format.ts";
+import { Field } from "../../ui/layout.tsx";
+import { explain, Loading, Notice } from "../../ui/states.tsx";
+import { covers, type Interval, type Key, only } from "../intervals.ts";
+import { KeyField } from "../key-field.tsx";
+import { parseKey } from "../links.ts";
+import { useReader, useRights } from "../live.ts";
+import { KeyList } from "../path.tsx";
+import type { Reader } from "../reader.ts";
+import { ExistingField, JobDialog, useLoadOnce, useWriteJob } from "./job-dialog.tsx";
+import { importedRows } from "./sources.ts";
+
+/** `expiring` of the rows have a TTL, and `denied` may not be written. */
+type Survey = { revision: number; count: number; expiring: number; denied: number; first: Key[] };
+
+const NAMED_KEYS = 3;
+
+export function ImportDialog({ onClose }: { readonly onClose: () => void }) {
+  const newReader = useReader();
+  const { writable } = useRights();
+  const job = useWriteJob("Imported");
+  const [file, setFile] = useState<File>();
+  const [text, setText] = useState("");
+  const [replaces, setReplaces] = useState(false);
+  const prefix = parseKey(text);
+  const { value: survey, error } = useLoadOnce(
+    async (signal) => file && surveyOf(newReader(signal), writable, file, prefix),
+    [file, prefix],
+  );
+  const start = ({ count, revision }: Survey): void =>
+    job.start(() => importedRows(file!, prefix), { total: count, replaceUpTo: replaces ? revision : undefined });
+  return (
+    <JobDialog
+      title="Import keys"
+      action={survey === undefined ? "Import" : `Import ${plural(survey.count - survey.denied, "key")}`}
+      job={job}
+      onStart={survey !== undefined && survey.count > survey.denied ? () => start(survey) : undefined}
+      onClose={onClose}
+    >
+      <Field label="File" hint={'JSON Lines, as an export or quorate dump writes them: {"key": "a", "value": "b"}'}>
+        <input type="file" onChange={({ currentTarget }) => setFile(currentTarget.files?.[0])} />
+      </Field>
+      <KeyField label="Put in front of every key" placeholder="Nothing" text={text} onText={setText} />
+      <ExistingField replaces={replaces} onChange={setReplaces} />
+      {survey !== undefined ? (
+        <Findings survey={survey} />
+      ) : error !== undefined ? (
+        <Notice tone="danger" title="Nothing can be imported">
+          {explain(error)}
+        </Notice>
+      ) : (
+        file !== undefined && <Loading label="Checking the file" />
+      )}
+    </JobDialog>
+  );
+}
+
+async function surveyOf(reader: Reader, writable: readonly Interval[], file: File, prefix: Key): Promise<Survey> {
+  const { revision } = await reader.range(only(reader.readable[0]!.from), { keysOnly: true });
+  const survey: Survey = { revision, count: 0, expiring: 0, denied: 0, first: [] };
+  for await (const { key, ttl } of importedRows(file, prefix)) {
+    reader.signal.throwIfAborted();
+    if (++survey.count <= NAMED_KEYS) survey.first.push(key);
+    if (ttl !== undefined) survey.expiring++;
+    if (!covers(writable, only(key))) survey.denied++;
+  }
+  return survey;
+}
+
+function Findings({ survey: { count, expiring, denied, first } }: { readonly survey: Survey }) {
+  if (count === 0) return <Notice tone="warn">The file has no keys.</Notice>;
+  return (
+    <>
+      <KeyList keys={[...new Set(first)]} count={count} />
+      {expiring > 0 && <p>{plural(expiring, "key")} with a TTL will expire, through new leases.</p>}
+      {denied > 0 && <Notice tone="warn">You may not write {plural(denied, "key")} of this file.</Notice>}
+    </>
+  );
+}

@@ -1,0 +1,201 @@
+/**
+ * Writes many keys, in transactions that fit the cluster's limits, and counts exactly what it has done. Each key has a
+ * nested transaction with its own comparisons, so one that has changed meanwhile is skipped and the others are written.
+ */
+import { bytesFromLatin1, hasCode } from "@quorate/base";
+import { type Comparison, compare, type Keyspace, op } from "@quorate/client";
+import { covers, type Interval, type Key, only } from "../intervals.ts";
+
+export type Row = {
+  readonly key: Key;
+  readonly value: Uint8Array;
+  /** In seconds, for a new lease. */
+  readonly ttl?: number | undefined;
+  /** The key that is copied, as it was read. The new key gets its lease. */
+  readonly source?: Source;
+  /** In a file. */
+  readonly line?: number;
+};
+
+type Source = {
+  readonly key: Key;
+  readonly modRevision: number;
+  readonly lease: bigint | undefined;
+  readonly isMoved: boolean;
+};
+
+export type SkipReason = "exists" | "changed" | "denied" | "tooLarge" | "overlaps" | "emptyName" | "compacted";
+
+export type Skip = { readonly key: Key; readonly reason: SkipReason };
+
+export type Tally = {
+  /** Of the written keys, `replaced` had existed. */
+  readonly written: number;
+  readonly replaced: number;
+  /** Rows that have replaced an earlier row of the same key. */
+  readonly repeated: number;
+  /** With the first few keys of each reason. */
+  readonly skipped: ReadonlyMap<SkipReason, { readonly count: number; readonly keys: readonly Key[] }>;
+  /** Every row up to this one is written or skipped. No later row is written, except perhaps those of `uncertain`. */
+  readonly last: Row | undefined;
+  /** The rows of a transaction whose outcome is unknown: all or none of it was applied. */
+  readonly uncertain: readonly Row[];
+};
+
+export type WriterOptions = {
+  readonly writable: readonly Interval[];
+  /** An existing key is replaced if it has not changed after this revision. Default: none is. */
+  readonly replaceUpTo?: number | undefined;
+  /** After each transaction. */
+  readonly onWritten?: ((keys: readonly Key[]) => void) | undefined;
+};
+
+/** Half of the default --max-txn-ops, which nested operations share, and a third of the default --max-request-bytes. */
+const BATCH = { rows: 64, bytes: 512 * 1024 } as const;
+const NAMED_KEYS = 5;
+
+export const NOTHING_DONE: Tally = {
+  written: 0,
+  replaced: 0,
+  repeated: 0,
+  skipped: new Map(),
+  last: undefined,
+  uncertain: [],
+};
+
+export class Writer {
+  tally: Tally = NOTHING_DONE;
+  readonly #db: Keyspace;
+  readonly #options: WriterOptions;
+  /** The revisions of this writer's transactions: one number for each batch. */
+  readonly #revisions = new Set<number>();
+  #maxRows: number = BATCH.rows;
+
+  constructor(db: Keyspace, options: WriterOptions) {
+    this.#db = db;
+    this.#options = options;
+  }
+
+  /** Writes in order, so the last row of a key wins. `signal` stops it only between transactions. */
+  async write(rows: AsyncIterable<Row | Skip>, signal: AbortSignal): Promise<void> {
+    // A transaction must not put a key twice.
+    const batch = new Map<Key, Row>();
+    let bytes = 0;
+    for await (const row of rows) {
+      signal.throwIfAborted();
+      if ("reason" in row) this.#skip(row);
+      else if (!covers(this.#options.writable, only(row.key))) this.#skip({ key: row.key, reason: "denied" });
+      else {
+        if (batch.size >= this.#maxRows || bytes + sizeOf(row) > BATCH.bytes || batch.has(row.key)) {
+          await this.#send([...batch.values()], signal);
+          batch.clear();
+          bytes = 0;
+        }
+        batch.set(row.key, row);
+        bytes += sizeOf(row);
+      }
+    }
+    await this.#send([...batch.values()], signal);
+  }
+
+  /** Halves a batch that exceeds a limit, which the cluster does not tell in advance. */
+  async #send(rows: readonly Row[], signal: AbortSignal): Promise<void> {
+    if (rows.length === 0) return;
+    signal.throwIfAborted();
+    try {
+      await this.#commit(rows);
+    } catch (error) {
+      const isTooMany = hasCode(error, "InvalidArgument") && error.message.includes("too many operations");
+      const isTooLarge = hasCode(error, "RequestTooLarge");
+      if (rows.length === 1 && isTooLarge) return this.#skip({ key: rows[0]!.key, reason: "tooLarge" });
+      if (rows.length === 1 || !(isTooMany || isTooLarge)) throw error;
+      const half = Math.ceil(rows.length / 2);
+      if (isTooMany) this.#maxRows = Math.min(this.#maxRows, half);
+      await this.#send(rows.slice(0, half), signal);
+      await this.#send(rows.slice(half), signal);
+    }
+  }
+
+  async #commit(rows: readonly Row[]): Promise<void> {
+    const { replaceUpTo = 0, onWritten } = this.#options;
+    const results = await this.#apply(rows, () => replaceUpTo);
+    const written: Key[] = [];
+    const repeats = new Map<Row, number>();
+    let { replaced } = this.tally;
+    for (const [
+      i,
+      {
+        succeeded,
+        results: [{ entries }],
+      },
+    ] of results.entries()) {
+      const row = rows[i]!;
+      const found = entries[0]?.modRevision;
+      if (succeeded) {
+        written.push(row.key);
+        replaced += entries.length;
+      } else if (found !== undefined && this.#revisions.has(found)) repeats.set(row, found);
+      else if (found !== undefined && replaceUpTo === 0) this.#skip({ key: row.key, reason: "exists" });
+      else this.#skip({ key: (found ?? 0) > replaceUpTo ? row.key : (row.source ?? row).key, reason: "changed" });
+    }
+    this.tally = { ...this.tally, written: this.tally.written + written.length, replaced };
+    onWritten?.(written);
+    if (repeats.size > 0) await this.#repeat(repeats);
+    this.tally = { ...this.tally, last: rows.at(-1) };
+  }
+
+  /** Replaces what this writer has itself written, at the given revisions. */
+  async #repeat(repeats: ReadonlyMap<Row, number>): Promise<void> {
+    const rows = [...repeats.keys()];
+    for (const [i, { succeeded }] of (await this.#apply(rows, (row) => repeats.get(row)!)).entries())
+      if (succeeded) this.tally = { ...this.tally, repeated: this.tally.repeated + 1 };
+      else this.#skip({ key: rows[i]!.key, reason: "changed" });
+  }
+
+  async #apply(rows: readonly Row[], replaceUpTo: (row: Row) => number) {
+    try {
+      const success = rows.map((row) => guarded(row, replaceUpTo(row)));
+      const { results, revision } = await this.#db.txn({ success });
+      const outcomes = results as ReturnType<(typeof success)[number]["decode"]>[];
+      if (outcomes.some(({ succeeded }) => succeeded)) this.#revisions.add(revision);
+      return outcomes;
+    } catch (error) {
+      if (hasCode(error, "OutcomeUnknown")) this.tally = { ...this.tally, uncertain: rows };
+      throw error;
+    }
+  }
+
+  #skip({ key, reason }: Skip): void {
+    const { count = 0, keys = [] } = this.tally.skipped.get(reason) ?? {};
+    const more = { count: count + 1, keys: count < NAMED_KEYS ? [...keys, key] : keys };
+    this.tally = { ...this.tally, skipped: new Map(this.tally.skipped).set(reason, more) };
+  }
+}
+
+/** The rows that a tally accounts for. */
+export function rowsIn({ written, repeated, skipped }: Tally): number {
+  return [...skipped.values()].reduce((sum, { count }) => sum + count, written + repeated);
+}
+
+/** Either branch first reads the key as it was. The revision of a missing key is 0. */
+function guarded({ key, value, ttl, source }: Row, replaceUpTo: number) {
+  const target = bytesFromLatin1(key);
+  const before = op.range({ key: target, keysOnly: true });
+  const removal = source?.isMoved ? [op.delete(bytesFromLatin1(source.key))] : [];
+  return op.txn({
+    compare: [compare.modRevision(target, "<", replaceUpTo + 1), ...(source ? guardsOf(source) : [])],
+    success: [before, op.put(target, value, { ttl, lease: source?.lease }), ...removal],
+    failure: [before],
+  });
+}
+
+/** A move must not delete a newer value. A copy needs only its lease, which exists while the source has it. */
+function guardsOf({ key, modRevision, lease, isMoved }: Source): Comparison[] {
+  if (isMoved) return [compare.modRevision(bytesFromLatin1(key), "=", modRevision)];
+  return lease === undefined ? [] : [compare.lease(bytesFromLatin1(key), "=", lease)];
+}
+
+/** A key is in a request up to four times, and its source twice. */
+function sizeOf({ key, value, source }: Row): number {
+  return 4 * key.length + value.length + 2 * (source?.key.length ?? 0);
+}

@@ -1,0 +1,145 @@
+/**
+ * Finds deleted keys, newest first. Only a watch reports deletions, and only oldest first, so this reads windows of the
+ * history that grow towards the past. The watch includes puts: without them, silence would not mean that it has ended.
+ */
+import { bytesFromLatin1 } from "@quorate/base";
+import { type Entry, type Keyspace, readHistory, type WatchEvent } from "@quorate/client";
+import { clip, compareKeys, type Interval, type Key, keyOf, only, rangeOf, under } from "../intervals.ts";
+import { mapFew, type Reader } from "../reader.ts";
+import { silenceMs } from "../versions.ts";
+import { indexOfPart, MAX_MATCHES, type Query } from "./search.ts";
+
+export type Deletion = { readonly key: Key; readonly revision: number };
+
+export type DeletedSearch = {
+  /** The last deletion of keys that did not exist when it was found. */
+  readonly matches: readonly Deletion[];
+  /** The store's revision at the start. */
+  readonly latest: number;
+  /** The first place, in the order of the list, that has not been searched. Undefined at the end. */
+  readonly next: Deletion | undefined;
+  /** The revision of the last compaction, once the search has reached it. */
+  readonly compacted: number | undefined;
+};
+
+/** Revision 1 is the empty store. */
+const FIRST_REVISION = 2;
+const WINDOW = { first: 1_000, growth: 4 } as const;
+
+/** Yields after each window. Continues `last`, if there is one. */
+export async function* searchDeleted(
+  reader: Reader,
+  query: Query,
+  last?: DeletedSearch,
+): AsyncGenerator<DeletedSearch, void> {
+  let search = last ?? (await firstSearch(reader));
+  yield search;
+  while (search.next !== undefined && search.matches.length < MAX_MATCHES) {
+    const { matches, latest, next } = search;
+    const size = Math.max(WINDOW.first, (latest - next.revision) * WINDOW.growth);
+    const from = Math.max(FIRST_REVISION, next.revision - size + 1);
+    const listed = new Set(matches.map(({ key }) => key));
+    const isWanted = (key: Key): boolean => !listed.has(key) && indexOfPart(key, query.part) >= 0;
+    const newest = new NewestDeletions(next, MAX_MATCHES - matches.length, isWanted);
+    const compacted = await readWindow(reader, under(query.prefix), { from, to: next.revision, latest }, newest);
+    const { deletions, omitted } = newest.finish();
+    const counts = await reader.counts(deletions.map(({ key }) => only(key)));
+    const isOldest = compacted !== undefined || from === FIRST_REVISION;
+    search = {
+      matches: [...matches, ...deletions.filter((_, i) => counts[i] === 0)],
+      latest,
+      next: omitted ?? (isOldest ? undefined : { key: "", revision: from - 1 }),
+      compacted,
+    };
+    yield search;
+  }
+}
+
+/** The key as it was just before its deletion. @throws Compacted */
+export async function entryBefore(db: Keyspace, { key, revision }: Deletion, signal?: AbortSignal): Promise<Entry> {
+  const entry = await db.get(bytesFromLatin1(key), { revision: revision - 1, serializable: true, signal });
+  if (entry !== undefined) return entry;
+  throw new Error(`the key did not exist at revision ${revision - 1}; search again`);
+}
+
+async function firstSearch(reader: Reader): Promise<DeletedSearch> {
+  const revision = await currentRevision(reader);
+  return { matches: [], latest: revision, next: { key: "", revision }, compacted: undefined };
+}
+
+/** The read is linearizable, so it fails where a watch would only be silent: without a leader. */
+async function currentRevision({ db, readable, signal }: Reader): Promise<number> {
+  return (await db.range({ ...rangeOf(only(readable[0]!.from)), keysOnly: true, signal })).revision;
+}
+
+/** Resolves to the revision of the last compaction, if that has cut the window. */
+async function readWindow(
+  reader: Reader,
+  keys: Interval,
+  { from, to, latest }: { readonly from: number; readonly to: number; readonly latest: number },
+  newest: NewestDeletions,
+): Promise<number | undefined> {
+  const { db, readable, signal } = reader;
+  let compacted: number | undefined;
+  const reached = await mapFew(clip(readable, keys), (interval) =>
+    readHistory(db, {
+      from,
+      to,
+      range: rangeOf(interval),
+      timeoutMs: silenceMs(latest - from),
+      signal,
+      async onCompacted(revision) {
+        compacted = revision;
+      },
+      onEvents: (events) => newest.add(events),
+    }),
+  );
+  signal.throwIfAborted();
+  if (reached.includes(false)) await currentRevision(reader);
+  return compacted;
+}
+
+/** The order of the list: newest first, and then by key. */
+function compareDeletions(a: Deletion, b: Deletion): number {
+  return b.revision - a.revision || compareKeys(a.key, b.key);
+}
+
+/** Keeps the first `size` deletions from `start` on, in the order of the list, out of events in any order of keys. */
+class NewestDeletions {
+  readonly #start: Deletion;
+  readonly #size: number;
+  readonly #isWanted: (key: Key) => boolean;
+  readonly #byKey = new Map<Key, Deletion>();
+  /** The first deletion that did not fit. */
+  #omitted: Deletion | undefined;
+
+  constructor(start: Deletion, size: number, isWanted: (key: Key) => boolean) {
+    this.#start = start;
+    this.#size = size;
+    this.#isWanted = isWanted;
+  }
+
+  add(events: readonly WatchEvent[]): void {
+    for (const event of events) {
+      const deletion = { key: keyOf(event), revision: event.modRevision };
+      this.#byKey.delete(deletion.key);
+      if (event.type === "put" || compareDeletions(deletion, this.#start) < 0 || !this.#isWanted(deletion.key))
+        continue;
+      this.#byKey.set(deletion.key, deletion);
+      if (this.#byKey.size > this.#size + MAX_MATCHES) this.finish();
+    }
+  }
+
+  /** Drops what does not fit. The list has no gap before `omitted`. */
+  finish(): { readonly deletions: Deletion[]; readonly omitted: Deletion | undefined } {
+    const before = this.#omitted;
+    const sorted = [...this.#byKey.values()]
+      .filter((one) => before === undefined || compareDeletions(one, before) < 0)
+      .sort(compareDeletions);
+    this.#omitted = sorted[this.#size] ?? before;
+    const deletions = sorted.slice(0, this.#size);
+    this.#byKey.clear();
+    for (const one of deletions) this.#byKey.set(one.key, one);
+    return { deletions, omitted: this.#omitted };
+  }
+}

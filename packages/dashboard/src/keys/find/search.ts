@@ -1,0 +1,52 @@
+/** Finds the keys that contain a part. etcd has no such call, so this reads every key's name, and keeps only matches. */
+import { clip, type Interval, type Key, keyOf, under } from "../intervals.ts";
+import { pagesOf } from "../pages.ts";
+import type { Reader } from "../reader.ts";
+
+export type Query = { readonly part: Key; readonly prefix: Key };
+
+export type KeySearch = {
+  readonly matches: readonly Key[];
+  /** The keys that have been read, of those that there were at the start. */
+  readonly read: number;
+  readonly total: number;
+  /** Empty at the end. */
+  readonly rest: readonly Interval[];
+};
+
+/** A search pauses when it has found so much. */
+export const MAX_MATCHES = 1_000;
+const MAX_MATCH_BYTES = 8 * 1024 * 1024;
+
+/** Where `part` is in `key`, or -1. It ignores the case of ASCII letters only, because other bytes may be anything. */
+export function indexOfPart(key: Key, part: Key): number {
+  const lower = (text: Key): Key => text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
+  return lower(key).indexOf(lower(part));
+}
+
+/** Yields after each page. Continues `last`, if there is one. */
+export async function* searchKeys(
+  reader: Reader,
+  { part, prefix }: Query,
+  last?: KeySearch,
+): AsyncGenerator<KeySearch, void> {
+  const whole = under(prefix);
+  const total = last?.total ?? (await reader.counts([whole]))[0]!;
+  const first = last ?? { matches: [], read: 0, total, rest: clip(reader.readable, whole) };
+  yield first;
+  const matches = [...first.matches];
+  let { read } = first;
+  let bytes = matches.reduce((sum, key) => sum + key.length, 0);
+  for await (const { entries, rest } of pagesOf(reader, first.rest, true)) {
+    for (const key of entries.map(keyOf)) {
+      if (indexOfPart(key, part) >= 0) {
+        if (matches.length >= MAX_MATCHES || bytes >= MAX_MATCH_BYTES)
+          return yield { matches, read, total, rest: clip(first.rest, { from: key, to: whole.to }) };
+        matches.push(key);
+        bytes += key.length;
+      }
+      read++;
+    }
+    yield { matches: [...matches], read, total, rest };
+  }
+}
