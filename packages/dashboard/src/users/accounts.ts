@@ -1,0 +1,49 @@
+/** All users and roles, as one read finds them, and what a change of them would do to the user who makes it. */
+import { hasCode } from "@quorate/base";
+import type { Auth, Permission } from "@quorate/client";
+import { mapFew } from "../keys/reader.ts";
+
+export type Account = { readonly name: string; readonly roles: readonly string[] };
+export type Role = { readonly name: string; readonly permissions: readonly Permission[] };
+export type Accounts = {
+  readonly isEnabled: boolean;
+  readonly users: readonly Account[];
+  readonly roles: readonly Role[];
+};
+
+/** The name of a user and of a role. The role can be granted without having been added. */
+export const ROOT = "root";
+
+export async function readAccounts(auth: Auth, signal: AbortSignal): Promise<Accounts> {
+  const options = { signal };
+  const [{ enabled }, users, roles] = await Promise.all([
+    auth.status(options),
+    auth.users.list(options),
+    auth.roles.list(options),
+  ]);
+  return {
+    isEnabled: enabled,
+    users: await getEach(users, (name) => auth.users.get(name, options)),
+    roles: await getEach(roles, (name) => auth.roles.get(name, options)),
+  };
+}
+
+/** Leaves out what was deleted after the list was read. */
+async function getEach<T>(names: readonly string[], get: (name: string) => Promise<T>): Promise<T[]> {
+  const orNone = (error: unknown): T[] => {
+    if (hasCode(error, "NotFound")) return [];
+    throw error;
+  };
+  return (await mapFew(names, (name) => get(name).then((one) => [one], orNone))).flat();
+}
+
+export function holdersOf({ users }: Accounts, role: string): string[] {
+  return users.filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
+}
+
+/** Whether the page acts as this user. With a client certificate it has no name, and may be any user with root's role. */
+export function isSelf({ isEnabled }: Accounts, user: Account, ownName: string | undefined): "yes" | "perhaps" | "no" {
+  if (!isEnabled) return "no";
+  if (ownName !== undefined) return ownName === user.name ? "yes" : "no";
+  return user.roles.includes(ROOT) ? "perhaps" : "no";
+}
