@@ -26,6 +26,13 @@ export const VIEWS: readonly View[] = [
     needsSession: true,
     component: lazyView(async () => (await import("../load/load-view.tsx")).LoadView),
   },
+  {
+    id: "users",
+    title: "Users",
+    icon: "user",
+    needsSession: true,
+    component: lazyView(async () => (await import("../users/users-view.tsx")).UsersView),
+  },
   { id: "raft", title: "Raft", icon: "raft", needsSession: true, component: RaftView },
   {
     id: "playground",
