@@ -12,6 +12,8 @@ export const LONG_TESTS: readonly string[] = [
   "packages/cli/src/tests/process-restore-from-cluster.test.ts",
   "packages/dashboard/src/frame/process-state.test.ts",
   "packages/dashboard/src/keys/process-editor.test.ts",
+  "packages/dashboard/src/keys/process-key-tools.test.ts",
+  "packages/dashboard/src/users/process-users.test.ts",
   "packages/fronts/src/calls/node-bounds.test.ts",
   "packages/server/src/tests/node-nospace.test.ts",
   "packages/server/src/tests/process-abandoned-join.test.ts",
