@@ -7,13 +7,14 @@ import type { Reader } from "./reader.ts";
 export type Page = { readonly entries: readonly Entry[]; readonly rest: readonly Interval[] };
 
 /** A range has no limit in bytes, so pages start small. etcd counts the rest of the range for each, so they grow. */
-const PAGE = { firstKeys: 16, growth: 4, mostKeys: 5_000, bytes: 1024 * 1024 } as const;
+const PAGE = { firstKeys: 16, growth: 4, mostKeys: 5_000, mostValues: 500, bytes: 1024 * 1024 } as const;
 
 export async function* pagesOf(
   reader: Reader,
   intervals: readonly Interval[],
   keysOnly: boolean,
 ): AsyncGenerator<Page, void> {
+  const most = keysOnly ? PAGE.mostKeys : PAGE.mostValues;
   let rest = intervals;
   let limit: number = PAGE.firstKeys;
   while (rest.length > 0) {
@@ -21,7 +22,7 @@ export async function* pagesOf(
     const { entries, more } = await reader.range(interval, { limit, keysOnly });
     rest = more ? [{ from: only(keyOf(entries.at(-1)!)).to, to: interval.to }, ...others] : others;
     const bytes = entries.reduce((sum, { keyBytes, value }) => sum + keyBytes.length + value.length, 0);
-    if (more) limit = Math.min(limit * PAGE.growth, PAGE.mostKeys, Math.ceil((PAGE.bytes * entries.length) / bytes));
+    if (more) limit = Math.min(limit * PAGE.growth, most, Math.ceil((PAGE.bytes * entries.length) / bytes));
     yield { entries, rest };
   }
 }

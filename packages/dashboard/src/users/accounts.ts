@@ -41,7 +41,7 @@ export function holdersOf({ users }: Accounts, role: string): string[] {
   return users.filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
 }
 
-/** Whether the page acts as this user. With a client certificate it has no name, and may be any user with root's role. */
+/** Whether the page acts as this user. If it does not know its name, it may be any user with root's role. */
 export function isSelf({ isEnabled }: Accounts, user: Account, ownName: string | undefined): "yes" | "perhaps" | "no" {
   if (!isEnabled) return "no";
   if (ownName !== undefined) return ownName === user.name ? "yes" : "no";

@@ -1,4 +1,4 @@
-/** Finds the keys that contain a part. etcd has no such call, so this reads every key's name, and keeps only matches. */
+/** Finds the keys that contain a part. etcd has no such call, so this reads every name and keeps the matches. */
 import { clip, type Interval, type Key, keyOf, under } from "../intervals.ts";
 import { pagesOf } from "../pages.ts";
 import type { Reader } from "../reader.ts";
