@@ -54,10 +54,12 @@ describe("dashboard/frame/process-serving", () => {
     let size = page.length;
     for (const name of names) {
       const response = await fetch(`${on}/ui/${name}`);
-      assert.equal(response.headers.get("content-encoding"), "gzip");
       assert.match(response.headers.get("cache-control") ?? "", /immutable/);
       const text = await response.text();
-      size += gzipSync(text).length;
+      // A member does not compress a shared chunk of less than 1 KiB.
+      const isSmall = Buffer.byteLength(text) < 1024;
+      assert.equal(response.headers.get("content-encoding"), isSmall ? null : "gzip", name);
+      size += isSmall ? Buffer.byteLength(text) : gzipSync(text).length;
       for (const [, imported] of text.matchAll(/(?:from|import)"\.\/([\w-]+\.js)"/g)) names.add(imported);
     }
     assert.deepEqual([...names], named, "the page preloads what its script imports");
