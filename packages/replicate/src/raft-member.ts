@@ -32,6 +32,10 @@ export type RaftMemberOptions = RaftOptions & {
   readonly catchUpEntries?: number;
 };
 
+/** Handles raft's Readys. One that takes a single Ready at a time needs neither `takesReady` nor `tick`. */
+type Loop = Pick<ReadyLoop, "serveReady" | "isLeader" | "appliedIndex" | "stop"> &
+  Partial<Pick<ReadyLoop, "takesReady" | "tick">>;
+
 /** What stands on the log. */
 export type Application = {
   /** Who is in the cluster; kept up to date by the member. */
@@ -39,7 +43,7 @@ export type Application = {
   /** Of the state machine; peers are told. */
   readonly version?: number;
   /** Makes the loop that hands over what is committed. */
-  readonly createLoop: (deps: Omit<ReadyLoopDeps, "publish">, start: StartPoint) => ReadyLoop;
+  readonly createLoop: (deps: Omit<ReadyLoopDeps, "publish">, start: StartPoint) => Loop;
   /** The members and the state of this moment. The bytes may be made beside later entries. */
   readonly getSnapshot: (index: number) => Promise<Uint8Array>;
   /** Replaces the members at once, and the state too unless it returns a promise. */
@@ -70,7 +74,7 @@ export class RaftMember {
   readonly peers: PeerView;
   readonly #options: RaftMemberOptions;
   readonly #parts: RaftMemberParts;
-  readonly #loop: ReadyLoop;
+  readonly #loop: Loop;
   readonly #policy: MembershipPolicy;
   readonly #succession = new Succession();
   readonly #firstMembers: Members;
@@ -125,7 +129,7 @@ export class RaftMember {
     this.node = startRaft(options, restored, log, {
       schedule: (turn) => host.nextTurn(() => this.#guard(turn)),
       onReady: (ready) => this.#loop.serveReady(ready),
-      takesReady: () => this.#loop.takesReady && !this.peers.isFounding,
+      takesReady: () => this.#loop.takesReady !== false && !this.peers.isFounding,
       onRefused: (error) => {
         // Entries that this member acknowledged are gone: it must not vote or acknowledge any more.
         if (error.code === "CommitOutOfRange") this.#fail(error);
@@ -322,7 +326,7 @@ export class RaftMember {
   }
 
   #tick(): void {
-    this.#loop.tick();
+    this.#loop.tick?.();
     this.peers.tick();
     if (!this.peers.isFounding) this.node.tick();
     if (this.#succession.tick()) this.node.campaign();

@@ -2,7 +2,7 @@
  * Handles each Ready of raft: appends go to the log, messages to the peers, and committed entries to the state machine.
  * Nothing is acknowledged before it is on disk, and nothing is applied while a snapshot is being restored.
  *
- * Its trace points are steps 17 to 21 of the path of a write, most under the names that etcd's example gives them.
+ * It overlaps the steps that raftexample/src/raft-node.ts does one after another.
  */
 import { type Logger, messageOf, type TracePoints } from "@quorate/base";
 import {
@@ -44,7 +44,7 @@ export type Peers = PublisherDeps["peers"] & {
 
 export type ReadyLoopDeps = PublisherDeps &
   SnapshotsDeps & {
-    /** With asynchronous storage writes. */
+    /** `ReadyLoop` needs one with asynchronous storage writes. */
     readonly node: Node;
     readonly log: DurableLog;
     readonly peers: Peers;
@@ -132,7 +132,6 @@ export class ReadyLoop {
     this.#backlog.tick();
   }
 
-  /** Takes a Ready (step 17). */
   serveReady(ready: Ready): void {
     if (this.#stopped) return;
     this.#trace("raftNode.ready", ready.entries);
@@ -156,11 +155,9 @@ export class ReadyLoop {
       this.#deps.onLeader?.(ready.softState.lead);
     }
     const { append, apply, messages } = splitReady(ready);
-    // Step 18.
     if (append !== undefined) this.#append(append);
-    // Step 19: at once. A leader's own copy counts only when it is durable, as a follower's does (thesis 10.2.1).
+    // At once. A leader's own copy counts only when it is durable, as a follower's does (thesis 10.2.1).
     this.#send(messages);
-    // Step 20.
     if (apply !== undefined) this.#apply(apply);
     for (const { requestCtx, index } of ready.readStates) this.#deps.onReadState(requestCtx, index);
   }
@@ -205,7 +202,7 @@ export class ReadyLoop {
     this.#trace("wal.save", append.entries);
   }
 
-  /** It is durable (step 21): raft reads it from memory from now on, and hears that this member has it. */
+  /** It is durable: raft reads it from memory from now on, and hears that this member has it. */
   #appended(append: Append): void {
     if (this.#stopped) return;
     const { snapshot, entries, responses } = append;

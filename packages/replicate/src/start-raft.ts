@@ -23,6 +23,8 @@ export type RaftOptions = {
   readonly isJoining: boolean;
   /** 8 random bytes that name this run: what it asked for is never mixed up with what an earlier run asked for. */
   readonly origin: Uint8Array;
+  /** False for a loop that calls `advance`. Default: true. */
+  readonly asyncStorageWrites?: boolean;
   readonly logger: Logger;
   readonly trace: TracePoints;
 };
@@ -51,7 +53,7 @@ export function startRaft(options: RaftOptions, restored: Restored, log: MemoryS
     electionTick: ELECTION_TICKS,
     heartbeatTick: HEARTBEAT_TICKS,
     storage: log,
-    asyncStorageWrites: true,
+    asyncStorageWrites: options.asyncStorageWrites ?? true,
     applied: restored.snapshot?.metadata.index ?? 0,
     maxSizePerMsg: MAX_SIZE_PER_MESSAGE,
     maxCommittedSizePerReady: MAX_APPLIED_BYTES,
