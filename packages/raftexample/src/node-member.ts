@@ -129,8 +129,10 @@ class RunningMember implements Member {
     const store = new KvStore({ origin, memberId: id, trace, now: nodeHost.now, timeoutMs }, proposeC, commitC);
     const state = new ReplicatedState(newMembers(), store, () => nextTurn());
     const firstMembers = new Map(cluster.map((url, i) => [BigInt(i + 1), url]));
+    const settings = { id, firstMembers, isJoining: join, tickMs: TICK_MS, timeoutMs, snapshotCount };
     this.raft = new RaftMember(
-      { id, firstMembers, isJoining: join, tickMs: TICK_MS, timeoutMs, snapshotCount, origin, logger, trace },
+      // The raft node saves one Ready at a time, and then calls `advance`.
+      { ...settings, asyncStorageWrites: false, origin, logger, trace },
       {
         host: nodeHost,
         storage,

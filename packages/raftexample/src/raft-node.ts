@@ -1,8 +1,22 @@
 /**
- * The raft node of this service: it takes proposals from proposeC, gives them to raft's Node, and publishes what was committed on commitC. Steps 3
- * and 4 of the path of a write; 17 to 21, what each Ready asks for, are the loop's that it is made of.
+ * The raft node of this service. It gives the proposals from proposeC to raft's Node (steps 3 and 4 of the path of a
+ * write), and handles one Ready at a time: save, send, publish on commitC, advance (steps 17 to 21). It never sends or
+ * publishes anything of a Ready that is not saved.
+ *
+ * This is the plain way to drive `quorate/raft`. The server and `quorate/replicate` overlap these steps for speed.
  */
-import { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "@quorate/replicate";
+import { messageOf } from "@quorate/base";
+import {
+  type Entry,
+  type Message,
+  MessageType,
+  type Ready,
+  type Snapshot,
+  type SoftState,
+  StateType,
+  type Status,
+} from "@quorate/raft";
+import { Publisher, type ReadyLoopDeps, Snapshots, type StartPoint } from "@quorate/replicate";
 import type { Channel } from "./channel.ts";
 import type { Commit, ProposeRequest } from "./kv-store.ts";
 
@@ -13,24 +27,134 @@ export type RaftNodeDeps = Omit<ReadyLoopDeps, "publish"> & {
   readonly proposeC: Channel<ProposeRequest>;
 };
 
-export class RaftNode extends ReadyLoop {
+export class RaftNode {
   readonly #deps: RaftNodeDeps;
+  /** Sends committed writes to commitC, and applies committed changes of membership to raft and the transport. */
+  readonly #publisher: Publisher;
+  /** Takes a snapshot of the store from time to time, and compacts the log. */
+  readonly #snapshots: Snapshots;
+  #isLeader = false;
+  #isStopped = false;
 
   constructor(deps: RaftNodeDeps, start: StartPoint) {
-    super({ ...deps, publish: (entries) => deps.commitC.send(entries) }, start);
     this.#deps = deps;
+    this.#publisher = new Publisher({ ...deps, publish: (entries) => deps.commitC.send(entries) }, start);
+    this.#snapshots = new Snapshots(deps, start, {
+      applied: () => (this.#isStopped ? undefined : this.#publisher),
+      status: () => this.status(),
+      onFailed: (error) => this.#fail(error),
+    });
   }
 
-  /** Connects proposeC to raft (steps 3 and 4). From here on Readys may come in through `serveReady`. */
+  /** Connects proposeC to raft. */
   serveChannels(): void {
     const { node, proposeC, trace, memberId } = this.#deps;
+    // Step 3: take a proposal from the store.
     proposeC.receive(({ data, taken, dropped }) => {
       if (trace.active) trace.emit("raftNode.serveChannels", memberId, {});
+      // Step 4: give it to raft.
       if (trace.active) trace.emit("raftNode.propose", memberId, {});
       node.propose(data, (error) => {
         if (error === undefined) taken?.();
         else dropped(error.message);
       });
     });
+  }
+
+  /** Node's `onReady`. After a failure it does not advance, so no further Ready comes. */
+  serveReady(ready: Ready): void {
+    if (!this.#isStopped) this.#handleReady(ready).catch((error: unknown) => this.#fail(error));
+  }
+
+  async #handleReady(ready: Ready): Promise<void> {
+    // Step 17: take the Ready. Raft hands out no other one until `advance`.
+    const { softState, hardState, snapshot, entries, messages, committedEntries } = ready;
+    const { node, log: wal, storage, onReadState } = this.#deps;
+    this.#trace("raftNode.ready", entries);
+    if (softState !== undefined) this.#leaderChanged(softState);
+
+    // Step 18: save, first to the disk and then to the memory from which raft reads.
+    if (snapshot !== undefined) await this.#saveSnapshot(snapshot, ready);
+    if (hardState !== undefined || entries.length > 0) await wal.save(hardState, entries, ready.mustSync);
+    if (this.#isStopped) return;
+    storage.save({ hardState, entries, snapshot: snapshot && { ...snapshot, data: undefined } });
+    this.#trace("wal.save", entries);
+
+    // Step 19: send. Votes and acknowledgements promise what has just been saved.
+    this.#trace("raftNode.send", entries);
+    this.#send(messages);
+
+    // Step 20: publish what is committed. These entries are usually from earlier Readys.
+    if (snapshot !== undefined) await this.#publisher.publishSnapshot(snapshot);
+    if (committedEntries.length > 0) this.#publisher.publishEntries(committedEntries);
+    for (const { requestCtx, index } of ready.readStates) onReadState(requestCtx, index);
+    this.#snapshots.maybeSave();
+
+    // Step 21: advance. Raft now counts the entries as stable, and may hand out the next Ready.
+    this.#trace("raftNode.advance", entries);
+    node.advance();
+  }
+
+  get appliedIndex(): number {
+    return this.#publisher.appliedIndex;
+  }
+
+  get isLeader(): boolean {
+    return this.#isLeader;
+  }
+
+  status(): Status | undefined {
+    return this.#deps.node.status();
+  }
+
+  /** Stops taking Readys. Resolves once no snapshot of the store is being saved. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#deps.node.stop();
+    await this.#snapshots.settled();
+  }
+
+  #leaderChanged({ raftState, lead }: SoftState): void {
+    this.#isLeader = raftState === StateType.Leader;
+    this.#deps.onLeader?.(lead);
+  }
+
+  /** Saves a snapshot from the leader. A restart uses it only if the WAL has a commit index that covers it. */
+  async #saveSnapshot(snapshot: Snapshot, { hardState }: Ready): Promise<void> {
+    const { log: wal } = this.#deps;
+    const { index } = snapshot.metadata;
+    this.#snapshots.received(index);
+    // The WAL takes over the memory that it is given, and the store needs the data too.
+    await wal.saveSnapshot({ ...snapshot, data: snapshot.data && new Uint8Array(snapshot.data) });
+    // The Ready's own commit index may cover entries that are not saved yet.
+    await wal.save(hardState && { ...hardState, commit: index }, [], true);
+    this.#snapshots.saved(snapshot);
+  }
+
+  #send(messages: readonly Message[]): void {
+    const plain = messages.filter(({ type }) => type !== MessageType.MsgSnap);
+    if (plain.length > 0) this.#deps.peers.send(plain);
+    for (const message of messages) if (message.type === MessageType.MsgSnap) this.#sendSnapshot(message);
+  }
+
+  /** Raft's MsgSnap has no data yet. */
+  #sendSnapshot(message: Message): void {
+    const withData = this.#snapshots.withSaved(message);
+    if (withData === undefined) this.#deps.node.reportSnapshot(message.to, "failure");
+    else this.#deps.peers.sendSnapshot(withData);
+  }
+
+  /** The disk failed, or an invariant broke: the member must stop. */
+  #fail(error: unknown): void {
+    if (this.#isStopped) return;
+    this.#isStopped = true;
+    this.#deps.logger.error(`raft node stops: ${messageOf(error)}`);
+    this.#deps.onFatal(error);
+  }
+
+  #trace(point: string, entries: readonly Entry[]): void {
+    const { trace, memberId } = this.#deps;
+    const last = entries.at(-1);
+    if (trace.active && last !== undefined) trace.emit(point, memberId, { term: last.term, index: last.index });
   }
 }

@@ -33,10 +33,10 @@ export const WRITE_PATH: readonly Step[] = [
   step(15, "raft.send", "leader", "send collects the message in the outbox"),
   step(16, "Node.run.ready", "leader", "Node.run builds a Ready"),
   step(17, "raftNode.ready", "leader", "the raft node receives it"),
-  step(18, "wal.save", "leader", "HardState and entries go to the WAL"),
+  step(18, "wal.save", "leader", "HardState and entries are in the WAL, and synced"),
   step(19, "raftNode.send", "leader", "messages go to the transport"),
   step(20, "raftNode.publishEntries", "leader", "committed entries go to commitC"),
-  step(21, "raftNode.appended", "leader", "its own disk has the entry: it goes to storage, and counts from now on"),
+  step(21, "raftNode.advance", "leader", "advance: the entry is stable, and the leader counts its own copy"),
   step(22, "kvstore.readCommits", "leader", "the store's readCommits applies them; the PUT is answered"),
   step(23, "Transport.send", "leader", "Transport.send picks the peer"),
   step(24, "Peer.send", "leader", "Peer.send puts the message on the stream writer's queue"),
@@ -49,6 +49,14 @@ export const WRITE_PATH: readonly Step[] = [
     "follower",
     "step -> stepFollower appends it; the answer leaves when it is on disk",
   ),
+];
+
+/**
+ * The numbers follow the code, and this is the order of time. The first Ready has nothing to publish: 13, 20 and 22
+ * wait for a follower's response to 28.
+ */
+export const ORDER_OF_TIME: readonly number[] = [
+  1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 14, 15, 16, 17, 18, 19, 23, 24, 21, 25, 26, 27, 28, 13, 20, 22,
 ];
 
 function step(number: number, point: string, side: Side, what: string): Step {

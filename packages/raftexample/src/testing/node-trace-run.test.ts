@@ -20,22 +20,12 @@ describe("raftexample/node-trace-run", () => {
     );
   });
 
-  for (const [name, numbers] of [
-    ["from the client into the leader's log", range(1, 12)],
-    ["into messages, through the Ready, to disk and transport", range(14, 19)],
-    ["from the transport to the follower's log", [19, ...range(23, 28)]],
-    ["from the follower's answer to the commit and the store", [28, 13, 20, 22]],
-    ["from the log into messages", [12, 14]],
-    ["from the disk to the store", [18, 21, 20, 22]],
-  ] as const) {
-    it(`goes on in time ${name}: ${numbers.join(", ")}`, () => {
-      for (let i = 1; i < numbers.length; i++) {
-        const [earlier, later] = [at(numbers[i - 1] as number), at(numbers[i] as number)];
-        const where = `step ${earlier.step.number} at ${earlier.atMs} ms, step ${later.step.number} at ${later.atMs} ms`;
-        assert.ok(later.atMs >= earlier.atMs, where);
-      }
-    });
-  }
+  it("sees them in one order of time, in which the leader saves, sends and advances before a follower appends", () => {
+    assert.deepEqual(
+      steps.toSorted((a, b) => a.atMs - b.atMs).map(({ step }) => step.number),
+      [...range(1, 12), ...range(14, 19), 23, 24, 21, ...range(25, 28), 13, 20, 22],
+    );
+  });
 
   it("counts time from step 1", () => {
     assert.equal(at(1).atMs, 0);

@@ -12,7 +12,7 @@ import { silentLogger } from "@quorate/base";
 import { freePort } from "@quorate/testkit";
 import { type Member, startMember } from "../node-member.ts";
 import { createTracePoints, type TraceRecord, WRITE_PATH_CHANNEL } from "../node-trace-channel.ts";
-import { type Step, WRITE_PATH } from "../write-path.ts";
+import { ORDER_OF_TIME, type Step, WRITE_PATH } from "../write-path.ts";
 
 /** One step as it happened. `atMs` counts from step 1. */
 export type SeenStep = {
@@ -101,20 +101,8 @@ async function record({ member, id }: { readonly member: Member; readonly id: bi
   throw new Error(`steps not seen: ${missing.join(", ")}`);
 }
 
-/** Steps in the order in which one causes the other: 13, 20 and 22 wait for the follower's answer to 28, 20 for this member's disk too. */
-const CAUSAL_ORDER: readonly number[] = [...range(1, 12), ...range(14, 19), 21, ...range(23, 28), 13, 20, 22];
-/** The step that causes a step, where it is not the one before it. */
-const CAUSES: ReadonlyMap<number, number> = new Map([
-  [13, 28],
-  [14, 12],
-  [20, 13],
-  [21, 18],
-  [22, 20],
-  [23, 19],
-]);
-
 /**
- * For each step the first record of its point, on its side, after the record of the step that causes it: heartbeats and their Readys come
+ * For each step the first record of its point, on its side, after the record of the step before it in time: heartbeats and their Readys come
  * in between. Where a point tells the index of an entry, it is the entry of this write. Steps of followers are all on the follower that appended it first.
  */
 function sortIntoSteps(records: readonly TraceRecord[], leader: bigint): SeenStep[] {
@@ -123,16 +111,18 @@ function sortIntoSteps(records: readonly TraceRecord[], leader: bigint): SeenSte
     (r) => r.member !== leader && r.name === "raft.handleAppendEntries" && r.index === entry?.index,
   )?.member;
   const places = new Map<number, number>();
-  for (const number of CAUSAL_ORDER) {
-    const cause = places.get(CAUSES.get(number) ?? number - 1) ?? (number === 1 ? 0 : undefined);
+  let from = 0;
+  for (const number of ORDER_OF_TIME) {
     const { point, side } = WRITE_PATH[number - 1] as Step;
     const member = side === "leader" ? leader : follower;
     const isOfEntry = (r: TraceRecord): boolean => r.name === point && r.member === member && r.index === entry?.index;
     const tellsIndex = records.some(isOfEntry);
     const place = records.findIndex(
-      (r, i) => i >= (cause ?? records.length) && (tellsIndex ? isOfEntry(r) : r.name === point && r.member === member),
+      (r, i) => i >= from && (tellsIndex ? isOfEntry(r) : r.name === point && r.member === member),
     );
-    if (place >= 0) places.set(number, place);
+    if (place < 0) break;
+    places.set(number, place);
+    from = place;
   }
   const start = records[places.get(1) ?? 0]?.atMs ?? 0;
   return WRITE_PATH.flatMap((step) => {
@@ -140,8 +130,4 @@ function sortIntoSteps(records: readonly TraceRecord[], leader: bigint): SeenSte
     if (found === undefined) return [];
     return [{ step, member: found.member, atMs: found.atMs - start, term: found.term, index: found.index }];
   });
-}
-
-function range(from: number, to: number): number[] {
-  return Array.from({ length: to - from + 1 }, (_, i) => from + i);
 }

@@ -1,4 +1,4 @@
-/** `npm run trace`: prints the 28 steps of one write. */
+/** `npm run trace`: prints the 28 steps of one write, in order of time. */
 import { type SeenStep, traceOneWrite } from "./node-trace-run.ts";
 
 function line({ step, member, atMs, term, index }: SeenStep): string {
@@ -8,12 +8,12 @@ function line({ step, member, atMs, term, index }: SeenStep): string {
 }
 
 try {
-  const steps = await traceOneWrite();
+  const steps = (await traceOneWrite()).sort((a, b) => a.atMs - b.atMs);
   process.stdout.write(
     `step  where  time since step 1  term/index  trace point, what happens\n\n${steps.map(line).join("\n")}\n\n`,
   );
   process.stdout.write(
-    "Steps are places: 13, 20 and 22 come true once a follower has done 28 and its answer is back.\n",
+    "The numbers follow the code. Steps 13, 20 and 22 come last: they wait for the response of a follower.\n",
   );
 } catch (error) {
   process.stderr.write(`trace: ${error instanceof Error ? error.message : String(error)}\n`);
