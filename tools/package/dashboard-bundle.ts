@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type BuildOptions, build } from "esbuild";
+import { extractExcerpts } from "./tour-excerpts.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 export const SOURCES: string = join(ROOT, "packages/dashboard/src");
@@ -12,8 +13,9 @@ export const BROWSER_BUILD: BuildOptions & { metafile: true; write: false } = {
   minify: true,
   format: "esm",
   target: "es2023",
-  // The playground's tour reads the walkthroughs.
+  // The playground's tour reads the walkthroughs, and shows lines of the sources.
   loader: { ".md": "text" },
+  define: { TOUR_EXCERPTS_JSON: JSON.stringify(JSON.stringify(extractExcerpts(ROOT).excerpts)) },
   logLevel: "warning",
   metafile: true,
   write: false,
