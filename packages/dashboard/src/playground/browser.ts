@@ -1,5 +1,12 @@
-/** What the playground takes from the browser: keys, frames, and the wish for reduced motion. */
+/** What the playground takes from the browser: styles, keys, frames, and the wish for reduced motion. */
 import { useLayoutEffect, useRef } from "preact/hooks";
+
+/** For styles that are loaded with the script. The page's policy forbids a style element. */
+export function adoptStyles(css: string): void {
+  const sheet = new CSSStyleSheet();
+  sheet.replaceSync(css);
+  document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet];
+}
 
 export function prefersReducedMotion(): boolean {
   return matchMedia("(prefers-reduced-motion: reduce)").matches;

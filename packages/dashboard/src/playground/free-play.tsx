@@ -18,6 +18,7 @@ import { useText } from "./text/text.ts";
 const SPEEDS = [0.25, 1, 4, 16];
 
 export function FreePlay({ player }: { player: Player }) {
+  const t = useText();
   const state = player.state.value;
   const isRunning = player.isRunning.value;
   const member = state.members[player.selected.value - 1]!;
@@ -31,8 +32,11 @@ export function FreePlay({ player }: { player: Player }) {
   useFrames(isRunning, (ms) => player.elapse(ms));
   return (
     <>
-      <Controls player={player} onStep={() => choose(undefined)} />
-      <div class="pg-board pg-board-play">
+      <section class="pg-controls" aria-label={t("controls")}>
+        <Controls player={player} onStep={() => choose(undefined)} />
+        <MemberControls player={player} member={member} />
+      </section>
+      <div class="pg-board">
         <Stage
           state={state}
           clock={isRunning ? player.now : undefined}
@@ -42,11 +46,9 @@ export function FreePlay({ player }: { player: Player }) {
           onPacket={choose}
           onLink={(a, b) => player.toggleLink(a, b)}
         />
-        <MemberPanel member={member}>
-          <MemberControls player={player} member={member} />
-        </MemberPanel>
         <Logs members={state.members} />
         <Messages state={state} shownPacket={shownPacket} onPacket={choose} onDrop={drop} />
+        <MemberPanel member={member} />
         <History events={state.events} />
       </div>
       <Ideas />
@@ -64,6 +66,7 @@ function Controls({ player, onStep }: { player: Player; onStep: () => void }) {
   };
   useShortcuts({
     r: toggle,
+    b: () => player.back(),
     n: step,
     p: () => player.propose(),
     s: () => player.toggleMember(player.selected.value),
@@ -71,9 +74,12 @@ function Controls({ player, onStep }: { player: Player; onStep: () => void }) {
     ...Object.fromEntries(MEMBER_IDS.map((id) => [id, () => player.select(id)])),
   });
   return (
-    <section class="pg-controls" aria-label={t("controls")}>
+    <div class="row">
       <Button icon={isRunning ? "pause" : "play"} onClick={toggle}>
         {t(isRunning ? "pause" : "run")}
+      </Button>
+      <Button icon="history" disabled={player.position.value === 0} onClick={() => player.back()}>
+        {t("back")}
       </Button>
       <Button icon="step" onClick={step}>
         {t("step")}
@@ -89,11 +95,20 @@ function Controls({ player, onStep }: { player: Player; onStep: () => void }) {
           player.speed.value = speed;
         }}
       />
+      <input
+        class="pg-rewind"
+        type="range"
+        aria-label={t("rewind")}
+        title={t("rewind")}
+        max={player.lastPosition.value}
+        value={player.position.value}
+        onInput={(event) => player.seek(event.currentTarget.valueAsNumber)}
+      />
       <Clock player={player} />
       <Button kind="quiet" icon="refresh" onClick={() => player.startOver()}>
         {t("startOver")}
       </Button>
-    </section>
+    </div>
   );
 }
 
@@ -128,18 +143,15 @@ function MemberControls({ player, member: { id, role } }: { player: Player; memb
     );
   };
   return (
-    <>
-      <div class="row">
-        {button(t(isStopped ? "restart" : "stop"), () => player.toggleMember(id))}
-        {button(t("proposeHere"), () => player.act((cluster) => cluster.put(id)), isStopped)}
-        {button(t("timeOut"), () => player.act((cluster) => cluster.campaign(id)), isStopped || role === "leader")}
-      </div>
-      <div class="row">
-        <span class="muted small">{t("links")}</span>
-        {MEMBER_IDS.filter((peer) => peer !== id).map(link)}
-        {button(t(player.isIsolated(id) ? "reconnect" : "isolate"), () => player.toggleIsolation(id))}
-      </div>
-    </>
+    <div class="row">
+      <b class="pg-selected">{t("memberN", { member: id })}</b>
+      {button(t(isStopped ? "restart" : "stop"), () => player.toggleMember(id))}
+      {button(t("proposeHere"), () => player.act((cluster) => cluster.put(id)), isStopped)}
+      {button(t("timeOut"), () => player.act((cluster) => cluster.campaign(id)), isStopped || role === "leader")}
+      <span class="muted small">{t("links")}</span>
+      {MEMBER_IDS.filter((peer) => peer !== id).map(link)}
+      {button(t(player.isIsolated(id) ? "reconnect" : "isolate"), () => player.toggleIsolation(id))}
+    </div>
   );
 }
 
@@ -165,6 +177,7 @@ function History({ events }: { events: readonly ModelEvent[] }) {
 
 const SHORTCUTS = [
   ["R", "run"],
+  ["B", "back"],
   ["N", "step"],
   ["P", "propose"],
   ["1\u20135", "select"],

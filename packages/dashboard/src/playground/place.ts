@@ -1,22 +1,22 @@
-/** The playground's address: `#/playground` or `#/playground/tour?step=13&order=time`, with `lang=zh-CN`. */
+/** The playground's address: `#/playground` or `#/playground/tour?step=13`, with `lang=zh-CN`. */
 import { href, navigate, route } from "../frame/router.ts";
 import { type Language, languageOf } from "./text/text.ts";
+import { SCENES, type Scene } from "./tour/scenes.ts";
 import { STEPS } from "./tour/steps.ts";
 
-export type Place = {
-  readonly isTour: boolean;
-  readonly step: number;
-  readonly order: "number" | "time";
-  readonly language: Language;
-};
+/** A page of the tour: an opening scene, or the number of a step. */
+export type TourPage = Scene | number;
 
-/** What is missing or unknown gets its default: the first step, and the browser's language. */
+export const TOUR_PAGES: readonly TourPage[] = [...SCENES, ...STEPS.map(({ number }) => number)];
+
+export type Place = { readonly isTour: boolean; readonly step: TourPage; readonly language: Language };
+
+/** What is missing or unknown gets its default: the first scene, and the browser's language. */
 export function currentPlace(): Place {
   const { section, params } = route.value;
   return {
     isTour: section === "tour",
-    step: STEPS.find(({ number }) => `${number}` === params.get("step"))?.number ?? 1,
-    order: params.get("order") === "time" ? "time" : "number",
+    step: TOUR_PAGES.find((page) => `${page}` === params.get("step")) ?? SCENES[0],
     language: languageOf(params.get("lang") ?? navigator.language),
   };
 }
@@ -29,7 +29,6 @@ export function go(place: Place): void {
   navigate(...addressOf(place));
 }
 
-function addressOf({ isTour, step, order, language }: Place): [string, Record<string, string | undefined>] {
-  if (!isTour) return ["playground", { lang: language }];
-  return ["playground/tour", { step: `${step}`, order: order === "time" ? order : undefined, lang: language }];
+function addressOf({ isTour, step, language }: Place): [string, Record<string, string>] {
+  return isTour ? ["playground/tour", { step: `${step}`, lang: language }] : ["playground", { lang: language }];
 }

@@ -3,6 +3,7 @@ import { batch, signal } from "@preact/signals";
 import { Cluster } from "./model/cluster.ts";
 import { MEMBER_IDS, type MemberId } from "./model/settings.ts";
 import { leadersOf, linkKey } from "./model/state.ts";
+import { type Action, Timeline } from "./model/timeline.ts";
 
 /** At speed 1 a message takes about half a second. */
 const REAL_MS_PER_MODEL_MS = 45;
@@ -14,10 +15,13 @@ const HEAD_START_MS = 110;
 export class Player {
   /** With this seed the first election has no split vote. */
   #seed = 2;
-  #cluster = startCluster(this.#seed);
+  #timeline = new Timeline(starter(this.#seed));
   readonly state = signal(this.#cluster.state());
   /** Changes in every frame; `state` changes only when something has happened. */
   readonly now = signal(this.#cluster.now);
+  /** Where the run is among the points to which it can be rewound. */
+  readonly position = signal(0);
+  readonly lastPosition = signal(0);
   readonly isRunning;
   readonly speed = signal(1);
   readonly selected = signal<MemberId>(1);
@@ -26,8 +30,9 @@ export class Player {
     this.isRunning = signal(isRunning);
   }
 
-  act(action: (cluster: Cluster) => void): void {
-    action(this.#cluster);
+  /** A rewind repeats the action, so it must depend on nothing but the cluster. */
+  act(action: Action): void {
+    this.#timeline.act(action);
     this.#publish();
   }
 
@@ -37,6 +42,7 @@ export class Player {
 
   pause(): void {
     this.isRunning.value = false;
+    this.#timeline.mark();
     // The still picture is drawn at the time of the state.
     this.#publish();
   }
@@ -48,22 +54,35 @@ export class Player {
   /** Called for each frame while it runs. */
   elapse(realMs: number): void {
     const ms = (Math.min(realMs, LONGEST_FRAME_MS) * this.speed.value) / REAL_MS_PER_MODEL_MS;
-    if (this.#cluster.advance(ms)) this.#publish();
+    if (this.#timeline.pass((cluster) => cluster.advance(ms))) this.#publish();
     else this.now.value = this.#cluster.now;
   }
 
   /** Pauses after the next message. Returns false if none can be sent. */
   step(): boolean {
-    const hasStepped = this.#cluster.stepMessage();
+    const hasStepped = this.#timeline.pass((cluster) => cluster.stepMessage());
     this.pause();
     return hasStepped;
+  }
+
+  /** Pauses before the last message or action. */
+  back(): void {
+    this.pause();
+    this.seek(this.#timeline.position - 1);
+  }
+
+  seek(position: number): void {
+    this.isRunning.value = false;
+    this.#timeline.seek(position);
+    this.#publish();
   }
 
   /** Sends a put to the leader, or without one to the first member that runs. */
   propose(): void {
     const state = this.state.value;
     const member = leadersOf(state)[0] ?? state.members.find(({ role }) => role !== "stopped");
-    this.act((cluster) => cluster.put(member?.id ?? this.selected.value));
+    const id = member?.id ?? this.selected.value;
+    this.act((cluster) => cluster.put(id));
   }
 
   toggleMember(id: MemberId): void {
@@ -72,7 +91,8 @@ export class Player {
   }
 
   toggleLink(a: MemberId, b: MemberId): void {
-    this.act((cluster) => cluster.setLink(a, b, !this.state.value.cutLinks.has(linkKey(a, b))));
+    const isCut = !this.state.value.cutLinks.has(linkKey(a, b));
+    this.act((cluster) => cluster.setLink(a, b, isCut));
   }
 
   isIsolated(id: MemberId): boolean {
@@ -87,24 +107,32 @@ export class Player {
   }
 
   startOver(): void {
-    this.load(startCluster(++this.#seed));
+    this.load(starter(++this.#seed));
   }
 
-  load(cluster: Cluster): void {
-    this.#cluster = cluster;
+  load(start: () => Cluster): void {
+    this.#timeline = new Timeline(start);
     this.#publish();
+  }
+
+  get #cluster(): Cluster {
+    return this.#timeline.cluster;
   }
 
   #publish(): void {
     batch(() => {
       this.state.value = this.#cluster.state();
       this.now.value = this.#cluster.now;
+      this.position.value = this.#timeline.position;
+      this.lastPosition.value = this.#timeline.length - 1;
     });
   }
 }
 
-function startCluster(seed: number): Cluster {
-  const cluster = new Cluster(seed);
-  cluster.advance(HEAD_START_MS);
-  return cluster;
+function starter(seed: number): () => Cluster {
+  return () => {
+    const cluster = new Cluster(seed);
+    cluster.advance(HEAD_START_MS);
+    return cluster;
+  };
 }

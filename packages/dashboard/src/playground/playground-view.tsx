@@ -1,13 +1,17 @@
 /** The playground: free play or the guided tour, in English or Chinese. It never talks to a member. */
 import { useMemo } from "preact/hooks";
-import { PageHeader, Segmented, Tabs } from "../ui/layout.tsx";
-import { prefersReducedMotion } from "./browser.ts";
+import { Segmented, Tabs } from "../ui/layout.tsx";
+import { adoptStyles, prefersReducedMotion } from "./browser.ts";
 import { FreePlay } from "./free-play.tsx";
 import { currentPlace, go, hrefOf } from "./place.ts";
 import { Player } from "./player.ts";
+import styles from "./playground.css" with { type: "text" };
 import { LanguageContext, translator } from "./text/text.ts";
 import { clusterAfter, type Frame } from "./tour/recording.ts";
+import tourStyles from "./tour/tour.css" with { type: "text" };
 import { Tour } from "./tour/tour.tsx";
+
+adoptStyles(styles + tourStyles);
 
 const LANGUAGES = [
   { value: "en", label: "English" },
@@ -19,7 +23,7 @@ export function PlaygroundView() {
   const t = translator(place.language);
   const player = useMemo(() => new Player(!prefersReducedMotion()), []);
   const takeOver = ({ step, member }: Frame): void => {
-    player.load(clusterAfter(step.number));
+    player.load(() => clusterAfter(step.number));
     player.select(member);
     player.pause();
     go({ ...place, isTour: false });
@@ -32,16 +36,18 @@ export function PlaygroundView() {
   return (
     <LanguageContext.Provider value={place.language}>
       <div class="pg stack" lang={place.language}>
-        <PageHeader title={t("title")} subtitle={t("subtitle")}>
+        <div class="pg-header">
+          <h1>{t("title")}</h1>
+          <Tabs label={t("mode")} items={tabs} />
           <Segmented
             label={t("language")}
             value={place.language}
             options={LANGUAGES}
             onChange={(language) => go({ ...place, language })}
           />
-        </PageHeader>
-        <Tabs label={t("mode")} items={tabs} />
+        </div>
         {place.isTour ? <Tour place={place} onTakeOver={takeOver} /> : <FreePlay player={player} />}
+        <p class="muted small">{t("subtitle")}</p>
       </div>
     </LanguageContext.Provider>
   );

@@ -6,9 +6,11 @@ import { pathToFileURL } from "node:url";
 import { tempFolder } from "@quorate/testkit";
 import type { Locator, Page } from "playwright-core";
 import { describeInBrowser } from "../testing/node-browser-lab.ts";
+import { STEPS } from "./tour/steps.ts";
 import { parseWalkthrough } from "./tour/walkthrough.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
+const LAPTOP = { viewport: { width: 1366, height: 768 } };
 
 const button = (page: Page, name: string | RegExp): Locator => page.getByRole("button", { name, exact: true });
 const see = (page: Page, text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();
@@ -27,6 +29,16 @@ function stepUntil(page: Page, text: RegExp): Promise<void> {
     }
     throw new Error(`the page never showed ${wanted}: ${main.textContent}`);
   }, text);
+}
+
+/** Those of the elements that are not wholly on the screen, as long as the page is not scrolled. */
+function offScreen(elements: Locator): Promise<string[]> {
+  return elements.evaluateAll((all) =>
+    all.flatMap((element) => {
+      const { right, bottom } = element.getBoundingClientRect();
+      return right + scrollX > innerWidth || bottom + scrollY > innerHeight ? [element.textContent] : [];
+    }),
+  );
 }
 
 describeInBrowser("dashboard/playground", { size: 1 }, (lab) => {
@@ -92,31 +104,71 @@ describeInBrowser("dashboard/playground", { size: 1 }, (lab) => {
     await see(page, /^No quorum/);
   });
 
-  it("tours all steps with the text of both walkthroughs", async (t) => {
+  it("has all controls of free play on a laptop's screen, and rewinds", async (t) => {
+    const page = await lab.open(t, "#/playground", { context: LAPTOP });
+    await button(page, "Time out").click();
+    await button(page, "Drop MsgPreVote 1→5").waitFor();
+    assert.deepEqual(await offScreen(page.locator(".pg").locator("button, input, [role=button]")), []);
+    await stepUntil(page, /Member 1 leads in term 1\./);
+    const board = page.locator(".pg-board");
+    const elected = await board.textContent();
+    await button(page, "Stop").click();
+    await button(page, "Member 1 Stopped term 1").waitFor();
+    await button(page, "Back").click();
+    await button(page, "Member 1 Leader term 1").waitFor();
+    assert.equal(await board.textContent(), elected);
+    await page.getByRole("slider", { name: "Rewind" }).press("Home");
+    await button(page, "Member 1 Follower term 0").waitFor();
+    await page.getByRole("slider", { name: "Rewind" }).press("End");
+    await button(page, "Member 1 Stopped term 1").waitFor();
+  });
+
+  it("opens the tour with scenes on term, quorum and log", async (t) => {
     const page = await lab.open(t, "#/playground/tour?step=nonsense");
+    for (const name of ["Term", "Quorum", "Log"]) {
+      await page.getByRole("heading", { name, exact: true }).waitFor();
+      if (name === "Log") await lab.check(page, "playground-scene-log");
+      await button(page, "Next").click();
+    }
+    await see(page, "Step 1 of 28");
+  });
+
+  it("tours all steps in both languages, each on one screen, with its source and a picture of its own", async (t) => {
+    const page = await lab.open(t, "#/playground/tour?step=1", { context: LAPTOP });
+    const pictures = new Map<string, number>();
     for (const [language, file] of [
       ["English", "walkthrough.md"],
       ["中文", "walkthrough.zh-CN.md"],
     ] as const) {
       await button(page, language).click();
-      await page.locator(".pg-steps a").first().click();
-      for (const { what, why, where } of parseWalkthrough(readFileSync(join(ROOT, "docs", file), "utf8"))) {
+      await page.locator(".pg-steps a").nth(3).click();
+      const walkthrough = parseWalkthrough(readFileSync(join(ROOT, "docs", file), "utf8"));
+      for (const { number } of STEPS) {
+        const { what, why, where } = walkthrough[number - 1]!;
         const texts = [what, why, where].map((text) => text.replaceAll("`", ""));
-        await texts.reduce((card, hasText) => card.filter({ hasText }), page.locator(".pg-step")).waitFor();
+        await texts.reduce((card, hasText) => card.filter({ hasText }), page.locator(".pg")).waitFor();
+        if (language === "English") {
+          const shown = await offScreen(page.locator(".pg-request, .pg-step-what, .pg-line-focus"));
+          assert.deepEqual([shown, await page.locator(".pg-line-focus").count()], [[], 1], `step ${number}`);
+          // The picture has neither the step's number nor its text.
+          const clip = (await page.locator(".pg-inside svg").boundingBox())!;
+          const pixels = (await page.screenshot({ clip, caret: "initial" })).toString("base64");
+          assert.equal(pictures.get(pixels), undefined, `step ${number} looks like an earlier one`);
+          pictures.set(pixels, number);
+        }
         await page.keyboard.press("ArrowRight");
       }
     }
-    assert.match(page.url(), /#\/playground\/tour\?step=28&lang=zh-CN$/);
+    assert.match(page.url(), /#\/playground\/tour\?step=22&lang=zh-CN$/);
     assert.equal(await page.locator(".pg").getAttribute("lang"), "zh-CN");
-    await lab.check(page, "playground-tour-28-chinese");
+    await lab.check(page, "playground-tour-22-chinese");
   });
 
-  it("links to a step, orders the steps by time, and continues in free play", async (t) => {
-    const page = await lab.open(t, "#/playground/tour?step=13");
-    await see(page, "This jumps ahead in time: it happens after step 28.");
-    await page.getByRole("row", { name: /^1 Leader stored 2 committed 2 applied 1/ }).waitFor();
+  it("links to a step, and continues in free play", async (t) => {
+    const page = await lab.open(t, "#/playground/tour?step=13&order=time");
+    await page.getByRole("img", { name: "MsgAppResp: Leader, raft" }).waitFor();
+    await page.locator(".pg-line-focus", { hasText: "r.log.maybeCommit(" }).waitFor();
     await lab.check(page, "playground-tour-13");
-    await button(page, "By time").click();
     await button(page, "Previous").click();
     await see(page, "Step 28 of 28");
     await page.goBack();

@@ -83,6 +83,11 @@ function RowHeader({ member }: { member: MemberState }) {
   );
 }
 
+/** Each term has its colour. */
+export function termStyle(term: number): Record<string, string> {
+  return { "--pg-term": `var(--series-${((term - 1) % TERM_COLORS) + 1})` };
+}
+
 function Cell({ member, index }: { member: MemberState; index: number }) {
   const t = useText();
   const entry = member.entries[index - member.compacted - 1];
@@ -92,10 +97,7 @@ function Cell({ member, index }: { member: MemberState; index: number }) {
       {entry === undefined ? (
         <span class="pg-entry pg-entry-snapshot">{t("snapshot")}</span>
       ) : (
-        <span
-          class={index > member.stored ? "pg-entry pg-entry-unstored" : "pg-entry"}
-          style={{ "--pg-term": `var(--series-${((entry.term - 1) % TERM_COLORS) + 1})` }}
-        >
+        <span class={index > member.stored ? "pg-entry pg-entry-unstored" : "pg-entry"} style={termStyle(entry.term)}>
           <b>{entry.write === undefined ? t("emptyEntry") : writeText(entry.write)}</b>{" "}
           {t("termN", { term: entry.term })}
         </span>

@@ -7,7 +7,7 @@ import type { MemberState } from "../model/state.ts";
 import { messageTitle, writeText } from "../text/explain.ts";
 import { useText } from "../text/text.ts";
 
-export function MemberPanel({ member, children }: { member: MemberState; children?: ComponentChildren }) {
+export function MemberPanel({ member }: { member: MemberState }) {
   const t = useText();
   const { id, role, electionTimer: timer } = member;
   const nameOf = (other: MemberId): string => (other === 0 ? t("none") : t("memberN", { member: other }));
@@ -30,7 +30,6 @@ export function MemberPanel({ member, children }: { member: MemberState; childre
   return (
     <Card title={t("memberN", { member: id })} actions={<RoleName member={member} />}>
       <div class="pg-panel">
-        {children}
         <Facts items={facts} />
         {role === "leader" && <ProgressTable member={member} />}
       </div>

@@ -15,34 +15,22 @@ type StageProps = {
   readonly state: ClusterState;
   /** The clock while the model runs. Without it the picture stands still at the time of `state`. */
   readonly clock?: ReadonlySignal<number> | undefined;
-  readonly selected: MemberId;
-  readonly shownPacket: Packet | undefined;
-  readonly onMember: (id: MemberId) => void;
-  readonly onPacket: (packet: Packet) => void;
+  readonly selected?: MemberId;
+  readonly shownPacket?: Packet | undefined;
+  readonly onMember?: (id: MemberId) => void;
+  readonly onPacket?: (packet: Packet) => void;
   readonly onLink?: (a: MemberId, b: MemberId) => void;
 };
 
 export function Stage(props: StageProps) {
-  const { state, selected, onMember, onLink } = props;
   const t = useText();
-  const { text, tone } = explainCluster(t, state);
+  const { text, tone } = explainCluster(t, props.state);
   return (
     <Card title={t("cluster")}>
       <p class={`pg-status tone-${tone}`} role="status">
         {text}
       </p>
-      <svg class="pg-stage" viewBox={VIEW_BOX} role="group" aria-label={t("cluster")}>
-        {LINKS.map(([a, b]) => (
-          <Link key={linkKey(a, b)} a={a} b={b} isCut={state.cutLinks.has(linkKey(a, b))} onLink={onLink} />
-        ))}
-        {state.members.map((member) => (
-          <Member key={member.id} member={member} isSelected={member.id === selected} onMember={onMember} />
-        ))}
-        {state.members.map((member) => (
-          <Waiting key={member.id} member={member} />
-        ))}
-        <Packets {...props} />
-      </svg>
+      <Members {...props} />
       <ul class="pg-legend">
         {(["timer", "request", "response", "unsent", "heartbeat"] as const).map((name) => (
           <li key={name}>
@@ -52,6 +40,26 @@ export function Stage(props: StageProps) {
         ))}
       </ul>
     </Card>
+  );
+}
+
+/** The picture alone. Without handlers it is only to be looked at. */
+export function Members(props: StageProps) {
+  const { state, selected, onMember, onLink } = props;
+  const t = useText();
+  return (
+    <svg class="pg-stage" viewBox={VIEW_BOX} role="group" aria-label={t("cluster")}>
+      {LINKS.map(([a, b]) => (
+        <Link key={linkKey(a, b)} a={a} b={b} isCut={state.cutLinks.has(linkKey(a, b))} onLink={onLink} />
+      ))}
+      {state.members.map((member) => (
+        <Member key={member.id} member={member} isSelected={member.id === selected} onMember={onMember} />
+      ))}
+      {state.members.map((member) => (
+        <Waiting key={member.id} member={member} />
+      ))}
+      <Packets {...props} />
+    </svg>
   );
 }
 
@@ -86,18 +94,16 @@ function Member({ member, isSelected, onMember }: MemberProps) {
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.key !== "Enter" && event.key !== " ") return;
     event.preventDefault();
-    onMember(id);
+    onMember?.(id);
   };
+  const asButton = { role: "button", tabindex: 0, "aria-pressed": isSelected, onKeyDown } as const;
   return (
     <g
       class={`pg-member pg-role-${role}`}
       transform={`translate(${x} ${y})`}
-      role="button"
-      tabindex={0}
-      aria-pressed={isSelected}
+      {...(onMember ? asButton : { role: "img" })}
       aria-label={`${t("memberN", { member: id })} ${t(`role.${role}`)} ${t("termN", { term })}`}
-      onClick={() => onMember(id)}
-      onKeyDown={onKeyDown}
+      onClick={() => onMember?.(id)}
     >
       <circle class="pg-member-halo" r={TIMER_RADIUS + 6} />
       <circle class="pg-member-body" r={MEMBER_RADIUS} />
@@ -155,7 +161,7 @@ function Packets({ state, clock, shownPacket, onPacket }: StageProps) {
         const isDelivered = packet === state.lastArrival?.packet && !state.lastArrival.isLost;
         const { x, y } = placeOnLane(from, to, fraction, isDelivered ? TIMER_RADIUS : undefined);
         return (
-          <g key={id} style={{ transform: `translate(${x}px, ${y}px)` }} onPointerDown={() => onPacket(packet)}>
+          <g key={id} style={{ transform: `translate(${x}px, ${y}px)` }} onPointerDown={() => onPacket?.(packet)}>
             <Token message={decodeMessage(packet.bytes)} isShown={packet === shownPacket} />
           </g>
         );

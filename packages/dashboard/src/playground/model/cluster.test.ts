@@ -7,8 +7,9 @@ import { logColumns } from "../board/log-columns.ts";
 import { explainCluster, explainEvent, explainMessage, messageFields } from "../text/explain.ts";
 import { translator } from "../text/text.ts";
 import { Cluster } from "./cluster.ts";
-import { MAX_EVENTS, MAX_PACKETS_PER_LINK, MAX_WAITING_REQUESTS, MEMBER_IDS, QUORUM } from "./settings.ts";
+import { MAX_EVENTS, MAX_PACKETS_PER_LINK, MAX_WAITING_REQUESTS, MEMBER_IDS, QUORUM, SYNC_MS } from "./settings.ts";
 import { type ClusterState, type LogEntry, leadersOf, type MemberState } from "./state.ts";
+import { type Action, Timeline } from "./timeline.ts";
 
 const t = translator("en");
 const LONG_MS = 3_000;
@@ -163,6 +164,36 @@ describe("dashboard/playground/model", () => {
     assert.notDeepEqual(run(8, 500), run(7, 500));
   });
 
+  it("rewinds to exactly the states that it has been in, and continues differently from there", () => {
+    withSeed("playground/timeline", ({ seed, prng }) => {
+      const timeline = new Timeline(() => new Cluster(seed));
+      let seen = [timeline.cluster.state()];
+      for (let i = 0; i < 150; i++) {
+        const id = prng.pick(MEMBER_IDS);
+        if (prng.chance(0.15)) {
+          const position = prng.below(timeline.position + 1);
+          timeline.seek(position);
+          if (seen[position] !== undefined) assert.deepEqual(timeline.cluster.state(), seen[position]);
+          seen = seen.slice(0, position + 1);
+        }
+        if (prng.chance(0.6)) timeline.pass((cluster) => cluster.stepMessage());
+        else timeline.act(prng.pick<Action>([(c) => c.put(id), (c) => c.stop(id), (c) => c.restart(id)]));
+        timeline.mark();
+        seen[timeline.position] = timeline.cluster.state();
+        assert.equal(timeline.position, timeline.length - 1);
+      }
+    });
+  });
+
+  it("gives up rewinding when a run is too long to repeat", () => {
+    const timeline = new Timeline(() => new Cluster(1), { maxEvents: 100, maxActions: 2 });
+    const isRewindable = (): boolean => timeline.length > 1;
+    timeline.act((cluster) => cluster.put(1));
+    assert.ok(isRewindable());
+    timeline.pass((cluster) => cluster.advance(1_000));
+    assert.ok(!isRewindable());
+  });
+
   it("loses what is not synced when a member stops, and keeps the rest", () => {
     const cluster = elected();
     cluster.put(1);
@@ -241,6 +272,7 @@ describe("dashboard/playground/model", () => {
   it("steps by one message, and reports when none can be sent", () => {
     const cluster = elected();
     cluster.put(1);
+    cluster.advance(SYNC_MS.max);
     const [first, ...rest] = cluster.state().packets;
     assert.ok(cluster.stepMessage());
     assert.equal(cluster.state().lastArrival?.packet, first);

@@ -2,7 +2,7 @@
  * Five members, their disks and their network on one modelled clock. It is deterministic: the same seed and the same
  * calls give the same run. It reads no real clock, and every call is allowed in every state.
  */
-import { Prng, silentTrace, type TracePoints } from "@quorate/base";
+import { assert, Prng, silentTrace, type TracePoints } from "@quorate/base";
 import { decodeMessage, newConfState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
 import { MemoryStorage } from "@quorate/raft";
 import { stateOfDisk } from "./member-state.ts";
@@ -16,12 +16,16 @@ import type { Surroundings } from "./surroundings.ts";
 const LONGEST_SILENCE_MS = (2 * ELECTION_TICKS + 2) * TICK_MS;
 const KEYS = ["x", "y", "z"];
 
+/** A point in a run. Several events can have the same time, so they are counted too. */
+export type Moment = { readonly events: number; readonly now: number };
+
 export class Cluster {
   readonly #around: Surroundings;
   readonly #network: Network;
   readonly #disks = new Map(MEMBER_IDS.map((id) => [id, emptyDisk()]));
   readonly #running = new Map<MemberId, RunningMember>();
   #now = 0;
+  #eventsRun = 0;
   #events: readonly ModelEvent[] = [];
   #lastArrival: Arrival | undefined;
   #writes = 0;
@@ -39,6 +43,14 @@ export class Cluster {
 
   get now(): number {
     return this.#now;
+  }
+
+  get moment(): Moment {
+    return { events: this.#eventsRun, now: this.#now };
+  }
+
+  get lastArrival(): Arrival | undefined {
+    return this.#lastArrival;
   }
 
   /** May be called at a trace point, in the middle of a member's turn. */
@@ -62,6 +74,12 @@ export class Cluster {
     return hasChanged;
   }
 
+  /** Lets time pass up to a moment that an identical run has reached. */
+  advanceTo({ events, now }: Moment): void {
+    while (this.#eventsRun < events) assert(this.runNext(now), "the same run has the same events");
+    this.#now = now;
+  }
+
   /** Lets time pass until one message has arrived. Returns false if no member can reach another. */
   stepMessage(): boolean {
     const before = this.#lastArrival;
@@ -79,6 +97,7 @@ export class Cluster {
     const at = Math.min(packet?.arrivesAt ?? Infinity, ...members.map(({ busyAt }) => busyAt));
     if (at > end || at === Infinity) return false;
     this.#now = at;
+    this.#eventsRun++;
     const member = members.find(({ busyAt }) => busyAt === at);
     if (member !== undefined) member.work();
     else this.#finish(packet!, this.#running.get(packet!.to));

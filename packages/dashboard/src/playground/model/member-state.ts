@@ -71,6 +71,8 @@ export function stateOfDisk(id: MemberId, disk: MemoryStorage): MemberState {
     waitingRequests: [],
     outbox: [],
     afterSync: [],
+    ready: undefined,
+    unflushed: [],
     isSyncing: false,
   };
 }

@@ -1,6 +1,6 @@
 /**
  * The modelled network: each link delays messages and keeps their order, as a TCP stream does. Messages travel encoded,
- * so members share no objects. Its trace points stand for steps 23 to 25 of the path of a write.
+ * so members share no objects.
  */
 import { encodeMessage, type Message } from "@quorate/proto";
 import { MAX_PACKETS_PER_LINK, type MemberId, NETWORK_MS } from "./settings.ts";
@@ -28,16 +28,13 @@ export class Network {
 
   /** Returns false if the message was dropped, because the link is cut or full. */
   send(from: MemberId, message: Message): boolean {
-    const { now, random, trace } = this.#around;
+    const { now, random } = this.#around;
     const to = Number(message.to);
-    trace.emit("Transport.send", BigInt(from), { to: message.to });
     const ahead = this.#packets.filter((packet) => packet.from === from && packet.to === to);
     if (this.#cutLinks.has(linkKey(from, to)) || ahead.length >= MAX_PACKETS_PER_LINK) return false;
-    trace.emit("Peer.send", BigInt(from), { to: message.to });
     const arrivesAt = Math.max(now() + draw(random, NETWORK_MS), ahead.at(-1)?.arrivesAt ?? 0);
     const packet = { id: ++this.#sent, from, to, bytes: encodeMessage(message), sentAt: now(), arrivesAt };
     this.#packets = [...this.#packets, packet].sort((a, b) => a.arrivesAt - b.arrivesAt);
-    trace.emit("streamWriter.run", BigInt(from), { to: message.to });
     return true;
   }
 

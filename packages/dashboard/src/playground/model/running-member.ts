@@ -1,21 +1,10 @@
 /**
- * One member from its start to its stop: the real raft `Node` with asynchronous storage writes, set up like a member
- * of the server, and around it a model of what quorate/replicate does with each Ready. Only `disk` outlives it, so a
- * stop loses what a crash would lose. Its trace points have the names of those in the example service.
+ * One member from its start to its stop: the real raft `Node`, and around it a model of the example service, which
+ * handles one Ready at a time. Only `disk` outlives it, so a stop loses what a crash would lose. Its trace points have
+ * the names of those in the example.
  */
-import { assert, RingQueue } from "@quorate/base";
 import { decodeMessage, type Message, MessageType } from "@quorate/proto";
-import {
-  type Append,
-  type Config,
-  type MemoryStorage,
-  Node,
-  type Proposal,
-  RawNode,
-  type Ready,
-  type ReadyParts,
-  splitReady,
-} from "@quorate/raft";
+import { type Config, type MemoryStorage, Node, type Proposal, RawNode, type Ready } from "@quorate/raft";
 import { roleOf, stateOfRaft } from "./member-state.ts";
 import type { Network } from "./network.ts";
 import {
@@ -24,7 +13,6 @@ import {
   ELECTION_TICKS,
   HEARTBEAT_TICKS,
   MAX_PACKETS_PER_LINK,
-  MAX_QUEUED_APPENDS,
   MAX_UNCOMMITTED_BYTES,
   MAX_WAITING_REQUESTS,
   type MemberId,
@@ -37,7 +25,8 @@ import type { Happening, MemberState, Role, Write } from "./state.ts";
 import { encodeWrite, readEntry, Store } from "./store.ts";
 import { draw, type Surroundings } from "./surroundings.ts";
 
-type Apply = NonNullable<ReadyParts["apply"]>;
+/** A Ready that is not advanced yet, and what it waits for. */
+type Serving = { readonly ready: Ready; readonly waitsFor: "disk" | "store"; readonly doneAt: number };
 type Request = { readonly write: Write; readonly deadline: number; proposal?: Proposal };
 type Outcome = "succeeded" | "refused" | "timedOut" | "disconnected";
 
@@ -50,10 +39,9 @@ export class RunningMember {
   readonly #node: Node;
   #store: Store;
   readonly #requests = new Map<number, Request>();
-  readonly #appends: { readonly append: Append; readonly doneAt: number }[] = [];
-  readonly #applies = new RingQueue<{ readonly apply: Apply; readonly doneAt: number }>(MAX_QUEUED_APPENDS);
-  /** What is left of the Ready that is being served, for an observer at a trace point. */
-  #serving: { readonly append: Append | undefined; readonly unsent: Message[] } | undefined;
+  #serving: Serving | undefined;
+  /** The queues of the stream writers. They are flushed before the next turn. */
+  readonly #unflushed: Message[] = [];
   #turn: (() => void) | undefined;
   #tickAt: number;
   #role: Role = "follower";
@@ -74,7 +62,6 @@ export class RunningMember {
       heartbeatTick: HEARTBEAT_TICKS,
       storage: disk,
       applied: this.#store.applied,
-      asyncStorageWrites: true,
       maxInflightMsgs: MAX_PACKETS_PER_LINK,
       maxUncommittedEntriesSize: MAX_UNCOMMITTED_BYTES,
       checkQuorum: true,
@@ -88,22 +75,20 @@ export class RunningMember {
         this.#turn = turn;
       },
       onReady: (ready) => this.#serve(ready),
-      takesReady: () => Math.max(this.#appends.length, this.#applies.length) < MAX_QUEUED_APPENDS,
     });
   }
 
   /** When `work` has something to do. */
   get busyAt(): number {
-    return Math.min(this.#tickAt, this.#appends[0]?.doneAt ?? Infinity, this.#applies.peek()?.doneAt ?? Infinity);
+    return Math.min(this.#tickAt, this.#serving?.doneAt ?? Infinity);
   }
 
   /** Does the one thing that is due at `busyAt`. */
   work(): void {
-    const at = this.busyAt;
-    if (this.#applies.peek()?.doneAt === at) this.#applied(this.#applies.shift()!.apply);
-    else if (this.#appends[0]?.doneAt === at) this.#appended(this.#appends.shift()!.append);
-    else this.#tick();
-    this.#maybeSnapshot();
+    const serving = this.#serving;
+    if (serving?.doneAt !== this.busyAt) this.#tick();
+    else if (serving.waitsFor === "disk") this.#saveAndSend(serving.ready);
+    else this.#publishAndAdvance(serving.ready);
     this.#runTurns();
   }
 
@@ -148,23 +133,25 @@ export class RunningMember {
 
   state(): MemberState {
     const inspection = this.#raw.inspect();
-    const appends = new Set([...this.#appends.map(({ append }) => append), this.#serving?.append]);
-    const responses = [...appends].flatMap((append) => append?.responses ?? []);
+    const serving = this.#serving;
+    const unsaved = serving?.waitsFor === "disk" ? serving.ready : undefined;
     return {
       ...stateOfRaft(this.#raw.status(), inspection, this.#disk, this.#store),
       waitingRequests: [...this.#requests.values()].map(({ write }) => write),
-      outbox: [...(this.#serving?.unsent ?? []), ...inspection.messages],
-      afterSync: [...responses, ...inspection.messagesAfterAppend].filter(
-        ({ type }) => type !== MessageType.MsgStorageAppendResp,
-      ),
-      isSyncing: this.#appends.some(({ append }) => append.mustSync),
+      outbox: inspection.messages,
+      afterSync: [...(unsaved?.messages ?? []), ...inspection.messagesAfterAppend],
+      ready: serving?.ready,
+      unflushed: [...this.#unflushed],
+      isSyncing: unsaved?.mustSync ?? false,
     };
   }
 
   #runTurns(): void {
+    this.#flush();
     for (let turn = this.#turn; turn !== undefined; turn = this.#turn) {
       this.#turn = undefined;
       turn();
+      this.#flush();
     }
   }
 
@@ -180,24 +167,11 @@ export class RunningMember {
 
   #serve(ready: Ready): void {
     const { now, random } = this.#around;
-    const { append, apply, messages } = splitReady(ready);
-    const unsent = [...messages];
-    this.#serving = { append, unsent };
+    this.#serving = { ready, waitsFor: "disk", doneAt: now() + (ready.mustSync ? draw(random, SYNC_MS) : 0) };
     this.#trace("playground.onReady");
     this.#recordChanges();
     this.#trace("raftNode.ready");
-    if (append !== undefined) {
-      const startAt = this.#appends.at(-1)?.doneAt ?? now();
-      this.#appends.push({ append, doneAt: startAt + (append.mustSync ? draw(random, SYNC_MS) : 0) });
-      this.#trace("wal.save");
-    }
-    if (messages.length > 0) this.#trace("raftNode.send");
-    while (unsent.length > 0) this.#send(unsent.shift()!);
-    this.#serving = undefined;
-    if (apply !== undefined) {
-      assert(this.#applies.push({ apply, doneAt: now() + APPLY_MS }), "takesReady bounds the queue");
-      this.#trace("raftNode.publishEntries");
-    }
+    if (!ready.mustSync) this.#saveAndSend(ready);
   }
 
   #recordChanges(): void {
@@ -212,49 +186,57 @@ export class RunningMember {
     this.#committed = commit;
   }
 
-  #appended(append: Append): void {
-    const { snapshot, entries, responses } = append;
+  #saveAndSend(ready: Ready): void {
+    const { snapshot, entries, messages, committedEntries } = ready;
     const conflict = entries.find(
       ({ index, term }) => snapshot === undefined && index <= this.#disk.lastIndex() && this.#disk.term(index) !== term,
     );
     if (conflict !== undefined) this.#record({ kind: "overwritten", index: conflict.index });
-    this.#disk.save(append);
+    this.#disk.save(ready);
     if (snapshot !== undefined) {
       this.#store = new Store(snapshot);
       this.#record({ kind: "snapshotRestored", index: snapshot.metadata.index });
     }
-    this.#trace("raftNode.appended");
-    this.#respond(responses);
+    this.#serving = { ready, waitsFor: "store", doneAt: this.#around.now() + APPLY_MS };
+    this.#trace("wal.save");
+    this.#trace("raftNode.send");
+    for (const message of messages) {
+      this.#trace("Transport.send");
+      this.#unflushed.push(message);
+      this.#trace("Peer.send");
+    }
+    if (committedEntries.length === 0) this.#publishAndAdvance(ready);
   }
 
-  #applied({ entries, responses }: Apply): void {
-    for (const entry of entries.map(readEntry)) {
-      this.#store.apply(entry);
-      if (entry.write !== undefined) this.#answer(entry.write.id, "succeeded");
+  #publishAndAdvance({ committedEntries }: Ready): void {
+    if (committedEntries.length > 0) {
+      this.#trace("raftNode.publishEntries");
+      for (const entry of committedEntries.map(readEntry)) {
+        this.#store.apply(entry);
+        if (entry.write !== undefined) this.#answer(entry.write.id, "succeeded");
+      }
+      this.#trace("kvstore.readCommits");
     }
-    this.#trace("kvstore.readCommits");
-    this.#respond(responses);
+    this.#maybeSnapshot();
+    this.#node.advance();
+    this.#serving = undefined;
+    this.#trace("raftNode.advance");
   }
 
   #maybeSnapshot(): void {
     const index = this.#store.applied;
     if (index - this.#disk.snapshot().metadata.index < SNAPSHOT_ENTRIES) return;
-    // A member cannot restart from a snapshot that is ahead of its stored commit index.
-    if (this.#disk.initialState().hardState.commit < index) return;
     this.#disk.createSnapshot(index, undefined, this.#store.snapshotData());
     this.#disk.compact(index - CATCH_UP_ENTRIES);
     this.#record({ kind: "snapshotTaken", index });
   }
 
-  #respond(responses: readonly Message[]): void {
-    for (const message of responses) {
-      if (message.to === BigInt(this.#id)) this.#node.step(message);
-      else this.#send(message);
+  #flush(): void {
+    if (this.#unflushed.length === 0) return;
+    for (const message of this.#unflushed.splice(0)) {
+      if (!this.#network.send(this.#id, message)) this.#reportToRaft(message, true);
     }
-  }
-
-  #send(message: Message): void {
-    if (!this.#network.send(this.#id, message)) this.#reportToRaft(message, true);
+    this.#trace("streamWriter.run");
   }
 
   #reportToRaft({ type, to }: Message, isLost: boolean): void {

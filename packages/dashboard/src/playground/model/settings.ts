@@ -15,7 +15,6 @@ export const HEARTBEAT_TICKS = 6;
 export type Duration = { readonly min: number; readonly max: number };
 export const NETWORK_MS: Duration = { min: 8, max: 12 };
 export const SYNC_MS: Duration = { min: 3, max: 5 };
-/** Shorter than a sync, so that a received snapshot never overtakes entries that are being applied. */
 export const APPLY_MS = 2;
 export const REQUEST_TIMEOUT_MS = 600;
 
@@ -26,5 +25,4 @@ export const CATCH_UP_ENTRIES = 4;
 export const MAX_WAITING_REQUESTS = 8;
 export const MAX_UNCOMMITTED_BYTES = 200;
 export const MAX_PACKETS_PER_LINK = 16;
-export const MAX_QUEUED_APPENDS = 16;
 export const MAX_EVENTS = 60;

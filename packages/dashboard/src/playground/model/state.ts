@@ -1,5 +1,6 @@
 /** What the model shows of itself: immutable values, so that the page can draw them and the tour can keep them. */
 import type { Message } from "@quorate/proto";
+import type { Ready } from "@quorate/raft";
 import type { MemberId } from "./settings.ts";
 
 export type Role = "follower" | "preCandidate" | "candidate" | "leader" | "stopped";
@@ -36,10 +37,14 @@ export type MemberState = {
   readonly progress: readonly FollowerProgress[];
   readonly store: ReadonlyMap<string, string>;
   readonly waitingRequests: readonly Write[];
-  /** Messages that may be sent at once, and that the transport has not taken yet. */
+  /** Raft's messages for the next Ready. */
   readonly outbox: readonly Message[];
   /** Messages that are sent when the disk has finished. */
   readonly afterSync: readonly Message[];
+  /** The Ready that is not advanced yet. */
+  readonly ready: Ready | undefined;
+  /** In the queues of the stream writers. Empty except at a trace point. */
+  readonly unflushed: readonly Message[];
   readonly isSyncing: boolean;
 };
 

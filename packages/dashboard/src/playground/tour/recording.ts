@@ -16,6 +16,8 @@ const SEED = 10;
 /** By then the election is over, and the answers to the leader's first heartbeats have arrived. */
 const SETTLE_MS = 130;
 const LONGEST_WRITE_MS = 100;
+/** These are recorded at once. What follows them in the same event, a new Ready, belongs to a later picture. */
+const RECORDED_AT_ONCE: readonly number[] = [13];
 
 export type Frame = {
   readonly step: Step;
@@ -47,13 +49,13 @@ function run(isDone: (frames: readonly Frame[]) => boolean): { cluster: Cluster;
   const emit = (point: string, id: bigint): void => {
     if (!isRecording) return;
     const member = Number(id);
-    const step = STEPS.find((s) => s.point === point && member === (s.isOnFollower ? FOLLOWER : LEADER));
+    const step = STEPS.find((s) => s.point === point && member === (s.side === "follower" ? FOLLOWER : LEADER));
     if (step === undefined || frames.some((frame) => frame.step === step)) {
       update();
       return;
     }
     frames.push({ step, member, elapsedMs: cluster.now - SETTLE_MS, state: cluster.state() });
-    isOpen = true;
+    isOpen = !RECORDED_AT_ONCE.includes(step.number);
   };
   const cluster = new Cluster(SEED, { active: true, emit });
   cluster.campaign(LEADER);

@@ -1,161 +1,121 @@
-/** The guided tour: one step of the walkthrough, beside the recording of the model at that step. */
-import { useSignal } from "@preact/signals";
+/** The guided tour: three opening scenes, then the steps of the walkthrough in order of time. */
 import { useContext, useMemo } from "preact/hooks";
 import english from "../../../../../docs/walkthrough.md";
 import chinese from "../../../../../docs/walkthrough.zh-CN.md";
 import { Button } from "../../ui/button.tsx";
-import { Card, Segmented } from "../../ui/layout.tsx";
-import { Logs } from "../board/logs.tsx";
-import { MemberPanel } from "../board/member-panel.tsx";
-import { Messages, packetToShow } from "../board/messages.tsx";
-import { Stage } from "../board/stage.tsx";
 import { useShortcuts } from "../browser.ts";
-import type { MemberId } from "../model/settings.ts";
-import type { Packet } from "../model/state.ts";
-import { go, hrefOf, type Place } from "../place.ts";
-import { explainEvent } from "../text/explain.ts";
-import { LanguageContext, useText } from "../text/text.ts";
-import { FOLLOWER, type Frame, LEADER, recordTour } from "./recording.ts";
-import { isOfFollower, PARTS, type Part } from "./steps.ts";
+import { go, hrefOf, type Place, TOUR_PAGES, type TourPage } from "../place.ts";
+import { LanguageContext, type TextKey, useText } from "../text/text.ts";
+import { type Layer, layersOf } from "./forms.ts";
+import { Inside } from "./inside.tsx";
+import { type Frame, recordTour } from "./recording.ts";
+import { SceneView } from "./scene-view.tsx";
+import { Source } from "./source.tsx";
 import { parseWalkthrough } from "./walkthrough.ts";
 
 const WALKTHROUGHS = { en: parseWalkthrough(english), "zh-CN": parseWalkthrough(chinese) };
+
+/** Where the numbers and the order of time differ. */
+const NOTES: Readonly<Record<number, TextKey>> = {
+  1: "tour.note.1",
+  14: "tour.note.14",
+  23: "tour.note.23",
+  21: "tour.note.21",
+  25: "tour.note.25",
+  28: "tour.note.28",
+  13: "tour.note.13",
+  20: "tour.note.20",
+  22: "tour.note.22",
+};
 
 type TourProps = { readonly place: Place; readonly onTakeOver: (frame: Frame) => void };
 
 export function Tour({ place, onTakeOver }: TourProps) {
   const t = useText();
-  const byTime = useMemo(recordTour, []);
-  const frames = place.order === "time" ? byTime : byTime.toSorted((a, b) => a.step.number - b.step.number);
-  const at = frames.findIndex(({ step }) => step.number === place.step);
-  const [previous, frame, next] = [frames[at - 1], frames[at]!, frames[at + 1]];
-  const show = (other: Frame | undefined): void => other && go({ ...place, step: other.step.number });
+  const at = TOUR_PAGES.indexOf(place.step);
+  const [previous, next] = [TOUR_PAGES[at - 1], TOUR_PAGES[at + 1]];
+  const show = (step: TourPage | undefined): void => {
+    if (step !== undefined) go({ ...place, step });
+  };
   useShortcuts({ arrowleft: () => show(previous), arrowright: () => show(next) });
   return (
     <>
-      <section class="pg-controls" aria-label={t("controls")}>
+      <section class="pg-tour-controls" aria-label={t("controls")}>
         <Button disabled={previous === undefined} onClick={() => show(previous)} aria-keyshortcuts="ArrowLeft">
           {t("tour.previous")}
         </Button>
         <Button kind="primary" disabled={next === undefined} onClick={() => show(next)} aria-keyshortcuts="ArrowRight">
           {t("tour.next")}
         </Button>
-        <Segmented<Place["order"]>
-          label={t("tour.order")}
-          value={place.order}
-          options={[
-            { value: "number", label: t("tour.byNumber") },
-            { value: "time", label: t("tour.byTime") },
-          ]}
-          onChange={(order) => go({ ...place, order })}
-        />
-        <span class="pg-clock" />
-        <Button kind="quiet" icon="play" onClick={() => onTakeOver(frame)}>
-          {t("tour.takeOver")}
-        </Button>
+        <nav class="pg-steps" aria-label={t("tour.steps")}>
+          {TOUR_PAGES.map((step, i) => (
+            <a
+              key={step}
+              class={i < at ? "pg-step-done" : undefined}
+              href={hrefOf({ ...place, step })}
+              aria-label={typeof step === "number" ? t("tour.stepN", { number: step }) : undefined}
+              aria-current={i === at ? "step" : undefined}
+            >
+              {typeof step === "number" ? step : t(`scene.${step}`)}
+            </a>
+          ))}
+        </nav>
       </section>
-      <nav class="pg-steps" aria-label={t("tour.steps")}>
-        {frames.map(({ step: { number } }, i) => (
-          <a
-            key={number}
-            class={i < at ? "pg-step-done" : undefined}
-            href={hrefOf({ ...place, step: number })}
-            aria-label={t("tour.stepN", { number })}
-            aria-current={i === at ? "step" : undefined}
-          >
-            {number}
-          </a>
-        ))}
-      </nav>
-      <div class="pg-board pg-board-tour">
-        <StepCard frame={frame} previous={previous} byTime={byTime} />
-        <Recording frame={frame} />
-      </div>
+      {typeof place.step === "number" ? (
+        <StepView number={place.step} onTakeOver={onTakeOver} />
+      ) : (
+        <SceneView scene={place.step} />
+      )}
     </>
   );
 }
 
-/** The board at one step. What the reader selects in it lasts until the next step. */
-function Recording({ frame }: { frame: Frame }) {
-  const { state } = frame;
-  const choice = useSignal<{ frame?: Frame; member?: MemberId; packet?: Packet }>({});
-  const chosen = choice.value.frame === frame ? choice.value : {};
-  const choose = (change: { member?: MemberId; packet?: Packet }): void => {
-    choice.value = { ...chosen, ...change, frame };
-  };
-  const selected = chosen.member ?? frame.member;
-  const shownPacket = packetToShow(state, chosen.packet);
-  const onPacket = (packet: Packet): void => choose({ packet });
-  const onMember = (member: MemberId): void => choose({ member });
+function StepView({ number, onTakeOver }: { number: number; onTakeOver: TourProps["onTakeOver"] }) {
+  const t = useText();
+  const frames = useMemo(recordTour, []);
+  const frame = frames.find(({ step }) => step.number === number)!;
+  const text = WALKTHROUGHS[useContext(LanguageContext)][number - 1]!;
+  const note = NOTES[number];
   return (
     <>
-      <Stage state={state} selected={selected} shownPacket={shownPacket} onMember={onMember} onPacket={onPacket} />
-      <Logs members={state.members} />
-      <MemberPanel member={state.members[selected - 1]!} />
-      <Messages state={state} shownPacket={shownPacket} onPacket={onPacket} />
+      <div class="card pg-picture">
+        <Inside frame={frame} />
+        <div class="pg-caption">
+          <span class="muted small">{t("tour.request", { ms: frame.elapsedMs })}</span>
+          <Layers layers={layersOf(frame, frames)} />
+          <Button small kind="quiet" icon="play" onClick={() => onTakeOver(frame)}>
+            {t("tour.takeOver")}
+          </Button>
+        </div>
+      </div>
+      <div class="pg-explanation">
+        <section class="card pg-step" aria-live="polite">
+          <h2>
+            {t("tour.stepOf", { number, count: frames.length })} <span class="muted">{text.section}</span>
+          </h2>
+          {note && <p class="pg-note">{t(note)}</p>}
+          <p class="pg-step-what">
+            <Markdown text={text.what} />
+          </p>
+          <p class="muted">
+            <Markdown text={text.why} />
+          </p>
+        </section>
+        <Source step={number} />
+      </div>
+      <p class="pg-where muted small">
+        {t("tour.where")} <Markdown text={text.where} />
+      </p>
     </>
   );
 }
 
-type StepCardProps = { frame: Frame; previous: Frame | undefined; byTime: readonly Frame[] };
-
-function StepCard({ frame, previous, byTime }: StepCardProps) {
-  const t = useText();
-  const { step, member, elapsedMs, state } = frame;
-  const text = WALKTHROUGHS[useContext(LanguageContext)][step.number - 1]!;
-  const before = byTime[byTime.indexOf(frame) - 1];
-  const isBack = previous !== undefined && byTime.indexOf(previous) > byTime.indexOf(frame);
-  const events = before ? state.events.slice(before.state.events.length) : state.events.slice(-1);
+function Layers({ layers: [outer, ...inner] }: { layers: readonly Layer[] }) {
+  if (outer === undefined) return null;
   return (
-    <Card title={t("tour.stepOf", { number: step.number, count: byTime.length })}>
-      <div class="pg-step" aria-live="polite">
-        <p class="muted small">{text.section}</p>
-        <p class="pg-step-what">
-          <Markdown text={text.what} />
-        </p>
-        {before !== undefined && before !== previous && (
-          <p class="pg-note">{t(isBack ? "tour.earlier" : "tour.later", { number: before.step.number })}</p>
-        )}
-        {before === undefined && <p class="pg-note">{t("tour.intro")}</p>}
-        <Path current={step.part} />
-        <h3>{t("tour.why")}</h3>
-        <p>
-          <Markdown text={text.why} />
-        </p>
-        <h3>{t("tour.seen")}</h3>
-        <p>
-          {[
-            t("tour.seenAt", { member, ms: elapsedMs }),
-            ...events.map((event) => explainEvent(t, event)),
-            t(step.isInLibrary ? "tour.inLibrary" : "tour.inModel"),
-          ].join(" ")}
-        </p>
-        <h3>{t("tour.where")}</h3>
-        <p class="small">
-          <Markdown text={text.where} />
-        </p>
-      </div>
-    </Card>
-  );
-}
-
-function Path({ current }: { current: Part }) {
-  const t = useText();
-  return (
-    <div class="pg-path" role="img" aria-label={`${t("tour.path")}: ${t(`part.${current}`)}`}>
-      {[LEADER, FOLLOWER].map((member) => (
-        <div key={member}>
-          <b>{`${t(member === LEADER ? "role.leader" : "role.follower")} ${member}`}</b>
-          <div>
-            {PARTS.filter((part) => isOfFollower(part) === (member === FOLLOWER)).map((part) => (
-              <span key={part} class={part === current ? "pg-path-current" : undefined}>
-                {t(`part.${part}`)}
-              </span>
-            ))}
-          </div>
-        </div>
-      ))}
-    </div>
+    <span class={`pg-layer pg-form-${outer.form}`}>
+      <b>{outer.form}</b> {outer.fields} <Layers layers={inner} />
+    </span>
   );
 }
 

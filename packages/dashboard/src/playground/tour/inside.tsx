@@ -1,0 +1,182 @@
+/** The tour's picture: the inside of the leader and of a follower at one step, and the request on its way. */
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { MEMBER_IDS } from "../model/settings.ts";
+import type { MemberState } from "../model/state.ts";
+import { useText } from "../text/text.ts";
+import { Contents, Label } from "./contents.tsx";
+import {
+  ARROWS,
+  type Arrow,
+  boxOf,
+  CHECKS,
+  HEIGHT,
+  LIBRARY,
+  MEMBER,
+  mirrored,
+  type Part,
+  type Point,
+  slotOf,
+  WIDTH,
+} from "./layout.ts";
+import { FOLLOWER, type Frame, LEADER } from "./recording.ts";
+import { type Side, type Spot, type Step, stepsBefore } from "./steps.ts";
+
+/** The names are those of the source and of etcd, in every language. */
+const NAMES: Readonly<Record<Part, string>> = {
+  api: "HTTP API",
+  store: "store",
+  wal: "WAL",
+  proposeC: "proposeC",
+  commitC: "commitC",
+  raftNode: "raftNode",
+  transport: "transport",
+  streamOut: "stream out",
+  streamIn: "stream in",
+  node: "Node",
+  propc: "propc",
+  recvc: "recvc",
+  raft: "raft",
+  term: "term",
+  role: "role",
+  member: "member",
+  config: "config",
+  match: "match",
+  raftLog: "raftLog",
+  msgs: "msgs",
+  ready: "Ready",
+};
+const ROWS: readonly Part[] = [...CHECKS, "match"];
+const INNER: readonly Part[] = ["streamOut", "streamIn", "propc", "recvc"];
+const CHARACTER_WIDTH = 6.7;
+const OUT = boxOf("streamOut", false);
+const [WIRE_Y, WIRE_BACK_Y] = [OUT.y + OUT.height / 2, boxOf("streamIn", false).y + OUT.height / 2];
+
+export function Inside({ frame }: { frame: Frame }) {
+  const t = useText();
+  const { step, state } = frame;
+  const scroller = useRef<HTMLElement>(null);
+  const [x] = tokenOf(step).at;
+  // On a narrow screen the picture follows the request.
+  useLayoutEffect(() => {
+    const { scrollWidth, clientWidth } = scroller.current!;
+    scroller.current!.scrollLeft = (x / WIDTH) * scrollWidth - clientWidth / 2;
+  }, [x]);
+  const part = step.route.at(-1)!.split(".")[1] as Part | undefined;
+  const place = part === undefined ? t("tour.wire") : `${t(`role.${step.side}`)}, ${NAMES[part]}`;
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
+    <section class="pg-inside" ref={scroller} tabIndex={0} aria-label={t("tour.picture")}>
+      <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={`${step.form}: ${place}`}>
+        <Member side="leader" member={state.members[LEADER - 1]!} step={step} />
+        <Member side="follower" member={state.members[FOLLOWER - 1]!} step={step} />
+        <Wires step={step} />
+        <Token step={step} />
+      </svg>
+    </section>
+  );
+}
+
+type MemberProps = { side: Side; member: MemberState; step: Step };
+
+function Member({ side, member, step }: MemberProps) {
+  const t = useText();
+  const isFollower = side === "follower";
+  const [outline, library] = isFollower ? [mirrored(MEMBER), mirrored(LIBRARY)] : [MEMBER, LIBRARY];
+  const title = [t(`role.${member.role}`), t("memberN", { member: member.id }), t("termN", { term: member.term })];
+  const libraryX = library.x + library.width / 2 + (isFollower ? 20 : -100);
+  return (
+    <g>
+      <rect class="pg-process" {...outline} rx={8} />
+      <text class="pg-process-name" x={outline.x + 11} y={19}>
+        {title.join(" \u00b7 ")}
+      </text>
+      <rect class="pg-library" {...library} rx={7} />
+      <Label x={libraryX} y={library.y - 4} text="quorate/raft" isQuiet />
+      {(Object.keys(NAMES) as Part[]).map((part) => (
+        <PartBox key={part} part={part} side={side} member={member} step={step} />
+      ))}
+      {ARROWS.map((arrow) => (
+        <Line
+          key={`${arrow.from} ${arrow.to}`}
+          points={arrow.points.map(([x, y]) => [isFollower ? WIDTH - x : x, y])}
+          isTwoWay={arrow.isTwoWay}
+          isUsed={uses(step, side, arrow)}
+        />
+      ))}
+    </g>
+  );
+}
+
+function PartBox({ part, side, member, step }: MemberProps & { part: Part }) {
+  // Only a leader admits proposals and tracks the others' logs.
+  if (side === "follower" && (part === "member" || part === "config" || part === "match")) return null;
+  const { x, y, width, height } = boxOf(part, side === "follower");
+  const spot: Spot = `${side}.${part}`;
+  const kind = ROWS.includes(part) ? "row" : INNER.includes(part) ? "inner" : "outer";
+  const look = step.route.at(-1) === spot ? "here" : step.route.includes(spot) ? "passed" : "idle";
+  const isDone = stepsBefore(step).some(({ route }) => route.includes(spot));
+  return (
+    <g class={`pg-part pg-part-${kind} pg-part-${look}`} transform={`translate(${x} ${y})`}>
+      <rect width={width} height={height} rx={5} />
+      <text class="pg-part-name" x={kind === "outer" ? 7 : 5} y={Math.min(17, height / 2 + 4)}>
+        {NAMES[part]}
+      </text>
+      <Contents part={part} member={member} step={step} width={width} isHere={look === "here"} isDone={isDone} />
+    </g>
+  );
+}
+
+function uses({ route }: Step, side: Side, { from, to }: Arrow): boolean {
+  const ends: readonly (string | undefined)[] = [`${side}.${from}`, `${side}.${to}`];
+  // The rows of `raft` have no arrows of their own.
+  const spots = route.map((spot) => spot.replace(/match$/, "raft"));
+  return spots.some((spot, i) => spot !== spots[i + 1] && ends.includes(spot) && ends.includes(spots[i + 1]));
+}
+
+function Wires({ step: { route } }: { step: Step }) {
+  const [left, right] = [OUT.x + OUT.width, WIDTH - OUT.x - OUT.width];
+  const line = (from: number, to: number, y: number): Point[] => [from, to].map((x) => [x, y]);
+  const others = MEMBER_IDS.filter((id) => id !== LEADER && id !== FOLLOWER);
+  const t = useText();
+  return (
+    <g>
+      <Line points={line(left, right, WIRE_Y)} isUsed={route.includes("wire")} />
+      <Line points={line(right, left, WIRE_BACK_Y)} isUsed={route.includes("leader.streamIn")} />
+      <g class="pg-others" transform={`translate(${WIDTH / 2} 0)`}>
+        <Label x={0} y={WIRE_BACK_Y + 22} text={t("tour.alsoTo")} isQuiet />
+        <Label x={0} y={WIRE_BACK_Y + 36} text={others.join(",")} isQuiet />
+      </g>
+    </g>
+  );
+}
+
+function Line({ points, isUsed, isTwoWay }: { points: readonly Point[]; isUsed: boolean; isTwoWay?: boolean }) {
+  const heads = isTwoWay ? [points, points.toReversed()] : [points];
+  return (
+    <g class={isUsed ? "pg-arrow pg-arrow-used" : "pg-arrow"}>
+      <polyline points={points.join(" ")} />
+      {heads.map((line, i) => {
+        const [[x0, y0], [x, y]] = line.slice(-2) as [Point, Point];
+        const degrees = (Math.atan2(y - y0, x - x0) * 180) / Math.PI;
+        return <path key={i} d="M0 0l-6 -3.5v7z" transform={`translate(${x} ${y}) rotate(${degrees})`} />;
+      })}
+    </g>
+  );
+}
+
+function tokenOf({ form, route, side }: Step): { width: number; at: Point } {
+  const width = form.length * CHARACTER_WIDTH + 12;
+  const part = route.at(-1)!.split(".")[1] as Part | undefined;
+  return { width, at: part === undefined ? [WIDTH / 2, WIRE_Y] : slotOf(part, side === "follower", width) };
+}
+
+/** One element for all steps, so that it glides from one to the next. */
+function Token({ step }: { step: Step }) {
+  const { width, at } = tokenOf(step);
+  return (
+    <g class={`pg-request pg-form-${step.form}`} style={{ transform: `translate(${at[0]}px, ${at[1]}px)` }}>
+      <rect x={-width / 2} y={-9.5} width={width} height={19} rx={9.5} />
+      <text y={4}>{step.form}</text>
+    </g>
+  );
+}

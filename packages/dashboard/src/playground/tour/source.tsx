@@ -1,0 +1,36 @@
+/** The lines of source that run in a step. The build has extracted them. */
+import { useText } from "../text/text.ts";
+
+/** As in tools/package/tour-excerpts.ts. */
+type Excerpt = {
+  readonly step: number;
+  readonly file: string;
+  readonly lines: readonly { readonly number: number; readonly text: string; readonly isFocus: boolean }[];
+};
+
+const EXCERPTS = JSON.parse(TOUR_EXCERPTS_JSON) as readonly Excerpt[];
+/** Captures a comment. */
+const COMMENT = /((?:^|\s)\/[/*].*)/;
+
+export function Source({ step }: { step: number }) {
+  const t = useText();
+  const excerpt = EXCERPTS.find((each) => each.step === step);
+  if (excerpt === undefined) return null;
+  return (
+    <section class="card pg-source" aria-label={t("tour.source")} lang="en">
+      <h3>{`packages/${excerpt.file}`}</h3>
+      {excerpt.lines.map(({ number, text, isFocus }) => {
+        const [code, comment] = text.split(COMMENT);
+        return (
+          <div key={number} class={isFocus ? "pg-line pg-line-focus" : "pg-line"}>
+            <span class="muted">{number}</span>
+            <span>
+              {code}
+              <i class="muted">{comment}</i>
+            </span>
+          </div>
+        );
+      })}
+    </section>
+  );
+}
