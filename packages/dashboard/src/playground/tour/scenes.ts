@@ -10,7 +10,8 @@ export type Scene = (typeof SCENES)[number];
 /** `member` is the one that the caption is about. */
 export type Panel = { readonly state: ClusterState; readonly member: MemberId };
 
-const SEED = 1;
+/** With this seed only one member campaigns in each election. */
+const SEED = 2;
 const LONGEST_SCENE_MS = 3_000;
 /** Long enough for a put to be stored wherever it can be. */
 const REPLICATION_MS = 40;

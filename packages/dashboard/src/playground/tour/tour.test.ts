@@ -120,6 +120,7 @@ describe("dashboard/playground/tour", () => {
       [roleOf(first), roleOf(asking, 1), roleOf(asking), roleOf(elected), roleOf(elected, 1)],
       ["leader 1", "stopped 1", "candidate 2", "leader 2", "follower 2"],
     );
+    assert.equal(asking?.state.members.filter(({ role }) => role === "follower").length, 3);
     assert.deepEqual(
       recordScene("quorum").map(({ state }) => logs(state).slice(0, 4)),
       [
