@@ -12,16 +12,15 @@ import { findChromium, NO_CHROMIUM, tempFolder } from "@quorate/testkit";
 import { Cluster, LARGE_QUOTA, removeFolder } from "./cluster.ts";
 import { h2loadThroughput } from "./h2load.ts";
 import { singlePut } from "./messages.ts";
-import { compare, type Fraction } from "./paired.ts";
 import { statusOf } from "./queries.ts";
 import { CONNECTIONS, PUT_PATH, STREAMS } from "./scenarios.ts";
 import { findH2load, findSubject, PlainError } from "./systems.ts";
+import { tableOf, type Window } from "./windows.ts";
 
 /** A dashboard in one state. `during` keeps it so for a window. */
 type Arm = { readonly name: string; readonly during: (ms: number) => Promise<unknown> };
 /** The first arm is the baseline. */
 type Dashboard = { readonly arms: readonly Arm[]; readonly windowMs: number; readonly close: () => Promise<void> };
-type Window = { readonly puts: number; readonly seconds: number; readonly cpuSeconds: number };
 
 const { values } = parseArgs({
   options: {
@@ -119,21 +118,6 @@ async function measureCluster(windows: Map<string, Window[]>): Promise<void> {
   }
 }
 
-function tableOf(windows: ReadonlyMap<string, readonly Window[]>): string[] {
-  const [baseline = []] = windows.values();
-  const columns = (all: readonly Window[], fractionOf: (window: Window) => Fraction, digits: number): string => {
-    const { quotient, ratio, margin } = compare(all.map(fractionOf), baseline.map(fractionOf));
-    const change = `${ratio >= 1 ? "+" : ""}${(100 * (ratio - 1)).toFixed(1)} % +/- ${(100 * margin).toFixed(1)}`;
-    return `${quotient.toLocaleString("en", { maximumFractionDigits: digits })} | ${all === baseline ? "" : change}`;
-  };
-  const rows = [...windows].map(([name, all]) => {
-    const rate = columns(all, ({ puts, seconds }) => [puts, seconds], 0);
-    return `| ${name} | ${rate} | ${columns(all, ({ puts, cpuSeconds }) => [1e6 * cpuSeconds, puts], 1)} |`;
-  });
-  const head = ["| dashboard | puts/s | change | members' CPU per put, us | change |", "|---|---|---|---|---|"];
-  return [`${baseline.length} windows each; the margins are 95 % intervals`, ...head, ...rows];
-}
-
 const windows = new Map<string, Window[]>();
 for (let i = 0; i < clusters; i++) await measureCluster(windows);
-process.stdout.write(`Node.js ${process.versions.node}, ${tableOf(windows).join("\n")}\n`);
+process.stdout.write(`Node.js ${process.versions.node}, ${tableOf("dashboard", windows).join("\n")}\n`);
