@@ -2,6 +2,7 @@
 
 export { StatusCode } from "@quorate/base";
 export type { Account } from "./account/account.ts";
+export { prefixRange } from "./account/action.ts";
 export type { AccountUsers } from "./account/ports.ts";
 export { AuditLog } from "./audit/audit-log.ts";
 export type { AuditSink } from "./audit/audit-queue.ts";
@@ -55,7 +56,6 @@ export {
   type LimitRule,
   newLimitRule,
   newRate,
-  prefixRange,
   type Quota,
   type Rate,
 } from "./limits/rules.ts";

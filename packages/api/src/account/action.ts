@@ -2,8 +2,8 @@
  * What a request does, in the terms that the audit log, the load counters and the limits share. The table of methods
  * describes every request as an action. An action never holds a value, a password or a token, and no view of the input.
  */
-import { latin1FromBytes } from "@quorate/base";
-import { type KeyRange, keyRange } from "@quorate/mvcc";
+import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
+import { type KeyRange, keyRange, prefixEnd } from "@quorate/mvcc";
 import type { RequestOp, TxnRequest } from "@quorate/proto";
 
 /** `write` changes keys or leases. `admin` operates the cluster or its users, whether or not it changes them. */
@@ -70,10 +70,15 @@ export function txnAction(txn: TxnRequest): Action {
   return { kind: "write", op, isExempt: gets <= writes && leaves.every(freesSpace) };
 }
 
+/** The keys that begin with these bytes, given as a latin1 string. */
+export function prefixRange(prefix: string): KeyRange {
+  const key = bytesFromLatin1(prefix);
+  return keyRange(key, prefixEnd(key));
+}
+
 /** The keys of the lock or election with this name. */
 export function queueRange(name: Uint8Array): KeyRange {
-  const text = latin1FromBytes(name);
-  return { from: `${text}/`, to: `${text}0`, single: false };
+  return prefixRange(`${latin1FromBytes(name)}/`);
 }
 
 /** A lease ID as etcdctl prints it. */

@@ -13,7 +13,8 @@ import { AuditLog } from "./audit-log.ts";
 import { MAX_QUEUED } from "./audit-queue.ts";
 import { AUDIT_FAILURE, AUDIT_REFUSAL, outcomeOf } from "./outcome.ts";
 import { OWN_METHODS } from "./own-changes.ts";
-import { type AuditRule, isRecorded, methodsMatching, prefixRange } from "./policy.ts";
+import { type AuditRule, isRecorded, methodsMatching } from "./policy.ts";
+import { prefixRange } from "../account/action.ts";
 import { type AuditRecord, formatAccount, MAX_KEY_BYTES, MAX_KEYS } from "./record.ts";
 
 const single = (from: string) => ({ from, to: `${from}\0`, single: true });

@@ -1,6 +1,6 @@
 /** The rules of the limits, and which requests they apply to. */
 import { prefixEnd, StatusCode } from "@quorate/base";
-import { type KeyRange, keyRange } from "@quorate/mvcc";
+import type { KeyRange } from "@quorate/mvcc";
 import type { Status } from "../call/statuses.ts";
 import type { Demand } from "./demand.ts";
 import { isInAny, type Network } from "./networks.ts";
@@ -51,10 +51,6 @@ export function newRate(fields: { readonly [Name in keyof Rate]?: Rate[Name] | u
     maxQueuedBytes: fields.maxQueuedBytes ?? 16 * 1024 * 1024,
     per: fields.per,
   };
-}
-
-export function prefixRange(prefix: Uint8Array): KeyRange {
-  return keyRange(prefix, prefixEnd(prefix));
 }
 
 export function matches({ users, networks, prefixes, only }: LimitRule, demand: Demand): boolean {

@@ -5,7 +5,8 @@ import { Account } from "../account/account.ts";
 import type { Action, KeyOp } from "../account/action.ts";
 import { NO_CREDENTIALS } from "../call/call.ts";
 import { Limits } from "../limits/limits.ts";
-import { type LimitRule, prefixRange } from "../limits/rules.ts";
+import { prefixRange } from "../account/action.ts";
+import type { LimitRule } from "../limits/rules.ts";
 import { WatchedMember } from "./watched-member.ts";
 
 type Timer = { readonly atMs: number; readonly wake: () => void };
@@ -74,7 +75,7 @@ export class LimitsLab extends WatchedMember {
 }
 
 export function under(prefix: string): LimitRule["prefixes"][number] {
-  return prefixRange(bytesFromLatin1(prefix));
+  return prefixRange(prefix);
 }
 
 /** A key, or a prefix if it ends with "*". */

@@ -1,6 +1,5 @@
 /** Converts the tree of an `--audit-policy` file to rules. */
 import { AUDIT_OUTCOMES, type AuditRule, keyFromText, methodsMatching, prefixRange } from "@quorate/api";
-import { bytesFromLatin1 } from "@quorate/base";
 import { quote } from "@quorate/flags";
 import { choiceOf, fieldsOf, itemsOf, RuleError, textOf } from "../config/file/rule-tree.ts";
 import type { FileNode } from "../config/file/tree.ts";
@@ -21,7 +20,7 @@ function readRule(node: FileNode): AuditRule {
     methods: methods && new Set(methods.flat()),
     outcomes: outcomes && new Set(outcomes),
     prefixes: valuesOf(fields.prefix, "prefix", (item, what) =>
-      prefixRange(bytesFromLatin1(keyFromText(textOf(item, what)))),
+      prefixRange(keyFromText(textOf(item, what))),
     ),
   };
 }

@@ -1,7 +1,6 @@
 /** Converts the tree of a limits file into rules (docs/limits.md). Each function throws a `RuleError`. */
-import { type LimitRule, newRate, parseNetwork, prefixRange, type Quota, type Rate } from "@quorate/api";
+import { keyFromText, type LimitRule, newRate, parseNetwork, prefixRange, type Quota, type Rate } from "@quorate/api";
 import { parseGoDuration, quote } from "@quorate/flags";
-import { encodeUtf8 } from "@quorate/proto";
 import { choiceOf, fieldsOf, itemsOf, RuleError, textOf } from "../config/file/rule-tree.ts";
 import type { FileNode } from "../config/file/tree.ts";
 
@@ -49,7 +48,7 @@ function ruleOf(node: FileNode, mayEnforce: boolean): LimitRule {
   if (fields.name === undefined) throw new RuleError(node, "a rule needs a name");
   const name = textOf(fields.name, "name");
   if (!NAME.test(name)) throw new RuleError(fields.name, "a name has up to 63 letters, digits and any of _ . : / -");
-  const prefixes = valuesOf(fields, "prefix").map((item) => prefixRange(encodeUtf8(textOf(item, "prefix"))));
+  const prefixes = valuesOf(fields, "prefix").map((item) => prefixRange(keyFromText(textOf(item, "prefix"))));
   const rate = rateOf(fields);
   const quota = quotaOf(fields, prefixes);
   if (rate === undefined && quota === undefined)
