@@ -1,0 +1,25 @@
+/** Two versions of a value as texts for a diff. A hidden field shows that it has changed, and nothing more. */
+import type { Decoded } from "./decode.ts";
+import { textOfTree } from "./print.ts";
+import { type Tree, textOrBytes } from "./tree.ts";
+
+export type Version = { readonly bytes: Uint8Array; readonly decoded: Decoded | undefined };
+
+export function comparedTexts(before: Version, after: Version, showsSecrets: boolean): [before: string, after: string] {
+  const [a, b] = [treeOf(before, after), treeOf(after, before)];
+  const old = new Map(secretsIn(a));
+  const changed = secretsIn(b).flatMap(([path, content]) => ((old.get(path) ?? content) === content ? [] : [path]));
+  return [textOfTree(a, { showsSecrets }), textOfTree(b, { showsSecrets, changed: new Set(changed) })];
+}
+
+/** A version that is not decoded may still be a Secret, if the other one is. */
+function treeOf({ bytes, decoded }: Version, other: Version): Tree {
+  if (decoded !== undefined) return decoded.tree;
+  const tree = textOrBytes(bytes);
+  return other.decoded?.hasSecrets === true && bytes.length > 0 ? { kind: "secret", path: "", tree } : tree;
+}
+
+function secretsIn(tree: Tree): (readonly [path: string, content: string])[] {
+  if (tree.kind === "secret") return [[tree.path, textOfTree(tree.tree)]];
+  return tree.kind === "map" ? tree.entries.flatMap(([, field]) => secretsIn(field)) : [];
+}

@@ -1,0 +1,147 @@
+/** Recognizes the format of a value, and decodes it. No value makes it throw, and its work is bounded. */
+import { EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
+import { readCbor } from "./cbor.ts";
+import { inflate } from "./gzip.ts";
+import { readJson } from "./json.ts";
+import { objectTypeOf, readObject } from "./kubernetes-protobuf.ts";
+import { bytesAt, guessProtobuf, splitFields } from "./protobuf.ts";
+import { hideSecret } from "./secrets.ts";
+import {
+  attempt,
+  type Budget,
+  ENOUGH_EVIDENCE,
+  type Entry,
+  type Guess,
+  literal,
+  map,
+  plainTextOf,
+  type Tree,
+  text,
+  textAt,
+  textOrBytes,
+  Undecodable,
+} from "./tree.ts";
+
+export type Decoded = {
+  /** Such as `Kubernetes Pod (v1), protobuf`. It has parts of the value, so it may have any character. */
+  readonly label: string;
+  readonly tree: Tree;
+  /** The value's own bytes must stay hidden too. */
+  readonly hasSecrets: boolean;
+  /** A sentence on why the tree does not have the value's contents. */
+  readonly notice?: string;
+};
+
+const SIGNATURES = { kubernetes: "k8s\0", cbor: "\xd9\xd9\xf7", gzip: "\x1f\x8b\x08" } as const;
+/** The provider, its version, and the name of the key or of the KMS plugin. */
+const ENCRYPTED = /^k8s:enc:(\w+):(v\d+):([^:]*):/;
+/** For JSON or CBOR that cannot be parsed. In CBOR, the letter is the length of the string. */
+const NAMES_SECRET = /kind\W{0,9}[Ff]?Secret/;
+const MAX_PREFIX_BYTES = 512;
+
+/**
+ * Undefined for ordinary text and JSON, and for bytes of no known format. The dashboard's `mayDecode` must accept all
+ * that this decodes.
+ */
+export async function decodeValue(bytes: Uint8Array): Promise<Decoded | undefined> {
+  if (!startsWith(bytes, SIGNATURES.gzip)) return decodeUncompressed(bytes);
+  const inflated = await inflate(bytes);
+  if (inflated instanceof Undecodable) return undecoded("gzip", bytes, inflated);
+  const inner = decodeUncompressed(inflated);
+  if (inner !== undefined) return { ...inner, label: `${inner.label}, gzip` };
+  const tree = textOrBytes(inflated);
+  const json = tree.kind === "text" && /^\s*[{[]/.test(tree.text) && attempt((budget) => readJson(tree.text, budget));
+  if (json === false || json instanceof Undecodable) return { label: "gzip", tree, hasSecrets: false };
+  return { label: "JSON, gzip", tree: json, hasSecrets: false };
+}
+
+function decodeUncompressed(bytes: Uint8Array): Decoded | undefined {
+  if (startsWith(bytes, SIGNATURES.kubernetes)) return decodeEnvelope(bytes);
+  if (startsWith(bytes, SIGNATURES.cbor)) {
+    const tree = attempt((budget) => readCbor(bytes, budget).tree);
+    return tree instanceof Undecodable ? undecoded("CBOR", bytes, tree) : described(tree, "CBOR");
+  }
+  const encrypted = decodeEncrypted(bytes);
+  if (encrypted !== undefined) return encrypted;
+  const plain = plainTextOf(bytes);
+  if (plain !== undefined) return decodeJson(plain, bytes);
+  return guessed("protobuf", bytes, guessProtobuf) ?? guessed("CBOR", bytes, readCbor);
+}
+
+function decodeEnvelope(bytes: Uint8Array): Decoded | undefined {
+  const envelope = bytes.subarray(SIGNATURES.kubernetes.length);
+  const type = objectTypeOf(envelope);
+  if (type === undefined) return undefined;
+  const head: Entry[] = [
+    ["apiVersion", text(type.apiVersion)],
+    ["kind", text(type.kind)],
+  ];
+  const fields = attempt((budget) => readObject(envelope, type, budget));
+  if (!(fields instanceof Undecodable)) return described(map([...head, ...fields]), "protobuf");
+  return { ...described(map([...head, ["bytes", { kind: "bytes", bytes }]]), "protobuf"), notice: noticeOf(fields) };
+}
+
+/** Only a Kubernetes object. */
+function decodeJson(json: string, bytes: Uint8Array): Decoded | undefined {
+  if (!/^\s*\{/.test(json) || !json.includes('"apiVersion"')) return undefined;
+  const tree = attempt((budget) => readJson(json, budget));
+  if (tree instanceof Undecodable) return NAMES_SECRET.test(json) ? undecoded("JSON", bytes, tree) : undefined;
+  return textAt(tree, "apiVersion") && textAt(tree, "kind") ? described(tree, "JSON") : undefined;
+}
+
+function decodeEncrypted(bytes: Uint8Array): Decoded | undefined {
+  const match = ENCRYPTED.exec(latin1FromBytes(bytes.subarray(0, MAX_PREFIX_BYTES)));
+  if (match === null) return undefined;
+  const [prefix, provider = "", version = "", rawName = ""] = match;
+  const name = plainTextOf(bytes.subarray(prefix.length - rawName.length - 1, prefix.length - 1)) ?? rawName;
+  const payload = bytes.subarray(prefix.length);
+  const named = provider === "kms" ? "plugin" : "key";
+  const keyId = provider === "kms" && version === "v2" ? kmsKeyId(payload) : undefined;
+  const tree = map([
+    ["provider", text(provider)],
+    ["version", text(version)],
+    [named, text(name)],
+    ...(keyId ? [["keyID", text(keyId)] as const] : []),
+    ["encryptedBytes", literal(payload.length)],
+  ]);
+  const notice = "kube-apiserver has encrypted this value, and its key is not in the store.";
+  return { label: `Encrypted by Kubernetes: ${provider}, ${named} ${name}`, tree, hasSecrets: false, notice };
+}
+
+function kmsKeyId(payload: Uint8Array): string | undefined {
+  const id = attempt((budget) => bytesAt(splitFields(payload, budget).fields, 2) ?? EMPTY_BYTES);
+  return id instanceof Undecodable ? undefined : plainTextOf(id);
+}
+
+type Guesser = (bytes: Uint8Array, budget: Budget) => Guess | undefined;
+
+function guessed(format: string, bytes: Uint8Array, guesser: Guesser): Decoded | undefined {
+  const guess = attempt((budget) => guesser(bytes, budget));
+  if (guess === undefined || guess instanceof Undecodable || guess.evidence < ENOUGH_EVIDENCE) return undefined;
+  return described(guess.tree, format);
+}
+
+function described(tree: Tree, format: string): Decoded {
+  const [apiVersion, kind] = [textAt(tree, "apiVersion"), textAt(tree, "kind")];
+  if (apiVersion === undefined || !kind) return { label: format, tree, hasSecrets: false };
+  const hasSecrets = kind === "Secret";
+  return {
+    label: `Kubernetes ${kind} (${apiVersion}), ${format}`,
+    tree: hasSecrets ? hideSecret(tree) : tree,
+    hasSecrets,
+  };
+}
+
+function undecoded(label: string, bytes: Uint8Array, problem: Undecodable): Decoded {
+  const tree = textOrBytes(bytes);
+  const hasSecrets = NAMES_SECRET.test(latin1FromBytes(bytes));
+  return { label, tree: hasSecrets ? { kind: "secret", path: "", tree } : tree, hasSecrets, notice: noticeOf(problem) };
+}
+
+function noticeOf({ message }: Undecodable): string {
+  return `This value is not decoded, because ${message}.`;
+}
+
+function startsWith(bytes: Uint8Array, signature: string): boolean {
+  return latin1FromBytes(bytes.subarray(0, signature.length)) === signature;
+}

@@ -1,0 +1,31 @@
+/** Inflates gzip with the runtime's own decoder, up to a bound. */
+import { concatBytes, formatBytes } from "@quorate/base";
+import { Undecodable } from "./tree.ts";
+
+const MAX_INFLATED_BYTES = 8 * 1024 * 1024;
+/** A browser inflates each piece as a whole, to at most a thousand times its size. */
+const PIECE_BYTES = 4096;
+
+export async function inflate(bytes: Uint8Array): Promise<Uint8Array | Undecodable> {
+  const { readable, writable } = new DecompressionStream("gzip");
+  const reader = readable.getReader();
+  // The reader gets the same error.
+  feed(writable.getWriter(), bytes).catch(() => {});
+  const parts: Uint8Array[] = [];
+  try {
+    for (let size = 0; size <= MAX_INFLATED_BYTES; size += parts.at(-1)!.length) {
+      const { done, value } = await reader.read();
+      if (done) return concatBytes(parts);
+      parts.push(value);
+    }
+    await reader.cancel();
+    return new Undecodable(`it inflates to more than ${formatBytes(MAX_INFLATED_BYTES)}`);
+  } catch {
+    return new Undecodable("it is damaged or cut short");
+  }
+}
+
+async function feed(writer: WritableStreamDefaultWriter, bytes: Uint8Array): Promise<void> {
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES) await writer.write(bytes.slice(at, at + PIECE_BYTES));
+  await writer.close();
+}

@@ -1,0 +1,126 @@
+/**
+ * A tree as text in the style of YAML, one field a line, and as JSON. Texts that differ look different: one that has an
+ * invisible character, or could be taken for something else, is quoted and escaped.
+ */
+import { toHex } from "@quorate/base";
+import type { Tree } from "./tree.ts";
+
+export type PrintOptions = {
+  readonly showsSecrets?: boolean;
+  /** The paths of the hidden fields to mark as changed. */
+  readonly changed?: ReadonlySet<string>;
+};
+
+const HIDDEN = "(hidden)";
+const HIDDEN_CHANGED = "(hidden, changed)";
+const INDENT = "  ";
+const HEX_LINE_BYTES = 32;
+const INVISIBLE = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/gu;
+const AMBIGUOUS = /^$|^[ "'|(<[{#-]|[ :]$|: | #|^(true|false|null|undefined|NaN|Infinity|simple\(.*|0x\w*|[\d.+e-]+)$/;
+/** A block has no place for these. */
+const NOT_IN_BLOCK = /^\s|[ \t](\n|$)|\n\n$/;
+
+export function textOfTree(tree: Tree, options: PrintOptions = {}): string {
+  if (tree.kind === "secret" && options.showsSecrets === true) return textOfTree(tree.tree, options);
+  // The contents of a compressed file.
+  if (tree.kind === "text") return tree.text;
+  const lines: string[] = [];
+  print(tree, { lead: "", indent: "" }, { ...options, lines });
+  return `${lines.join("\n")}\n`;
+}
+
+/** For `JSON.stringify`. Bytes become hexadecimal, and a number that JavaScript would round becomes a string. */
+export function jsonOfTree(tree: Tree, options: PrintOptions = {}): unknown {
+  switch (tree.kind) {
+    case "text":
+      return tree.text;
+    case "literal":
+      return /^(true|false|null|-?\d{1,15}(\.\d+)?)$/.test(tree.text) ? JSON.parse(tree.text) : tree.text;
+    case "bytes":
+      return `0x${toHex(tree.bytes)}`;
+    case "list":
+      return tree.items.map((item) => jsonOfTree(item, options));
+    case "map":
+      return Object.fromEntries(tree.entries.map(([name, field]) => [name, jsonOfTree(field, options)]));
+    case "secret":
+      return options.showsSecrets === true ? jsonOfTree(tree.tree, options) : HIDDEN;
+  }
+}
+
+/** `lead` starts the tree's first line: indentation, dashes, or a name and its colon. `indent` starts the others. */
+type Place = { readonly lead: string; readonly indent: string };
+type Printer = PrintOptions & { readonly lines: string[] };
+
+function print(tree: Tree, place: Place, printer: Printer): void {
+  const { lead, indent } = place;
+  const line = (value: string): void => void printer.lines.push(lead + value);
+  const block = (head: string, body: readonly string[]): void => {
+    line(head);
+    for (const one of body) printer.lines.push(one === "" ? "" : indent + one);
+  };
+  switch (tree.kind) {
+    case "literal":
+      return line(tree.text);
+    case "text":
+      if (!isBlock(tree.text)) return line(quotedIfNeeded(tree.text, AMBIGUOUS));
+      return block(tree.text.endsWith("\n") ? "|" : "|-", tree.text.replace(/\n$/, "").split("\n"));
+    case "bytes":
+      if (tree.bytes.length <= HEX_LINE_BYTES) return line(`0x${toHex(tree.bytes)}`);
+      return block(`(${tree.bytes.length} bytes)`, hexLines(tree.bytes));
+    case "secret":
+      if (printer.showsSecrets === true) return print(tree.tree, place, printer);
+      return line(printer.changed?.has(tree.path) === true ? HIDDEN_CHANGED : HIDDEN);
+    case "list":
+      if (tree.items.length === 0) return line("[]");
+      return printChildren(
+        Array.from(tree.items, (item) => ["- ", item]),
+        place,
+        printer,
+      );
+    case "map":
+      if (tree.entries.length === 0) return line("{}");
+      return printChildren(
+        Array.from(tree.entries, ([name, field]) => [`${nameOf(name)}: `, field]),
+        place,
+        printer,
+      );
+  }
+}
+
+function printChildren(
+  children: readonly (readonly [string, Tree])[],
+  { lead, indent }: Place,
+  printer: Printer,
+): void {
+  // The first child continues a line that has only dashes.
+  const isAfterName = lead.endsWith(": ");
+  if (isAfterName) printer.lines.push(lead.trimEnd());
+  children.forEach(([mark, child], i) => {
+    print(child, { lead: (i === 0 && !isAfterName ? lead : indent) + mark, indent: indent + INDENT }, printer);
+  });
+}
+
+function isBlock(value: string): boolean {
+  // Each line is indented, so very many short ones would multiply the size.
+  const breaks = value.split("\n").length - 1;
+  if (breaks === 0 || breaks > 16 + value.length / 8) return false;
+  return !NOT_IN_BLOCK.test(value) && value.replace(/[\n\t]/g, "").search(INVISIBLE) < 0;
+}
+
+function nameOf(name: string): string {
+  return quotedIfNeeded(name, /^$|^[ "'-]|[ :]$|: /);
+}
+
+function quotedIfNeeded(value: string, ambiguous: RegExp): string {
+  const isVisible = value.search(INVISIBLE) < 0;
+  if (isVisible && !ambiguous.test(value)) return value;
+  // JSON in a string stays readable.
+  if (isVisible && value.includes('"') && !value.includes("'")) return `'${value}'`;
+  const escaped = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return JSON.stringify(value).replace(INVISIBLE, (character) => character.split("").map(escaped).join(""));
+}
+
+function hexLines(bytes: Uint8Array): string[] {
+  const length = Math.ceil(bytes.length / HEX_LINE_BYTES);
+  return Array.from({ length }, (_, i) => toHex(bytes.subarray(i * HEX_LINE_BYTES, (i + 1) * HEX_LINE_BYTES)));
+}

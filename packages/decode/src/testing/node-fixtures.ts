@@ -1,0 +1,17 @@
+/** Values that kube-apiserver 1.34 has stored for the objects of conformance/process-kubernetes-ui.test.ts. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+type Name = "pod" | "secret" | "changedSecret" | "lease" | "configMap" | "encrypted" | "customJson" | "customCbor";
+
+const FILE = join(import.meta.dirname, "../../testdata/kubernetes.json");
+
+export const KUBERNETES_VALUES = Object.fromEntries(
+  Object.entries<string>(JSON.parse(readFileSync(FILE, "utf8"))).map(([name, base64]) => [
+    name,
+    Uint8Array.from(Buffer.from(base64, "base64")),
+  ]),
+) as Readonly<Record<Name, Uint8Array>>;
+
+/** The passwords in `secret` and `changedSecret`: as they are, in base64, and in hex. */
+export const SECRET_TEXTS: RegExp = /s3cr3t|czNjcjN0|73 ?33 ?63 ?72/;

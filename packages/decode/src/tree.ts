@@ -1,0 +1,87 @@
+/** The form into which every format is decoded, and the bounds on building it. */
+import { decodeUtf8 } from "@quorate/proto";
+
+export type Tree =
+  | { readonly kind: "text"; readonly text: string }
+  /** A number with all its digits, `true`, `false` or `null`. */
+  | { readonly kind: "literal"; readonly text: string }
+  | { readonly kind: "bytes"; readonly bytes: Uint8Array }
+  | { readonly kind: "list"; readonly items: readonly Tree[] }
+  | { readonly kind: "map"; readonly entries: readonly Entry[] }
+  /** Printed only on request. `path` finds the same field in another version of the value. */
+  | { readonly kind: "secret"; readonly path: string; readonly tree: Tree };
+
+export type Entry = readonly [name: string, tree: Tree];
+
+/**
+ * A tree of a format that has no signature. `evidence` estimates, in bits, how unlikely it is that other bytes would
+ * have parsed so.
+ */
+export type Guess = { readonly tree: Tree; readonly evidence: number };
+
+/** Random bytes reach it a few times in a million. */
+export const ENOUGH_EVIDENCE = 12;
+/** Three of eight random bytes are printable. */
+export const EVIDENCE_PER_CHARACTER = 1.4;
+/** The schemas in Kubernetes' CustomResourceDefinitions reach about 40 levels. */
+export const MAX_DEPTH = 100;
+const MAX_NODES = 200_000;
+
+/** The bytes are not in the format that was tried, or exceed a bound. */
+export class Undecodable extends Error {}
+
+/** Bounds the work on one value. */
+export class Budget {
+  #nodes = MAX_NODES;
+
+  /** Counts a node. @throws Undecodable */
+  spend(depth: number): void {
+    if (--this.#nodes < 0) throw new Undecodable(`it has more than ${MAX_NODES} fields`);
+    if (depth > MAX_DEPTH) throw new Undecodable(`it has more than ${MAX_DEPTH} levels`);
+  }
+}
+
+/** Returns an `Undecodable` instead of throwing it. */
+export function attempt<T>(decode: (budget: Budget) => T): T | Undecodable {
+  try {
+    return decode(new Budget());
+  } catch (error) {
+    if (error instanceof Undecodable) return error;
+    throw error;
+  }
+}
+
+export function text(value: string): Tree {
+  return { kind: "text", text: value };
+}
+
+export function literal(value: number | bigint | boolean | null): Tree {
+  return { kind: "literal", text: Object.is(value, -0) ? "-0" : String(value) };
+}
+
+export function map(entries: readonly Entry[]): Tree {
+  return { kind: "map", entries };
+}
+
+/** Undefined unless the bytes are UTF-8 without control characters, except tabs and line endings. */
+export function plainTextOf(bytes: Uint8Array): string | undefined {
+  return bytes.some(isControl) ? undefined : decodeUtf8(bytes);
+}
+
+export function isControl(byte: number): boolean {
+  return byte < 0x20 && byte !== 0x09 && byte !== 0x0a && byte !== 0x0d;
+}
+
+export function textOrBytes(bytes: Uint8Array): Tree {
+  const plain = plainTextOf(bytes);
+  return plain === undefined ? { kind: "bytes", bytes } : text(plain);
+}
+
+export function fieldOf(tree: Tree | undefined, name: string): Tree | undefined {
+  return tree?.kind === "map" ? tree.entries.find(([candidate]) => candidate === name)?.[1] : undefined;
+}
+
+export function textAt(tree: Tree | undefined, name: string): string | undefined {
+  const field = fieldOf(tree, name);
+  return field?.kind === "text" ? field.text : undefined;
+}
