@@ -34,6 +34,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   flags: ["base", "proto", "tls"],
   telemetry: ["base", "proto", "control", "grpc", "flags"],
   protojson: ["base", "proto"],
+  decode: ["base", "proto"],
   http: ["base", "proto", "protojson", "tls", "grpc", "flags", "telemetry"],
   client: ["base", "proto", "protojson", "tls", "grpc"],
   fronts: [
@@ -75,7 +76,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "inspect",
   ],
   proxy: ["base", "proto", "client", "tls", "grpc", "flags", "telemetry", "http", "fronts"],
-  dashboard: ["base", "proto", "protojson", "raft", "flags", "client"],
+  dashboard: ["base", "proto", "protojson", "decode", "raft", "flags", "client"],
   backup: ["base", "proto", "mvcc", "storage", "telemetry", "client"],
   cli: [
     "base",
@@ -90,7 +91,10 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "grpc",
     "flags",
     "telemetry",
+    "decode",
+    "http",
     "client",
+    "fronts",
     "server",
     "proxy",
     "backup",
