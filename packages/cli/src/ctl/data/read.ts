@@ -5,6 +5,7 @@ import { type Command, command, type Flag, type ValuesOf } from "../command.ts";
 import { EXIT, usageError } from "../failure.ts";
 import type { Output } from "../output.ts";
 import { choice, option, toggle, whole } from "../values.ts";
+import { printDecoded } from "./decoded.ts";
 import { entryJson, inPages, printKeys, printPair } from "./entries.ts";
 import { ALWAYS_PREFIX, RANGE_FLAGS, rangeOf } from "./range.ts";
 
@@ -42,22 +43,33 @@ export const GET_FLAGS: GetFlags = {
   maxCreateRev: FILTER,
 };
 
+/** Not in a transaction's `get`. */
+export const DECODE_FLAGS: Record<"decode" | "showSecrets", Flag<boolean>> = {
+  decode: toggle("decode Kubernetes objects, protobuf, CBOR and gzip"),
+  showSecrets: toggle("with --decode, also print the data of Secrets"),
+};
+
 export const get: Command = command({
   name: "get",
   summary: "print a value or a range",
   about: "Prints the value of a key, and exits 1 if there is none. For a range, prints keys and values.",
   args: "<key> [end]",
-  flags: GET_FLAGS,
-  examples: ["quorate get config/logo > logo.png", "quorate get --prefix config/ --json"],
+  flags: { ...GET_FLAGS, ...DECODE_FLAGS },
+  examples: [
+    "quorate get config/logo > logo.png",
+    "quorate get --prefix config/ --json",
+    "quorate get --decode /registry/pods/default/web",
+  ],
   async run({ connect, out }, args, flags) {
     const range = rangeOf(args, flags);
     const options = { ...range, ...readOptionsOf(flags) };
+    const decode = decodingPrinter(out, flags, range.key === undefined);
     const db = await connect();
     if (flags.countOnly) await printCount(out, db, range, options);
     else if (range.key === undefined) {
-      const print = entryPrinter(out, flags);
+      const print = decode ?? entryPrinter(out, flags);
       for await (const page of inPages(db.list(options))) {
-        print(page);
+        await print(page);
         await out.flush();
       }
     } else {
@@ -66,7 +78,8 @@ export const get: Command = command({
         if (out.isTerminal) out.note(`There is no key ${quote(args[0]!)}. To read all that start so, add --prefix.`);
         return EXIT.no;
       }
-      if (out.isJson || flags.keysOnly || flags.printValueOnly) entryPrinter(out, flags)([entry]);
+      if (decode !== undefined) await decode([entry]);
+      else if (out.isJson || flags.keysOnly || flags.printValueOnly) entryPrinter(out, flags)([entry]);
       else out.value(entry.value, true);
     }
     return 0;
@@ -115,6 +128,20 @@ export function entryPrinter(out: Output, flags: ValuesOf<GetFlags>): (entries: 
     else if (out.isTable) addRows(entries.map(({ keyBytes, value }) => [keyBytes, value]));
     else for (const entry of entries) printPair(out, entry);
   };
+}
+
+/** Undefined without --decode. */
+function decodingPrinter(
+  out: Output,
+  flags: ValuesOf<GetFlags & typeof DECODE_FLAGS>,
+  isRange: boolean,
+): ((entries: readonly Entry[]) => Promise<void>) | undefined {
+  if (flags.showSecrets && !flags.decode) throw usageError("--show-secrets is only for --decode");
+  if (!flags.decode) return undefined;
+  if (flags.keysOnly || flags.countOnly || out.isHex || out.format === "fields")
+    throw usageError("--decode does not go with --keys-only, --count-only, --hex or -w fields");
+  const options = { hasKeys: isRange && !flags.printValueOnly, showsSecrets: flags.showSecrets };
+  return (entries) => printDecoded(out, entries, options);
 }
 
 async function printCount(out: Output, db: Client, range: KeyRange, options: RangeOptions): Promise<void> {

@@ -15,7 +15,7 @@ import {
 import { compactTo } from "../admin/maintenance.ts";
 import type { Flag, ValuesOf } from "../command.ts";
 import { type RANGE_FLAGS, rangeOf } from "../data/range.ts";
-import { type GET_FLAGS, readOptionsOf } from "../data/read.ts";
+import { type DECODE_FLAGS, type GET_FLAGS, readOptionsOf } from "../data/read.ts";
 import { readParts } from "../data/txn.ts";
 import { type DELETE_FLAGS, type PUT_FLAGS, putOptionsOf, readValue } from "../data/write.ts";
 import { usageError } from "../failure.ts";
@@ -63,7 +63,8 @@ const TXN: TextForms<TxnResponse> = {
   ],
 };
 
-const get: Runner<typeof GET_FLAGS> = async ({ connect, out }, args, flags) => {
+const get: Runner<typeof GET_FLAGS & typeof DECODE_FLAGS> = async ({ connect, out }, args, flags, runOwn) => {
+  if (flags.decode || flags.showSecrets) return runOwn();
   const { countOnly, printValueOnly } = flags;
   const { format = "simple" } = out;
   if (countOnly && format !== "fields") throw usageError("--count-only is only for `--write-out=fields`");
@@ -72,7 +73,7 @@ const get: Runner<typeof GET_FLAGS> = async ({ connect, out }, args, flags) => {
   const request = { ...(op.range(options).request.request?.value as RangeRequest), countOnly };
   const values = ({ kvs }: RangeResponse): Line[] => kvs.map(({ value }) => value);
   const print = printerOf(out, printValueOnly ? { simple: values } : RANGE);
-  print(await (await connect()).call(KVService.range, request));
+  return print(await (await connect()).call(KVService.range, request));
 };
 
 const put: Runner<typeof PUT_FLAGS & { ttl: Flag<number | undefined> }> = async (context, args, flags, runOwn) => {
