@@ -1,4 +1,4 @@
-/** A value as text, JSON or hex. A long one is shown in parts, and no character in it is invisible. */
+/** A value decoded, or as text, JSON or hex. A long one is shown in parts, and no character in it is invisible. */
 import { messageOf } from "@quorate/base";
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
@@ -6,61 +6,82 @@ import { CopyButton, IconButton } from "../ui/button.tsx";
 import { ESCAPE, escapeBytes, escapeText } from "../ui/bytes.ts";
 import { Segmented } from "../ui/layout.tsx";
 import { saveFile } from "../ui/save-file.ts";
+import { Name } from "../ui/text.tsx";
 import { toast } from "../ui/toast.tsx";
+import { Decoding, type Shown } from "./decoding.tsx";
 import type { Key } from "./intervals.ts";
 import { Pager } from "./pager.tsx";
 import { type Format, formatOf, HEX_COLUMNS, hexLines, indentJson, stringEnd, utf8Of } from "./value-text.ts";
 
 type ValueViewProps = { readonly value: Uint8Array; readonly name: Key; readonly children?: ComponentChildren };
 
+type Form = Format | "decoded";
+
 const PART = { characters: 32 * 1024, bytes: 4 * 1024 } as const;
-const LABELS: Readonly<Record<Format, string>> = { text: "Text", json: "JSON", hex: "Hex" };
+const LABELS: Readonly<Record<Form, string>> = { decoded: "Decoded", text: "Text", json: "JSON", hex: "Hex" };
 /** Runs of anything but printable ASCII, tabs and line feeds, captured. */
 const UNUSUAL = /([^\t\n -~]+)/;
+/** The indentation and the name of a field in a decoded value, both captured. */
+const FIELD_NAME = /^([ -]*)([^\s:"'-][^\s:]*)(?=:(?: |$))/m;
 
 /** The children are further actions. */
-export function ValueView({ value, name, children }: ValueViewProps) {
+export function ValueView(props: ValueViewProps) {
+  return <Decoding values={[props.value]}>{(decoded) => <Forms {...props} decoded={decoded} />}</Decoding>;
+}
+
+function Forms({ value, name, children, decoded }: ValueViewProps & { readonly decoded: Shown | undefined }) {
   const [natural, text] = useMemo(() => [formatOf(value), utf8Of(value)] as const, [value]);
-  const [chosen, choose] = useState<Format>();
-  const formats: Format[] = natural === "json" ? ["text", "json", "hex"] : ["text", "hex"];
-  const format = chosen !== undefined && formats.includes(chosen) ? chosen : natural;
-  const options = formats.map((one) => ({ value: one, label: LABELS[one] }));
+  const [chosen, choose] = useState<Form>();
+  const stored: Form[] = natural === "json" ? ["text", "json", "hex"] : ["text", "hex"];
+  const forms: Form[] = decoded === undefined ? stored : ["decoded", ...(decoded.isHiding ? [] : stored)];
+  const form = chosen !== undefined && forms.includes(chosen) ? chosen : decoded === undefined ? natural : "decoded";
+  const options = forms.map((one) => ({ value: one, label: LABELS[one] }));
   return (
     <div class="stack keys-tight">
       <div class="spread">
-        <Segmented label="Show as" value={format} options={options} onChange={choose} />
+        <Segmented label="Show as" value={form} options={options} onChange={choose} />
         <span class="row">
           {text !== undefined && <CopyButton text={text} label="Copy the value" />}
           <IconButton small icon="download" label="Download the value" onClick={() => download(value, name)} />
           {children}
         </span>
       </div>
+      {decoded && (
+        <p>
+          <strong>
+            <Name value={decoded.label} />
+          </strong>{" "}
+          <span class="muted">{decoded.notice}</span>
+        </p>
+      )}
+      {decoded?.control}
       {value.length === 0 ? (
         <p class="keys-code muted">The value is empty.</p>
       ) : (
-        <Parts key={format} value={value} text={text} format={format} />
+        <Parts key={form} value={value} text={form === "decoded" ? decoded?.texts[0] : text} form={form} />
       )}
     </div>
   );
 }
 
-function Parts(props: { readonly value: Uint8Array; readonly text: string | undefined; readonly format: Format }) {
-  const { value, text, format } = props;
-  const whole = useMemo(() => (format === "hex" ? undefined : format === "json" ? indentJson(text!) : text), [value]);
+function Parts(props: { readonly value: Uint8Array; readonly text: string | undefined; readonly form: Form }) {
+  const { value, text, form } = props;
+  const whole = useMemo(() => (form === "hex" ? undefined : form === "json" ? indentJson(text!) : text), [value, text]);
   const size = whole === undefined ? PART.bytes : PART.characters;
-  const count = Math.ceil((whole ?? value).length / size);
+  const count = Math.max(1, Math.ceil((whole ?? value).length / size));
   const [wanted, setPart] = useState(0);
   const part = Math.min(wanted, count - 1);
   const content = useMemo(() => {
     const [from, to] = [part * size, (part + 1) * size];
-    if (format === "hex") return hexDump(value.subarray(from, to), from);
+    if (form === "hex") return hexDump(value.subarray(from, to), from);
     if (whole === undefined) return marked(escapeBytes(value.subarray(from, to)));
     const shown = whole.slice(characterStart(whole, from), characterStart(whole, to));
-    return format === "json" && count === 1 ? highlighted(shown) : visible(shown.replaceAll("\r\n", "\n"));
-  }, [value, part]);
+    if (form === "decoded") return withNames(shown);
+    return form === "json" && count === 1 ? highlighted(shown) : visible(shown.replaceAll("\r\n", "\n"));
+  }, [value, whole, part]);
   return (
     <>
-      <Code label="Value" class={format === "hex" ? "keys-hex" : ""}>
+      <Code label="Value" class={form === "hex" ? "keys-hex" : ""}>
         {content}
       </Code>
       <Pager noun="Part" page={part} pages={count} onChange={setPart} />
@@ -84,6 +105,11 @@ export function visible(text: string): ComponentChildren {
 
 function marked(escaped: string): ComponentChildren {
   return escaped.split(ESCAPE).map((part, i) => (i % 2 === 0 ? part : <span class="escape">{part}</span>));
+}
+
+function withNames(decoded: string): ComponentChildren {
+  const parts = decoded.split(FIELD_NAME).map(visible);
+  return parts.map((part, i) => (i % 3 === 2 ? <span class="keys-json-name">{part}</span> : part));
 }
 
 /** Colours the names and strings of indented JSON. */
