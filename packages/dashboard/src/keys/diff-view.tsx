@@ -5,6 +5,7 @@ import { useMemo, useState } from "preact/hooks";
 import { Button } from "../ui/button.tsx";
 import { escapeAll } from "../ui/bytes.ts";
 import { plural } from "../ui/format.ts";
+import { Decoding, decodedForm, type Shown } from "./decoding.tsx";
 import { diffValues, readableForm } from "./diff.ts";
 import type { DiffLine, TextLine } from "./diff-line.ts";
 import { Pager, pageOf } from "./pager.tsx";
@@ -15,20 +16,35 @@ type DiffViewProps = { readonly label: string; readonly before: Uint8Array; read
 const PAGE_LINES = 200;
 const SIGNS = { same: " ", removed: "-", added: "+" } as const;
 
-export function DiffView({ label, before, after }: DiffViewProps) {
-  const [isExact, setExact] = useState(false);
-  const form = useMemo(() => readableForm(before, after), [before, after]);
+export function DiffView(props: DiffViewProps) {
+  return <Decoding values={[props.before, props.after]}>{(shown) => <Diff {...props} decoded={shown} />}</Decoding>;
+}
+
+function Diff({ label, before, after, decoded }: DiffViewProps & { readonly decoded: Shown | undefined }) {
+  const [wantsExact, setExact] = useState(false);
+  const isHiding = decoded?.isHiding === true;
+  const isExact = wantsExact && !isHiding;
+  const form = useMemo(() => decodedForm(decoded) ?? readableForm(before, after), [before, after, decoded?.texts]);
   const diff = useMemo(() => diffValues(before, after, isExact ? undefined : form), [before, after, form, isExact]);
   const [wanted, setPage] = useState(0);
   const { items, page, pages } = pageOf(diff.lines, wanted, PAGE_LINES);
   if (equalBytes(before, after))
     return <p class="keys-code muted">{after.length === 0 ? "The value is empty." : "The values are equal."}</p>;
+  // Equal texts would be compared as stored.
+  if (isHiding && decoded.texts[0] === decoded.texts[1])
+    return (
+      <>
+        {decoded.control}
+        <p class="keys-code muted">The values differ only in what is hidden, or in their encoding.</p>
+      </>
+    );
   return (
     <>
+      {decoded?.control}
       <Code label={label} class={diff.isHex ? "keys-diff keys-hex" : "keys-diff"}>
         {items.map(lineOf)}
       </Code>
-      {(isExact ? form !== undefined : diff.omits !== undefined) && (
+      {!isHiding && (isExact ? form !== undefined : diff.omits !== undefined) && (
         <div class="spread">
           <span class="muted small">{diff.omits}</span>
           <Button small kind="quiet" onClick={() => setExact(!isExact)}>
