@@ -64,6 +64,11 @@ export class Client extends Keyspace {
     return this.#core.history.current;
   }
 
+  /** @internal For a program that relays the requests of another client. It ignores the namespace. */
+  get core(): ClientCore {
+    return this.#core;
+  }
+
   /** Replaces the configured endpoints. Watches and sessions continue at the new ones. */
   setEndpoints(endpoints: string | readonly string[]): void {
     this.#core.setEndpoints(endpointsOf(endpoints, this.#isTls));

@@ -23,5 +23,5 @@ export {
   type ServicesDeps,
   silentObserver,
 } from "./grpc/grpc.ts";
-export { JsonGateway } from "./json/json-gateway.ts";
+export { type GatewayMethods, JsonGateway } from "./json/json-gateway.ts";
 export { RestFront } from "./rest/rest-front.ts";

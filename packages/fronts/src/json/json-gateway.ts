@@ -25,8 +25,13 @@ import { withJsonRequests } from "./json-request.ts";
 import { GATEWAY_V1, GATEWAY_V2, type GatewayStyle } from "./json-status.ts";
 import { JsonWriter } from "./json-writer.ts";
 
+/** A member's methods, or those of a program that relays them. */
+export type GatewayMethods = Pick<HttpMethods, "find" | "observerOf"> & {
+  readonly identities: Pick<HttpMethods["identities"], "areAsked">;
+};
+
 export type JsonGatewayDeps = {
-  readonly methods: HttpMethods;
+  readonly methods: GatewayMethods;
   /** The size limit of a request in the wire format. */
   readonly maxRequestBytes: number;
   readonly timers: Timers;
