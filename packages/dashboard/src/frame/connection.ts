@@ -1,10 +1,13 @@
 /**
  * Requests to the member that served the page. The token is sent only in the Authorization header, and only to that
- * member. The password is never kept.
+ * member. The password is never kept. If `quorate ui` served the page, it stands in for the member and has the login;
+ * the page has only its access code.
  */
+import { signal } from "@preact/signals";
 import { messageOf } from "@quorate/base";
 import { type Client, ClientError, classify, createClient, errorOf } from "@quorate/client";
 import { isActive } from "./activity.ts";
+import { readStored, writeStored } from "./storage.ts";
 
 /** The member's address, with the path of a reverse proxy and without a final slash. */
 export const MEMBER_URL: string = new URL("..", location.href).href.slice(0, -1);
@@ -14,6 +17,28 @@ const PROBE_URL = `${MEMBER_URL}/v3/cluster/member/list`;
 const IGNORE_COMMON_NAME = "Quorate-Ignore-Common-Name";
 /** Longer than a member waits for a quorum. */
 const LOGIN_TIMEOUT_MS = 20_000;
+
+/** Session storage belongs to one port, unlike a cookie, and to one tab. */
+const STORED_CODE = "quorate.access-code";
+
+/** What `quorate ui` says of its connection. */
+export type Relay = { readonly endpoint: string; readonly hasReports: boolean; readonly user?: string };
+
+/** Undefined if a member served the page. */
+export const relay = signal<Relay | undefined>(undefined);
+
+let accessCode = readStored("sessionStorage", STORED_CODE);
+
+export function setAccessCode(code: string | undefined): void {
+  accessCode = code;
+  writeStored("sessionStorage", STORED_CODE, code);
+}
+
+export function withAccessCode(given?: HeadersInit): Headers {
+  const headers = new Headers(given);
+  if (accessCode !== undefined) headers.set("Quorate-Access-Code", accessCode);
+  return headers;
+}
 
 export class Connection {
   /** Replaced by a new login of the same user, so that the client and the views that use it can stay. */
@@ -35,7 +60,7 @@ export class Connection {
 
   async #send(url: string, init: RequestInit): Promise<Response> {
     const { token } = this;
-    const headers = new Headers(init.headers);
+    const headers = withAccessCode(init.headers);
     headers.set(IGNORE_COMMON_NAME, "true");
     if (token !== undefined) headers.set("Authorization", token);
     const response = await fetch(url, { ...init, headers });

@@ -1,0 +1,73 @@
+/** What `quorate ui` serves: a member's /ui/ and /v3/, after the checks of `guard.ts`. It has no WebSockets. */
+import { dashboardHandler, JsonGateway, ResponseBudget } from "@quorate/fronts";
+import {
+  getOnly,
+  type Handler,
+  type HandlerResponse,
+  type Header,
+  json,
+  NO_SNIFF,
+  nodeTimers,
+  type RequestHead,
+  respondNow,
+  type StreamedPaths,
+  textLine,
+} from "@quorate/http";
+import { CODE_HEADER, refusalOf } from "./guard.ts";
+import { type RelayDeps, relayedMethods, statusOf } from "./relay.ts";
+
+export type UiDeps = RelayDeps & {
+  readonly isCode: (given: string) => boolean;
+  readonly files: () => Promise<ReadonlyMap<string, Uint8Array>>;
+};
+
+/** Far above a member's default, so that the member's own limit decides. */
+const MAX_REQUEST_BYTES = 64 * 1024 * 1024;
+const MAX_CALLS = 256;
+const NO_CODE = textLine(401, "the request lacks the access code that quorate ui has printed");
+/** A page that opens the dashboard gets no handle on its window. */
+const ISOLATION: Header = ["Cross-Origin-Opener-Policy", "same-origin"];
+const PRIVATE: readonly Header[] = [["Cache-Control", "no-store"], NO_SNIFF];
+
+export function uiEndpoints(deps: UiDeps): { readonly handler: Handler; readonly streams: StreamedPaths } {
+  const hasCode = ({ header }: RequestHead): boolean => deps.isCode(header(CODE_HEADER) ?? "");
+  // The settings that it would serve are replaced.
+  const unused = { isReadOnly: true, hasGateway: true, isAuthEnabled: () => false, hasLeader: () => true };
+  const files = dashboardHandler({ ...unused, files: deps.files });
+  const settings = getOnly((request, respond) => void settingsOf(deps, hasCode(request)).then(respond));
+  const gateway = new JsonGateway({
+    methods: relayedMethods(deps),
+    maxRequestBytes: MAX_REQUEST_BYTES,
+    maxCalls: MAX_CALLS,
+    timers: nodeTimers,
+    budget: new ResponseBudget(nodeTimers),
+  });
+  return {
+    handler: (request, respond) => {
+      const refusal = refusalOf(request);
+      if (refusal !== undefined) return respond(refusal);
+      const serve = request.path === "/ui/settings.json" ? settings : files;
+      serve(request, (response) => respond({ ...response, headers: [...response.headers, ISOLATION] }));
+    },
+    streams: {
+      owns: (path) => gateway.owns(path),
+      serve: (request, stream) => {
+        const refusal = refusalOf(request) ?? (hasCode(request) ? undefined : NO_CODE);
+        return refusal === undefined ? gateway.serve(request, stream) : respondNow(stream, refusal);
+      },
+      mayUpgrade: () => false,
+    },
+  };
+}
+
+/** Without the code, they say nothing about the cluster. */
+async function settingsOf({ upstream, isReadOnly }: UiDeps, hasCode: boolean): Promise<HandlerResponse> {
+  if (!hasCode) return json(200, JSON.stringify({ needsCode: true }), PRIVATE);
+  try {
+    const { hasLeader, ...relay } = await upstream.facts();
+    const settings = { isReadOnly, hasGateway: true, isAuthEnabled: relay.user !== undefined, hasLeader, relay };
+    return json(200, JSON.stringify(settings), PRIVATE);
+  } catch (error) {
+    return json(503, JSON.stringify(statusOf(error)), PRIVATE);
+  }
+}

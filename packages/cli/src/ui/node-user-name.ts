@@ -1,0 +1,21 @@
+/** Whom the connection flags name. The page looks up that user's roles; the cluster checks every request itself. */
+import { X509Certificate } from "node:crypto";
+import type { ConnectOptions } from "@quorate/client";
+import { commonNameOf } from "@quorate/tls";
+
+/** Undefined without credentials, and for a token that is not a JWT. */
+export function userNameOf({ user, token, tls }: ConnectOptions): string | undefined {
+  if (user !== undefined) return user;
+  if (typeof token === "string") return nameInToken(token);
+  const cert = typeof tls === "object" ? tls.cert : undefined;
+  return cert === undefined ? undefined : commonNameOf(new X509Certificate(cert).toLegacyObject().subject);
+}
+
+function nameInToken(token: string): string | undefined {
+  try {
+    const { username } = JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString());
+    return typeof username === "string" ? username : undefined;
+  } catch {
+    return undefined;
+  }
+}

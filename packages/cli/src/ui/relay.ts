@@ -1,0 +1,107 @@
+/**
+ * The methods behind the JSON gateway of `quorate ui`: each call is made again on the cluster, over gRPC and as the
+ * command line's user. Credentials that the browser sends are ignored.
+ */
+import { messageOf, StatusCode } from "@quorate/base";
+import { type ClientCore, ClientError, kindOf, type Result } from "@quorate/client";
+import type { GatewayMethods } from "@quorate/fronts";
+import { DashboardService, type Method, type WatchRequest, WatchService } from "@quorate/proto";
+import { ALL_SERVICES } from "@quorate/telemetry";
+import type { Upstream } from "./upstream.ts";
+
+export type RelayDeps = {
+  readonly upstream: Upstream;
+  readonly isReadOnly: boolean;
+  /** Default: for as long as the page waits. */
+  readonly timeoutMs: number | undefined;
+};
+
+type Served = NonNullable<ReturnType<GatewayMethods["find"]>>;
+type Call = Parameters<NonNullable<Served["onCall"]>>[0];
+type AnyMethod = Method<unknown, unknown>;
+type Status = { readonly code: Parameters<Call["fail"]>[0]; readonly message: string };
+
+/** Finite, because only then does a call fail as soon as its member is gone. */
+const LONGEST_CALL_MS = 24 * 3_600_000;
+/** A page cannot ask for progress, so this asks for it. That ends a search through the history early. */
+const PROGRESS_INTERVAL_MS = 250;
+/** The client may repeat these, but they do change something. */
+const REPEATABLE_WRITE = /\/(Defragment|LeaseKeepAlive)$/;
+const READ_ONLY = "quorate ui runs with --read-only";
+/** The client knows this text of a proxy, and concludes that a write had no effect. */
+const NOT_SENT = "there is no connection available";
+
+export function relayedMethods(deps: RelayDeps): GatewayMethods {
+  const methods = [...ALL_SERVICES, DashboardService].flatMap((service) => Object.values(service) as AnyMethod[]);
+  const find = (path: string): Served | undefined => {
+    const definition = methods.find((method) => method.path === path);
+    if (definition === undefined) return undefined;
+    if (path === WatchService.watch.path)
+      return { definition, onRequest: undefined, onCall: (call) => relayWatch(deps.upstream.member.core, call) };
+    // The page renews no lease.
+    if (definition.isClientStreaming) return undefined;
+    return { definition, onCall: undefined, onRequest: (request, call) => relay(deps, definition, request, call) };
+  };
+  return { find, identities: { areAsked: false } };
+}
+
+function relay({ upstream, isReadOnly, timeoutMs }: RelayDeps, method: AnyMethod, request: unknown, call: Call): void {
+  const { core } = upstream.member;
+  if (isReadOnly && (kindOf(method.path, request) === "write" || REPEATABLE_WRITE.test(method.path)))
+    return call.fail(StatusCode.FailedPrecondition, READ_ONLY);
+  const ended = (result: Result<unknown>): void => {
+    if (result.error !== undefined) fail(call, result.error);
+    else if (method.isServerStreaming) call.end();
+    else call.respond(result.value);
+  };
+  if (!method.isServerStreaming) {
+    call.onCancel = core.call(method, request, { timeoutMs: timeoutMs ?? LONGEST_CALL_MS })(ended);
+    return;
+  }
+  const onMessage = (response: unknown): void => void (call.write(response) || stream.pause());
+  const stream = core.download(method, request, { onMessage, onEnd: ended });
+  call.onDrain = () => stream.resume();
+  call.onCancel = () => stream.close();
+}
+
+/** A page sends one request for each watch. */
+function relayWatch(core: ClientCore, call: Call): void {
+  call.onCancel = () => {};
+  call.onMessage = (message) => {
+    const { requestUnion } = message as WatchRequest;
+    if (requestUnion?.kind !== "createRequest") return;
+    call.onMessage = () => {};
+    const watch = core.watch(requestUnion.value, {
+      progressIntervalMs: PROGRESS_INTERVAL_MS,
+      onEvents: () => {},
+      onError: (error) => fail(call, error),
+      onResponse: (response) => {
+        // The watch is resumed, as after an expired token, or ends with `onError`.
+        const isInterrupted = response.canceled && response.compactRevision === 0;
+        if (!isInterrupted && !call.write(response)) watch.pause();
+      },
+    });
+    call.onDrain = () => watch.resume();
+    call.onCancel = () => watch.close();
+  };
+}
+
+function fail(call: Call, error: unknown): void {
+  const { code, message } = statusOf(error);
+  call.fail(code, message);
+}
+
+/** The member's own status, if it sent one. The page must draw the same conclusions as from a member. */
+export function statusOf(error: unknown): Status {
+  const message = messageOf(error);
+  if (!(error instanceof ClientError)) return { code: StatusCode.Internal, message };
+  // To the page, Unauthenticated means that its access code is wrong.
+  if (error.code === "Unauthenticated" || error.code === "AuthFailed")
+    return { code: StatusCode.FailedPrecondition, message: `start quorate ui again, with a valid login (${message})` };
+  let { cause } = error;
+  while (cause instanceof Error) cause = cause.cause;
+  if (typeof cause === "object" && cause !== null) return cause as Status;
+  if (error.reason === "Timeout") return { code: StatusCode.DeadlineExceeded, message };
+  if (error.code === "Unavailable") return { code: StatusCode.Unavailable, message: `${NOT_SENT}: ${message}` };
+  return { code: StatusCode.Unknown, message };
+}

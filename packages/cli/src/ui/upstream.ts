@@ -1,0 +1,87 @@
+/**
+ * The cluster behind `quorate ui`. The page expects one member, whose revision never goes back, so all requests go to
+ * the same endpoint for as long as it responds.
+ */
+import { type Client, ClientError } from "@quorate/client";
+import { DashboardService } from "@quorate/proto";
+
+/** What the page needs to know of its member. */
+export type MemberFacts = {
+  readonly endpoint: string;
+  readonly hasLeader: boolean;
+  /** Whether it has the service behind the Cluster and Raft views, which etcd lacks. */
+  readonly hasReports: boolean;
+  /** Undefined while auth is disabled, or if the name is not known. */
+  readonly user: string | undefined;
+};
+
+const TIMEOUT = { timeoutMs: 3_000 } as const;
+
+export class Upstream {
+  readonly #cluster: Client;
+  readonly #name: string | undefined;
+  readonly #members = new Map<string, Client>();
+  readonly #hasReports = new Map<string, boolean>();
+  #url: string;
+  #isAuthEnabled: boolean | undefined;
+
+  /** Owns `cluster`, which has all endpoints. `name` is that of its user. */
+  constructor(cluster: Client, name: string | undefined) {
+    this.#cluster = cluster;
+    this.#name = name;
+    this.#url = cluster.endpoints[0]!.url;
+  }
+
+  /** A client of only the current endpoint. */
+  get member(): Client {
+    const ready = this.#cluster.endpoints.filter(({ state, isLearner }) => state === "ready" && !isLearner);
+    if (!ready.some(({ url }) => url === this.#url)) this.#url = ready[0]?.url ?? this.#url;
+    const member = this.#members.get(this.#url) ?? this.#cluster.at(this.#url);
+    this.#members.set(this.#url, member);
+    return member;
+  }
+
+  /** @throws ClientError if the member does not respond. */
+  async facts(): Promise<MemberFacts> {
+    const { member } = this;
+    const endpoint = this.#url;
+    const hasLeader = await member.maintenance.status(TIMEOUT).then(({ leader }) => Boolean(leader), ifDenied(true));
+    const hasReports = this.#hasReports.get(endpoint) ?? (await asksForReport(member));
+    this.#hasReports.set(endpoint, hasReports);
+    const user = hasLeader || this.#isAuthEnabled !== undefined ? await this.user() : undefined;
+    return { endpoint, hasLeader, hasReports, user };
+  }
+
+  /** The question goes through the log, so it is asked only until it is answered. @throws ClientError */
+  async user(): Promise<string | undefined> {
+    try {
+      this.#isAuthEnabled ??= await this.member.auth.status(TIMEOUT).then(({ enabled }) => enabled, ifDenied(true));
+    } catch (error) {
+      // Without a quorum, the dashboard is needed most.
+      if (!(error instanceof ClientError) || !["Unavailable", "Timeout"].includes(error.code)) throw error;
+    }
+    return this.#isAuthEnabled === true ? this.#name : undefined;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#cluster, ...this.#members.values()].map((client) => client.close({ force: true })));
+  }
+}
+
+/** Some versions answer only root. */
+function ifDenied<T>(value: T): (error: unknown) => T {
+  return (error) => {
+    if (error instanceof ClientError && error.code === "PermissionDenied") return value;
+    throw error;
+  };
+}
+
+async function asksForReport(member: Client): Promise<boolean> {
+  try {
+    await member.call(DashboardService.report, {}, TIMEOUT);
+    return true;
+  } catch (error) {
+    if (!(error instanceof ClientError) || error.code === "Unavailable") throw error;
+    return error.code !== "Unimplemented";
+  }
+}
