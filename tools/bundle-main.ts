@@ -31,6 +31,7 @@ const programs = {
   "snapshot-main": "cli/snapshot-main",
   "audit-main": "cli/audit-main",
   "backup-main": "cli/backup-main",
+  "ui-main": "cli/ui-main",
   "export-main": "cli/export-main",
   "gateway-main": "cli/gateway-main",
   "grpc-proxy-main": "cli/grpc-proxy-main",
@@ -147,7 +148,7 @@ function tuned(name: string, bundle: string): string {
   if (name in libraries) return withLibraryGuard(text);
   if (name === "quorate" || name === "raftexample") return PROGRAM_GUARD + text;
   // commander is CommonJS, and requires Node's modules.
-  return name === "backup-main" ? `const require = process.getBuiltinModule;\n${text}` : text;
+  return name === "backup-main" || name === "ui-main" ? `const require = process.getBuiltinModule;\n${text}` : text;
 }
 
 /** `raft/index` is packages/raft/dist/index.js. */

@@ -9,6 +9,7 @@ export const PROGRAMS: readonly string[] = [
   "migrate",
   "export",
   "audit",
+  "ui",
 ];
 
 /** The flags that may come before a client command (ctl/global-flags.ts), without and with a value. */

@@ -27,12 +27,12 @@ const COLUMNS: readonly Column<Row>[] = [
   },
 ];
 
-export function MemberList() {
+export function MemberList({ subtitle = "Health, charts and maintenance need the root role." }) {
   const { client } = useSession();
   const loaded = usePoll((signal) => loadRows(client, signal), INTERVAL_MS, [client]);
   return (
     <>
-      <PageHeader title="Cluster" subtitle="Health, charts and maintenance need the root role." />
+      <PageHeader title="Cluster" subtitle={subtitle} />
       <Alarms />
       <Await loaded={loaded}>
         {(rows) => (

@@ -2,7 +2,7 @@
 import { batch, signal } from "@preact/signals";
 import { ClientError, type Permission } from "@quorate/client";
 import { needsLogin } from "./activity.ts";
-import { authenticate, Connection, jsonOf, MEMBER_URL } from "./connection.ts";
+import { authenticate, Connection, jsonOf, MEMBER_URL, type Relay, relay, withAccessCode } from "./connection.ts";
 import type { Session, User } from "./session.ts";
 import { readStored, writeStored } from "./storage.ts";
 
@@ -12,12 +12,16 @@ export type Settings = {
   readonly hasGateway: boolean;
   readonly isAuthEnabled: boolean;
   readonly hasLeader: boolean;
+  /** Only from `quorate ui`, which sends nothing else without its access code. */
+  readonly needsCode?: true;
+  readonly relay?: Relay;
 };
 
 export type Access =
   | { readonly kind: "loading" }
   | { readonly kind: "failed"; readonly error: unknown }
   | { readonly kind: "login" }
+  | { readonly kind: "code" }
   | { readonly kind: "open"; readonly session: Session; readonly connection: Connection };
 
 export type Credentials = { readonly name: string; readonly password: string };
@@ -31,8 +35,14 @@ const EVERY_KEY: readonly Permission[] = [{ access: "readwrite", keys: { prefix:
 
 export const access = signal<Access>({ kind: "loading" });
 
-export function loadSettings(signal?: AbortSignal): Promise<Settings> {
-  return jsonOf(fetch("settings.json", { signal: signal ?? null }));
+export async function loadSettings(signal?: AbortSignal): Promise<Settings> {
+  const settings = await jsonOf<Settings>(
+    fetch("settings.json", { signal: signal ?? null, headers: withAccessCode() }),
+  );
+  // `quorate ui` may have been started again, or have moved to another member.
+  if (settings.needsCode) change({ kind: "code" });
+  else if (JSON.stringify(settings.relay) !== JSON.stringify(relay.peek())) relay.value = settings.relay;
+  return settings;
 }
 
 /** Opens a session if auth is disabled or this tab has logged in before. */
@@ -40,10 +50,14 @@ export async function resume(): Promise<void> {
   change({ kind: "loading" });
   try {
     const settings = await loadSettings();
+    if (settings.needsCode) return;
     if (!settings.hasGateway)
       throw new Error("The dashboard needs the JSON gateway, but this member runs with --enable-grpc-gateway=false.");
     const stored = readStored("sessionStorage", STORED_LOGIN);
     if (!settings.isAuthEnabled) await open(settings, undefined);
+    // Without a leader, roles cannot be looked up.
+    else if (settings.relay?.user)
+      await open(settings, { name: settings.relay.user, token: "", isRoot: !settings.hasLeader });
     else if (stored === undefined) change({ kind: "login" });
     else await open(settings, JSON.parse(stored));
   } catch (error) {
@@ -71,7 +85,9 @@ export function logOut(): void {
 async function open({ isReadOnly }: Settings, login: Login | undefined): Promise<void> {
   const connection: Connection = new Connection(login?.token, () => {
     const current = access.peek();
-    if (current.kind === "open" && current.connection === connection) needsLogin.value = true;
+    if (current.kind !== "open" || current.connection !== connection) return;
+    if (relay.peek() === undefined) needsLogin.value = true;
+    else change({ kind: "code" });
   });
   const { client } = connection;
   try {

@@ -5,17 +5,23 @@ import { Empty, Failure, Loading } from "../ui/states.tsx";
 import { access, resume } from "./access.ts";
 import { needsLogin } from "./activity.ts";
 import { useFreshSession } from "./fresh-session.ts";
+import { relay } from "./connection.ts";
+import { lazyView } from "./lazy-view.tsx";
 import { LoginDialog, LoginPage } from "./login.tsx";
+import { NeedsQuorate } from "./needs-quorate.tsx";
 import { href, route } from "./router.ts";
 import { SessionContext } from "./session.ts";
 import { Shell } from "./shell.tsx";
 import { VIEWS, type View } from "./views.ts";
 
+const AccessCodePage = lazyView(async () => (await import("./access-code.tsx")).AccessCodePage);
+
 export function App() {
   const current = access.value;
   const session = current.kind === "open" ? current.session : undefined;
-  // Most of the cluster view needs root.
-  const id = route.value.view || (session?.isRoot === false ? "keys" : "cluster");
+  // Most of the cluster view needs root, and Quorate.
+  const hasClusterView = session?.isRoot !== false && relay.value?.hasReports !== false;
+  const id = route.value.view || (hasClusterView ? "cluster" : "keys");
   const view = VIEWS.find((candidate) => candidate.id === id);
   useEffect(() => {
     document.title = `${view?.title ?? "Not found"} - Quorate at ${location.host}`;
@@ -28,7 +34,9 @@ export function App() {
   );
 }
 
-function Content({ view: { title, needsSession, component: Component } }: { readonly view: View }) {
+function Content({ view }: { readonly view: View }) {
+  const { title, needsSession } = view;
+  const Component = view.needsQuorate && relay.value?.hasReports === false ? NeedsQuorate : view.component;
   const [crash, recover] = useErrorBoundary(reportError);
   const current = access.value;
   if (crash !== undefined) return <FailedPage title={title} error={crash} onRetry={recover} />;
@@ -40,6 +48,8 @@ function Content({ view: { title, needsSession, component: Component } }: { read
       return <FailedPage title={title} error={current.error} onRetry={() => void resume()} />;
     case "login":
       return <LoginPage />;
+    case "code":
+      return <AccessCodePage />;
     case "open":
       return (
         <SessionContext.Provider value={current.session}>

@@ -6,6 +6,7 @@ import { Icon } from "../ui/icon.tsx";
 import { Badge } from "../ui/layout.tsx";
 import { Name } from "../ui/text.tsx";
 import { Toasts } from "../ui/toast.tsx";
+import { relay } from "./connection.ts";
 import { LogOut } from "./login.tsx";
 import { href } from "./router.ts";
 import type { Session } from "./session.ts";
@@ -53,13 +54,18 @@ export function Shell({ view, session, children }: ShellProps) {
 
 function Account({ session }: { readonly session: Session | undefined }) {
   const user = session?.user;
+  // With `quorate ui`, the address does not say which cluster this is, and the login is the command's.
+  const endpoint = relay.value?.endpoint.replace(/^https?:\/\//, "");
+  const name = [user?.name, endpoint].filter(Boolean).join(" at ");
   return (
     <div class="account">
-      <span class="account-user">
+      <span class="account-user" title={name}>
         {session !== undefined && <Icon name="user" />}
-        {session !== undefined && (user === undefined ? "Auth is disabled" : <Name value={user.name} />)}
+        {session !== undefined && (name === "" ? "Auth is disabled" : <Name value={name} />)}
       </span>
-      {user !== undefined && <LogOut>{(start) => <IconButton icon="logout" label="Log out" onClick={start} />}</LogOut>}
+      {user !== undefined && endpoint === undefined && (
+        <LogOut>{(start) => <IconButton icon="logout" label="Log out" onClick={start} />}</LogOut>
+      )}
       <IconButton
         icon={isDark.value ? "sun" : "moon"}
         label={isDark.value ? "Switch to the light theme" : "Switch to the dark theme"}

@@ -10,6 +10,8 @@ export type View = {
   readonly title: string;
   readonly icon: IconName;
   readonly needsSession: boolean;
+  /** It uses calls that etcd lacks. */
+  readonly needsQuorate?: true;
   readonly component: FunctionComponent;
 };
 
@@ -17,12 +19,13 @@ const KeysView = lazyView(async () => (await import("../keys/keys-view.tsx")).Ke
 const RaftView = lazyView(async () => (await import("../raft/raft-view.tsx")).RaftView);
 
 export const VIEWS: readonly View[] = [
-  { id: "cluster", title: "Cluster", icon: "cluster", needsSession: true, component: ClusterView },
+  { id: "cluster", title: "Cluster", icon: "cluster", needsSession: true, needsQuorate: true, component: ClusterView },
   { id: "keys", title: "Keys", icon: "key", needsSession: true, component: KeysView },
   {
     id: "load",
     title: "Load",
     icon: "load",
+    needsQuorate: true,
     needsSession: true,
     component: lazyView(async () => (await import("../load/load-view.tsx")).LoadView),
   },
@@ -33,7 +36,7 @@ export const VIEWS: readonly View[] = [
     needsSession: true,
     component: lazyView(async () => (await import("../users/users-view.tsx")).UsersView),
   },
-  { id: "raft", title: "Raft", icon: "raft", needsSession: true, component: RaftView },
+  { id: "raft", title: "Raft", icon: "raft", needsSession: true, needsQuorate: true, component: RaftView },
   {
     id: "playground",
     title: "Playground",
