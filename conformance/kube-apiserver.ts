@@ -6,7 +6,9 @@ import { request } from "node:https";
 import { delimiter, join } from "node:path";
 import { freePort, waitUntil } from "@quorate/testkit";
 import { Running } from "./children.ts";
-import type { System } from "./system.ts";
+
+/** Its own folder, and the members. */
+type Store = { readonly root: string; readonly places: readonly { readonly clientUrl: string }[] };
 
 const HOST = "127.0.0.1";
 const READY_WITHIN_MS = 300_000;
@@ -27,7 +29,7 @@ export class KubeApiserver {
   /** It makes this certificate when it starts. */
   readonly #certificateFile: string;
 
-  private constructor(binary: string, { root, places }: System, port: number) {
+  private constructor(binary: string, { root, places }: Store, port: number, flags: readonly string[]) {
     const [keyFile, tokenFile] = [join(root, "service-accounts.key"), join(root, "tokens.csv")];
     const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
     writeFileSync(keyFile, privateKey.export({ type: "sec1", format: "pem" }));
@@ -45,6 +47,7 @@ export class KubeApiserver {
       `--service-account-signing-key-file=${keyFile}`,
       `--service-account-issuer=https://${HOST}:${port}`,
       "--service-cluster-ip-range=10.0.0.0/24",
+      ...flags,
     ];
     this.#port = port;
     this.#certificateFile = join(root, "apiserver.crt");
@@ -52,8 +55,8 @@ export class KubeApiserver {
   }
 
   /** Resolves when it is ready. */
-  static async start(binary: string, system: System): Promise<KubeApiserver> {
-    const server = new KubeApiserver(binary, system, await freePort());
+  static async start(binary: string, store: Store, flags: readonly string[] = []): Promise<KubeApiserver> {
+    const server = new KubeApiserver(binary, store, await freePort(), flags);
     try {
       await waitUntil("kube-apiserver is ready", READY_WITHIN_MS, async () => {
         if (server.#process.child.exitCode !== null) throw new Error(`kube-apiserver has exited:\n${server.log}`);

@@ -17,6 +17,7 @@ export {
   urlOf,
 } from "./node-lab-member.ts";
 export { LabProxy } from "./node-lab-proxy.ts";
+export { type LabUi, startUi } from "./node-lab-ui.ts";
 export { ETCD_RELEASES, type LiveEtcd, startEtcd } from "./node-live-etcd.ts";
 export { automaticTransfers, metricSum } from "./node-metrics.ts";
 export { MixedCluster } from "./node-mixed-cluster.ts";
