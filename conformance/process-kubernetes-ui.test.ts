@@ -120,7 +120,9 @@ if (apiserver === undefined || !existsSync(kubeadm)) {
         const clientUrl = await startMember(t, root, store.program);
         const flags = [...storageFlags(root), `--feature-gates=CBORServingAndStorage=${store.customFormat === "CBOR"}`];
         const server = await KubeApiserver.start(apiserver, { root, places: [{ clientUrl }] }, flags);
-        const objects = await createObjects(server).finally(() => server.kill());
+        t.after(() => server.kill());
+        const objects = await createObjects(server);
+        await server.kill();
 
         const anonymous = [`--endpoints=${clientUrl}`, `--cacert=${root}/etcd/ca.crt`];
         await assert.rejects(startUi(anonymous), /exited with 3.*cannot connect/s);

@@ -1,5 +1,5 @@
 /** Inflates gzip with the runtime's own decoder, up to a bound. */
-import { concatBytes, formatBytes } from "@quorate/base";
+import { concatBytes } from "@quorate/base";
 import { Undecodable } from "./tree.ts";
 
 const MAX_INFLATED_BYTES = 8 * 1024 * 1024;
@@ -19,7 +19,7 @@ export async function inflate(bytes: Uint8Array): Promise<Uint8Array | Undecodab
       parts.push(value);
     }
     await reader.cancel();
-    return new Undecodable(`it inflates to more than ${formatBytes(MAX_INFLATED_BYTES)}`);
+    return new Undecodable(`it inflates to more than ${MAX_INFLATED_BYTES / 2 ** 20} MiB`);
   } catch {
     return new Undecodable("it is damaged or cut short");
   }

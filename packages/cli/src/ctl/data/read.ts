@@ -67,9 +67,10 @@ export const get: Command = command({
     const db = await connect();
     if (flags.countOnly) await printCount(out, db, range, options);
     else if (range.key === undefined) {
-      const print = decode ?? entryPrinter(out, flags);
+      const print = entryPrinter(out, flags);
       for await (const page of inPages(db.list(options))) {
-        await print(page);
+        if (decode === undefined) print(page);
+        else await decode(page);
         await out.flush();
       }
     } else {
