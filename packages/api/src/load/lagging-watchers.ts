@@ -1,4 +1,4 @@
-/** Finds the watchers that are furthest behind. It runs only on request, and in slices, since there may be very many. */
+/** Finds the watchers that are furthest behind. It runs only on request, and in slices: there may be very many. */
 import type { Timers } from "@quorate/base";
 import type { LaggingWatcher } from "@quorate/proto";
 import type { PumpedStream } from "../watch/pump.ts";

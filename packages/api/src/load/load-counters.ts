@@ -22,10 +22,11 @@ const SMALL_RESPONSE_BYTES = 16 * 1024;
 const SLOW_MS = 100;
 /** Their responses without events are only acknowledgements. */
 const CLIENT_STREAMS: ReadonlySet<string> = new Set(["Watch.Watch", "Lease.LeaseKeepAlive"]);
-/** They last as long as their client wants, or wait for another client. */
+/** They last as long as their client wants, or wait for another client. A report would list itself. */
 const NEVER_SLOW: ReadonlySet<string> = new Set([
   ...CLIENT_STREAMS,
   ...["KV.RangeStream", "Maintenance.Snapshot", "Health.Watch", "Election.Observe", "Election.Campaign", "Lock.Lock"],
+  "Load.Report",
 ]);
 
 export class LoadCounters implements LoadMeter {

@@ -129,6 +129,7 @@ describe("cli/process-top", () => {
   });
 
   it("needs root, on the peer port too, and names a member that is down", async () => {
+    const leader = await cluster.leader();
     const { auth, maintenance } = clients[0]!;
     const { clusterId } = await maintenance.status();
     for (const name of ["root", "ann"]) await auth.users.add(name, "secret");
@@ -137,7 +138,6 @@ describe("cli/process-top", () => {
     for (const client of clients) await assert.rejects(client.get("any"), /user name is empty/);
     assert.match((await top.run("top", "--user=ann:secret")).err, /permission denied/);
     assert.equal(await askPeerPort(cluster.members[1]!, clusterId), "200 etcdserver: user name is empty");
-    const leader = await cluster.leader();
     const down = cluster.members.findLast((member) => member !== leader)!;
     await down.dispose();
     const text = outputOf(await top.run("top", "--user=root:secret"));

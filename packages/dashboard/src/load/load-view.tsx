@@ -71,9 +71,17 @@ function ClusterLoad({ response }: { readonly response: LoadResponse }) {
   const choices = (
     <>
       <Segmented label="Group by" value={by} options={DIMENSIONS} onChange={(value) => choose({ by: value })} />
-      <select aria-label="Sort by" value={sort ?? ""} onChange={(event) => choose({ sort: event.currentTarget.value || undefined })}>
-{ORDERS.map((order) => (<option key={order.label} value={order.value ?? ""}>Sort by {order.label.toLowerCase()}</option>))}
-</select>
+      <select
+        aria-label="Sort by"
+        value={sort ?? ""}
+        onChange={(event) => choose({ sort: event.currentTarget.value || undefined })}
+      >
+        {ORDERS.map((order) => (
+          <option key={order.label} value={order.value ?? ""}>
+            Sort by {order.label.toLowerCase()}
+          </option>
+        ))}
+      </select>
     </>
   );
   return (

@@ -1,4 +1,4 @@
-/** The cluster's load as lines of text and as JSON. Names are escaped also for a pipe, so that none can forge a line. */
+/** The cluster's load as text and as JSON. Names are escaped also for a pipe, so that none can forge a line. */
 import { formatBytes, toHex } from "@quorate/base";
 import {
   LOAD_MEASURES,
