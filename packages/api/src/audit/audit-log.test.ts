@@ -6,6 +6,7 @@ import type { OpOutcome } from "@quorate/machine";
 import { Account } from "../account/account.ts";
 import { CANCELLED, OK } from "../account/accounted-call.ts";
 import type { Action, KeyOp } from "../account/action.ts";
+import { prefixRange } from "../account/action.ts";
 import { NO_CREDENTIALS } from "../call/call.ts";
 import { type Status, statusOf } from "../call/statuses.ts";
 import { UsersLab } from "../testing/users-lab.ts";
@@ -14,7 +15,6 @@ import { MAX_QUEUED } from "./audit-queue.ts";
 import { AUDIT_FAILURE, AUDIT_REFUSAL, outcomeOf } from "./outcome.ts";
 import { OWN_METHODS } from "./own-changes.ts";
 import { type AuditRule, isRecorded, methodsMatching } from "./policy.ts";
-import { prefixRange } from "../account/action.ts";
 import { type AuditRecord, formatAccount, MAX_KEY_BYTES, MAX_KEYS } from "./record.ts";
 
 const single = (from: string) => ({ from, to: `${from}\0`, single: true });

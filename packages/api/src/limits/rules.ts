@@ -1,5 +1,5 @@
 /** The rules of the limits, and which requests they apply to. */
-import { prefixEnd, StatusCode } from "@quorate/base";
+import { StatusCode } from "@quorate/base";
 import type { KeyRange } from "@quorate/mvcc";
 import type { Status } from "../call/statuses.ts";
 import type { Demand } from "./demand.ts";

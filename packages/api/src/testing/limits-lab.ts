@@ -3,9 +3,9 @@ import { bytesFromLatin1, type Timers } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
 import { Account } from "../account/account.ts";
 import type { Action, KeyOp } from "../account/action.ts";
+import { prefixRange } from "../account/action.ts";
 import { NO_CREDENTIALS } from "../call/call.ts";
 import { Limits } from "../limits/limits.ts";
-import { prefixRange } from "../account/action.ts";
 import type { LimitRule } from "../limits/rules.ts";
 import { WatchedMember } from "./watched-member.ts";
 

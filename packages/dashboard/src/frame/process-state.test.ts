@@ -5,7 +5,7 @@ import { op } from "@quorate/client";
 import type { LabMember } from "@quorate/harness";
 import { AlarmAction, AlarmType, DashboardService, MaintenanceService } from "@quorate/proto";
 import type { Locator, Page } from "playwright-core";
-import { describeInBrowser, STEADY_LEADER } from "../testing/node-browser-lab.ts";
+import { describeInBrowser, STEADY_LEADER, typeValue } from "../testing/node-browser-lab.ts";
 
 const FAILING = { expectFailedRequests: true };
 const MAX_FIRST_PAGE_BYTES = 150_000;
@@ -141,7 +141,7 @@ describeInBrowser("dashboard/frame/process-state", { flags: [STEADY_LEADER] }, (
     const page = await lab.open(t, "#/keys?key=b/1", asAnn());
     await row(page, "a/").waitFor();
     await button(page, "Edit").click();
-    await page.getByRole("textbox", { name: "Value", exact: true }).fill("draft");
+    await typeValue(page, "draft");
     await lab.db.auth.roles.revoke("ann", { prefix: "a/" });
     await gone(row(page, "a/"));
     await lab.db.auth.roles.grant("ann", "read", { prefix: "c/" });

@@ -19,9 +19,7 @@ function readRule(node: FileNode): AuditRule {
     users: users && new Set(users),
     methods: methods && new Set(methods.flat()),
     outcomes: outcomes && new Set(outcomes),
-    prefixes: valuesOf(fields.prefix, "prefix", (item, what) =>
-      prefixRange(keyFromText(textOf(item, what))),
-    ),
+    prefixes: valuesOf(fields.prefix, "prefix", (item, what) => prefixRange(keyFromText(textOf(item, what)))),
   };
 }
 
