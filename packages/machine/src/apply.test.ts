@@ -226,6 +226,7 @@ describe("machine/apply", () => {
     assert.deepEqual(bench.apply({ kind: "leaseRevoke", value: newLeaseRevokeRequest({ ID: -5n }) }), {
       kind: "done",
       revision: before + 1,
+      revoked: { count: 2, keys: ["a", "b"] },
     });
     const tombstones = dump(bench.backend).filter((row) => /^key .{34}74 /.test(row));
     assert.deepEqual(

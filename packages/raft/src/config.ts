@@ -69,7 +69,7 @@ export type Config = {
   readonly disableConfChangeValidation?: boolean;
   /** A leader steps down when its own removal or demotion is applied. */
   readonly stepDownOnRemoval?: boolean;
-  /** State machine events for validation against the TLA+ model. */
+  /** Raft's events, for validation against the TLA+ model. */
   readonly traceLogger?: TraceLogger;
   /** Observation points on the path of a write. */
   readonly trace?: TracePoints;

@@ -1,4 +1,4 @@
-/** Public surface of raft: consensus as a state machine that does no I/O. Start at raw-node.ts; the heart is step.ts. */
+/** Public surface of raft: consensus without I/O. Start at raw-node.ts; the heart is step.ts. */
 
 /** What goes in and comes out, so that who uses the library needs nothing else. */
 export {

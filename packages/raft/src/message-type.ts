@@ -54,7 +54,7 @@ export function isLocalMessageTarget(id: NodeId): boolean {
 }
 
 /**
- * Refuses what no correct peer sends, before it reaches the state machine: there such a message would break an invariant.
+ * Refuses what no correct peer sends, before it reaches raft: there such a message would break an invariant.
  * @throws RaftError `InvalidMessage`.
  */
 export function checkMessage(m: Message, self: NodeId): void {

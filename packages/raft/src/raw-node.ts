@@ -1,6 +1,6 @@
 /**
  * RawNode: one raft member for a single owner who calls it, takes its Readys, and answers them. It is the whole public face of
- * the state machine; Node (node.ts) is a queue in front of it.
+ * raft's state; Node (node.ts) is a queue in front of it.
  *
  *     loop: tick / step / propose ...  ->  if hasReady(): ready()  ->  save, send, apply  ->  advance()
  *

@@ -1,4 +1,4 @@
-/** Reports what the state machine does at fixed points, as events for the TLA+ model (trace-event.ts), to whoever configured a trace logger. */
+/** Reports what raft does at fixed points, as events for the TLA+ model (trace-event.ts), to whoever configured a trace logger. */
 import { ConfChangeType, type Entry, EntryType, type Message, MessageType, messageTypeName } from "@quorate/proto";
 import { type ConfChangeAny, confChangeAsV2 } from "./conf-change.ts";
 import type { Raft } from "./raft.ts";

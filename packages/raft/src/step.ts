@@ -18,7 +18,7 @@ import { stepLeader } from "./step-leader.ts";
 import { NONE, StateType } from "./types.ts";
 
 /**
- * Advances the state machine by one message. It runs to completion; what follows from it is in the outboxes and in the log.
+ * Advances raft by one message. It runs to completion; what follows from it is in the outboxes and in the log.
  * @throws RaftError for a message that is refused; then nothing but the term may have changed.
  */
 export function step(r: Raft, m: Message): void {
