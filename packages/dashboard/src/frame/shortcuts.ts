@@ -10,7 +10,9 @@ const SEQUENCE_MS = 2_000;
 export function listenForShortcuts(): () => void {
   let deadlineMs = 0;
   const onKey = (event: KeyboardEvent): void => {
-    const { key, target, timeStamp, ctrlKey, metaKey, altKey } = event;
+    const { key, timeStamp, ctrlKey, metaKey, altKey } = event;
+    // The editor is in a shadow root, for which `event.target` is only the host.
+    const [target] = event.composedPath();
     const isTaken = ctrlKey || metaKey || altKey || (target instanceof Element && target.closest(TAKES_LETTERS));
     const view = !isTaken && timeStamp < deadlineMs ? VIEWS.find(({ id }) => id[0] === key) : undefined;
     deadlineMs = !isTaken && key === "g" ? timeStamp + SEQUENCE_MS : 0;
