@@ -1,7 +1,7 @@
 /**
- * `npm run bench:flags -- [--members N --clusters N --windows N] "PROGRAM [FLAG...]"...`: what a flag or a build costs
- * the load of the row put3, against the first one. A flag's `{dir}` is a folder of that cluster. All clusters are under
- * load at the same time, so that they suffer alike from a noisy machine.
+ * `npm run bench:flags -- [--members N --clusters N --windows N] "PROGRAM [FLAG...]"...`: what a flag or a build costs the
+ * load of the row put3, against the first one. A flag's `{dir}` is a folder of that cluster. All clusters run at once,
+ * and the load moves between them in short windows, so that they suffer alike from a noisy machine.
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -12,8 +12,8 @@ import { putLoad } from "./scenarios.ts";
 import { findH2load, PlainError } from "./systems.ts";
 import { tableOf, type Window } from "./windows.ts";
 
-const WARM_UP_SECONDS = 10;
-const WINDOW_SECONDS = 3;
+const WARM_UP_SECONDS = 4;
+const WINDOW_SECONDS = 1;
 const LEAD_IN_SECONDS = 0.2;
 
 type Arm = { readonly name: string; readonly cluster: Cluster; readonly folder: string };
@@ -49,9 +49,12 @@ async function measure(windows: ReadonlyMap<string, Window[]>): Promise<void> {
   const arms: Arm[] = [];
   try {
     for (const name of positionals) arms.push(await start(name));
-    await Promise.all(arms.map((arm) => load(arm, WARM_UP_SECONDS)));
-    for (let round = 0; round < Number(values.windows); round++)
-      await Promise.all(arms.map(async (arm) => windows.get(arm.name)?.push(await load(arm, WINDOW_SECONDS))));
+    for (const arm of arms) await load(arm, WARM_UP_SECONDS);
+    for (let round = 0; round < Number(values.windows); round++) {
+      // Forwards and backwards in turn, so that a trend favours no arm.
+      for (const arm of round % 2 === 0 ? arms : arms.toReversed())
+        windows.get(arm.name)?.push(await load(arm, WINDOW_SECONDS));
+    }
   } finally {
     for (const { cluster, folder } of arms) {
       await cluster.kill();

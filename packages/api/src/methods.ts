@@ -125,7 +125,7 @@ export const METHODS: {
     deleteRange: { permission: "keys", describe: deleteAction, isSmall: ({ rangeEnd }) => rangeEnd === undefined },
     txn: {
       permission: "keys",
-      describe: (txn) => txnAction(txn instanceof PlainTxn ? txn.decode() : txn),
+      describe: (txn) => (txn instanceof PlainTxn ? txn.describe() : txnAction(txn)),
       isSmall: (txn) => txn instanceof PlainTxn && txn.bytes.length <= SMALL_REQUEST_BYTES,
       needsMemory: (txn) => txnNeedsMemory(txn instanceof PlainTxn ? txn.decode() : txn),
       growth: (txn) => (txn instanceof PlainTxn ? txn.cost : txnCost(txn)),

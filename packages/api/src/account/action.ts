@@ -62,7 +62,13 @@ export function deleteAction({ key, rangeEnd }: Keys): Action {
 }
 
 export function txnAction(txn: TxnRequest): Action {
-  const op = txnOp(txn);
+  return txnOpAction(txnOp(txn));
+}
+
+export function txnOpAction(op: KeyOp): Action {
+  // Nearly every transaction that writes is decided by its first operation.
+  const first = op.op === "txn" ? op.success[0] : undefined;
+  if (first?.op === "put" && !freesSpace(first)) return { kind: "write", op, isExempt: false };
   const leaves = leavesOf(op);
   const gets = leaves.filter((leaf) => leaf.op === "get").length;
   const writes = leaves.length - gets;

@@ -5,6 +5,7 @@ import { checkTxn, isReadOnlyTxn, txnCost } from "@quorate/machine";
 import * as proto from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
 import fc from "fast-check";
+import { txnAction } from "../account/action.ts";
 import { faultOf } from "../call/checks.ts";
 import { decodeTxn, PlainTxn } from "./plain-txn.ts";
 
@@ -45,6 +46,7 @@ describe("api/plain-txn", () => {
         );
         assert.equal(isReadOnlyTxn(txn), false);
         assert.equal(plain.cost, txnCost(txn));
+        assert.deepEqual(plain.describe(), txnAction(txn));
       });
       fc.assert(property, { seed, numRuns: 1_000 });
       assert.ok(accepted > 100, `${accepted}`);

@@ -11,7 +11,9 @@ import {
   permitsPlainTxn,
   type Requester,
 } from "@quorate/machine";
+import { type KeyRange, keyRange } from "@quorate/mvcc";
 import { decodeTxnRequest, type TxnRequest } from "@quorate/proto";
+import { type Action, type KeyOp, txnOpAction } from "../account/action.ts";
 
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
@@ -40,6 +42,20 @@ export class PlainTxn {
     return decodeTxnRequest(this.bytes);
   }
 
+  /** The same as `txnAction` of the decoded request. */
+  describe(): Action {
+    const { bytes } = this;
+    readLayout(bytes);
+    const compare: KeyRange[] = [];
+    for (let i = 0; i < LAYOUT.compare.length; i++) compare.push(rangeOf(bytes, LAYOUT.compare.at(i)));
+    return txnOpAction({
+      op: "txn",
+      compare,
+      success: opsOf(bytes, LAYOUT.success),
+      failure: opsOf(bytes, LAYOUT.failure),
+    });
+  }
+
   /** False if the decoded request has to be checked. */
   isPermitted(auth: AuthStore, requester: Requester): boolean {
     // Other requests may have used the layout while this one's token was verified.
@@ -63,6 +79,21 @@ function readLayout(bytes: Uint8Array): boolean {
   const isPlain = LAYOUT.read(FIELDS, bytes.length);
   FIELDS.reset(EMPTY_BYTES);
   return isPlain;
+}
+
+function rangeOf(bytes: Uint8Array, key: { readonly keyStart: number; readonly keyEnd: number }): KeyRange {
+  return keyRange(bytes.subarray(key.keyStart, key.keyEnd));
+}
+
+function opsOf(bytes: Uint8Array, branch: PlainBranch): KeyOp[] {
+  const ops: KeyOp[] = [];
+  for (let i = 0; i < branch.length; i++) {
+    const plain = branch.at(i);
+    const range = rangeOf(bytes, plain);
+    if (plain.kind !== "put") ops.push({ op: plain.kind, range });
+    else ops.push({ op: "put", range, valueBytes: plain.valueEnd - plain.valueStart, lease: plain.lease });
+  }
+  return ops;
 }
 
 function writes(ops: PlainBranch): boolean {
