@@ -15,7 +15,7 @@ export function overview(sections: Sections, others: readonly Command[]): string
     "       quorate [FLAGS]     start a member; quorate --help lists its flags",
     ...sections.flatMap(([title, commands]) => ["", `${title}:`, ...inTwoColumns(commands)]),
     "",
-    `Also: ${others.map(({ name }) => name).join(", ")}`,
+    `Also: ${others.map(({ name }) => name).join(" ")}`,
     "More: quorate help COMMAND, quorate help flags",
   ].join("\n");
 }

@@ -144,7 +144,9 @@ describeInBrowser("dashboard/keys/process-editor", { size: 1 }, (lab) => {
       const { revision } = await lab.db.put(key, after);
       await go(page, `#/keys?key=${key}&tab=history`);
       await page.getByRole("heading", { name: `Revision ${revision}` }).waitFor();
-      return region(page, "Changes").locator(".keys-diff-removed, .keys-diff-added").allTextContents();
+      const changed = region(page, "Changes").locator(".keys-diff-removed, .keys-diff-added");
+      await changed.first().waitFor();
+      return changed.allTextContents();
     };
     const shown = [await diffOf("s3cr3t", "s3cr3t\n"), await diffOf("a\nb\n", "a \nb\t\n")];
     shown.push(await diffOf("caf\u00e9\tb", "cafe\u0301\tb"));
