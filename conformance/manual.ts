@@ -15,7 +15,7 @@ type Ended = { readonly code: number | null; readonly output: string };
 
 export type PageRun = {
   readonly blocks: number;
-  /** "docs/clients.md:100 (go)" */
+  /** "docs/languages.md:100 (go)" */
   readonly leftOut: readonly string[];
   /** Where it failed, with all output; undefined if every command succeeded. */
   readonly failure: string | undefined;
@@ -26,7 +26,7 @@ export type PageRun = {
 export type Frame = { readonly before: string; readonly after: string };
 
 export const ROOT: string = join(import.meta.dirname, "../..");
-export const PAGES: readonly string[] = ["operate.md", "embed.md", "clients.md", "cli.md"].map((page) =>
+export const PAGES: readonly string[] = ["operate.md", "embed.md", "languages.md", "cli.md"].map((page) =>
   join(ROOT, "docs", page),
 );
 /** Ports as the pages name them. */
