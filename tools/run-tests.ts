@@ -11,6 +11,7 @@
  *     npm test -- --name=restart   tests whose name matches the pattern
  *     npm test -- --seed=7         sets SEED for every randomized test
  *     npm test -- --fuzz=100000    sets FUZZ_CASES: fuzz tests try that many inputs each, and measure time
+ *     npm test -- --expect-skips=F fails on a skip whose reason contains no line of that file; may be repeated
  *     npm test -- --rewrite        sets REWRITE=1: data-driven files are rewritten with the actual output
  */
 import { once } from "node:events";
@@ -58,6 +59,7 @@ const { values, positionals } = parseArgs({
     unit: { type: "boolean" },
     long: { type: "boolean" },
     "node-dependent": { type: "boolean" },
+    "expect-skips": { type: "string", multiple: true },
   },
 });
 if (values.seed !== undefined) process.env["SEED"] = values.seed;
@@ -65,6 +67,7 @@ if (values.fuzz !== undefined) process.env["FUZZ_CASES"] = values.fuzz;
 if (values.rewrite === true) process.env["REWRITE"] = "1";
 if (values.long === true) process.env["LONG"] = "1";
 hideExtraCas(process.env);
+const expectedSkips = values["expect-skips"]?.flatMap((file) => readFileSync(file, "utf8").match(/^[^#\s].*/gm) ?? []);
 
 const sources = values["node-dependent"] === true ? readSources() : undefined;
 const selected = compiledTests().filter((path) => isWanted(path.slice(ROOT.length)));
@@ -87,7 +90,7 @@ const report = new TestReport(sourceName, (line) => process.stdout.write(`${toSo
 await runInLanes(files, runFile);
 rmSync(sharedFolder, { recursive: true });
 for (const path of leftOut) report.skippedFile(path, "needs --long");
-process.exitCode = report.finish() ? 0 : 1;
+process.exitCode = report.finish(expectedSkips) ? 0 : 1;
 
 function isWanted(path: string): boolean {
   const isNamed = positionals.length === 0 || positionals.some((word) => path.includes(word));

@@ -23,6 +23,19 @@ describe("tools/test-report", () => {
     assert.deepEqual(lines.slice(lines.indexOf("slowest files:") + 1, -1), ["21.0 s  f1", ...others]);
   });
 
+  it("fails on a skip that is not expected, and names it", () => {
+    const finish = (expected: string[]) => {
+      const lines: string[] = [];
+      const report = new TestReport(String, (line) => lines.push(line.trim()));
+      report.passed({ name: "runs", nesting: 0, details: { duration_ms: 0 } });
+      report.passed({ name: "opens", nesting: 0, skip: "no browser here", details: { duration_ms: 0 } });
+      return [report.finish(expected), ...lines.slice(-2)];
+    };
+    const failure = "FAIL  opens\n      a skip that is not expected: no browser here";
+    assert.deepEqual(finish(["no etcd"]), [false, failure, "1 passed, 1 failed, 0 skipped"]);
+    assert.deepEqual(finish(["no browser"]), [true, "skipped: opens (no browser here)", "1 passed, 0 failed, 1 skipped"]);
+  });
+
   it("reports a skipped suite with its reason", () => {
     const lines = reportOf([
       { name: "s", nesting: 0, skip: "needs Linux", details: { duration_ms: 0, type: "suite" } },

@@ -23,7 +23,7 @@ export class TestReport {
   readonly #print: (line: string) => void;
   readonly #total: Counts = { passed: 0, failed: 0, skipped: 0 };
   readonly #failures: string[] = [];
-  readonly #skips: string[] = [];
+  readonly #skips: { readonly name: string; readonly reason: string }[] = [];
   /** Counts of the suites that are still open, by test file: the events of several files are interleaved. */
   readonly #open = new Map<string, Counts>();
   /** Milliseconds by test file: the sum of its outermost suites, because several files may share a process. */
@@ -40,7 +40,7 @@ export class TestReport {
     // The tests of a skipped suite send no events, so the suite counts as one.
     if (event.details.type === "suite" && !skipped) return this.#closeSuite(event);
     this.#count(event, skipped ? "skipped" : "passed");
-    if (skipped) this.#skips.push(`skipped: ${event.name}${typeof event.skip === "string" ? ` (${event.skip})` : ""}`);
+    if (skipped) this.#skips.push({ name: event.name, reason: event.skip === true ? "no reason" : event.skip });
     if (event.nesting === 0) this.#closeSuite(event);
   }
 
@@ -60,7 +60,7 @@ export class TestReport {
   /** A file that was not run counts as one test. */
   skippedFile(file: string, reason: string): void {
     this.#total.skipped++;
-    this.#skips.push(`skipped: ${this.#nameOf(file)} (${reason})`);
+    this.#skips.push({ name: this.#nameOf(file), reason });
   }
 
   /** Output of a test: seeds, and whatever a broken test prints. */
@@ -68,11 +68,20 @@ export class TestReport {
     for (const line of text.trimEnd().split("\n")) this.#print(`      ${line}`);
   }
 
-  /** Prints the summary. Returns true if at least one test passed and none failed. */
-  finish(): boolean {
-    const { passed, failed, skipped } = this.#total;
+  /**
+   * Prints the summary. Returns true if at least one test passed and none failed. With `expectedSkips`, a skip whose
+   * reason contains none of those texts is a failure.
+   */
+  finish(expectedSkips?: readonly string[]): boolean {
     this.#printSlowest();
-    for (const line of this.#skips) this.#print(line);
+    for (const { name, reason } of this.#skips) {
+      this.#print(`skipped: ${name} (${reason})`);
+      if (expectedSkips === undefined || expectedSkips.some((text) => reason.includes(text))) continue;
+      this.#total.skipped--;
+      this.#total.failed++;
+      this.#failures.push(`FAIL  ${name}\n      a skip that is not expected: ${reason}`);
+    }
+    const { passed, failed, skipped } = this.#total;
     for (const text of this.#failures) this.#print(`\n${text}`);
     if (passed + failed === 0) this.#print("no test matches");
     this.#print(`\n${passed} passed, ${failed} failed, ${skipped} skipped`);

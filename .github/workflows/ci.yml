@@ -39,7 +39,7 @@ jobs:
       - if: runner.os == 'Linux'
         uses: ./.github/actions/install-s3
       - run: npm install
-      - run: npm test
+      - run: npm test -- ${{ runner.os == 'Linux' && '--expect-skips .ci/skips/any-machine' || '' }}
 
   check:
     runs-on: ubuntu-latest

@@ -16,7 +16,7 @@ jobs:
       fail-fast: false
       matrix:
         script:
-          - test -- --long
+          - test -- --long --expect-skips .ci/skips/any-machine
           - test:clients -- --slow
           - test:mixed
           - test:install

@@ -1,5 +1,5 @@
 name: Install etcd
-description: Installs the etcd releases that the tests compare Quorate with. Without them those tests are skipped.
+description: Installs the etcd releases that the tests compare Quorate with, and the transcripts of etcd-io/raft.
 runs:
   using: composite
   steps:
@@ -15,3 +15,7 @@ runs:
         # The conformance suites and the manual's commands use etcdctl and etcdutl of 3.5.
         echo "QUORATE_ETCD_DIR=$RUNNER_TEMP/QUORATE_ETCD" >> "$GITHUB_ENV"
         echo "$RUNNER_TEMP/QUORATE_ETCD" >> "$GITHUB_PATH"
+    - shell: bash
+      run: |
+        git clone --quiet --depth 1 --branch v3.7.0 https://github.com/etcd-io/raft "$RUNNER_TEMP/raft"
+        echo "RAFT_CORPUS=$RUNNER_TEMP/raft" >> "$GITHUB_ENV"

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { createConfigHost, readConfig } from "@quorate/server";
-import { fixturesFolder, skipWithoutFixtures, tempFolder } from "@quorate/testkit";
+import { fixturePath, tempFolder } from "@quorate/testkit";
 
 const BIN = join(import.meta.dirname, "../../../bin/quorate");
 const PACKAGE = join(import.meta.dirname, "../package.json");
@@ -58,8 +58,8 @@ describe("cli/server-main", { concurrency: 2 }, () => {
     assert.equal(existsSync(join(dir, "restored")), false);
   });
 
-  it("starts its threads, with any Node flags", { skip: skipWithoutFixtures() }, () => {
-    const backup = join(fixturesFolder() ?? "", "snapshot-save-3.5.30.db");
+  it("starts its threads, with any Node flags", () => {
+    const backup = fixturePath("snapshot-save-3.5.30.db");
     const restored = run(BIN, ["snapshot", "restore", backup, "--data-dir", "threads"]);
     assert.deepEqual([restored.code, restored.out], [0, ""], restored.err);
     assert.match(restored.err, /^restored .*snapshot-save-3\.5\.30\.db to threads: revision 39, /);

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { MemoryBackend } from "@quorate/base";
 import { Cluster, encodeContext, newMember } from "@quorate/machine";
 import { ConfChangeType, decodeUtf8, newConfChange } from "@quorate/proto";
-import { readFixture, skipWithoutFixtures } from "@quorate/testkit";
+import { readFixture } from "@quorate/testkit";
 import { v2Document } from "./v2-document.ts";
 
 type Node = {
@@ -66,7 +66,7 @@ describe("member/v2-document", () => {
     });
   });
 
-  it("says of a cluster what etcd's own document says of it", { skip: skipWithoutFixtures() }, () => {
+  it("says of a cluster what etcd's own document says of it", () => {
     const theirs = parse(readFixture("raft-snapshot-data-3.5.30.json")).Root.Children!["0"]!;
     const cluster = new Cluster(new MemoryBackend(), 10);
     for (const [hex, { Children }] of Object.entries(theirs.Children!["members"]!.Children!)) {

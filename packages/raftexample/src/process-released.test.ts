@@ -7,7 +7,6 @@ import {
   MEMBER_MAIN,
   releasedVersions,
   request,
-  skipWithoutReleased,
   spawnNode,
   tempFolder,
   unpackReleased,
@@ -18,7 +17,7 @@ import {
 const WRITES = 70;
 const KEYS = 25;
 
-describe("raftexample/released data", { skip: skipWithoutReleased() }, () => {
+describe("raftexample/released data", () => {
   for (const version of releasedVersions("example")) {
     it(`opens a member of ${version}, which goes on writing`, async (t) => {
       const root = tempFolder();

@@ -24,7 +24,6 @@ import {
   freePort,
   releasedProgram,
   releasedVersions,
-  skipWithoutReleased,
   unpackReleased,
 } from "@quorate/testkit";
 import { fileStorage, httpTransport, type ReplicaOptions, startReplica } from "./library.ts";
@@ -168,7 +167,7 @@ describe("replicate/node-start-replica", () => {
     }
   });
 
-  it("runs the released programs on their stored data", { skip: skipWithoutReleased() }, () => {
+  it("runs the released programs on their stored data", () => {
     assert.ok(releasedVersions("replica").length > 0);
     for (const version of releasedVersions("replica")) {
       const folder = join(root, `program-${version}`);

@@ -17,7 +17,7 @@ import {
   newWalSnapshot,
   type Record,
 } from "@quorate/proto";
-import { MemoryDisk, readFixture, skipWithoutFixtures } from "@quorate/testkit";
+import { MemoryDisk, readFixture } from "@quorate/testkit";
 import { decodeSnapshotFile, encodeSnapshotFile } from "./snap/snap-file.ts";
 import { decodeSegment } from "./wal/decoder.ts";
 import { WalEncoder } from "./wal/encoder.ts";
@@ -52,14 +52,13 @@ function recoded({ type, data }: Record): Uint8Array | undefined {
   }
 }
 
-const SKIP = { skip: skipWithoutFixtures() };
 
 describe("storage/fixtures", () => {
   for (const version of VERSIONS) {
     describe(`a log that etcd ${version} wrote`, () => {
-      const bytes = SKIP.skip === false ? readFixture(`wal-${version}-first8k.wal`) : new Uint8Array(0);
+      const bytes = readFixture(`wal-${version}-first8k.wal`);
 
-      it("decodes record by record: checksum, metadata, snapshot 0, then bootstrap entries and states", SKIP, () => {
+      it("decodes record by record: checksum, metadata, snapshot 0, then bootstrap entries and states", () => {
         const { records } = recordsOf(bytes);
         assert.deepEqual(
           records.slice(0, 4).map(({ type }) => type),
@@ -71,7 +70,7 @@ describe("storage/fixtures", () => {
         assert.ok(records.some(({ type }) => type === RecordType.State));
       });
 
-      it("comes out byte for byte when each record is decoded, encoded and framed again", SKIP, () => {
+      it("comes out byte for byte when each record is decoded, encoded and framed again", () => {
         const { records, end } = recordsOf(bytes);
         const encoder = new WalEncoder(0);
         for (const record of records) {
@@ -81,7 +80,7 @@ describe("storage/fixtures", () => {
         assert.equal(toHex(encoder.take()), toHex(bytes.subarray(0, end)));
       });
 
-      it("opens as a log, and goes on", SKIP, () => {
+      it("opens as a log, and goes on", () => {
         const disk = new MemoryDisk();
         disk.makeDir("/wal");
         const { end } = recordsOf(bytes);
@@ -99,7 +98,7 @@ describe("storage/fixtures", () => {
     });
   }
 
-  it("decodes a snapshot file of etcd 3.5.30 and encodes it again byte for byte", SKIP, () => {
+  it("decodes a snapshot file of etcd 3.5.30 and encodes it again byte for byte", () => {
     const bytes = readFixture("snap-3.5.30.snap");
     const snapshot = decodeSnapshotFile("snap-3.5.30.snap", bytes);
     assert.ok(snapshot.metadata.index > 0 && snapshot.metadata.confState.voters.length > 0);

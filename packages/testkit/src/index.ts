@@ -28,7 +28,6 @@ export { findChromium, NO_CHROMIUM } from "./node-chromium.ts";
 export { type CorpusResult, corpusFolder, replayCorpus } from "./node-corpus.ts";
 export { DnsServer } from "./node-dns-server.ts";
 export { etcdBinary, findOrBuildEtcd, skipWithoutEtcd } from "./node-etcd-lines.ts";
-export { fixturesFolder, readFixture, skipWithoutFixtures } from "./node-fixtures.ts";
 export { canListen, freePort } from "./node-free-port.ts";
 export { fuzz } from "./node-fuzz.ts";
 export { GivenTime } from "./node-given-time.ts";
@@ -55,7 +54,7 @@ export {
   type MemberStatus,
   ProcessCluster,
 } from "./node-process-cluster.ts";
-export { releasedProgram, releasedVersions, skipWithoutReleased, unpackReleased } from "./node-released.ts";
+export { fixturePath, readFixture, releasedProgram, releasedVersions, unpackReleased } from "./node-samples.ts";
 export { rounds } from "./node-rounds.ts";
 export { type S3Server, skipWithoutS3, startS3 } from "./node-s3-server.ts";
 export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";

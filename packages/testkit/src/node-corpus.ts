@@ -33,7 +33,8 @@ export function corpusFolder(): string | undefined {
 export function replayCorpus(folder: string): CorpusResult[] {
   const results: CorpusResult[] = [];
   for (const [kind, createHandler] of Object.entries(KINDS)) {
-    const dir = join(folder, kind);
+    const inCheckout = join(folder, kind === "interaction" ? "" : kind, "testdata");
+    const dir = existsSync(inCheckout) ? inCheckout : join(folder, kind);
     if (!existsSync(dir)) continue;
     const names = readdirSync(dir, { recursive: true, withFileTypes: true }).filter(
       (entry) => entry.isFile() && entry.name !== "README.md",

@@ -4,7 +4,7 @@ import { bytesFromLatin1, concatBytes } from "@quorate/base";
 import { encodeRevision } from "@quorate/mvcc";
 import { encodeKeyValue, encodeUtf8, newKeyValue } from "@quorate/proto";
 import { BboltImage, bytesSource, encodeImage, type Pair, planImage } from "@quorate/storage";
-import { readFixture, skipWithoutFixtures } from "@quorate/testkit";
+import { readFixture } from "@quorate/testkit";
 import { formatStatus, type SnapshotStatus, statusOf } from "./status.ts";
 
 function imageOf(buckets: Readonly<Record<string, readonly Pair[]>>): BboltImage {
@@ -24,7 +24,7 @@ function change(main: number, key: string, isDeletion = false): Pair {
 }
 
 describe("cli/snapshot/status", () => {
-  it("counts what etcdutl 3.5.30 counts", { skip: skipWithoutFixtures() }, () => {
+  it("counts what etcdutl 3.5.30 counts", () => {
     const status = statusOf(new BboltImage(bytesSource(readFixture("snapshot-save-3.5.30.db"))));
     assert.equal(formatStatus(status, "simple"), "ec2e8b0, 39, 54, 25 kB\n");
     assert.equal(formatStatus(status, "json"), '{"hash":247654576,"revision":39,"totalKey":54,"totalSize":24576}\n');

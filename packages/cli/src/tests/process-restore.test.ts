@@ -19,7 +19,7 @@ import {
 } from "@quorate/proto";
 import { dataDir, findBackend, mapBytes, openLmdbBackend } from "@quorate/storage";
 import { Progress } from "@quorate/telemetry";
-import { fixturesFolder, skipWithoutFixtures } from "@quorate/testkit";
+import { fixturePath } from "@quorate/testkit";
 import { readSnapshotCommand } from "../snapshot/command.ts";
 import { type Restored, restoreSnapshot } from "../snapshot/node-restore.ts";
 
@@ -132,14 +132,14 @@ describe("cli/process-restore", () => {
     });
   }
 
-  const FIXTURE = join(fixturesFolder() ?? "", "snapshot-save-3.5.30.db");
+  const FIXTURE = fixturePath("snapshot-save-3.5.30.db");
   // HashKV of etcd 3.5.30 over what etcdutl 3.5.30 restored of this file.
   const AS_IN_ETCD = [
     { flags: [], revision: 39, compacted: 20, hash: 912_707_084 },
     { flags: ["--bump-revision=1000", "--mark-compacted"], revision: 1_039, compacted: 1_039, hash: 3_792_547_247 },
   ] as const;
   for (const { flags: more, revision, compacted, hash } of AS_IN_ETCD) {
-    it(`holds what etcd would hold at revision ${revision}`, { skip: skipWithoutFixtures() }, async (t) => {
+    it(`holds what etcd would hold at revision ${revision}`, async (t) => {
       const { member, flags } = await loneMember(`at${revision}`);
       assert.equal((await restore(FIXTURE, ...flags, ...more)).revision, revision);
       await serve(t, member);

@@ -19,12 +19,11 @@ import {
   canListen,
   freePort,
   releasedVersions,
-  skipWithoutReleased,
   tempFolder,
   unpackReleased,
 } from "@quorate/testkit";
 
-describe("server/released data", { skip: skipWithoutReleased() }, () => {
+describe("server/released data", () => {
   for (const version of releasedVersions("data")) {
     it(`opens a member of ${version}`, async (t) => {
       const folder = unpack(version);

@@ -15,7 +15,7 @@ import {
   MemoryBackend,
   Prng,
 } from "@quorate/base";
-import { drawSeed, readFixture, rerun, rowsOf, samplePairs, skipWithoutFixtures, tempFolder } from "@quorate/testkit";
+import { drawSeed, readFixture, rerun, rowsOf, samplePairs, tempFolder } from "@quorate/testkit";
 import { planImage } from "../bbolt/plan.ts";
 import { type BucketPairs, encodeImage } from "../bbolt/writer.ts";
 import { exportImage } from "./node-image-export.ts";
@@ -178,7 +178,7 @@ function describeImport(): void {
     });
 
     for (const version of ["3.6.14", "3.7.1"])
-      it(`takes the backend of etcd ${version}`, { skip: skipWithoutFixtures() }, async () => {
+      it(`takes the backend of etcd ${version}`, async () => {
         const dir = tempFolder();
         const image = write(dir, readFixture(`db-${version}-first64k.db`));
         const imported = await importImage({ image, file: join(dir, "db"), mapSizeBytes: MAP_BYTES });

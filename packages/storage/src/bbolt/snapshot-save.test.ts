@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { describe, it } from "node:test";
 import { concatBytes, hasCode } from "@quorate/base";
-import { readFixture, type SampleBucket, sizesOf, skipWithoutFixtures, textBytes } from "@quorate/testkit";
+import { readFixture, type SampleBucket, sizesOf, textBytes } from "@quorate/testkit";
 import { planImage } from "./plan.ts";
 import { BboltImage } from "./reader.ts";
 import { hasDigest, openSnapshot, type Sha256, withDigest, withoutDigest } from "./snapshot-save.ts";
@@ -39,7 +39,6 @@ const BUCKETS = [
   "members_removed",
   "meta",
 ];
-const SKIP = { skip: skipWithoutFixtures() };
 
 describe("storage/bbolt/snapshot-save", () => {
   const small: SampleBucket[] = [
@@ -72,7 +71,7 @@ describe("storage/bbolt/snapshot-save", () => {
     refused("BadDigest", bytes.subarray(512));
   });
 
-  it("opens what etcdctl 3.5.30 saved, and writes the same content again", SKIP, () => {
+  it("opens what etcdctl 3.5.30 saved, and writes the same content again", () => {
     const content = contentOf(openSnapshot(bytesSource(readFixture("snapshot-save-3.5.30.db")), sha256()));
     assert.deepEqual(
       content.map(({ name }) => text(name)),
@@ -84,7 +83,7 @@ describe("storage/bbolt/snapshot-save", () => {
   });
 
   for (const version of ["3.6.14", "3.7.1"])
-    it(`reads the backend of etcd ${version}`, SKIP, () => {
+    it(`reads the backend of etcd ${version}`, () => {
       const content = contentOf(new BboltImage(bytesSource(readFixture(`db-${version}-first64k.db`))));
       assert.deepEqual(
         content.map(({ name }) => text(name)),

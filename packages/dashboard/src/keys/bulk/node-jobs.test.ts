@@ -33,7 +33,7 @@ const fileOf = (...records: object[]): Blob => new Blob(records.map((record) => 
 
 for (const [name, start, skip] of [
   ["Quorate", startQuorate, false],
-  ["etcd", startEtcd, rounds(0, 1) === 0 ? "only with --long" : skipWithoutEtcd()],
+  ["etcd", startEtcd, rounds(0, 1) === 0 ? "needs --long" : skipWithoutEtcd()],
 ] as const)
   describe(`dashboard/keys/bulk, with ${name}`, { skip }, () => {
     let server: Awaited<ReturnType<typeof startQuorate>>;
