@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { initialCluster, LabMember, newPlace } from "@quorate/harness";
 import { createCertificateAuthority, freePort } from "@quorate/testkit";
 import { buildSync } from "esbuild";
+import { ROOT } from "../tidy/repository.ts";
 import { TOURED } from "./client-tour.ts";
 import { embedMember, environment, npm, ownToolchain, type Toolchain } from "./trial.ts";
 
@@ -54,6 +55,7 @@ export async function tryConsumers(tarball: string, folder: string, tell: Tell):
   await tryRuntimes(user, tell);
   await tell("require", () => requireLibraries(toolchain, user));
   await tell("are the types wrong?", () => void run(bin("attw"), [tarball], user));
+  await tell("publint", () => void run(join(ROOT, "node_modules/.bin/publint"), ["--strict", tarball], user));
   await tell("TypeScript 5", () => compileAsEachProject(bin("tsc"), user));
   await tell("pnpm: a member in a program", () => {
     const project = newProject(folder, "pnpm");

@@ -21,6 +21,9 @@ const UNREACHABLE = /\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EH
 /** What the package holds besides programs, libraries, threads and `docs/`. */
 const BESIDE = [
   "ARCHITECTURE.md",
+  "CHANGELOG.md",
+  "CONTRIBUTING.md",
+  "SECURITY.md",
   "LICENSE",
   "README.md",
   "package.json",
