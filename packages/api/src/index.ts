@@ -1,7 +1,7 @@
 /** Public surface of api: etcd's services, and what they need from their member. Start at call.ts and methods.ts. */
 
 export { StatusCode } from "@quorate/base";
-export type { Account } from "./account/account.ts";
+export type { Account, Origin } from "./account/account.ts";
 export { prefixRange } from "./account/action.ts";
 export type { AccountUsers } from "./account/ports.ts";
 export { AuditLog } from "./audit/audit-log.ts";
@@ -13,7 +13,7 @@ export type { AuditKey, AuditRecord } from "./audit/record.ts";
 export { type AuthDeps, AuthService } from "./auth/auth-service.ts";
 export type { Passwords, SignedTokens } from "./auth/ports.ts";
 export { SharedWork } from "./auth/shared-work.ts";
-export { type Call, type Client, type Credentials, NO_CREDENTIALS, type Origin } from "./call/call.ts";
+export { type Call, type Client, type Credentials, NO_CREDENTIALS } from "./call/call.ts";
 export { HeaderEncoder, type HeaderSource, newHeader } from "./call/header.ts";
 export { type CallSink, MessageCall } from "./call/message-call.ts";
 export type { ServiceObserver } from "./call/service-observer.ts";

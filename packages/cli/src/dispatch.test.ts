@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { flagName } from "./ctl/command.ts";
 import { GLOBAL_FLAGS } from "./ctl/global-flags.ts";
+import { flagName } from "./ctl/values.ts";
 import { dispatch } from "./dispatch.ts";
 
 const programOf = (line: string): string => dispatch(line.split(" ").filter(Boolean)).program;

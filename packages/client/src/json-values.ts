@@ -4,17 +4,28 @@ import { type Bytes, describe, keyOf, textOf } from "./bytes.ts";
 import { invalidArgument } from "./core/errors.ts";
 import type { Entry } from "./entry.ts";
 import { accepted, checkSchema, type Schema } from "./json.ts";
-import type { Keyspace, UpdateOptions } from "./keyspace.ts";
 import type { GuardOption, PutOptions, PutResult, ReadOptions } from "./op.ts";
 import type { CallOptions } from "./scope.ts";
+import type { UpdateOptions } from "./transaction.ts";
+
+/** The methods of a `Keyspace` that the values are read and written with. */
+type Keys = {
+  get(key: Bytes, options?: ReadOptions & CallOptions): Promise<Entry | undefined>;
+  put(key: Bytes, value: string, options: PutOptions & GuardOption & CallOptions): Promise<PutResult>;
+  update(
+    key: Bytes,
+    change: (current?: Entry) => Promise<string | undefined>,
+    options?: UpdateOptions,
+  ): Promise<unknown>;
+};
 
 /** A stored value that does not fit fails with `FailedPrecondition`, and a given one with `InvalidArgument`. */
 export class JsonValues<Input, Output = Input> {
-  readonly #keys: Keyspace;
+  readonly #keys: Keys;
   readonly #schema: Schema<Input, Output>;
 
   /** @internal */
-  constructor(keys: Keyspace, schema: Schema<Input, Output>) {
+  constructor(keys: Keys, schema: Schema<Input, Output>) {
     this.#keys = keys;
     this.#schema = checkSchema(schema);
   }

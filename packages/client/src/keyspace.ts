@@ -48,7 +48,6 @@ import {
   type ReadOptions,
   rangeRequest,
   rangeResult,
-  type TtlOption,
   type Txn,
   type TxnResult,
   txnDecoder,
@@ -58,11 +57,9 @@ import { Queue } from "./queue.ts";
 import { type RegisterOptions, Registration } from "./registration.ts";
 import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope, type StatusOption } from "./scope.ts";
 import { Lock, Session } from "./session.ts";
-import { Transaction, type TransactOptions } from "./transaction.ts";
+import { Transaction, type TransactOptions, type UpdateOptions } from "./transaction.ts";
 import { View } from "./view.ts";
 import { Watch, type WatchOptions } from "./watch.ts";
-
-export type UpdateOptions = TtlOption & GuardOption & CallOptions;
 
 /** `timeoutMs` is for each page. */
 export type ListOptions = KeyRange &

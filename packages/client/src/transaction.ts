@@ -6,7 +6,7 @@ import { ClientError, guardFailed, invalidArgument } from "./core/errors.ts";
 import { refreshHistory } from "./core/rpc.ts";
 import { operationOf, pauseAfterConflicts, perform } from "./core/task.ts";
 import { type Entry, entryOf } from "./entry.ts";
-import { comparesOf, type GuardOption, op, type PutOptions } from "./op.ts";
+import { comparesOf, type GuardOption, op, type PutOptions, type TtlOption } from "./op.ts";
 import { CALL_OPTIONS, type CallOptions, promiseOf, type Scope } from "./scope.ts";
 
 /** `timeoutMs` is for each request. Conflicts are retried until `signal` fires. */
@@ -15,6 +15,8 @@ export type TransactOptions = CallOptions &
     /** Default: `serializable-snapshot`. */
     readonly isolation?: Isolation | undefined;
   };
+
+export type UpdateOptions = TtlOption & GuardOption & CallOptions;
 
 const ISOLATIONS: readonly string[] = ["serializable-snapshot", "serializable", "repeatable-read", "read-committed"];
 

@@ -14,6 +14,7 @@ export { emptyIndexes, type Indexes } from "./indexes.ts";
 export { IntervalTree } from "./interval-tree.ts";
 export type { KeyIndex } from "./key-index.ts";
 export { contains, isEmptyRange, type KeyRange, keyRange, OPEN_END } from "./key-range.ts";
+export { type LeaseAttachments, noLeases } from "./lease-attachments.ts";
 export { LeaseIndex } from "./lease-index.ts";
 export { evaluateRange } from "./range.ts";
 export type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
@@ -25,7 +26,7 @@ export { RowCheck } from "./row-check.ts";
 export { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT } from "./schema.ts";
 export { Selection } from "./selection.ts";
 export type { Store } from "./store.ts";
-export { type CommitListener, type LeaseAttachments, noLeases } from "./store-state.ts";
+export type { CommitListener } from "./store-state.ts";
 export { type CatchUpLimits, DEFAULT_CATCH_UP_LIMITS } from "./watch-catch-up.ts";
 export {
   DEFAULT_WATCH_STREAM_OPTIONS,

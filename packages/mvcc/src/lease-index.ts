@@ -1,9 +1,10 @@
 /** Keys and their leases, in two page trees outside the heap: key -> lease id, and the set of lease id + key. */
+
+import type { LeaseAttachments } from "./lease-attachments.ts";
 import { KeyBuffer } from "./pages/key-buffer.ts";
 import type { Page } from "./pages/page.ts";
 import { PagePool } from "./pages/page-pool.ts";
 import { keyAt, PageTree } from "./pages/page-tree.ts";
-import type { LeaseAttachments } from "./store-state.ts";
 
 const ID_BYTES = 8;
 /** An iterator reads this many keys at a time, so that the tree may change while it is used. */

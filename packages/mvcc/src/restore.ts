@@ -6,6 +6,7 @@
 import { assert, type Backend, type RowScan } from "@quorate/base";
 import { newStoreCounts, type StoreCounts } from "./counts.ts";
 import { emptyIndexes, type Indexes } from "./indexes.ts";
+import { type LeaseAttachments, noLeases, setLeaseOfBytes } from "./lease-attachments.ts";
 import { ReadHolds } from "./read-holds.ts";
 import { isTombstone, mainOf, subOf } from "./revision.ts";
 import { newRowSlab } from "./row.ts";
@@ -14,7 +15,6 @@ import { RowReader } from "./row-reader.ts";
 import { RowWalk } from "./row-walk.ts";
 import { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, readCompaction } from "./schema.ts";
 import { Store } from "./store.ts";
-import { type LeaseAttachments, noLeases, setLeaseOfBytes } from "./store-state.ts";
 
 /** The revision of a store in which nothing has happened. */
 const FIRST_REVISION = 1;

@@ -1,37 +1,15 @@
 /** The state that the parts of a store share, and the listeners for its changes. */
-import { type Backend, latin1FromBytes, type Slab } from "@quorate/base";
+import type { Backend, Slab } from "@quorate/base";
 import type { Change } from "./change.ts";
 import type { StoreCounts } from "./counts.ts";
 import type { Indexes } from "./indexes.ts";
+import type { LeaseAttachments } from "./lease-attachments.ts";
 import type { RangeUsage } from "./range-usage.ts";
 import type { ReadHolds } from "./read-holds.ts";
 import type { RowReader } from "./row-reader.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
-/** Learns which lease a key belongs to. The key is a latin1 string, which orders as its bytes. */
-export interface LeaseAttachments {
-  /** From now on `key` belongs to `lease` and to no other; 0n: to none. */
-  setLease(key: string, lease: bigint): void;
-  /** The same for the key `bytes[start, end)`, without making a string. */
-  setLeaseOfBytes?(bytes: Uint8Array, start: number, end: number, lease: bigint): void;
-}
-
-/** `setLease` for the key `bytes[start, end)`. */
-export function setLeaseOfBytes(
-  leases: LeaseAttachments,
-  bytes: Uint8Array,
-  start: number,
-  end: number,
-  lease: bigint,
-): void {
-  if (leases.setLeaseOfBytes !== undefined) leases.setLeaseOfBytes(bytes, start, end, lease);
-  else leases.setLease(latin1FromBytes(bytes, start, end), lease);
-}
-
-/** For a store without leases. */
-export const noLeases: LeaseAttachments = { setLease() {}, setLeaseOfBytes() {} };
-
-/** Learns of every transaction that changed something, when it is complete. */
+/** Is notified of every transaction that changed something, when it is complete. */
 export interface CommitListener {
   /** Whether `committed` wants the changes. */
   readonly listening: boolean;

@@ -4,11 +4,11 @@ import { bytesFromLatin1, MemoryBackend, type Prng } from "@quorate/base";
 import { decodeKeyValue, newRangeRequest } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
 import { keyRange } from "./key-range.ts";
+import type { LeaseAttachments } from "./lease-attachments.ts";
 import { openStore, Restore } from "./restore.ts";
 import { encodeRevision } from "./revision.ts";
 import { META_FINISHED_COMPACT } from "./schema.ts";
 import type { Store } from "./store.ts";
-import type { LeaseAttachments } from "./store-state.ts";
 
 const bytes = (text: string): Uint8Array => bytesFromLatin1(text);
 const KEYS = ["a", "b", "ba", "b\xff", "c", "d", "\xff"];

@@ -11,12 +11,13 @@ import { Deletion } from "./deletion.ts";
 import { keyNotFound } from "./errors.ts";
 import type { KeyIndex } from "./key-index.ts";
 import type { KeyRange } from "./key-range.ts";
+import { setLeaseOfBytes } from "./lease-attachments.ts";
 import { evaluateRange } from "./range.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 import { RangeRun, type RowSink } from "./range-run.ts";
 import { encodePlainRow, type PutSpans, putEncodedRow, putRow, putRowUnseen, type RowPlace } from "./row.ts";
 import type { RowReader } from "./row-reader.ts";
-import { type StoreState, setLeaseOfBytes } from "./store-state.ts";
+import type { StoreState } from "./store-state.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
 /** Beyond this many changes a transaction lists only watched keys, so deleting millions cannot fill the heap. */

@@ -3,8 +3,15 @@
  * A small request has none, unless it is sampled, or the audit log or limits are enabled.
  */
 import type { OpOutcome, RevokedKeys } from "@quorate/machine";
-import type { Client, Origin } from "../call/call.ts";
 import type { Action, Details, KeyOp } from "./action.ts";
+
+/** Where a call came from. `peer` is another member, which passes on an action. `member` is this one, on its own. */
+export type Origin = {
+  readonly front: "grpc" | "json" | "rest" | "peer" | "member";
+  /** An IP address; empty for a Unix socket, and then the port is 0. */
+  readonly address: string;
+  readonly port: number;
+};
 
 const UNKNOWN_ORIGIN: Origin = { front: "grpc", address: "", port: 0 };
 
@@ -31,9 +38,9 @@ export class Account {
   /** The keys that the revocation of a lease deleted. */
   revoked: RevokedKeys | undefined = undefined;
 
-  constructor(method: string, client: Client, action: Action, weight: number, startedMs: number) {
+  constructor(method: string, origin: Origin | undefined, action: Action, weight: number, startedMs: number) {
     this.method = method;
-    this.origin = client.origin ?? UNKNOWN_ORIGIN;
+    this.origin = origin ?? UNKNOWN_ORIGIN;
     this.action = action;
     this.weight = weight;
     this.startedMs = startedMs;

@@ -1,13 +1,11 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { StatusCode, silentLogger } from "@quorate/base";
-import { NOBODY } from "@quorate/host";
 import type { OpOutcome } from "@quorate/machine";
 import { Account } from "../account/account.ts";
 import { CANCELLED, OK } from "../account/accounted-call.ts";
 import type { Action, KeyOp } from "../account/action.ts";
 import { prefixRange } from "../account/action.ts";
-import { NO_CREDENTIALS } from "../call/call.ts";
 import { type Status, statusOf } from "../call/statuses.ts";
 import { UsersLab } from "../testing/users-lab.ts";
 import { AuditLog } from "./audit-log.ts";
@@ -27,8 +25,7 @@ const read = (op: KeyOp): Account => accountOf({ kind: "read", op }, "KV.Range")
 const recordOf = (account: Account): AuditRecord => JSON.parse(`{${formatAccount(account, "ok", "")}`);
 
 function accountOf(action: Action, method = "KV.Txn"): Account {
-  const client = { caller: NOBODY, credentials: NO_CREDENTIALS, apiVersion: "", wantsLeader: false };
-  return Object.assign(new Account(method, client, action, 0, 0), { isAdmitted: true });
+  return Object.assign(new Account(method, undefined, action, 0, 0), { isAdmitted: true });
 }
 
 /** An audit log whose sink and timer the test drives. */

@@ -5,11 +5,10 @@
 import type { Waiter } from "@quorate/host";
 import type { Lessor } from "@quorate/machine";
 import type { OwnProposal } from "@quorate/member";
-import type { Account } from "../account/account.ts";
+import type { Account, Origin } from "../account/account.ts";
 import { OK } from "../account/accounted-call.ts";
 import type { Details } from "../account/action.ts";
 import type { Auditor } from "../account/ports.ts";
-import type { Origin } from "../call/call.ts";
 import { type Status, statusOf } from "../call/statuses.ts";
 import { type AuditCounts, AuditQueue, type AuditQueueDeps, MAX_QUEUED } from "./audit-queue.ts";
 import { AUDIT_FAILURE, AUDIT_REFUSAL, isChange, outcomeOf } from "./outcome.ts";

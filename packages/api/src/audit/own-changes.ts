@@ -1,12 +1,10 @@
 /** Describes the changes that a member makes with no client behind them, as accounts for the audit log. */
 import { idToHex } from "@quorate/base";
-import { NOBODY } from "@quorate/host";
 import { type Lessor, revokedKeys } from "@quorate/machine";
 import type { OwnProposal } from "@quorate/member";
 import { alarmActionName, alarmTypeName, decodeUtf8 } from "@quorate/proto";
-import { Account } from "../account/account.ts";
+import { Account, type Origin } from "../account/account.ts";
 import { type Action, type Details, deleteAction, leaseText, txnAction } from "../account/action.ts";
-import { NO_CREDENTIALS, type Origin } from "../call/call.ts";
 
 export const OWN_METHODS = [
   "Member.ExpireLease",
@@ -59,8 +57,7 @@ function expiryAccount(id: bigint, lessor: Lessor): Account {
 }
 
 function accountOf(method: OwnMethod, action: Action, origin: Origin = MEMBER): Account {
-  const client = { caller: NOBODY, credentials: NO_CREDENTIALS, apiVersion: "", wantsLeader: false, origin };
-  const account = new Account(method, client, action, 0, 0);
+  const account = new Account(method, origin, action, 0, 0);
   account.isAdmitted = true;
   return account;
 }

@@ -5,9 +5,8 @@
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import type { OpOutcome, RevokedKeys } from "@quorate/machine";
 import { type KeyRange, OPEN_END } from "@quorate/mvcc";
-import type { Account } from "../account/account.ts";
+import type { Account, Origin } from "../account/account.ts";
 import { type Details, type KeyOp, leaseText } from "../account/action.ts";
-import type { Origin } from "../call/call.ts";
 import { keyToJson, utf8Of } from "./key-text.ts";
 import type { AuditOutcome } from "./outcome.ts";
 

@@ -6,15 +6,7 @@
 import type { StatusCode } from "@quorate/base";
 import type { Caller } from "@quorate/host";
 import type { KeyRange } from "@quorate/mvcc";
-import type { Account } from "../account/account.ts";
-
-/** Where a call came from. `peer` is another member, which passes on an action. `member` is this one, on its own. */
-export type Origin = {
-  readonly front: "grpc" | "json" | "rest" | "peer" | "member";
-  /** An IP address; empty for a Unix socket, and then the port is 0. */
-  readonly address: string;
-  readonly port: number;
-};
+import type { Account, Origin } from "../account/account.ts";
 
 /** What a client presents to authenticate. */
 export type Credentials = {

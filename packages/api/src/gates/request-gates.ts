@@ -49,7 +49,7 @@ export class RequestGates<Req, C extends GatedCall> {
     const { isSmall, describe } = this.#needs;
     const weight = load === undefined ? 0 : isSmall?.(request) ? load.sample() : 1;
     if (weight === 0 && !this.#accountsForAll) return undefined;
-    const account = new Account(this.#method.name, client, describe(request), weight, server.now());
+    const account = new Account(this.#method.name, client.origin, describe(request), weight, server.now());
     if (!identities.areAsked) account.user = client.credentials.commonName ?? "";
     return account;
   }

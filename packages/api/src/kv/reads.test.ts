@@ -10,7 +10,8 @@ import {
   newTxnRequest,
   type RangeRequest,
 } from "@quorate/proto";
-import type { Client, Origin } from "../call/call.ts";
+import type { Origin } from "../account/account.ts";
+import type { Client } from "../call/call.ts";
 import { ServiceLab, SingleMember } from "../testing/index.ts";
 import { KvService } from "./kv-service.ts";
 

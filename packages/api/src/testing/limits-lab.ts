@@ -1,10 +1,8 @@
 /** Limits on an in-memory member whose time passes only when a test says so. */
 import { bytesFromLatin1, type Timers } from "@quorate/base";
-import { NOBODY } from "@quorate/host";
 import { Account } from "../account/account.ts";
 import type { Action, KeyOp } from "../account/action.ts";
 import { prefixRange } from "../account/action.ts";
-import { NO_CREDENTIALS } from "../call/call.ts";
 import { Limits } from "../limits/limits.ts";
 import type { LimitRule } from "../limits/rules.ts";
 import { WatchedMember } from "./watched-member.ts";
@@ -46,8 +44,7 @@ export class LimitsLab extends WatchedMember {
   /** @param served is called when it has passed the limits. */
   send(action: Action, { user = "", address = "" }: Sender = {}, served?: (account: Account) => void): Sent {
     const origin = { front: "grpc", address, port: 1 } as const;
-    const client = { caller: NOBODY, credentials: NO_CREDENTIALS, apiVersion: "", wantsLeader: false, origin };
-    const account = new Account("KV.Any", client, action, 0, this.now());
+    const account = new Account("KV.Any", origin, action, 0, this.now());
     account.user = user;
     const sent: Sent = { account, fate: "waits", cancel: () => {} };
     const admission = this.limiter.admit(account, (refusal) => {

@@ -1,6 +1,5 @@
 /** The flags that the commands of `quorate backup` share, and their environment variables. */
-import type { Flag } from "../ctl/command.ts";
-import { option, text } from "../ctl/values.ts";
+import { type Flag, option, text } from "../ctl/values.ts";
 
 export type ReadFlags = { readonly identity: string | undefined; readonly history: string | undefined };
 

@@ -2,25 +2,7 @@
 import type { Client, ConnectOptions, TlsOptions } from "@quorate/client";
 import type { Globals } from "./global-flags.ts";
 import type { Output } from "./output.ts";
-
-/** Reads a flag's value or an argument. `name` is for the message of the usage error that it throws. */
-export type Parse<T> = (text: string, name: string) => T;
-
-export type Flag<T = unknown> = {
-  readonly about: string;
-  /** The placeholder of its value, such as `N`. A switch has none. */
-  readonly value: string | undefined;
-  readonly parse: Parse<T>;
-  readonly initial: T;
-  readonly short?: string;
-  readonly choices?: readonly string[];
-  /** Accepted, but not shown in help or completion. */
-  readonly isHidden?: boolean;
-};
-
-/** By name in camel case: `fromKey` is `--from-key`. */
-export type Flags = Readonly<Record<string, Flag>>;
-export type ValuesOf<F extends Flags> = { readonly [Name in keyof F]: F[Name]["initial"] };
+import type { Flag, Flags, ValuesOf } from "./values.ts";
 
 export type Context = {
   readonly out: Output;
@@ -83,9 +65,4 @@ export function command<F extends Flags = Record<never, Flag>>(row: Runnable<F>)
 
 export function findCommand(commands: readonly Command[], word: string | undefined): Command | undefined {
   return commands.find(({ name, aliases = [] }) => [name, ...aliases].includes(word ?? ""));
-}
-
-/** `fromKey` becomes `from-key`. */
-export function flagName(key: string): string {
-  return key.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }

@@ -1,7 +1,7 @@
 /** Shell completion. Each shell's script only passes the typed words back, and the command table gives the answer. */
-import { type Command, command, type Flag, type Flags, findCommand, flagName } from "./command.ts";
+import { type Command, command, findCommand } from "./command.ts";
 import { GLOBAL_FLAGS } from "./global-flags.ts";
-import { choice, toggle } from "./values.ts";
+import { choice, type Flag, type Flags, flagName, toggle } from "./values.ts";
 
 type Candidate = readonly [word: string, about: string];
 

@@ -1,7 +1,6 @@
 /** The flags of every client command, as in etcdctl, and their ETCDCTL_* variables. dispatch.ts lists them too. */
 import { bareText, type Environment, environmentName } from "@quorate/flags";
-import { type Flag, flagName, type ValuesOf } from "./command.ts";
-import { choice, duration, list, option, text, toggle } from "./values.ts";
+import { choice, duration, type Flag, flagName, list, option, text, toggle, type ValuesOf } from "./values.ts";
 
 type Text = Flag<string | undefined>;
 type Duration = Flag<number | undefined>;

@@ -1,6 +1,7 @@
 /** The two pages of help that belong to no command. Each fits a screen of 24 lines and 80 columns. */
-import { type Command, flagName } from "./command.ts";
+import type { Command } from "./command.ts";
 import { GLOBAL_FLAGS } from "./global-flags.ts";
+import { flagName } from "./values.ts";
 
 export type Sections = readonly (readonly [title: string, commands: readonly Command[]])[];
 

@@ -1,10 +1,10 @@
 /** Reads a client command line with commander, which is set up from the command table. */
 import * as commander from "commander";
 import { skipClientFlags } from "../dispatch.ts";
-import { type Command, type Flags, findCommand, flagName, type Leaf } from "./command.ts";
+import { type Command, findCommand, type Leaf } from "./command.ts";
 import { ArgumentCountError, EXIT, usageError } from "./failure.ts";
 import { GLOBAL_FLAGS, type Globals } from "./global-flags.ts";
-import { list } from "./values.ts";
+import { type Flags, flagName, list } from "./values.ts";
 
 export type Invocation = {
   readonly kind: "run";

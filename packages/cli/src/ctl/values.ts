@@ -1,10 +1,33 @@
-/** The kinds of flags, and the parsers of values that flags and arguments share. */
+/** The flags of commands: their type and kinds, and the parsers of values that flags and arguments share. */
 import { idFromHex } from "@quorate/base";
 import { parseGoBool, parseGoDuration, quote } from "@quorate/flags";
-import type { Flag, Parse } from "./command.ts";
 import { type Failure, usageError } from "./failure.ts";
 
+/** Reads a flag's value or an argument. `name` is for the message of the usage error that it throws. */
+export type Parse<T> = (text: string, name: string) => T;
+
+export type Flag<T = unknown> = {
+  readonly about: string;
+  /** The placeholder of its value, such as `N`. A switch has none. */
+  readonly value: string | undefined;
+  readonly parse: Parse<T>;
+  readonly initial: T;
+  readonly short?: string;
+  readonly choices?: readonly string[];
+  /** Accepted, but not shown in help or completion. */
+  readonly isHidden?: boolean;
+};
+
+/** By name in camel case: `fromKey` is `--from-key`. */
+export type Flags = Readonly<Record<string, Flag>>;
+export type ValuesOf<F extends Flags> = { readonly [Name in keyof F]: F[Name]["initial"] };
+
 type Extras = Pick<Flag, "short" | "isHidden">;
+
+/** `fromKey` becomes `from-key`. */
+export function flagName(key: string): string {
+  return key.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}
 
 /** `--name`, or as in etcdctl `--name=false`. */
 export function toggle(about: string, extras: Extras & { readonly initial?: boolean } = {}): Flag<boolean> {

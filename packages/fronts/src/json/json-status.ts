@@ -3,8 +3,7 @@
  * grpc-gateway v1, later versions use v2, and clients rely on the fields of each.
  */
 import { StatusCode } from "@quorate/grpc";
-import { type HandlerResponse, json, textLine } from "@quorate/http";
-import type { JsonStyle } from "./json-writer.ts";
+import { type HandlerResponse, type Header, json, textLine } from "@quorate/http";
 
 const HTTP_STATUSES: Readonly<Record<StatusCode, number>> = {
   [StatusCode.OK]: 200,
@@ -39,6 +38,18 @@ export function errorResponse(code: StatusCode, message: string): HandlerRespons
   const status = httpStatusOf(code);
   return json(status, errorJson(code, message), status === 401 ? [["WWW-Authenticate", message]] : []);
 }
+
+/** How responses and errors are presented to clients. */
+export type JsonStyle = {
+  /** Bytes that are valid UTF-8 are written as text, others as base64 under a name ending in `_base64`. */
+  readonly hasText: boolean;
+  /** Headers of a successful response. */
+  readonly headers: readonly Header[];
+  /** The response to a failed call. */
+  readonly errorResponse: (code: StatusCode, message: string) => HandlerResponse;
+  /** The JSON of an error in a stream; by default code and message. */
+  readonly streamErrorOf?: (code: StatusCode, message: string) => string;
+};
 
 export type GatewayStyle = JsonStyle & {
   readonly notFound: HandlerResponse;

@@ -4,12 +4,12 @@
  */
 import { concatBytes, type Timers } from "@quorate/base";
 import { type MethodObserver, StatusCode } from "@quorate/grpc";
-import { type HandlerResponse, type Header, NODE_BASE64, type ResponseStream, respondTo } from "@quorate/http";
+import { type Header, NODE_BASE64, type ResponseStream, respondTo } from "@quorate/http";
 import { encodeUtf8 } from "@quorate/proto";
 import type { JsonMessage } from "@quorate/protojson";
 import { JsonPrinter } from "@quorate/protojson";
 import { CallReport, MAX_QUEUED_BYTES, type ResponseWriter } from "../calls/http-call.ts";
-import { errorJson } from "./json-status.ts";
+import { errorJson, type JsonStyle } from "./json-status.ts";
 
 /** Bytes of JSON per write, and per turn. */
 const PIECE_BYTES = 64 * 1024;
@@ -21,18 +21,6 @@ const RESPONSE_BYTES = 1024;
 const JSON_TYPE: Header = ["Content-Type", "application/json"];
 /** Keeps nginx from holding events back. */
 const UNBUFFERED: Header = ["X-Accel-Buffering", "no"];
-
-/** How responses and errors are presented to clients. */
-export type JsonStyle = {
-  /** Bytes that are valid UTF-8 are written as text, others as base64 under a name ending in `_base64`. */
-  readonly hasText: boolean;
-  /** Headers of a successful response. */
-  readonly headers: readonly Header[];
-  /** The response to a failed call. */
-  readonly errorResponse: (code: StatusCode, message: string) => HandlerResponse;
-  /** The JSON of an error in a stream; by default code and message. */
-  readonly streamErrorOf?: (code: StatusCode, message: string) => string;
-};
 
 export type JsonWriterOptions = {
   readonly message: JsonMessage;

@@ -15,7 +15,8 @@ import {
   type RequestOpRequest,
 } from "@quorate/proto";
 import { messagesOf } from "@quorate/protojson";
-import { type JsonStyle, JsonWriter } from "../json/json-writer.ts";
+import type { JsonStyle } from "../json/json-status.ts";
+import { JsonWriter } from "../json/json-writer.ts";
 import { ResponseCollector } from "./response-collector.ts";
 import type { RestOperation, Watch, Write } from "./rest-operation.ts";
 import { LIST_HEADERS, readResponse, writeResponse } from "./rest-responses.ts";

@@ -2,7 +2,13 @@
 import { compareBytes, EMPTY_BYTES } from "@quorate/base";
 import { NODE_HEADER_BYTES, NodeFlag, type TreeShape } from "./lmdb-layout.ts";
 import { childOf, compareNodes, keyOf, nodeAt, type Page, type TreeKind } from "./lmdb-page.ts";
-import type { LmdbPages } from "./lmdb-pages.ts";
+
+/** The validated pages of one commit: `LmdbPages`. */
+type PageSource = {
+  page(number: number, tree: TreeKind): Page;
+  longValue(page: Page, placeAt: number, length: number): Uint8Array;
+  damaged(problem: string): Error;
+};
 
 /** As LMDB's own cursors. */
 const MAX_DEPTH = 32;
@@ -15,7 +21,7 @@ export class LmdbWalk {
   valueBytes = 0;
   /** Where in the file the value begins, or the numbers of its overflow pages. */
   valueAt = 0;
-  readonly #pages: LmdbPages;
+  readonly #pages: PageSource;
   readonly #tree: TreeKind;
   readonly #depth: number;
   /** From the root to the leaf, and which node of each is the current one. */
@@ -23,7 +29,7 @@ export class LmdbWalk {
   readonly #at: number[] = [];
 
   /** @throws StorageError `Corrupt`, as all methods do */
-  constructor(pages: LmdbPages, tree: TreeKind, { root, depth, flags }: TreeShape, from?: Uint8Array) {
+  constructor(pages: PageSource, tree: TreeKind, { root, depth, flags }: TreeShape, from?: Uint8Array) {
     this.#pages = pages;
     this.#tree = tree;
     this.#depth = depth;

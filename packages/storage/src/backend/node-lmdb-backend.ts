@@ -38,9 +38,10 @@ import {
 } from "./node-defragment.ts";
 import { ImageJob } from "./node-image-job.ts";
 import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./node-lmdb-file.ts";
-import { LmdbReader, overlaid, visitRows } from "./node-lmdb-reader.ts";
+import { LmdbReader } from "./node-lmdb-reader.ts";
 import { SnapshotPins } from "./node-snapshot-pins.ts";
 import { type Committed, type WriterEvents, WriterThread } from "./node-writer-thread.ts";
+import { overlaid, visitRows } from "./row-cursor.ts";
 
 /** The limit of concurrent images and hashes; each has its own thread. */
 const MAX_IMAGE_JOBS = 4;

@@ -2,22 +2,18 @@
  * Reads committed rows on the event-loop thread, through its own handle on the writer's environment. Each read sees one
  * finished commit. Every row's checksum is verified.
  */
-import { type BackendReader, type BucketName, compareBytes, messageOf, Slab } from "@quorate/base";
+import { type BackendReader, type BucketName, messageOf, Slab } from "@quorate/base";
 import { StorageError } from "../errors.ts";
 import { damagedFile } from "./damage-errors.ts";
 import type { Transaction } from "./node-lmdb.ts";
 import { type LmdbFile, openLmdbFile } from "./node-lmdb-file.ts";
 import { PageReader, type PageView } from "./node-page-reader.ts";
 import { checkedValue } from "./node-row-scan.ts";
-import type { ChangeCursor } from "./overlay.ts";
+import { type Row, type RowCursor, visitRows } from "./row-cursor.ts";
 
 /** Rows that are read together are freed together; one that is kept retains this much. */
 const SLAB_BYTES = 32 * 1024;
 const FIRST_KEY = Uint8Array.of(0);
-
-export type Row = { readonly key: Uint8Array; readonly value: Uint8Array };
-/** One row after the other, until `undefined`. `return` ends it early. */
-export type RowCursor = { readonly next: () => Row | undefined; readonly end: () => void };
 
 export class LmdbReader {
   #file: string;
@@ -169,35 +165,6 @@ export class LmdbReader {
     const value = this.#slab.allocate(read.length);
     value.set(read);
     return value;
-  }
-}
-
-/** Committed rows with newer changes over them. */
-export function overlaid(rows: RowCursor, changes: ChangeCursor): RowCursor {
-  let row = rows.next();
-  const next = (): Row | undefined => {
-    for (;;) {
-      const change = changes.current;
-      if (change === undefined || (row !== undefined && compareBytes(row.key, change.key) < 0)) {
-        const out = row;
-        if (row !== undefined) row = rows.next();
-        return out;
-      }
-      if (row !== undefined && compareBytes(row.key, change.key) === 0) row = rows.next();
-      changes.next();
-      const { key, value } = change;
-      if (value !== undefined) return { key, value };
-    }
-  };
-  return { next, end: rows.end };
-}
-
-/** Visits until `visit` says stop or the rows end; the cursor is ended either way. */
-export function visitRows(rows: RowCursor, visit: (key: Uint8Array, value: Uint8Array) => boolean): void {
-  try {
-    for (let row = rows.next(); row !== undefined; row = rows.next()) if (!visit(row.key, row.value)) return;
-  } finally {
-    rows.end();
   }
 }
 

@@ -9,8 +9,8 @@ import type { ImageSource } from "../bbolt/source.ts";
 import { damagedFile } from "./damage-errors.ts";
 import { HEADER_AREA_BYTES, parseLmdbHeader } from "./lmdb-header.ts";
 import { LmdbPages } from "./lmdb-pages.ts";
-import type { RowCursor } from "./node-lmdb-reader.ts";
 import { checkedValue } from "./node-row-scan.ts";
+import type { RowCursor } from "./row-cursor.ts";
 
 const CACHED_BRANCHES = 2_048;
 

@@ -1,8 +1,8 @@
 /** The command line of `backup restore`, which creates a member's data directory, or with --prefix writes keys. */
 import { formatTime } from "@quorate/backup";
-import { type Command, type Context, command, type Flag, flagName } from "../../ctl/command.ts";
+import { type Command, type Context, command } from "../../ctl/command.ts";
 import { usageError } from "../../ctl/failure.ts";
-import { option, seconds, text, toggle, whole } from "../../ctl/values.ts";
+import { type Flag, flagName, option, seconds, text, toggle, whole } from "../../ctl/values.ts";
 import { RESTORE_FLAGS, type RestoreRequest, readSnapshotCommand } from "../../snapshot/command.ts";
 import { READ_FLAGS, type ReadFlags } from "../flags.ts";
 import { UNKNOWN_TTL_SECONDS } from "./node-lease-ttls.ts";

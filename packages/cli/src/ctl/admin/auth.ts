@@ -2,12 +2,12 @@
 import { concatBytes } from "@quorate/base";
 import type { Access, Auth, KeyRange, Permission } from "@quorate/client";
 import { quote } from "@quorate/flags";
-import { type Command, type Context, command, type Flag, type ValuesOf } from "../command.ts";
+import { type Command, type Context, command } from "../command.ts";
 import { RANGE_FLAGS, rangeOf } from "../data/range.ts";
 import { Failure, hasCode, usageError } from "../failure.ts";
 import type { Cell } from "../output.ts";
 import { utf8Of } from "../text.ts";
-import { option, text, toggle } from "../values.ts";
+import { type Flag, option, text, toggle, type ValuesOf } from "../values.ts";
 
 const LINE_FEED = 0x0a;
 const MAX_PASSWORD_BYTES = 4_096;

@@ -2,10 +2,11 @@
 import { formatBytes, idToHex } from "@quorate/base";
 import { diagnose, lagOf, type Observations, type ObservedMember, type Problem } from "@quorate/client";
 import { printable, shellWord } from "@quorate/flags";
-import { type Command, command, flagName } from "../command.ts";
+import { type Command, command } from "../command.ts";
 import { EXIT } from "../failure.ts";
 import type { Globals } from "../global-flags.ts";
 import type { Cell, Output } from "../output.ts";
+import { flagName } from "../values.ts";
 import { observe } from "./node-observe.ts";
 import { type Advice, recoveryAdvice, recoveryOf } from "./recovery.ts";
 

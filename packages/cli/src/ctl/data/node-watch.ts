@@ -1,9 +1,9 @@
 /** `watch`. */
 import type { ClientError, WatchEvent } from "@quorate/client";
-import { type Command, command, type Flag } from "../command.ts";
+import { type Command, command } from "../command.ts";
 import { usageError } from "../failure.ts";
 import type { Output } from "../output.ts";
-import { option, toggle, whole } from "../values.ts";
+import { type Flag, option, toggle, whole } from "../values.ts";
 import { type Change, changeJson, changeOf, changeTable, printPair } from "./entries.ts";
 import { goQuote } from "./go-string.ts";
 import { runProgram } from "./node-program.ts";

@@ -1,8 +1,7 @@
 /** The keys that a command works on, named as in etcdctl: `KEY`, `KEY END`, `--prefix KEY` or `--from-key KEY`. */
 import type { KeyRange } from "@quorate/client";
-import type { Flag, ValuesOf } from "../command.ts";
 import { usageError } from "../failure.ts";
-import { toggle } from "../values.ts";
+import { type Flag, toggle, type ValuesOf } from "../values.ts";
 
 type RangeFlags = Record<"prefix" | "fromKey", Flag<boolean>>;
 

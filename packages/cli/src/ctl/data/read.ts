@@ -1,10 +1,10 @@
 /** `get` and `ls`. */
 import type { Client, Entry, KeyRange, RangeOptions } from "@quorate/client";
 import { quote } from "@quorate/flags";
-import { type Command, command, type Flag, type ValuesOf } from "../command.ts";
+import { type Command, command } from "../command.ts";
 import { EXIT, usageError } from "../failure.ts";
 import type { Output } from "../output.ts";
-import { choice, option, toggle, whole } from "../values.ts";
+import { choice, type Flag, option, toggle, type ValuesOf, whole } from "../values.ts";
 import { printDecoded } from "./decoded.ts";
 import { entryJson, inPages, printKeys, printPair } from "./entries.ts";
 import { ALWAYS_PREFIX, RANGE_FLAGS, rangeOf } from "./range.ts";

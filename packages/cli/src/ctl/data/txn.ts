@@ -2,10 +2,10 @@
 import { type Comparison, compare, type Line, linesOf, type Op, type Operator, op } from "@quorate/client";
 import { quote } from "@quorate/flags";
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
-import { type Command, type Context, command, type Flags, flagName, type ValuesOf } from "../command.ts";
+import { type Command, type Context, command } from "../command.ts";
 import { Failure, failureOf, hasCode, usageError } from "../failure.ts";
 import type { Output } from "../output.ts";
-import { leaseId, toggle, whole } from "../values.ts";
+import { type Flags, flagName, leaseId, toggle, type ValuesOf, whole } from "../values.ts";
 import { entryJson } from "./entries.ts";
 import { goUnquote } from "./go-string.ts";
 import { rangeOf } from "./range.ts";

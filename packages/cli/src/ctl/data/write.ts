@@ -2,11 +2,11 @@
 import { concatBytes } from "@quorate/base";
 import type { DeleteResult, KeyRange, PutOptions, PutResult } from "@quorate/client";
 import { quote } from "@quorate/flags";
-import { type Command, type Context, command, type Flag, type ValuesOf } from "../command.ts";
+import { type Command, type Context, command } from "../command.ts";
 import { usageError } from "../failure.ts";
 import type { Output } from "../output.ts";
 import { counted } from "../text.ts";
-import { leaseId, option, seconds, toggle } from "../values.ts";
+import { type Flag, leaseId, option, seconds, toggle, type ValuesOf } from "../values.ts";
 import { entryJson, printKeys, printPair } from "./entries.ts";
 import { RANGE_FLAGS, rangeOf } from "./range.ts";
 

@@ -3,9 +3,10 @@ import { compareBytes, prefixEnd } from "@quorate/base";
 import type { RpcMethod } from "@quorate/client";
 import { type AuthRoleGetResponse, AuthService, type Permission, PermissionType } from "@quorate/proto";
 import { accessOf, type NEW_USER_FLAGS, newUserOf, readPassword } from "../admin/auth.ts";
-import type { Context, Flag } from "../command.ts";
+import type { Context } from "../command.ts";
 import type { RANGE_FLAGS } from "../data/range.ts";
 import { hasCode, usageError } from "../failure.ts";
+import type { Flag } from "../values.ts";
 import { percentQ } from "./go-format.ts";
 import { intervalOf } from "./keys.ts";
 import {

@@ -13,13 +13,12 @@ import {
   type TxnResponse,
 } from "@quorate/proto";
 import { compactTo } from "../admin/maintenance.ts";
-import type { Flag, ValuesOf } from "../command.ts";
 import { type RANGE_FLAGS, rangeOf } from "../data/range.ts";
 import { type DECODE_FLAGS, type GET_FLAGS, readOptionsOf } from "../data/read.ts";
 import { readParts } from "../data/txn.ts";
 import { type DELETE_FLAGS, type PUT_FLAGS, putOptionsOf, readValue } from "../data/write.ts";
 import { usageError } from "../failure.ts";
-import { whole } from "../values.ts";
+import { type Flag, type ValuesOf, whole } from "../values.ts";
 import { ETCDCTL_EXIT, exitWith } from "./exit.ts";
 import { percentQ } from "./go-format.ts";
 import { type Forms, fieldLines, headerFields, type Line, printerOf, type Runner, type Runners } from "./print.ts";

@@ -13,7 +13,8 @@ import {
 import { checkPeerUrls, transferLeadership } from "../admin/member.ts";
 import { findMember, healthyEndpoint, via } from "../admin/members.ts";
 import { saveTo } from "../admin/node-snapshot.ts";
-import type { Context, Flag } from "../command.ts";
+import type { Context } from "../command.ts";
+import type { Flag } from "../values.ts";
 import { ETCDCTL_EXIT, exitWith } from "./exit.ts";
 import { percentQ } from "./go-format.ts";
 import {

@@ -10,10 +10,10 @@ import {
   type LeaseTimeToLiveResponse,
   newRangeRequest,
 } from "@quorate/proto";
-import type { Context, Flag } from "../command.ts";
+import type { Context } from "../command.ts";
 import { holdUntilInterrupted } from "../data/hold.ts";
 import { hasCode } from "../failure.ts";
-import { leaseId, seconds } from "../values.ts";
+import { type Flag, leaseId, seconds } from "../values.ts";
 import { ETCDCTL_EXIT, Exit, exitWith } from "./exit.ts";
 import { goMessage, percentQ } from "./go-format.ts";
 import { RANGE } from "./keys.ts";

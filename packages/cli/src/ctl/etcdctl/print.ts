@@ -1,9 +1,10 @@
 /** What the commands that print as etcdctl does have in common: their type, and the choice of a form by `-w`. */
 import type { ResponseHeader } from "@quorate/proto";
 import { boxTable, type Table } from "../../box-table.ts";
-import type { Context, Flags, Leaf, ValuesOf } from "../command.ts";
+import type { Context, Leaf } from "../command.ts";
 import type { Output } from "../output.ts";
 import { columnsOf, shown, utf8Of } from "../text.ts";
+import type { Flags, ValuesOf } from "../values.ts";
 import { ETCDCTL_EXIT, Exit } from "./exit.ts";
 import { goJson, goMessage } from "./go-format.ts";
 

@@ -1,0 +1,25 @@
+/** How a store reports which lease each key is attached to. */
+import { latin1FromBytes } from "@quorate/base";
+
+/** Keys are latin1 strings, which sort as their bytes do. */
+export interface LeaseAttachments {
+  /** Attaches `key` to `lease` instead of its previous one. 0n detaches it. */
+  setLease(key: string, lease: bigint): void;
+  /** The same for the key `bytes[start, end)`, without making a string. */
+  setLeaseOfBytes?(bytes: Uint8Array, start: number, end: number, lease: bigint): void;
+}
+
+/** `setLease` for the key `bytes[start, end)`. */
+export function setLeaseOfBytes(
+  leases: LeaseAttachments,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  lease: bigint,
+): void {
+  if (leases.setLeaseOfBytes !== undefined) leases.setLeaseOfBytes(bytes, start, end, lease);
+  else leases.setLease(latin1FromBytes(bytes, start, end), lease);
+}
+
+/** For a store without leases. */
+export const noLeases: LeaseAttachments = { setLease() {}, setLeaseOfBytes() {} };

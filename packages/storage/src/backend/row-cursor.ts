@@ -1,0 +1,36 @@
+/** Cursors over the rows of a bucket, in key order. */
+import { compareBytes } from "@quorate/base";
+import type { ChangeCursor } from "./overlay.ts";
+
+export type Row = { readonly key: Uint8Array; readonly value: Uint8Array };
+/** `next` returns undefined after the last row. `end` releases the cursor. */
+export type RowCursor = { readonly next: () => Row | undefined; readonly end: () => void };
+
+/** Committed rows with newer changes over them. */
+export function overlaid(rows: RowCursor, changes: ChangeCursor): RowCursor {
+  let row = rows.next();
+  const next = (): Row | undefined => {
+    for (;;) {
+      const change = changes.current;
+      if (change === undefined || (row !== undefined && compareBytes(row.key, change.key) < 0)) {
+        const out = row;
+        if (row !== undefined) row = rows.next();
+        return out;
+      }
+      if (row !== undefined && compareBytes(row.key, change.key) === 0) row = rows.next();
+      changes.next();
+      const { key, value } = change;
+      if (value !== undefined) return { key, value };
+    }
+  };
+  return { next, end: rows.end };
+}
+
+/** Visits until `visit` says stop or the rows end; the cursor is ended either way. */
+export function visitRows(rows: RowCursor, visit: (key: Uint8Array, value: Uint8Array) => boolean): void {
+  try {
+    for (let row = rows.next(); row !== undefined; row = rows.next()) if (!visit(row.key, row.value)) return;
+  } finally {
+    rows.end();
+  }
+}
