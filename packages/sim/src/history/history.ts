@@ -27,11 +27,11 @@ import type {
   TxnResponse,
   WatchCreateRequest,
 } from "@quorate/proto";
+import type { Moment } from "./moment.ts";
 import type { RecipeCall } from "./recipe-call.ts";
 import type { Login, ServiceCall } from "./service-call.ts";
 
-/** A moment of the world: `order` is strict over all records of one history, `ms` is simulated time. */
-export type Moment = { readonly ms: number; readonly order: number };
+export type { Moment };
 
 /** What a client can ask of a member: the request and the response of each kind. */
 type Rpcs = {

@@ -1,7 +1,7 @@
 /** What the users of the client's recipes saw. Values are latin1 strings, and no two calls have the same one. */
 import type { ClientErrorCode } from "@quorate/client";
 import type { KeyValue } from "@quorate/proto";
-import type { Moment } from "./history.ts";
+import type { Moment } from "./moment.ts";
 
 export const REGISTRY_PREFIX = "services/";
 export const QUEUE_NAME = "work";

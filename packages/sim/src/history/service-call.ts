@@ -3,8 +3,8 @@
  * are recorded beside the operations on keys, because one call may become several log entries, or have many responses.
  */
 import { latin1FromBytes } from "@quorate/base";
-import { AuthService, ElectionService, LockService, WatchService } from "@quorate/proto";
-import type { LogEntry, Moment } from "./history.ts";
+import { AuthService, ElectionService, type InternalRaftRequestBody, LockService, WatchService } from "@quorate/proto";
+import type { Moment } from "./moment.ts";
 
 type Methods = typeof AuthService & typeof LockService & typeof ElectionService & typeof WatchService;
 
@@ -38,7 +38,7 @@ export type ServiceCall = { [K in ServiceKind]: ServiceCallOf<K> }[ServiceKind];
 export const QUEUE_PREFIX = "concurrency/";
 
 /** The key of a queue that a transaction compares. Only the Lock and Election services make such transactions. */
-export function queueKeyOf(body: LogEntry["body"]): string | undefined {
+export function queueKeyOf(body: InternalRaftRequestBody | undefined): string | undefined {
   const compare = body?.kind === "txn" ? body.value.compare[0] : undefined;
   const key = compare && latin1FromBytes(compare.key);
   return key?.startsWith(QUEUE_PREFIX) ? key : undefined;

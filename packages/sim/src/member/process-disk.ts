@@ -3,14 +3,14 @@ import { latin1FromBytes, silentLogger } from "@quorate/base";
 import { DiskGuard, type DiskGuardDeps, handOver } from "@quorate/control";
 import type { DiskSpace } from "@quorate/member";
 import { LOW_DISK_BYTES } from "@quorate/storage";
-import type { PeerRequest, ProcessServer, ProcessServerDeps } from "./process-server.ts";
+import { getRequest, type PeerClient } from "./peer-request.ts";
+import type { SimServer } from "./process.ts";
 
 export type DiskWorld = { readonly freeBytes: () => number; readonly resetClients: () => void };
 
 /** Shorter than a server's, so that the policy settles within a fault. */
 const POLL_TIMEOUT_MS = 500;
 const DRAIN_MS = 200;
-const VERSION_REQUEST: PeerRequest = { method: "GET", path: "/version", contentType: "", body: new Uint8Array(0) };
 
 export class ProcessDisk {
   readonly guard: DiskGuard;
@@ -22,7 +22,7 @@ export class ProcessDisk {
   /** Peers that have missed a poll since the checker last cleared this set. */
   readonly silentPeers: Set<bigint> = new Set();
 
-  constructor(server: ProcessServer, heartbeatMs: number, deps: ProcessServerDeps) {
+  constructor(server: SimServer, heartbeatMs: number, peers: PeerClient, world: DiskWorld) {
     const { memberId, version, timers } = server;
     const hasDiskSpace = (id: bigint): boolean => this.guard.hasSpace(id);
     this.guard = new DiskGuard({
@@ -32,9 +32,9 @@ export class ProcessDisk {
       logger: silentLogger,
       dirs: ["/data"],
       lowBytes: LOW_DISK_BYTES,
-      freeBytes: (_dir, done) => done(deps.disk.freeBytes()),
+      freeBytes: (_dir, done) => done(world.freeBytes()),
       members: () => server.machine.parts.cluster.list(),
-      requestVersion: this.#versionPort(server, deps),
+      requestVersion: this.#versionPort(server, peers),
       isLeader: () => server.raft.isLeader,
       transferLeadership: (done) => {
         this.transferEvents++;
@@ -46,7 +46,7 @@ export class ProcessDisk {
       suspendClients: (done) => {
         this.isSuspended = true;
         timers.after(DRAIN_MS, () => {
-          deps.disk.resetClients();
+          world.resetClients();
           done();
         });
       },
@@ -60,7 +60,7 @@ export class ProcessDisk {
     });
   }
 
-  #versionPort({ timers }: ProcessServer, { askPeer }: ProcessServerDeps): DiskGuardDeps["requestVersion"] {
+  #versionPort({ timers }: SimServer, { requestPeer }: PeerClient): DiskGuardDeps["requestVersion"] {
     return ({ id }, done) => {
       let isOver = false;
       const finish = (body: Uint8Array | undefined): void => {
@@ -72,7 +72,9 @@ export class ProcessDisk {
         done(fields && { server: fields.etcdserver, isDiskLow: fields.disk === "low" });
       };
       const cancel = timers.after(POLL_TIMEOUT_MS, () => finish(undefined));
-      askPeer(id, VERSION_REQUEST, (response) => finish(response?.status === 200 ? response.body : undefined));
+      requestPeer(id, getRequest("/version"), (response) =>
+        finish(response?.status === 200 ? response.body : undefined),
+      );
     };
   }
 }

@@ -1,9 +1,10 @@
 /** The server's history keeper in a simulated process. */
-import { idToHex, type StartError, silentLogger } from "@quorate/base";
+import { idToHex, type Prng, type StartError, silentLogger } from "@quorate/base";
 import { HistoryKeeper, type HistoryRecord } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
-import { peerGetOf } from "./process-corruption.ts";
-import type { ProcessServer, ProcessServerDeps } from "./process-server.ts";
+import type { MemberStart } from "@quorate/member";
+import { type PeerClient, peerGetOf } from "./peer-request.ts";
+import type { SimServer } from "./process.ts";
 
 export type HistoryWorld = {
   readonly stored: () => HistoryRecord;
@@ -13,14 +14,19 @@ export type HistoryWorld = {
   readonly refused: (refusal: StartError) => void;
 };
 
+type HistoryDeps = PeerClient & {
+  readonly history: HistoryWorld;
+  readonly log: MemberStart["log"];
+  readonly random: Prng;
+  readonly unixSeconds: () => number;
+};
+
 const MAX_SAVE_MS = 20;
 const SAVE_FAILURE_CHANCE = 0.05;
 
-/** Undefined for an etcd. */
-export function historyKeeperOf(server: ProcessServer, deps: ProcessServerDeps): HistoryKeeper | undefined {
-  const { history, log, askPeer, corruption, unixSeconds } = deps;
+export function historyKeeperOf(server: SimServer, deps: HistoryDeps): HistoryKeeper {
+  const { history, log, unixSeconds } = deps;
   const { memberId, clusterId, timers } = server;
-  if (corruption.isEtcd(memberId)) return undefined;
   const random = deps.random.fork("history");
   const firstMembers = history.firstMembers();
   const members = (): ClusterMember[] => [...server.machine.parts.cluster.list(), ...firstMembers];
@@ -37,7 +43,7 @@ export function historyKeeperOf(server: ProcessServer, deps: ProcessServerDeps):
       }),
     newId: () => BigInt(1 + random.below(2 ** 31)),
     date: () => String(unixSeconds()),
-    get: peerGetOf(clusterId, members, { askPeer, isEtcd: corruption.isEtcd }),
+    get: peerGetOf(clusterId, members, deps),
     logger: silentLogger,
     onRefused: history.refused,
   });

@@ -1,8 +1,7 @@
 /** The server's leader policy over a simulated process, with the server's thresholds. */
 import { silentLogger } from "@quorate/base";
 import { DEFAULT_LEADER_TUNING, LeaderPolicy, type LeaderPolicyDeps } from "@quorate/control";
-import type { Process } from "./process.ts";
-import type { ProcessServer } from "./process-server.ts";
+import type { Process, SimServer } from "./process.ts";
 
 export type LeadershipWorld = {
   readonly priority: number;
@@ -11,7 +10,12 @@ export type LeadershipWorld = {
   readonly transferring: (target: bigint) => void;
 };
 
-export function leaderPolicyOf(server: ProcessServer, process: Process, world: LeadershipWorld): LeaderPolicy {
+export function leaderPolicyOf(
+  server: SimServer,
+  process: Process,
+  world: LeadershipWorld,
+  canLead: () => boolean,
+): LeaderPolicy {
   const { priority, requestStatus } = world;
   const policy = new LeaderPolicy(
     { ...DEFAULT_LEADER_TUNING, tickMs: process.settings.tickMs, priority, transfers: true },
@@ -22,7 +26,7 @@ export function leaderPolicyOf(server: ProcessServer, process: Process, world: L
         world.transferring(target);
         server.moveLeader(target, done);
       },
-      canLead: () => (server.disk?.state ?? "enough") === "enough" && server.repairMonitor?.hasBegun !== true,
+      canLead,
       isDefragmenting: () => process.isDefragmenting,
       logger: silentLogger,
     },

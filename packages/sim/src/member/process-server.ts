@@ -22,6 +22,7 @@ import {
   type HistoryKeeper,
   type LeaderPolicy,
   type NoSpaceDisarmer,
+  type PeerGet,
   type PeerProgressReport,
   type RepairMonitor,
   STATUS_PATH,
@@ -30,6 +31,7 @@ import { leaseHandlersOf, peerHandlers } from "@quorate/fronts";
 import { type Caller, ServedMember } from "@quorate/host";
 import { type MemberStart, requestTimeoutMs } from "@quorate/member";
 import { newSha256, sha1 } from "@quorate/storage";
+import { getRequest, type PeerClient, type PeerRequest, peerGetOf } from "./peer-request.ts";
 import type { Process } from "./process.ts";
 import { type ControlWorld, controllerOf } from "./process-control.ts";
 import { type CorruptionWorld, repairMonitorOf, startCorruptionChecks } from "./process-corruption.ts";
@@ -42,15 +44,7 @@ import { type AuthPorts, authPorts } from "./sim-auth.ts";
 import type { SimBackend } from "./sim-backend.ts";
 import { isSimCaller, SimCall } from "./sim-call.ts";
 
-/** A request to another member's peer port. */
-export type PeerRequest = {
-  readonly method?: "GET" | "POST";
-  readonly path: string;
-  readonly contentType: string;
-  readonly body: Uint8Array;
-};
-
-export type ProcessServerDeps = {
+export type ProcessServerDeps = PeerClient & {
   readonly clusterId: bigint;
   readonly version: string;
   readonly random: Prng;
@@ -58,7 +52,6 @@ export type ProcessServerDeps = {
   readonly unixSeconds: () => number;
   readonly control: ControlWorld;
   readonly progressReportOn: (id: bigint) => PeerProgressReport;
-  readonly askPeer: (to: bigint, request: PeerRequest, answer: (answer: PeerResponse | undefined) => void) => void;
   readonly corruption: CorruptionWorld;
   readonly disk: DiskWorld;
   readonly history: HistoryWorld;
@@ -68,12 +61,6 @@ export type ProcessServerDeps = {
 };
 
 const MAX_REQUEST_BYTES = 1_572_864;
-export const STATUS_REQUEST: PeerRequest = {
-  method: "GET",
-  path: STATUS_PATH,
-  contentType: "",
-  body: new Uint8Array(0),
-};
 
 export class ProcessServer extends ServedMember<SimBackend, SimBackend> implements EtcdServer {
   readonly clusterId: bigint;
@@ -83,6 +70,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly signedTokens: AuthPorts["signedTokens"];
   /** Undefined unless the plan turns the full-disk policy on. */
   readonly disk: ProcessDisk | undefined;
+  /** Undefined for an etcd. */
   readonly repairMonitor: RepairMonitor | undefined;
   /** Undefined for an etcd, and unless the plan turns it on. */
   readonly history: HistoryKeeper | undefined;
@@ -92,6 +80,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly limiter: ProcessLimits | undefined;
   readonly #process: Process;
   readonly #deps: ProcessServerDeps;
+  readonly #peerGet: PeerGet;
   readonly #registry: MethodRegistry;
   readonly #services: Services;
   readonly #controller: Controller;
@@ -134,14 +123,18 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       unixSeconds: deps.unixSeconds,
       random: () => deps.random.below(1_000) / 1_000,
     });
-    const cluster = clusterPortOf(this, (id, done) => deps.askPeer(id, STATUS_REQUEST, done));
+    const cluster = clusterPortOf(this, (id, done) => deps.requestPeer(id, getRequest(STATUS_PATH), done));
     this.#controller = controllerOf(process, cluster, deps.control, deps.random.fork("control"));
-    this.disk = settings.guardsDisk === true ? new ProcessDisk(this, settings.tickMs, deps) : undefined;
-    this.history = settings.keepsHistory === true ? historyKeeperOf(this, deps) : undefined;
-    this.repairMonitor = repairMonitorOf(this, settings.autoRepair === true, deps);
+    this.disk = settings.guardsDisk === true ? new ProcessDisk(this, settings.tickMs, deps, deps.disk) : undefined;
+    const isEtcd = deps.isEtcd(this.memberId);
+    this.history = settings.keepsHistory === true && !isEtcd ? historyKeeperOf(this, deps) : undefined;
+    this.#peerGet = peerGetOf(this.clusterId, () => this.machine.parts.cluster.list(), deps);
+    this.repairMonitor = isEtcd
+      ? undefined
+      : repairMonitorOf(this, settings.autoRepair === true, this.history, this.#peerGet, deps.corruption);
     this.#noSpace = disarmerOf(this, deps);
-    const isEtcd = deps.corruption.isEtcd(this.memberId);
-    this.leadership = isEtcd ? undefined : leaderPolicyOf(this, process, deps.leadership);
+    const canLead = (): boolean => (this.disk?.state ?? "enough") === "enough" && this.repairMonitor?.hasBegun !== true;
+    this.leadership = isEtcd ? undefined : leaderPolicyOf(this, process, deps.leadership, canLead);
     this.#pages = peerHandlers(this.#pagesOf());
     process.clock.every(this.limits.electionTimeoutMs, () => this.#services.pollLeader());
   }
@@ -164,7 +157,8 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     this.history?.start();
     if (this.#process.settings.quotaBytes !== undefined) this.#noSpace.start();
     const { corruptCheckMs } = this.#process.settings;
-    if (corruptCheckMs !== undefined) startCorruptionChecks(this, corruptCheckMs, this.#deps);
+    if (corruptCheckMs !== undefined && this.repairMonitor !== undefined)
+      startCorruptionChecks(this, corruptCheckMs, this.repairMonitor, this.#peerGet, this.#deps.corruption);
     if (this.#process.settings.memoryBytes !== undefined) this.#controller.start();
   }
 
@@ -233,7 +227,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   }
 
   askLeader(request: PeerRequest, answer: (answer: PeerResponse | undefined) => void): void {
-    this.#deps.askPeer(this.raft.lead, request, answer);
+    this.#deps.requestPeer(this.raft.lead, request, answer);
   }
 
   defragment(): never {

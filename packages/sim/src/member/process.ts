@@ -2,6 +2,7 @@
  * The ports that the simulator puts under a member's host: a clock, a disk, a network and a backend of the simulated world, which each take their
  * time. The host itself is the server's own. It lives as long as one process.
  */
+import type { EtcdServer } from "@quorate/api";
 import { type Prng, silentLogger } from "@quorate/base";
 import {
   type Backends,
@@ -10,6 +11,7 @@ import {
   MemberHost,
   type Opened,
   type Peers,
+  type ServedMember,
   type Waiter,
 } from "@quorate/host";
 import type { Effects, MemberOptions, MemberStart } from "@quorate/member";
@@ -71,6 +73,8 @@ const MAX_VERSIONS_MS = 50;
 const REFUSED_CHANCE = 0.5;
 
 export type SimHost = MemberHost<SimBackend, SimBackend>;
+/** A process as its services and policies see it. */
+export type SimServer = ServedMember<SimBackend, SimBackend> & EtcdServer;
 
 /** One run of one member, between a start and its end. */
 export class Process {

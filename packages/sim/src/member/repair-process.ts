@@ -1,6 +1,7 @@
 /** A simulated member between two processes, in control's repair procedure. It may crash at every step. */
 import { type Prng, silentLogger } from "@quorate/base";
 import {
+  type HistoryRecord,
   type PeerGet,
   type PeerResponse,
   peerUrlsInLog,
@@ -12,16 +13,29 @@ import {
   stateResponse,
 } from "@quorate/control";
 import { encodeUtf8, type Message, type Snapshot } from "@quorate/proto";
-import type { Loss } from "../run/plan.ts";
+import type { Loss, MemberSettings } from "../run/plan.ts";
 import type { MemberClock } from "../world/member-clock.ts";
+import type { SimDisk } from "../world/sim-disk.ts";
 import type { SimLog } from "../world/sim-log.ts";
-import type { PeerRequest } from "./process-server.ts";
+import type { PeerRequest } from "./peer-request.ts";
+import type { World } from "./process.ts";
 import { SimBackend } from "./sim-backend.ts";
-import type { SimMember } from "./sim-member.ts";
 
 const MAX_STEP_MS = 50;
 const STALL_MS = 3_000;
 const CRASH_CHANCE = 0.04;
+
+/** What a repair uses of a `SimMember`: its identity and its data directory. */
+type StoppedMember = {
+  readonly options: { readonly id: bigint; readonly clusterId: bigint; readonly settings: MemberSettings };
+  readonly disk: SimDisk;
+  readonly backend: SimBackend;
+  readonly history: HistoryRecord;
+  openLog(random: Prng, world: Pick<World, "failed" | "powerLost">): SimLog;
+  keepImage(index: number, image: SimBackend): void;
+  imageOf(index: number): SimBackend;
+  replaceBackend(backend: SimBackend): void;
+};
 
 export type RepairProcessDeps = {
   readonly clock: MemberClock;
@@ -38,12 +52,12 @@ export type RepairProcessDeps = {
 
 export class RepairProcess {
   readonly clock: MemberClock;
-  readonly #member: SimMember;
+  readonly #member: StoppedMember;
   readonly #deps: RepairProcessDeps;
   #log: SimLog | undefined;
   #expected: { readonly from: bigint; readonly done: (snapshot: Snapshot | undefined) => void } | undefined;
 
-  constructor(member: SimMember, deps: RepairProcessDeps) {
+  constructor(member: StoppedMember, deps: RepairProcessDeps) {
     this.clock = deps.clock;
     this.#member = member;
     this.#deps = deps;

@@ -153,21 +153,12 @@ export class SimMember {
       { id: this.id, clock, log: opened, random, settings, slowness, start: { ...start, backend } },
       world,
     );
-    const { unixSeconds, askPeer, control, corruption, disk } = this.#deps;
     const server = new ProcessServer(process, {
+      ...this.#deps,
       clusterId: this.options.clusterId,
       version: this.version,
       random: random.fork("services"),
-      unixSeconds,
-      askPeer,
-      progressReportOn: this.#deps.progressReportOn,
-      history: this.#deps.history,
-      leadership: this.#deps.leadership,
-      limits: this.#deps.limits,
       log: start.log,
-      control,
-      corruption,
-      disk,
     });
     this.#running = { process, host: process.host, server, clock, log: opened };
     server.start();

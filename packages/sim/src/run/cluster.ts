@@ -4,13 +4,13 @@
  */
 
 import { fail, idToHex, messageOf, type Prng } from "@quorate/base";
-import { isRepairSnapshot } from "@quorate/control";
+import { isRepairSnapshot, STATUS_PATH } from "@quorate/control";
 import type { Waiter } from "@quorate/host";
 import { type Effects, isDamage, requestTimeoutMs } from "@quorate/member";
 import { type Entry, EntryType } from "@quorate/proto";
 import type { TraceLogger } from "@quorate/raft";
+import { getRequest } from "../member/peer-request.ts";
 import type { SimHost, World } from "../member/process.ts";
-import { STATUS_REQUEST } from "../member/process-server.ts";
 import type { SimBackend } from "../member/sim-backend.ts";
 import { SimMember } from "../member/sim-member.ts";
 import { Histories } from "../start/histories.ts";
@@ -20,6 +20,7 @@ import type { TraceKind, TraceSink } from "../trace/trace-event.ts";
 import type { EventQueue } from "../world/event-queue.ts";
 import { FaultAtlas } from "../world/fault-atlas.ts";
 import { SimNetwork } from "../world/network.ts";
+import type { ClusterCounts, ClusterOps, Configuration } from "./cluster-ops.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
 import { DefragCheck } from "./defrag-check.ts";
 import { FullDiskCheck } from "./full-disk-check.ts";
@@ -42,21 +43,12 @@ export type ClusterDeps = {
   readonly onClientsReset: (id: bigint) => void;
 };
 
-export type ClusterCounts = { starts: number; installs: number; membershipChanges: number; leaderChanges: number };
-
-/** The configuration that the most advanced member has applied. */
-type Configuration = {
-  readonly index: number;
-  readonly voters: ReadonlySet<bigint>;
-  readonly learners: ReadonlySet<bigint>;
-};
-
 /** A removed member goes on for so long, and stops. */
 const LINGER_MS = 1_000;
 /** The world's calendar, for ids of new members. */
 const EPOCH_SECONDS = 1_700_000_000;
 
-export class Cluster {
+export class Cluster implements ClusterOps {
   readonly queue: EventQueue;
   readonly roster: Roster;
   readonly network: SimNetwork<SimBackend>;
@@ -324,13 +316,15 @@ export class Cluster {
         progressReportOn: (peer) => this.lostDisks.inboxOf(id).tracker.reportOn(peer),
         worldOf: (own) => this.#worldOf(own),
         unixSeconds: () => EPOCH_SECONDS + Math.floor(timeline.nowMs / 1_000),
-        askPeer: (to, request, answer) => this.#peerRequests.ask({ from: id, to, request }, answer),
+        requestPeer: (to, request, answer) => this.#peerRequests.ask({ from: id, to, request }, answer),
+        isEtcd: (peer) => this.corruption.isEtcd(peer),
         corruption: this.corruption.worldOf(() => member),
         history: this.histories.worldOf(() => member),
         disk: this.fullDisk.worldOf(() => member),
         leadership: {
           priority: options.member.priorities?.[slot] ?? 0,
-          requestStatus: (to, done) => this.#policyRequests.ask({ from: id, to, request: STATUS_REQUEST }, done),
+          requestStatus: (to, done) =>
+            this.#policyRequests.ask({ from: id, to, request: getRequest(STATUS_PATH) }, done),
           transferring: (to) => this.#transferring(member, to),
         },
         limits: limitsWorldOf(this, () => member),

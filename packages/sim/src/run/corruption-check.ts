@@ -11,8 +11,9 @@ import { RuleBroken } from "../check/raft-rule-broken.ts";
 import type { CorruptionWorld } from "../member/process-corruption.ts";
 import type { SimMember } from "../member/sim-member.ts";
 import { violate } from "../start/checks.ts";
-import type { Cluster } from "./cluster.ts";
+import type { ClusterOps } from "./cluster-ops.ts";
 import { type MemberSettings, OLD_VERSION } from "./plan.ts";
+import type { Repairs } from "./repairs.ts";
 
 const POLL_MS = 200;
 /** The operator's reaction time, and how long a member then stays down. */
@@ -21,6 +22,8 @@ const OPERATOR_MS = 1_000;
 const DETECTION_MS = 60_000;
 /** How long the run waits after its faults for a state in which the divergence can be seen. */
 const CALM_WAIT_MS = 5_000;
+
+type Cluster = ClusterOps & { readonly repairs: Repairs };
 
 type Divergence = {
   readonly member: SimMember;
@@ -44,13 +47,15 @@ export class CorruptionCheck {
     if (settings.corruptCheckMs !== undefined) this.#pollLater();
   }
 
+  /** Also records that a member has dealt with an etcd, which weakens what the checks promise. */
+  isEtcd(id: bigint): boolean {
+    const isEtcd = this.#cluster.roster.byId(id)?.version === OLD_VERSION;
+    this.#hasMetEtcd ||= isEtcd;
+    return isEtcd;
+  }
+
   worldOf(member: () => SimMember): CorruptionWorld {
     return {
-      isEtcd: (id) => {
-        const isEtcd = this.#cluster.roster.byId(id)?.version === OLD_VERSION;
-        this.#hasMetEtcd ||= isEtcd;
-        return isEtcd;
-      },
       refused: (mismatch) => this.#refused(member(), mismatch),
       repair: (request) => this.#repairBegins(member(), request, true),
     };

@@ -5,7 +5,7 @@
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import type { DiskWorld, ProcessDisk } from "../member/process-disk.ts";
 import type { Running, SimMember } from "../member/sim-member.ts";
-import type { Cluster } from "./cluster.ts";
+import type { ClusterOps } from "./cluster-ops.ts";
 import type { Fault, MemberSettings } from "./plan.ts";
 
 type DiskFull = Extract<Fault, { readonly kind: "diskFull" }>;
@@ -18,14 +18,14 @@ const MIB = 1024 * 1024;
 const FREE_BYTES = { low: 100 * MIB, full: 8 * MIB, exhausted: 0 };
 
 export class FullDiskCheck {
-  readonly #cluster: Cluster;
+  readonly #cluster: ClusterOps;
   readonly #isOn: boolean;
   readonly #fills = new Set<Fill>();
   #fillEvents = 0;
   /** By process: what its state depends on, and since when that has not changed. */
   readonly #inputs = new WeakMap<Running, { readonly text: string; readonly sinceMs: number }>();
 
-  constructor(cluster: Cluster, settings: MemberSettings) {
+  constructor(cluster: ClusterOps, settings: MemberSettings) {
     this.#cluster = cluster;
     this.#isOn = settings.guardsDisk === true;
     if (this.#isOn) this.#pollLater();

@@ -4,8 +4,11 @@ import { MessageType } from "@quorate/proto";
 import type { SimHost } from "../member/process.ts";
 import type { SimBackend } from "../member/sim-backend.ts";
 import type { SimMember } from "../member/sim-member.ts";
+import type { LostDisks } from "../start/lost-disks.ts";
 import type { NetworkHost } from "../world/network.ts";
-import type { Cluster } from "./cluster.ts";
+import type { ClusterOps } from "./cluster-ops.ts";
+
+type Cluster = ClusterOps & { readonly lostDisks: LostDisks };
 
 /** @param onRemoved a peer has told a running member that it was removed. */
 export function networkHostOf(cluster: Cluster, onRemoved: (member: SimMember) => void): NetworkHost<SimBackend> {

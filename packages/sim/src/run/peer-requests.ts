@@ -6,7 +6,7 @@
 import type { PeerResponse } from "@quorate/api";
 import { EMPTY_BYTES, type Prng } from "@quorate/base";
 import { isOpenToOtherHistories } from "@quorate/control";
-import type { PeerRequest } from "../member/process-server.ts";
+import type { PeerRequest } from "../member/peer-request.ts";
 import type { Timeline } from "../world/event-queue.ts";
 import type { Roster } from "./roster.ts";
 

@@ -15,14 +15,16 @@ import {
 } from "@quorate/control";
 import type { ClusterMember } from "@quorate/machine";
 import { AlarmType, type Message } from "@quorate/proto";
-import { peerGetOf } from "../member/process-corruption.ts";
+import { peerGetOf } from "../member/peer-request.ts";
 import { RepairProcess } from "../member/repair-process.ts";
 import { damageError, type SimBackend } from "../member/sim-backend.ts";
 import type { SimMember } from "../member/sim-member.ts";
 import { violate } from "../start/checks.ts";
 import { restartGracefully } from "../start/graceful-restart.ts";
+import type { Histories } from "../start/histories.ts";
+import type { LostDisks } from "../start/lost-disks.ts";
 import { MemberClock } from "../world/member-clock.ts";
-import type { Cluster } from "./cluster.ts";
+import type { ClusterOps } from "./cluster-ops.ts";
 import type { MemberObserver } from "./member-observer.ts";
 import type { PeerRequests } from "./peer-requests.ts";
 import { type Fault, type Loss, type MemberSettings, OLD_VERSION } from "./plan.ts";
@@ -32,6 +34,8 @@ const MAX_TRANSFER_MS = 300;
 /** After the faults: how long a repair may take in a healthy cluster besides its back-off, and in any other. */
 const REPAIR_MS = 60_000;
 const OPERATOR_MS = 20_000;
+
+type Cluster = ClusterOps & { readonly lostDisks: LostDisks; readonly histories: Histories };
 
 export type RepairsDeps = {
   readonly requests: PeerRequests;
@@ -179,7 +183,7 @@ export class Repairs {
       clock: new MemberClock(queue, { rate: 1 }),
       random: cluster.randomOf("repair"),
       get: peerGetOf(cluster.roster.clusterId, () => cluster.current.flatMap(listedBy), {
-        askPeer: (to, asked, done) => this.#deps.requests.ask({ from: member.id, to, request: asked }, done),
+        requestPeer: (to, asked, done) => this.#deps.requests.ask({ from: member.id, to, request: asked }, done),
         isEtcd: () => false,
       }),
       backoffMs: backoffMs(record, queue.nowMs, this.#electionMs),

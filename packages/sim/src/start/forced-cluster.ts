@@ -6,7 +6,7 @@
  * The copy ignores the quorum; without that, it must be refused if a quorum responds, and must not be refused if nobody
  * does.
  */
-import { EMPTY_BYTES, idToHex, messageOf, silentLogger } from "@quorate/base";
+import { idToHex, messageOf, silentLogger } from "@quorate/base";
 import {
   checkForcedStart,
   forcedHistory,
@@ -24,6 +24,7 @@ import { encodeBatch, MemberStorage, type Restored } from "@quorate/storage";
 import { checkConvergence, type MemberDump } from "../check/convergence-check.ts";
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import { openState } from "../member/open-state.ts";
+import { getRequest } from "../member/peer-request.ts";
 import type { DiskCopy, SimMember } from "../member/sim-member.ts";
 import type { Cluster } from "../run/cluster.ts";
 import { liveDump, rebuiltDump } from "../run/rebuild.ts";
@@ -126,9 +127,7 @@ function checkGuard(cluster: Cluster, member: SimMember, log: Restored, knownVot
   const get: PeerGet = ({ url, path }, done) => {
     const server = peers.find(({ peerUrls }) => peerUrls.includes(url))?.running.server;
     if (server === undefined) return done(undefined);
-    server.servePeer({ method: "GET", path, contentType: "", body: EMPTY_BYTES }, (reply) =>
-      done({ ...reply, headers }),
-    );
+    server.servePeer(getRequest(path), (reply) => done({ ...reply, headers }));
   };
   const votersUp = [member, ...peers].filter(({ id }) => configuration.voters.has(id));
   // The copy may be too old to find the quorum.

@@ -5,9 +5,12 @@
 import { silentLogger } from "@quorate/base";
 import { handOver, type StoppingMember } from "@quorate/control";
 import type { Running, SimMember } from "../member/sim-member.ts";
-import type { Cluster } from "../run/cluster.ts";
+import type { ClusterOps } from "../run/cluster-ops.ts";
 import type { Fault } from "../run/plan.ts";
 import { violate } from "./checks.ts";
+import type { LostDisks } from "./lost-disks.ts";
+
+type Cluster = ClusterOps & { readonly lostDisks: LostDisks };
 
 const RULE = "C22 successor";
 

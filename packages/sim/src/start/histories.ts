@@ -6,22 +6,22 @@ import { EMPTY_BYTES, idToHex, type StartError } from "@quorate/base";
 import { checkHistory, formatLabel, type HistoryLabel, isBlankLog, type PeerResponse } from "@quorate/control";
 import { type ClusterMember, decodeContext } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
-import { peerGetOf } from "../member/process-corruption.ts";
+import { peerGetOf } from "../member/peer-request.ts";
 import type { HistoryWorld } from "../member/process-history.ts";
 import type { SimMember } from "../member/sim-member.ts";
-import type { Cluster } from "../run/cluster.ts";
+import type { ClusterOps } from "../run/cluster-ops.ts";
 import { OLD_VERSION } from "../run/plan.ts";
 import { responder, violate } from "./checks.ts";
 
 export class Histories {
   /** Members whose directory is from another history than the one that this cluster began with. */
   readonly returned: Set<SimMember> = new Set();
-  readonly #cluster: Cluster;
+  readonly #cluster: ClusterOps;
   readonly #isOn: boolean;
   /** The labels of each receiver and sender that passed last, so that not every message parses one. */
   readonly #admitted = new Map<SimMember, Map<bigint, readonly [string, string | undefined]>>();
 
-  constructor(cluster: Cluster, isOn: boolean) {
+  constructor(cluster: ClusterOps, isOn: boolean) {
     this.#cluster = cluster;
     this.#isOn = isOn;
   }
@@ -45,7 +45,7 @@ export class Histories {
     const members = stored.length > 0 ? stored : firstMembersOf(member);
     const get = peerGetOf(cluster.roster.clusterId, () => members, {
       isEtcd: () => false,
-      askPeer: (to, request, done) => {
+      requestPeer: (to, request, done) => {
         let response: PeerResponse | undefined;
         responder(cluster, member, to)?.server.servePeer(request, (result) => {
           response = result;

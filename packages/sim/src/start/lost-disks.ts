@@ -19,11 +19,14 @@ import {
 import { parseMembers } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
 import { decodeUtf8, type Message, MessageType } from "@quorate/proto";
-import type { PeerRequest } from "../member/process-server.ts";
+import { getRequest } from "../member/peer-request.ts";
 import type { DiskCopy, Running, SimMember } from "../member/sim-member.ts";
-import type { Cluster } from "../run/cluster.ts";
+import type { ClusterOps } from "../run/cluster-ops.ts";
 import type { PeerRequests } from "../run/peer-requests.ts";
 import { responder, violate } from "./checks.ts";
+import type { Histories } from "./histories.ts";
+
+type Cluster = ClusterOps & { readonly histories: Histories };
 
 /** A term, and an index acknowledged in it. A vote has index 0. */
 type Ack = { readonly term: number; readonly index: number };
@@ -207,10 +210,6 @@ export class LostDisks {
 
 function depsOf({ id }: SimMember, peers: readonly bigint[], get: LostDiskDeps["get"]): LostDiskDeps {
   return { id, members: peers.map((peer) => ({ id: peer, peerUrls: [] })), get };
-}
-
-function getRequest(path: string): PeerRequest {
-  return { method: "GET", path, contentType: "", body: new Uint8Array(0) };
 }
 
 function listsAsPublished(response: PeerResponse | undefined, id: bigint): boolean {

@@ -9,6 +9,7 @@ import { classify } from "@quorate/client";
 import { type Admission, Founding, finishJoin, type JoinDeps, type JoinRuntime, join } from "@quorate/control";
 import { ClusterService, LeaseService, type MemberRemoveRequest } from "@quorate/proto";
 import { MAX_LEARNERS } from "../member/open-state.ts";
+import { getRequest } from "../member/peer-request.ts";
 import type { Running, SimMember } from "../member/sim-member.ts";
 import type { Cluster } from "../run/cluster.ts";
 import type { Operator } from "../run/operator.ts";
@@ -100,9 +101,9 @@ class Replacement {
       clusterId,
       members,
       get: ({ id }, path, done) =>
-        this.#askPeer(runtime, id, (peer) => {
+        this.#requestPeer(runtime, id, (peer) => {
           if (peer === undefined) done(undefined);
-          else peer.server.servePeer({ method: "GET", path, contentType: "", body: new Uint8Array(0) }, done);
+          else peer.server.servePeer(getRequest(path), done);
         }),
     }).decide((verdict) => {
       if (verdict === "join") this.#join(runtime);
@@ -114,7 +115,7 @@ class Replacement {
     const limits = { maxLearners: MAX_LEARNERS, learnerTimeoutMs: LEARNER_TIMEOUT_MS, advertiseVersion: undefined };
     const options = { name: this.#old.lane, peerUrls: this.#peerUrls, replaces: true, ...limits };
     const askVersion: JoinDeps["askVersion"] = ({ id }, done) =>
-      this.#askPeer(runtime, id, (peer) => {
+      this.#requestPeer(runtime, id, (peer) => {
         if (peer === undefined) this.#responding.delete(id);
         else this.#responding.add(id);
         const cluster = peer?.host.machine.parts.cluster.version ?? "not_decided";
@@ -166,7 +167,7 @@ class Replacement {
   }
 
   /** The process has the old member's place in the network. */
-  #askPeer({ timers }: JoinRuntime, id: bigint, done: (peer: Running | undefined) => void): void {
+  #requestPeer({ timers }: JoinRuntime, id: bigint, done: (peer: Running | undefined) => void): void {
     const old = this.#old;
     const itself = (): Running | undefined => (old.running?.clock.isPaused === false ? old.running : undefined);
     timers.after(PEER_REQUEST_MS, () => done(id === old.id ? itself() : responder(this.#cluster, old, id)));

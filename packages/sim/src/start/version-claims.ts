@@ -6,7 +6,7 @@ import { hasCode, messageOf } from "@quorate/base";
 import { claimVersion, runningClusterVersion } from "@quorate/control";
 import type { MemberStart } from "@quorate/member";
 import type { SimMember } from "../member/sim-member.ts";
-import type { Cluster } from "../run/cluster.ts";
+import type { ClusterOps } from "../run/cluster-ops.ts";
 import { responder, violate } from "./checks.ts";
 
 /** Minor versions of etcd 3. */
@@ -15,11 +15,11 @@ const DEFAULT = 5;
 const NEWEST = 7;
 
 export class VersionClaims {
-  readonly #cluster: Cluster;
+  readonly #cluster: ClusterOps;
   /** The highest minor version that each founder has ever claimed. */
   readonly #highest = new Map<bigint, number>();
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: ClusterOps) {
     this.#cluster = cluster;
   }
 
