@@ -21,7 +21,7 @@ const putOp = newRequestOp({ request: { kind: "requestPut", value: put } });
 const getOp = newRequestOp({ request: { kind: "requestRange", value: newRangeRequest({ key }) } });
 
 describe("sim/describe-call", () => {
-  it("says what was asked", () => {
+  it("describes requests", () => {
     const range = newRangeRequest({ key, rangeEnd: Uint8Array.of(0), revision: 7, limit: 2, serializable: true });
     const compact: CompactionRequest = { revision: 9, physical: false };
     assert.equal(describeCall({ kind: "put", request: put }), "put k = v");
@@ -30,14 +30,14 @@ describe("sim/describe-call", () => {
     assert.equal(describeCall({ kind: "compact", request: compact }), "compact at 9");
   });
 
-  it("tells a transaction with its conditions and both branches", () => {
+  it("describes a transaction with its conditions and both branches", () => {
     const compare = newCompare({ key, result: 1, targetUnion: { kind: "modRevision", value: 3 } });
     const request = newTxnRequest({ compare: [compare], success: [putOp], failure: [getOp] });
     assert.equal(describeCall({ kind: "txn", request }), "txn if modRevision(k) > 3 then put k = v else get k");
     assert.equal(describeCall({ kind: "txn", request: newTxnRequest() }), "txn then nothing");
   });
 
-  it("knows writes from reads, inside of transactions too", () => {
+  it("distinguishes writes from reads, also in nested transactions", () => {
     const nested = newRequestOp({ request: { kind: "requestTxn", value: newTxnRequest({ failure: [putOp] }) } });
     assert.equal(isWrite({ kind: "put", request: put }), true);
     assert.equal(isWrite({ kind: "range", request: newRangeRequest({ key }) }), false);
@@ -45,7 +45,7 @@ describe("sim/describe-call", () => {
     assert.equal(isWrite({ kind: "txn", request: newTxnRequest({ success: [nested] }) }), true);
   });
 
-  it("says what was answered", () => {
+  it("describes responses", () => {
     const header = newResponseHeader({ revision: 12 });
     const kv = newKeyValue({ key, value: encodeUtf8("v"), modRevision: 4 });
     const one = newRangeResponse({ header, kvs: [kv], count: 1 });
@@ -59,7 +59,7 @@ describe("sim/describe-call", () => {
     assert.equal(describeAnswer(undefined), "no answer");
   });
 
-  it("shows bytes that are no text in hexadecimal, and long ones cut off", () => {
+  it("shows unprintable bytes in hexadecimal, and truncates long values", () => {
     const odd = newPutRequest({ key: Uint8Array.of(1, 255), value: new Uint8Array(100).fill(97) });
     assert.equal(describeCall({ kind: "put", request: odd }), `put 0x01ff = ${"a".repeat(32)}... (100 bytes)`);
   });

@@ -1,4 +1,4 @@
-/** A client's request and its answer as short lines for people. Bytes that are no printable text are shown in hexadecimal. */
+/** Formats a client's request and its result on one line. Bytes that are not printable are shown in hexadecimal. */
 import { idToHex, toHex, unreachable } from "@quorate/base";
 import type {
   Compare,
@@ -16,7 +16,7 @@ const MAX_BYTES = 32;
 const MAX_ITEMS = 3;
 const RELATIONS = ["=", ">", "<", "!="] as const;
 
-/** Whether it may change the keyspace: a range may not, and a transaction without puts and deletions neither. */
+/** Whether the call may change the keyspace. A transaction without puts and deletes does not. */
 export function isWrite(call: Call): boolean {
   if (call.kind === "txn") return writesIn(call).length > 0;
   return call.kind !== "range" && call.kind !== "leaseTimeToLive" && call.kind !== "leaseKeepAlive";
@@ -47,24 +47,24 @@ export function describeCall(call: Call): string {
   }
 }
 
-/** Undefined: there was none. */
+/** @param answer undefined if there was no response. */
 export function describeAnswer(answer: Answer | undefined): string {
   if (answer === undefined) return "no answer";
   switch (answer.kind) {
     case "range":
-      return found(answer.response.kvs, answer.response.count) + at(answer.response.header);
+      return describeKvs(answer.response.kvs, answer.response.count) + atRevision(answer.response.header);
     case "put":
     case "compact":
     case "leaseRevoke":
-      return `done${at(answer.response.header)}`;
+      return `done${atRevision(answer.response.header)}`;
     case "deleteRange":
-      return `${answer.response.deleted} deleted${at(answer.response.header)}`;
+      return `${answer.response.deleted} deleted${atRevision(answer.response.header)}`;
     case "txn":
-      return (answer.response.succeeded ? "succeeded" : "took the else branch") + at(answer.response.header);
+      return (answer.response.succeeded ? "succeeded" : "took the else branch") + atRevision(answer.response.header);
     case "leaseGrant":
     case "leaseKeepAlive":
     case "leaseTimeToLive":
-      return `${answer.response.TTL} s${at(answer.response.header)}`;
+      return `${answer.response.TTL} s${atRevision(answer.response.header)}`;
     case "refused":
       return `refused: ${answer.message}`;
     case "unknown":
@@ -85,9 +85,9 @@ function describeRange(request: RangeRequest): string {
 }
 
 function describeTxn(request: TxnRequest): string {
-  const conditions = few(request.compare.map(describeCompare), " and ");
-  const success = few(request.success.map(describeOp), ", ");
-  const failure = request.failure.length === 0 ? "" : ` else ${few(request.failure.map(describeOp), ", ")}`;
+  const conditions = abbreviate(request.compare.map(describeCompare), " and ");
+  const success = abbreviate(request.success.map(describeOp), ", ");
+  const failure = request.failure.length === 0 ? "" : ` else ${abbreviate(request.failure.map(describeOp), ", ")}`;
   return `txn ${conditions === "" ? "" : `if ${conditions} `}then ${success === "" ? "nothing" : success}${failure}`;
 }
 
@@ -97,9 +97,9 @@ function describeOp(op: RequestOp): string {
   return call.kind === "txn" ? `(${describeCall(call)})` : describeCall(call);
 }
 
-function describeCompare({ targetUnion: named, result, ...keys }: Compare): string {
-  const value = named?.kind === "value" ? text(named.value) : `${named?.value ?? "?"}`;
-  return `${named?.kind ?? "?"}(${interval(keys)}) ${RELATIONS[result]} ${value}`;
+function describeCompare({ targetUnion: operand, result, ...keys }: Compare): string {
+  const value = operand?.kind === "value" ? text(operand.value) : `${operand?.value ?? "?"}`;
+  return `${operand?.kind ?? "?"}(${interval(keys)}) ${RELATIONS[result]} ${value}`;
 }
 
 function interval({ key, rangeEnd }: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array | undefined }): string {
@@ -108,18 +108,20 @@ function interval({ key, rangeEnd }: { readonly key: Uint8Array; readonly rangeE
   return `[${text(key)}, ${isOpen ? "end" : text(rangeEnd)})`;
 }
 
-function found(kvs: readonly KeyValue[], count: number): string {
+function describeKvs(kvs: readonly KeyValue[], count: number): string {
   const [first] = kvs;
   if (first === undefined) return count === 0 ? "nothing" : `${count} keys`;
   const shown = kvs.map((kv) => `${text(kv.key)} = ${text(kv.value)}`);
-  return kvs.length === 1 ? `${shown[0]} of revision ${first.modRevision}` : `${count} keys: ${few(shown, ", ")}`;
+  return kvs.length === 1
+    ? `${shown[0]} of revision ${first.modRevision}`
+    : `${count} keys: ${abbreviate(shown, ", ")}`;
 }
 
-function at(header: ResponseHeader | undefined): string {
+function atRevision(header: ResponseHeader | undefined): string {
   return header === undefined ? "" : ` (at revision ${header.revision})`;
 }
 
-function few(items: readonly string[], separator: string): string {
+function abbreviate(items: readonly string[], separator: string): string {
   const shown = items.slice(0, MAX_ITEMS).join(separator);
   return items.length <= MAX_ITEMS ? shown : `${shown} and ${items.length - MAX_ITEMS} more`;
 }

@@ -1,6 +1,7 @@
 /**
- * What clients saw, as plain data: the one input of every checker. It is recorded at the clients, on the world's clock, which no member
- * has. Checkers never look into a member; what they need of the log comes as `LogEntry`, merged from what members committed.
+ * The history of a run as plain data, which is the input of every checker. It is recorded at the clients, on the global
+ * simulated clock, which no member can read. Checkers never inspect a member: they get the log as `LogEntry` records,
+ * merged from what the members committed.
  */
 import type { ClientErrorCode } from "@quorate/client";
 import type {
@@ -33,7 +34,7 @@ import type { Login, ServiceCall } from "./service-call.ts";
 
 export type { Moment };
 
-/** What a client can ask of a member: the request and the response of each kind. */
+/** The request and response types of each RPC. */
 type Rpcs = {
   readonly range: [RangeRequest, RangeResponse];
   readonly put: [PutRequest, PutResponse];
@@ -46,24 +47,24 @@ type Rpcs = {
   readonly leaseTimeToLive: [LeaseTimeToLiveRequest, LeaseTimeToLiveResponse];
 };
 
-/** What was asked: `{ kind: "put", request }`. */
+/** A request: `{ kind: "put", request }`. */
 export type Call = { [Kind in keyof Rpcs]: { readonly kind: Kind; readonly request: Rpcs[Kind][0] } }[keyof Rpcs];
 
-/** What came of it: `{ kind: "put", response }`. */
+/** A successful response: `{ kind: "put", response }`. */
 export type Success = { [Kind in keyof Rpcs]: { readonly kind: Kind; readonly response: Rpcs[Kind][1] } }[keyof Rpcs];
 
-/** What was answered. */
+/** The result of a call. */
 export type Answer =
   | Success
-  /** An error that promises that nothing was done (KV8). `code` is the gRPC status, `message` etcd's sentence. */
+  /** An error which guarantees that the call had no effect. `code` is the gRPC status, `message` etcd's text. */
   | { readonly kind: "refused"; readonly code: number; readonly message: string }
-  /** It may have been done, may be done later, or never. */
+  /** The outcome is indeterminate: the call may have taken effect, may do so later, or never. */
   | { readonly kind: "unknown"; readonly message: string };
 
 /** One request of one client to one member, sent once: a retry is another operation. */
 export type Operation = {
   readonly client: number;
-  /** The id of the member that was asked. */
+  /** The id of the member that it was sent to. */
   readonly member: bigint;
   readonly call: Call;
   /** Undefined for a client with root's certificate. */
@@ -72,7 +73,7 @@ export type Operation = {
   /** Undefined while it is pending. */
   returned: Moment | undefined;
   answer: Answer | undefined;
-  /** Request ids under which the member proposed it (InternalRaftRequest.header.ID); empty for reads, and where it never came so far. */
+  /** The ids of its proposals (InternalRaftRequest.header.ID). Empty for reads, and if it was never proposed. */
   readonly proposals: readonly bigint[];
 };
 
@@ -84,7 +85,7 @@ export type UserCall = {
   readonly error: ClientErrorCode | undefined;
 };
 
-/** The keys that a view, or a list in pages, showed its user for one revision. */
+/** The keys that a view or a paginated list returned for one revision. */
 export type Listing = {
   readonly client: number;
   /** `changes`: a copy that the user builds from the changes that a view reports. */
@@ -99,13 +100,13 @@ export type Listing = {
 /** The member of a watch that is recorded as the client's user saw it, across all its streams. */
 export const ANY_MEMBER = 0n;
 
-/** One response of a watch, or its end, in the order in which the client got them. */
+/** One response of a watch, or its end. */
 export type WatchDelivery =
   | { readonly kind: "created"; readonly at: Moment; readonly revision: number }
   /** One whole response: fragments are joined by the client. */
   | { readonly kind: "events"; readonly at: Moment; readonly revision: number; readonly events: readonly Event[] }
   | { readonly kind: "progress"; readonly at: Moment; readonly revision: number }
-  /** The server ended it. `compactRevision` 0: for another reason, or because the client asked. */
+  /** The server canceled it. `compactRevision` is 0 unless the cause was a compaction. */
   | { readonly kind: "canceled"; readonly at: Moment; readonly compactRevision: number; readonly reason: string }
   /** The stream broke, or the client left. */
   | { readonly kind: "lost"; readonly at: Moment };
@@ -119,12 +120,12 @@ export type WatchRecord = {
   readonly watchId: number;
   readonly request: WatchCreateRequest;
   readonly created: Moment;
-  /** The watch that this one goes on with, as an index into History.watches. */
+  /** The watch that this one resumes, as an index into History.watches. */
   readonly resumes: number | undefined;
   readonly deliveries: WatchDelivery[];
 };
 
-/** A lock as a client took it and let go of it (K1). The token is the create revision of its key. */
+/** One hold of a lock, from acquisition to release. The fencing token is the create revision of its key. */
 export type LockHold = {
   readonly client: number;
   readonly lock: string;
@@ -132,7 +133,7 @@ export type LockHold = {
   readonly token: number;
   /** How many may hold it at once. Default: 1. */
   readonly limit?: number;
-  /** When the call that took it returned. */
+  /** When the call that acquired it returned. */
   readonly acquired: Moment;
   /** When its session ended; undefined if it is still held at the end. */
   released: Moment | undefined;
@@ -148,23 +149,26 @@ export type History = {
   readonly recipeCalls?: readonly RecipeCall[];
 };
 
-/** One committed entry that reached the state machine, in log order without gaps in what it changes. Ids of the members are no matter. */
+/**
+ * A committed entry that reached the state machine. Entries are in log order, and none that changes the state is
+ * missing. It does not matter which member applied it.
+ */
 export type LogEntry = {
   readonly index: number;
   readonly term: number;
   /** InternalRaftRequest.header.ID; 0n where there is none. */
   readonly requestId: bigint;
-  /** Undefined for what does not touch the keyspace: empty entries, changes of membership, requests of older versions. */
+  /** Undefined for entries that do not touch the keyspace: empty ones, membership changes and v2 requests. */
   readonly body: InternalRaftRequestBody | undefined;
   /** The user and the auth revision in its header; absent if it names no user. */
   readonly requester?: { readonly user: string; readonly authRevision: number };
   /** When it was first known to be committed. */
   readonly committed: Moment;
-  /** When it was first put into any log: nothing can have been read of it before. */
+  /** When it was first appended to any log. No read can have seen it earlier. */
   readonly proposed: Moment;
 };
 
-/** A promise that was broken. `at` is when it shows; `about` names the operation for people. */
+/** A violated rule. `sentence` explains it, and `at` is when it became visible. */
 export type Violation = {
   /** The rule's short name, as in docs/reliability.md: "C1 stale read". */
   readonly rule: string;

@@ -1,4 +1,4 @@
-/** What the users of the client's recipes saw. Values are latin1 strings, and no two calls have the same one. */
+/** Calls of the client's recipes, as their users saw them. Values are latin1 strings, unique to each call. */
 import type { ClientErrorCode } from "@quorate/client";
 import type { KeyValue } from "@quorate/proto";
 import type { Moment } from "./moment.ts";
@@ -9,7 +9,7 @@ export const COUNTER_KEY = "misc/count";
 export const EXPIRING_PREFIX = "misc/expiring/";
 
 type Kinds = {
-  /** A registration was closed or given up, or its process died. */
+  /** A registration was closed or abandoned, or its process crashed. */
   readonly unregister: { readonly value: string };
   readonly push: {
     readonly value: string;

@@ -1,11 +1,11 @@
-/** Calls in other forms: the entry that one becomes, and transactions taken apart, with what came of each request in them. */
+/** Converts calls to log entries, and flattens transactions into their requests and responses. */
 import type { Compare, InternalRaftRequestBody, RequestOp, ResponseOp, TxnRequest, TxnResponse } from "@quorate/proto";
 import type { Answer, Call } from "./history.ts";
 
-/** A request that is no transaction, and what is known of its answer. */
+/** A request and its result, if that is known. */
 export type Part = { readonly call: Call; readonly answer: Answer | undefined };
 
-/** A condition, and what it came to. */
+/** A comparison of a transaction, and its result. */
 export type Condition = { readonly compare: Compare; readonly holds: boolean };
 
 const CALLS = {
@@ -21,10 +21,10 @@ const ANSWERS = {
   responseTxn: "txn",
 } as const;
 
-/** What can be asked inside of a transaction. */
+/** The requests that a transaction can contain. */
 export type InnerCall = Extract<Call, { readonly kind: (typeof CALLS)[keyof typeof CALLS] }>;
 
-/** Undefined for an operation with nothing in it. */
+/** Undefined for an empty operation. */
 export function callOf({ request }: RequestOp): InnerCall | undefined {
   return request === undefined ? undefined : ({ kind: CALLS[request.kind], request: request.value } as InnerCall);
 }
@@ -34,20 +34,20 @@ export function answerOf(op: ResponseOp | undefined): Answer | undefined {
   return response === undefined ? undefined : ({ kind: ANSWERS[response.kind], response: response.value } as Answer);
 }
 
-/** The entry of the log that a request becomes; undefined for what is in no log. */
+/** The log entry that a request becomes; undefined if it does not go through the log. */
 export function bodyOf({ kind, request }: Call): InternalRaftRequestBody | undefined {
   if (kind === "range" || kind === "leaseKeepAlive" || kind === "leaseTimeToLive") return undefined;
   return { kind: kind === "compact" ? "compaction" : kind, value: request } as InternalRaftRequestBody;
 }
 
-/** What was done, in order, by the branches that an answer says were taken. What is no transaction is its own only part. */
+/** The requests of the branches that ran, in order. A call that is not a transaction is its own only part. */
 export function partsOf({ call, answer }: Part): Part[] {
   if (call.kind !== "txn") return [{ call, answer }];
   if (answer?.kind !== "txn") return [];
-  return taken(call.request, answer.response).flatMap(partsOf);
+  return branchTaken(call.request, answer.response).flatMap(partsOf);
 }
 
-/** Conditions of which an answer tells what each came to: all have held, or the only one has not. */
+/** The comparisons whose result follows from the response: all of them held, or the only one failed. */
 export function conditionsOf({ call, answer }: Part): Condition[] {
   if (call.kind !== "txn" || answer?.kind !== "txn") return [];
   const { compare } = call.request;
@@ -55,17 +55,17 @@ export function conditionsOf({ call, answer }: Part): Condition[] {
   const known = succeeded || compare.length === 1 ? compare : [];
   return [
     ...known.map((one) => ({ compare: one, holds: succeeded })),
-    ...taken(call.request, answer.response).flatMap(conditionsOf),
+    ...branchTaken(call.request, answer.response).flatMap(conditionsOf),
   ];
 }
 
-/** All puts and deletions that a request names, whichever way it goes. */
+/** All puts and deletes of a request, in both branches of a transaction. */
 export function writesIn(call: Call | undefined): Extract<Call, { readonly kind: "put" | "deleteRange" }>[] {
   if (call?.kind === "txn") return [...call.request.success, ...call.request.failure].map(callOf).flatMap(writesIn);
   return call?.kind === "put" || call?.kind === "deleteRange" ? [call] : [];
 }
 
-function taken({ success, failure }: TxnRequest, { succeeded, responses }: TxnResponse): Part[] {
+function branchTaken({ success, failure }: TxnRequest, { succeeded, responses }: TxnResponse): Part[] {
   return (succeeded ? success : failure).flatMap((op, i) => {
     const call = callOf(op);
     return call === undefined ? [] : [{ call, answer: answerOf(responses[i]) }];

@@ -1,4 +1,7 @@
-/** The index checkpoint of a simulated member, which outlives its processes: written a page at a time while the store changes, loaded at a start. */
+/**
+ * The index checkpoint of a simulated member. It is written a page at a time while the store changes, survives the
+ * process, and is loaded at the next start.
+ */
 import { concatBytes, type Timers } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
 import { CheckpointPolicy, type Indexes, MvccError, RowCheck, readCheckpoint, writeCheckpoint } from "@quorate/mvcc";

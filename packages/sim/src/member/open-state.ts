@@ -8,7 +8,7 @@ import type { SimBackend } from "./sim-backend.ts";
 
 /** Learners that a cluster may have at once; must be the same on all members. */
 export const MAX_LEARNERS = 3;
-/** A host that comes later than so many heartbeats has been away: that time does not count for leases. */
+/** A clock step of more ticks than this means that the process was paused. That time does not count for leases. */
 const MAX_CLOCK_STEP_TICKS = 3;
 
 /** @param tokens of the running process, if it installs a snapshot. */

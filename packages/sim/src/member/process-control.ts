@@ -1,4 +1,4 @@
-/** The server's controller over a simulated process, with sizes and times scaled down to a run of some seconds and some kilobytes. */
+/** The server's controller in a simulated process, with sizes and times scaled down to kilobytes and seconds. */
 import { type Prng, silentLogger } from "@quorate/base";
 import { type ClusterPort, Controller, type DefragOptions, type MemoryPort } from "@quorate/control";
 import type { Process } from "./process.ts";

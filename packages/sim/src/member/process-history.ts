@@ -34,7 +34,7 @@ export function historyKeeperOf(server: SimServer, deps: HistoryDeps): HistoryKe
     ...{ server, firstMembers, log, timers },
     name: idToHex(memberId),
     dataDir: "/data",
-    // A crash may come before or after the file is in place, and a write that fails may have got that far.
+    // A crash may come before or after the file is in place, and even a failed write may have replaced it.
     save: (record, done) =>
       void timers.after(random.below(MAX_SAVE_MS), () => {
         const isSaved = !random.chance(SAVE_FAILURE_CHANCE);

@@ -1,6 +1,6 @@
 /**
- * The limits of a process, and their checks. The rules change in a cycle: tight, loose, lifted. Once the cluster heals
- * they stay lifted. A quota that only reports follows the whole store throughout.
+ * The rate limits and quotas of a process, and their checks. The rules cycle through tight, loose and lifted, and stay
+ * lifted once the cluster heals. One unenforced quota counts the whole store throughout.
  */
 import { type Account, type EtcdServer, type LimitRule, Limits, newLimitRule, newRate } from "@quorate/api";
 import { type KeyRange, OPEN_END } from "@quorate/mvcc";
@@ -13,7 +13,7 @@ export type LimitsWorld = {
   readonly broken: (rule: string, sentence: string) => void;
 };
 
-/** Listed here, and not taken from the table of methods, which is what is checked. */
+/** Independent of the method table, because that is under test. */
 const NEVER_LIMITED: ReadonlySet<string> = new Set([
   "KV.DeleteRange",
   "KV.Compact",
@@ -26,10 +26,10 @@ const NEVER_LIMITED: ReadonlySet<string> = new Set([
 /** Lifted rules have released their calls by then. */
 const RELEASE_MS = 50;
 const ALL_KEYS: KeyRange = { from: "", to: OPEN_END, single: false };
-/** Those of the canary and of the healing begin with "zz". */
+/** The keys of the canary and of the healing phase begin with "zz". */
 const WORKLOAD_KEYS: KeyRange = { from: "", to: "zz", single: false };
 const LATER_KEYS: KeyRange = { from: "k/b", to: "zz", single: false };
-const FOLLOWER: LimitRule = newLimitRule({
+const WHOLE_STORE_QUOTA: LimitRule = newLimitRule({
   name: "all",
   isEnforced: false,
   quota: { range: ALL_KEYS, maxKeys: 1, maxBytes: 1 },
@@ -91,7 +91,7 @@ export class ProcessLimits extends Limits {
   }
 
   #load(rules: readonly LimitRule[]): void {
-    this.setRules([FOLLOWER, ...rules]);
+    this.setRules([WHOLE_STORE_QUOTA, ...rules]);
     if (rules.length > 0) return;
     const waiting = [...this.#delayed];
     if (waiting.length === 0) return;

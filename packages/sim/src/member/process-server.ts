@@ -1,6 +1,6 @@
 /**
- * A process as its services see it: the host's own view of a member, with the server's own services on top. It serves calls that the simulated
- * network carries, and remembers under which request ids each of them was proposed, so that a history can be judged.
+ * A simulated process with the server's own services and policies. It serves the calls that the simulated network
+ * carries, and records the ids of each call's proposals for the checkers.
  */
 import {
   type CallSink,
@@ -48,7 +48,7 @@ export type ProcessServerDeps = PeerClient & {
   readonly clusterId: bigint;
   readonly version: string;
   readonly random: Prng;
-  /** Seconds of the world's calendar. */
+  /** The simulated wall clock. */
   readonly unixSeconds: () => number;
   readonly control: ControlWorld;
   readonly progressReportOn: (id: bigint) => PeerProgressReport;
@@ -85,7 +85,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
   readonly #services: Services;
   readonly #controller: Controller;
   readonly #noSpace: NoSpaceDisarmer;
-  readonly #pages: ReturnType<typeof peerHandlers>;
+  readonly #peerHandlers: ReturnType<typeof peerHandlers>;
 
   constructor(process: Process, deps: ProcessServerDeps) {
     super(process.host);
@@ -135,7 +135,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     this.#noSpace = disarmerOf(this, deps);
     const canLead = (): boolean => (this.disk?.state ?? "enough") === "enough" && this.repairMonitor?.hasBegun !== true;
     this.leadership = isEtcd ? undefined : leaderPolicyOf(this, process, deps.leadership, canLead);
-    this.#pages = peerHandlers(this.#pagesOf());
+    this.#peerHandlers = peerHandlers(this.#peerEndpoints());
     process.clock.every(this.limits.electionTimeoutMs, () => this.#services.pollLeader());
   }
 
@@ -170,7 +170,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     return this.#controller.isMemoryLow;
   }
 
-  /** Begins a call; undefined where the path is nobody's. @param proposals gets the ids of what is proposed for it. */
+  /** Begins a call. Returns undefined for an unknown path. @param proposals receives the ids of its proposals. */
   open(path: string, sink: CallSink, proposals: bigint[], headers: CallHeaders): SimCall | undefined {
     const method = this.#registry.find(path);
     if (method === undefined) {
@@ -182,8 +182,8 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     return call;
   }
 
-  /** Another member asks. */
-  servePeer({ method, path, body }: PeerRequest, respond: (answer: PeerResponse) => void): void {
+  /** Serves a request to the peer port. */
+  servePeer({ method, path, body }: PeerRequest, respond: (response: PeerResponse) => void): void {
     const request = {
       method: method ?? "POST",
       target: path,
@@ -194,12 +194,12 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
       isSecure: false,
       body,
     };
-    this.#pages(request, ({ status, body: answer }) => {
-      respond({ status, body: typeof answer === "string" ? new TextEncoder().encode(answer) : answer });
+    this.#peerHandlers(request, ({ status, body: reply }) => {
+      respond({ status, body: typeof reply === "string" ? new TextEncoder().encode(reply) : reply });
     });
   }
 
-  /** Ends in good order: who waits is told. What the log still does, the end of the process cuts off. */
+  /** Stops gracefully: pending requests get an error. Pending log writes are lost when the process exits. */
   stop(): void {
     this.#controller.stop();
     this.leadership?.stop();
@@ -210,7 +210,7 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     this.host.stop(() => undefined);
   }
 
-  /** The backend's file is written anew: commits wait meanwhile. */
+  /** Rewrites the backend's file. Commits wait meanwhile. */
   defragmentFor(ms: number): void {
     this.#process.defragment(ms);
   }
@@ -226,8 +226,8 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     return id;
   }
 
-  askLeader(request: PeerRequest, answer: (answer: PeerResponse | undefined) => void): void {
-    this.#deps.requestPeer(this.raft.lead, request, answer);
+  askLeader(request: PeerRequest, done: (response: PeerResponse | undefined) => void): void {
+    this.#deps.requestPeer(this.raft.lead, request, done);
   }
 
   defragment(): never {
@@ -246,12 +246,12 @@ export class ProcessServer extends ServedMember<SimBackend, SimBackend> implemen
     return {
       after: (ms, wake) => clock.after(ms, wake),
       every: (ms, wake) => clock.every(ms, wake),
-      // Short slices take time too, so that others come between.
+      // Short slices take time too, so that other events can interleave.
       nextTurn: (wake) => clock.after(settings.sliceUnits === undefined ? 0 : 1, wake),
     };
   }
 
-  #pagesOf(): Parameters<typeof peerHandlers>[0] {
+  #peerEndpoints(): Parameters<typeof peerHandlers>[0] {
     const { history, leadership } = this;
     return {
       clusterId: this.clusterId,

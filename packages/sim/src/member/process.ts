@@ -1,6 +1,6 @@
 /**
- * The ports that the simulator puts under a member's host: a clock, a disk, a network and a backend of the simulated world, which each take their
- * time. The host itself is the server's own. It lives as long as one process.
+ * One process of a member: the server's own `MemberHost` over a simulated clock, disk, network and backend, each with
+ * its own latency.
  */
 import type { EtcdServer } from "@quorate/api";
 import { type Prng, silentLogger } from "@quorate/base";
@@ -25,25 +25,25 @@ import type { Slowness } from "../world/slowness.ts";
 import { openState } from "./open-state.ts";
 import { SimBackend } from "./sim-backend.ts";
 
-/** What the world offers a process, and wants to hear of it. */
+/** The environment of a process: the network, the disk, and callbacks for its events. */
 export interface World {
   send(from: bigint, messages: readonly Message[]): void;
   sendSnapshot(from: bigint, message: Message, image: SimBackend): void;
-  /** Whether packets get through to a peer just now. */
+  /** Whether packets currently reach a peer. */
   isConnected(from: bigint, to: bigint): boolean;
-  /** Versions of all members that `asker` knows, undefined for who does not answer. */
-  versions(asker: SimHost): (string | undefined)[];
+  /** The versions of all members that `host` knows; undefined for those that do not respond. */
+  versions(host: SimHost): (string | undefined)[];
   /** The image of a received snapshot, which is on disk. */
   imageOf(index: number): SimBackend;
-  /** The state of an image is in place of the present one, on disk too. */
+  /** A snapshot's image has replaced the backend, also on disk. */
   installed(backend: SimBackend): void;
   durable(append: Append): void;
-  /** After each step, before anything that comes of it happens. */
+  /** Called after each step, before its effects are carried out. */
   stepped(host: SimHost, effects: Effects<Waiter>): void;
   removed(): void;
-  /** The power went inside a disk operation. */
+  /** The power failed during a disk operation. */
   powerLost(): void;
-  /** The process cannot go on: an assertion, a damaged row, a failed disk. */
+  /** A fatal error: a failed assertion, a damaged row or a disk error. */
   failed(error: unknown): void;
 }
 
@@ -57,26 +57,29 @@ export type ProcessParts = {
   readonly start: MemberStart & { readonly backend: SimBackend };
 };
 
-/** Takes a process's ticks, and the durations of its disk operations. */
+/** Receives the ticks of a process, and the durations of its disk operations. */
 export type ProcessObserver = {
   readonly ticked: () => void;
   readonly synced: (ms: number) => void;
   readonly committed: (ms: number) => void;
 };
 
-/** The longest that an event waits for the turn that takes it. */
+/** The longest delay between an event and the turn that handles it. */
 const MAX_TURN_MS = 0.5;
 const MEAN_COMMIT_MS = 3;
 const MAX_INSTALL_MS = 200;
 const MAX_VERSIONS_MS = 50;
-/** Who is lost refuses connections, whether its process has ended or only a part of the network says so; otherwise nothing is heard at all. */
+/**
+ * The chance that an unreachable peer refuses connections, whether it has exited or is partitioned. Otherwise it is
+ * silent.
+ */
 const REFUSED_CHANCE = 0.5;
 
 export type SimHost = MemberHost<SimBackend, SimBackend>;
 /** A process as its services and policies see it. */
 export type SimServer = ServedMember<SimBackend, SimBackend> & EtcdServer;
 
-/** One run of one member, between a start and its end. */
+/** One process of a member, from its start to its exit. */
 export class Process {
   readonly host: SimHost;
   readonly clock: MemberClock;
@@ -104,7 +107,7 @@ export class Process {
       logger: silentLogger,
     });
     clock.every(options.tickMs, () => {
-      for (const id of peers.look(this.host.machine.parts.cluster.members.keys()))
+      for (const id of peers.poll(this.host.machine.parts.cluster.members.keys()))
         if (random.chance(REFUSED_CHANCE)) this.host.push({ kind: "down", id });
       this.host.push({ kind: "tick" });
       this.#onTick?.();
@@ -121,7 +124,7 @@ export class Process {
     this.#backends.onCommitted = committed;
   }
 
-  /** @param afterStep the services' part. @param askVersions replaces the world's answer. */
+  /** @param afterStep runs the services after each step. @param askVersions replaces `World.versions`. */
   start(afterStep: () => void, damaged: NonNullable<HostEvents["damaged"]>, askVersions?: () => void): void {
     const { clock, random } = this.#parts;
     const host = this.host;
@@ -143,12 +146,12 @@ export class Process {
     });
   }
 
-  /** The backend's file is written anew: commits wait meanwhile. */
+  /** Rewrites the backend's file. Commits wait meanwhile. */
   defragment(ms: number): void {
     this.#backends.defragment(ms);
   }
 
-  /** Ends at once: nothing that was planned happens. */
+  /** Exits at once: no pending timer or write runs. */
   halt(): void {
     this.host.halt();
     this.clock.stop();
@@ -156,12 +159,12 @@ export class Process {
   }
 }
 
-/** The network knows who is a member: what a process adds here is when it was connected with whom. */
+/** The simulated network needs no list of peers, so this only tracks since when each one is connected. */
 class SimPeers implements Peers<SimBackend> {
   readonly #id: bigint;
   readonly #clock: MemberClock;
   readonly #world: World;
-  /** When a peer was first found connected, on the clock of this process; forgotten while it is not. */
+  /** Since when each connected peer has been connected, on the clock of this process. */
   readonly #activeSince = new Map<bigint, number>();
 
   constructor({ id, clock }: ProcessParts, world: World) {
@@ -190,8 +193,8 @@ class SimPeers implements Peers<SimBackend> {
     return this.#activeSince.get(id);
   }
 
-  /** @returns those who were connected when it looked before. */
-  look(members: Iterable<bigint>): readonly bigint[] {
+  /** Updates the connection times. Returns the peers that were lost since the last call. */
+  poll(members: Iterable<bigint>): readonly bigint[] {
     const lost: bigint[] = [];
     for (const id of members) {
       if (id === this.#id) continue;
@@ -209,14 +212,14 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
   readonly #parts: ProcessParts;
   readonly #world: World;
   readonly #host: () => SimHost;
-  /** While a defragmentation lasts no commit begins or ends. */
+  /** When the current defragmentation ends. No commit begins or finishes before that. */
   #commitsFrom = 0;
 
   constructor(parts: ProcessParts, world: World, host: () => SimHost) {
     this.#parts = parts;
     this.#world = world;
     this.#host = host;
-    this.#adopt(parts.start.backend);
+    this.#timeCommits(parts.start.backend);
   }
 
   readonly sizeBytes = (): number => this.#host().backend.fileBytes;
@@ -237,7 +240,7 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
       try {
         const backend = SimBackend.copyOf(this.#world.imageOf(index));
         const machine = openState(backend, settings, this.#host().machine.parts.auth.tokens);
-        this.#adopt(backend);
+        this.#timeCommits(backend);
         opened({ backend, machine });
       } catch (error) {
         this.#host().fail(error);
@@ -249,15 +252,14 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
     this.#world.installed(this.#host().backend);
   }
 
-  /** The file is written anew: commits wait meanwhile. */
   defragment(ms: number): void {
     const { clock } = this.#parts;
     this.#commitsFrom = clock.now() + ms;
     clock.after(ms, () => this.#host().backend.defragment());
   }
 
-  /** From now on commits of this backend finish by themselves. */
-  #adopt(backend: SimBackend): void {
+  /** Makes each commit of this backend finish after a random delay. */
+  #timeCommits(backend: SimBackend): void {
     const { clock, random, slowness } = this.#parts;
     backend.onCommitStarted = () => {
       const wait = Math.max(0, this.#commitsFrom - clock.now()) + slowness.diskMs;

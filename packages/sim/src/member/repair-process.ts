@@ -1,4 +1,4 @@
-/** A simulated member between two processes, in control's repair procedure. It may crash at every step. */
+/** Runs control's repair procedure for a stopped member. It may crash at every step. */
 import { type Prng, silentLogger } from "@quorate/base";
 import {
   type HistoryRecord,

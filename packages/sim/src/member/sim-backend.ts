@@ -1,6 +1,6 @@
 /**
- * The backend of a simulated member: rows in memory whose commits take time, and a file that grows and shrinks only by a
- * defragmentation, as LMDB's does. It says what a crash leaves; it decides nothing.
+ * The backend of a simulated member: rows in memory, commits that take time, and a file size that, like LMDB's, shrinks
+ * only by defragmentation. It models what survives a crash; the caller decides when things happen.
  */
 import { type AppliedPosition, BUCKETS, type BucketName, concatBytes, equalBytes, MemoryBackend } from "@quorate/base";
 import { decodeRevision } from "@quorate/mvcc";
@@ -17,13 +17,13 @@ export function damageError(): StorageError {
 }
 
 export class SimBackend extends MemoryBackend {
-  /** A commit has begun: `finishCommit` is to be called some time later. */
+  /** Called when a commit begins. The owner must call `finishCommit` later. */
   onCommitStarted: (() => void) | undefined = undefined;
-  /** The file beside it. */
+  /** The contents of the index checkpoint file. */
   indexCheckpoint: Uint8Array = new Uint8Array(0);
   /** The row of bucket `key` that is read with an alteration. Copies and snapshots have the original. */
   alteredKey: Uint8Array | undefined = undefined;
-  /** What finds that it is damaged, if it is. A start always does. */
+  /** If the backend is damaged, the operation that detects it. A start always does. */
   damage: (typeof BACKEND_DAMAGES)[number] | undefined = undefined;
   #liveBytes = 0;
   #fileBytes = 0;
@@ -54,7 +54,6 @@ export class SimBackend extends MemoryBackend {
     return this.#liveBytes;
   }
 
-  /** Gives free space back. */
   defragment(): void {
     this.#fileBytes = this.#liveBytes;
   }

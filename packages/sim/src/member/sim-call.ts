@@ -4,10 +4,10 @@ import type { CallHeaders } from "@quorate/client";
 import { type Caller, NOBODY } from "@quorate/host";
 import type { Requester } from "@quorate/machine";
 
-/** With more than that on the way a service should wait; little, so that it has to now and then. */
+/** The threshold of backpressure. It is low, so that services often have to wait. */
 const MAX_QUEUED_BYTES = 1_024;
 
-/** Who makes one call: it remembers the ids of what was proposed for it, so that a history can be judged. */
+/** The caller of one call. It collects the ids of the call's proposals, for the checkers. */
 export type SimCaller = Caller & { readonly proposals: bigint[] };
 
 export function isSimCaller(caller: Caller): caller is SimCaller {

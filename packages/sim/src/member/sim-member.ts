@@ -1,6 +1,6 @@
 /**
- * A member of the simulated cluster: its identity, what is on its disk, and the process that runs on it, if one does. It owns what
- * outlives a process, and the way from there to the next one.
+ * A member of the simulated cluster: its identity, its disk, and its current process, if any. It owns the state that
+ * survives a process, and starts the next one from it.
  */
 import { assert, fail, type Prng } from "@quorate/base";
 import { type HistoryRecord, LEARNING, UNMARKED } from "@quorate/control";
@@ -27,7 +27,7 @@ export type SimMemberOptions = {
   readonly clusterId: bigint;
   readonly settings: MemberSettings;
   readonly disk: DiskOptions;
-  /** Of the cluster's founders; undefined for one that joins. */
+  /** The initial cluster; undefined for a member that joins. */
   readonly bootstrap: readonly Peer[] | undefined;
   readonly version: string;
 };
@@ -44,7 +44,7 @@ export type SimMemberDeps = Omit<ProcessServerDeps, "clusterId" | "version" | "r
 /** A data directory. */
 export type DiskCopy = { readonly disk: SimDisk; readonly backend: SimBackend; readonly history: HistoryRecord };
 
-/** A process with what belongs to it. */
+/** A running process and its parts. */
 export type Running = {
   readonly process: Process;
   readonly host: SimHost;
@@ -53,9 +53,9 @@ export type Running = {
   readonly log: SimLog;
 };
 
-/** The world's calendar begins here: request ids tell the starts of a member apart by it. */
+/** The start of the simulated wall clock. Request ids include it, to differ between the starts of a member. */
 const EPOCH_MS = 1_700_000_000_000;
-/** What a process's clock shows at first. */
+/** The initial value of a process's clock. */
 const BOOT_MS = 1_000;
 
 export class SimMember {
@@ -66,9 +66,9 @@ export class SimMember {
   /** What its latest process claimed. */
   version: string;
   starts = 0;
-  /** It is no member any more, and knows it. */
+  /** It was removed from the cluster, and knows it. */
   isRemoved = false;
-  /** Its disk was damaged, wiped or set back: it never counts again under this id. */
+  /** Its disk was damaged, wiped or rolled back, so this id must never take part again. */
   isLost = false;
   /** The history record on its disk. */
   history: HistoryRecord = UNMARKED;
@@ -78,7 +78,7 @@ export class SimMember {
   readonly #random: Prng;
   #disk: SimDisk;
   #backend = new SimBackend();
-  /** Images of received snapshots by index: durable before their message is handed on. */
+  /** The images of received snapshots, by index. Each is durable before raft gets its message. */
   readonly #images = new Map<number, SimBackend>();
   #running: Running | undefined;
 
@@ -125,9 +125,9 @@ export class SimMember {
     return this.#running?.host.backend ?? this.#backend;
   }
 
-  /** Starts a process from what is on disk, as the server does. @throws StorageError, InvariantViolation: it cannot be started from. */
+  /** Starts a process from the disk, as the server does. @throws StorageError, InvariantViolation */
   start(): Running {
-    assert(this.#running === undefined, "a member runs once");
+    assert(this.#running === undefined, "a member has one process at a time");
     this.starts++;
     const random = this.#random.fork(`start ${this.starts}`);
     const { timeline } = this.#deps;
@@ -140,11 +140,11 @@ export class SimMember {
     const { restored } = opened;
     const log = { ...restored, snapshot: restored.snapshot?.metadata };
     const snapshotIndex = log.snapshot?.index ?? 0;
-    // The process ended between the acknowledgement of a received snapshot and putting it in place.
+    // The process exited after it had acknowledged a snapshot, and before it had installed it.
     if (this.#backend.committed.index < snapshotIndex) this.#backend = SimBackend.copyOf(this.imageOf(snapshotIndex));
     const backend = this.#backend;
     this.#dropImages(backend.committed.index);
-    assert(backend.committed.index <= lastIndexOf(log), "the backend holds nothing that the log does not");
+    assert(backend.committed.index <= lastIndexOf(log), "the backend is not ahead of the log");
     const machine = openState(backend, settings);
     const start = memberStart(log, { backend, machine }, this.options.bootstrap);
     this.version = this.#deps.checkStart(start, restored.isNew);
@@ -166,9 +166,9 @@ export class SimMember {
     return this.#running;
   }
 
-  /** The process ends at once. @param loss what of the unsynced survives. */
+  /** Kills the process. @param loss decides which unsynced writes survive. */
   crash(loss: Loss): void {
-    const running = this.#running ?? fail("only what runs can crash");
+    const running = this.#running ?? fail("only a running member can crash");
     this.#running = undefined;
     running.process.halt();
     this.#disk.lose(loss, this.#random);
@@ -178,19 +178,19 @@ export class SimMember {
     this.#backend.damage = running.host.backend.damage;
   }
 
-  /** The process ends in good order. */
+  /** Stops the process gracefully. */
   stop(): void {
-    const running = this.#running ?? fail("only what runs can stop");
+    const running = this.#running ?? fail("only a running member can stop");
     running.server.stop();
     this.crash("kill");
   }
 
-  /** A received snapshot is on disk from now on. */
+  /** Stores a received snapshot. */
   keepImage(index: number, image: SimBackend): void {
     this.#images.set(index, image);
   }
 
-  /** Whether a received snapshot is on disk and not in place yet. */
+  /** Whether a received snapshot is on disk but not yet installed. */
   get hasNewerImage(): boolean {
     return [...this.#images.keys()].some((index) => index > this.backend.committed.index);
   }
@@ -199,39 +199,38 @@ export class SimMember {
     return this.#images.get(index) ?? fail(`the image at index ${index} is on disk`);
   }
 
-  /** An image is in place: older ones are of no use. */
+  /** Drops the images that an installed one makes obsolete. */
   installed({ committed }: SimBackend): void {
     this.#dropImages(committed.index);
   }
 
-  /** What the next start would find, of log and rows, as another member of the same id: for checks, and for old copies. */
+  /** Copies the log and the rows that the next start would find. For checkers, and for rolling a disk back. */
   copyOfDisk(): DiskCopy {
     return { disk: this.#disk.copy(), backend: SimBackend.copyOf(this.backend), history: this.history };
   }
 
-  /** The directory is empty from now on. Only while nothing runs. */
+  /** Empties the data directory. The member must be down. */
   wipe(): void {
-    assert(this.#running === undefined, "nobody writes to a directory that is wiped");
+    assert(this.#running === undefined, "a member is down while its directory is wiped");
     this.#disk.wipe();
     this.#backend = new SimBackend();
     this.#images.clear();
   }
 
-  /** The directory is another one from now on. Only while nothing runs. */
+  /** Replaces the data directory. The member must be down. */
   replaceDisk({ disk, backend, history }: DiskCopy): void {
-    assert(this.#running === undefined, "nobody writes to a directory that is replaced");
+    assert(this.#running === undefined, "a member is down while its directory is replaced");
     this.#disk = disk;
     this.history = history;
     this.#backend = backend;
     this.#images.clear();
   }
 
-  /** Only while nothing runs. */
+  /** The member must be down. */
   replaceBackend(backend: SimBackend): void {
     this.#backend = backend;
   }
 
-  /** What its processes are told. */
   memberOptions(random: Prng): MemberOptions {
     const { settings, slot } = this.options;
     const { raftTrace, timeline } = this.#deps;

@@ -1,6 +1,7 @@
 /**
- * The cluster of one run: its members, the network between them, who of them is lost, and which configuration is in force. It carries
- * what one of them does to the others and to the watchful; what happens when, the nemesis, the clients and the healing decide.
+ * The cluster of one run: its members, their network, which of them are lost, and the current configuration. It passes
+ * each member's output to the other members and to the checkers. The nemesis, the clients and the healing phase decide
+ * what happens when.
  */
 
 import { fail, idToHex, messageOf, type Prng } from "@quorate/base";
@@ -38,14 +39,14 @@ export type ClusterDeps = {
   readonly trace: TraceSink;
   readonly raftTrace: TraceLogger | undefined;
   readonly observer: MemberObserver;
-  /** A member's process has ended: its clients lose their connections. */
+  /** A member's process has exited, so its clients lose their connections. */
   readonly onProcessEnded: (id: bigint) => void;
   readonly onClientsReset: (id: bigint) => void;
 };
 
-/** A removed member goes on for so long, and stops. */
+/** How long a removed member keeps running. */
 const LINGER_MS = 1_000;
-/** The world's calendar, for ids of new members. */
+/** The start of the simulated wall clock, from which the ids of new members are derived. */
 const EPOCH_SECONDS = 1_700_000_000;
 
 export class Cluster implements ClusterOps {
@@ -59,13 +60,13 @@ export class Cluster implements ClusterOps {
   readonly corruption: CorruptionCheck;
   readonly repairs: Repairs;
   readonly fullDisk: FullDiskCheck;
-  /** Told of members whose identity is to be replaced. */
+  /** Called for a member that must be replaced under a new id. */
   onLost: (member: SimMember) => void = () => {};
-  /** Told when the leader policy of a member starts a transfer. */
+  /** Called when the leader policy of a member starts a transfer. */
   onTransfer: (leader: SimMember, target: SimMember) => void = () => {};
-  /** Whether the operator is at work: what is decided now may not hold when its change is made. */
+  /** Whether the operator is changing the membership, which may invalidate a decision made now. */
   isOperatorBusy: () => boolean = () => false;
-  /** From now on nobody starts by itself. */
+  /** The healing phase has begun: delayed restarts no longer happen. */
   isHealing = false;
   readonly counts: ClusterCounts = { starts: 0, installs: 0, membershipChanges: 0, leaderChanges: 0 };
   readonly #plan: Plan;
@@ -77,13 +78,14 @@ export class Cluster implements ClusterOps {
   readonly #defragCheck = new DefragCheck(
     (id) => this.#configuration.voters.has(id) || this.#configuration.learners.has(id),
   );
-  /** Streams that were given out, by label. */
+  /** The number of random streams forked so far, by label. */
   readonly #forks = new Map<string, number>();
   #configuration: Configuration;
-  /** The newest change of membership that anybody has in a log. */
+  /** The index of the newest membership change in any log. */
   #newestChange = 0;
-  /** Until when a failure of the disk is what a fault asked for, and how long its member stays down after it. */
-  readonly #forgiven = new Map<bigint, number>();
+  /** For members with a pending disk fault, the count of injected errors before it. A later one excuses a failure. */
+  readonly #injectedBefore = new Map<bigint, number>();
+  /** How long each member stays down after a disk fault. */
   readonly #downMs = new Map<bigint, number>();
   readonly #setBack = new Set<bigint>();
   #leaderTerm = 0;
@@ -118,17 +120,17 @@ export class Cluster implements ClusterOps {
     return this.#configuration;
   }
 
-  /** Somebody's log may hold a change of membership that is not in force everywhere. */
+  /** Some log may hold a membership change that no member has applied yet. */
   get hasPendingChange(): boolean {
     return this.#newestChange > this.#configuration.index;
   }
 
-  /** Who votes may be about to change, or has changed already for some. */
+  /** The voters may be about to change, or have already changed on some members. */
   get isChanging(): boolean {
     return this.hasPendingChange || this.isOperatorBusy();
   }
 
-  /** Whoever leads in the highest term. */
+  /** The leader with the highest term. */
   get leader(): SimMember | undefined {
     let leader: SimMember | undefined;
     let term = 0;
@@ -141,7 +143,7 @@ export class Cluster implements ClusterOps {
     return leader;
   }
 
-  /** A stream of chance of its own, and another one each time: how often others ask does not shift it. */
+  /** Forks a new random stream on each call. Calls with other labels do not affect it. */
   randomOf(label: string): Prng {
     const nth = (this.#forks.get(label) ?? 0) + 1;
     this.#forks.set(label, nth);
@@ -189,24 +191,24 @@ export class Cluster implements ClusterOps {
     this.#end(member, () => member.crash(loss));
   }
 
-  /** Ends in good order. */
+  /** Stops the member gracefully. */
   stop(member: SimMember): void {
     this.tell(member, "stop", "stops");
     this.#end(member, () => member.stop());
   }
 
-  /** How long it stays down if the power goes inside a disk operation. */
+  /** Sets how long it stays down after a power failure during a disk operation. */
   downAfterPowerLoss(member: SimMember, ms: number): void {
     this.#downMs.set(member.id, ms);
   }
 
-  /** A fault of the disk is under way: the process may end of it. */
+  /** Announces a disk fault, which may crash the process without that being a violation. */
   forgiveFailure(member: SimMember, downMs: number): void {
-    this.#forgiven.set(member.id, member.disk.injected);
+    this.#injectedBefore.set(member.id, member.disk.injected);
     this.#downMs.set(member.id, downMs);
   }
 
-  /** Parts the members; what comes back joins them again. */
+  /** Partitions the network. Returns a function that heals the partition. */
   part(side: ReadonlySet<bigint>, oneWay: boolean): () => void {
     return this.network.partition(
       side,
@@ -224,7 +226,7 @@ export class Cluster implements ClusterOps {
   mayDamage(member: SimMember): boolean {
     if (this.isChanging || member.isLost || this.repairs.needsRepair(member)) return false;
     const voters = [...this.#configuration.voters];
-    // Whoever was added and has not started yet decides nothing.
+    // A voter that was added but has not started cannot count for a quorum.
     return voters.every((id) => this.roster.byId(id) !== undefined) && this.atlas.mayDamage(member.id, voters);
   }
 
@@ -234,12 +236,12 @@ export class Cluster implements ClusterOps {
     this.onLost(member);
   }
 
-  /** What it had is gone: nothing runs under this id again. */
+  /** Its data is gone, so this id never runs again. */
   lose(member: SimMember): void {
     member.isLost = true;
   }
 
-  /** Its directory is an older one: what it promised since is forgotten, and it may find out and stop. */
+  /** Its directory was rolled back, losing later votes and acknowledgements. It may detect that and exit. */
   setBack(member: SimMember): void {
     this.tell(member, "damage", "an old copy of its directory is put back", "old copy");
     this.#setBack.add(member.id);
@@ -255,7 +257,7 @@ export class Cluster implements ClusterOps {
     return this.#configuration.learners.has(id);
   }
 
-  /** A member that the cluster has taken in; it holds the slot from now on. */
+  /** Starts a member that was added to the cluster, in place of the slot's previous one. */
   admit(slot: Slot, id: bigint): void {
     if (this.roster.byId(id) !== undefined) return;
     const before = this.roster.inSlot(slot);
@@ -275,7 +277,7 @@ export class Cluster implements ClusterOps {
     return branch;
   }
 
-  /** The cluster has this member no more: its slot is free. */
+  /** Stops a member that was removed from the cluster, and frees its slot. */
   dismiss(id: bigint): void {
     const member = this.roster.byId(id);
     if (member === undefined) return;
@@ -316,7 +318,7 @@ export class Cluster implements ClusterOps {
         progressReportOn: (peer) => this.lostDisks.inboxOf(id).tracker.reportOn(peer),
         worldOf: (own) => this.#worldOf(own),
         unixSeconds: () => EPOCH_SECONDS + Math.floor(timeline.nowMs / 1_000),
-        requestPeer: (to, request, answer) => this.#peerRequests.ask({ from: id, to, request }, answer),
+        requestPeer: (to, request, done) => this.#peerRequests.ask({ from: id, to, request }, done),
         isEtcd: (peer) => this.corruption.isEtcd(peer),
         corruption: this.corruption.worldOf(() => member),
         history: this.histories.worldOf(() => member),
@@ -353,7 +355,7 @@ export class Cluster implements ClusterOps {
 
   #powerLost(member: SimMember): void {
     const downMs = this.#downMs.get(member.id) ?? LINGER_MS;
-    // Not from inside the operation that the power left in the middle.
+    // Deferred, because the interrupted disk operation is still on the stack.
     this.queue.after(0, () => {
       if (member.isUp) this.crash(member, "power");
       else member.disk.lose("power", this.randomOf("power"));
@@ -362,16 +364,16 @@ export class Cluster implements ClusterOps {
     });
   }
 
-  /** Its process cannot go on, or does not start. */
+  /** Its process had a fatal error, or failed to start. */
   #failed(member: SimMember, error: unknown): void {
     this.tell(member, "stop", `cannot go on: ${messageOf(error)}`);
     const { isUp } = member;
     if (isUp) this.crash(member, "kill");
     if (this.atlas.isDamaged(member.id)) return this.lose(member);
     if (isUp && member.backend.damage !== undefined && isDamage(error)) return this.startLater(member, LINGER_MS);
-    const injected = this.#forgiven.get(member.id);
+    const injected = this.#injectedBefore.get(member.id);
     if (injected === undefined || injected === member.disk.injected) return this.#deps.observer.failed(member, error);
-    this.#forgiven.set(member.id, member.disk.injected);
+    this.#injectedBefore.set(member.id, member.disk.injected);
     const downMs = this.#downMs.get(member.id) ?? LINGER_MS;
     this.queue.after(downMs, () => {
       if (!member.isLost) this.start(member);
@@ -386,12 +388,12 @@ export class Cluster implements ClusterOps {
         this.network.send(from, messages);
       },
       sendSnapshot: (from, message, image) => {
-        if (isRepairSnapshot(message)) return this.repairs.carry(member, message, image);
+        if (isRepairSnapshot(message)) return this.repairs.deliverSnapshot(member, message, image);
         observer.leaving(member, [message]);
         this.network.sendSnapshot(from, message, image);
       },
       isConnected: (from, to) => this.#isConnected(from, to),
-      versions: (asker) => this.#versions(asker),
+      versions: (host) => this.#versions(host),
       imageOf: (index) => member.imageOf(index),
       installed: (backend) => {
         this.counts.installs++;
@@ -421,7 +423,7 @@ export class Cluster implements ClusterOps {
     if (type !== EntryType.EntryNormal) this.#newestChange = Math.max(this.#newestChange, index);
   }
 
-  /** Who is first to apply an index says what is in force there. */
+  /** The first member to apply an index determines the configuration at that index. */
   #noteConfiguration(member: SimMember, host: SimHost, { membership }: Effects<Waiter>): void {
     const index = host.member.appliedIndex;
     if (index <= this.#configuration.index) return;
@@ -454,15 +456,15 @@ export class Cluster implements ClusterOps {
     return member?.isUp === true && this.network.isOpen(from, to) && this.network.isOpen(to, from);
   }
 
-  #versions(asker: SimHost): (string | undefined)[] {
-    return asker.machine.parts.cluster.list().map(({ id }) => {
-      return id === asker.id || this.#isConnected(asker.id, id)
+  #versions(host: SimHost): (string | undefined)[] {
+    return host.machine.parts.cluster.list().map(({ id }) => {
+      return id === host.id || this.#isConnected(host.id, id)
         ? this.roster.byId(id)?.running?.server.version
         : undefined;
     });
   }
 
-  /** Runs code of a member: what it throws ends its process. */
+  /** Runs a member's code. An exception crashes its process. */
   guard(id: bigint, run: () => void): void {
     const member = this.roster.byId(id);
     try {

@@ -1,8 +1,7 @@
 /**
  * The fault `diverge`, the operator's reaction to an alarm, and rule C15: only a divergence raises the CORRUPT alarm,
- * refuses a start or begins a repair; they concern the member that diverged; and a divergence that can be seen is found.
- *
- * One member diverges in a run at most, so the majority is always right.
+ * refuses a start or begins a repair; these name the member that diverged; and a detectable divergence is found. At
+ * most one member diverges in a run, so the majority is always right.
  */
 import { idToHex } from "@quorate/base";
 import { type InitialMismatch, type RepairRequest, WHOLE_CLUSTER } from "@quorate/control";
@@ -21,7 +20,7 @@ const OPERATOR_MS = 1_000;
 /** Allows for several lost requests and proposals in a row. */
 const DETECTION_MS = 60_000;
 /** How long the run waits after its faults for a state in which the divergence can be seen. */
-const CALM_WAIT_MS = 5_000;
+const VISIBILITY_WAIT_MS = 5_000;
 
 type Cluster = ClusterOps & { readonly repairs: Repairs };
 
@@ -82,9 +81,9 @@ export class CorruptionCheck {
       const { nowMs } = this.#cluster.queue;
       const isVisible = this.#isVisible(divergence.member);
       if (this.#visibility?.isVisible !== isVisible) this.#visibility = { isVisible, sinceMs: nowMs };
-      if (nowMs - this.#visibility.sinceMs < (isVisible ? DETECTION_MS : CALM_WAIT_MS)) return false;
+      if (nowMs - this.#visibility.sinceMs < (isVisible ? DETECTION_MS : VISIBILITY_WAIT_MS)) return false;
       const sentence = `${divergence.member.lane} has had a different hash for ${DETECTION_MS / 1_000} s, without an alarm or a repair`;
-      if (isVisible) throw broken("missed divergence", sentence);
+      if (isVisible) throw violation("missed divergence", sentence);
     }
     this.#restore();
     return true;
@@ -105,11 +104,11 @@ export class CorruptionCheck {
     const { roster } = this.#cluster;
     const named = memberID === WHOLE_CLUSTER ? "the whole cluster" : (roster.byId(memberID)?.lane ?? idToHex(memberID));
     const alarm = `a CORRUPT alarm names ${named}`;
-    if (divergence === undefined) throw broken("false alarm", `${alarm}, but no member has diverged`);
+    if (divergence === undefined) throw violation("false alarm", `${alarm}, but no member has diverged`);
     if (!this.#mayBlame(memberID, divergence))
-      throw broken("wrong member", `${alarm}, but ${divergence.member.lane} has diverged`);
+      throw violation("wrong member", `${alarm}, but ${divergence.member.lane} has diverged`);
     if (memberID === divergence.member.id && this.#settings.autoRepair === true && !this.#hasMetEtcd)
-      throw broken("needless alarm", `${alarm}, which could have repaired itself`);
+      throw violation("needless alarm", `${alarm}, which could have repaired itself`);
     this.#detected(divergence, alarm);
     const server = at.running?.server;
     if (divergence.state !== "restored" || server?.raft.isLeader !== true) return;
@@ -144,7 +143,7 @@ export class CorruptionCheck {
     const divergence = this.#divergence;
     const refusal = `the initial check refuses ${member.lane} at revision ${revision}`;
     if (divergence === undefined || (member !== divergence.member && peers.some((id) => id !== divergence.member.id)))
-      throw broken("false refusal", `${refusal}, but neither it nor the peers that differ have diverged`);
+      throw violation("false refusal", `${refusal}, but neither it nor the peers that differ have diverged`);
     this.#detected(divergence, refusal);
     const { running } = member;
     cluster.queue.after(0, () => member.running === running && this.#restart(member));
@@ -172,7 +171,10 @@ export class CorruptionCheck {
     this.#cluster.startLater(member, OPERATOR_MS);
   }
 
-  /** All members are connected and at one revision (beside etcd, an uncompacted one), some run the checks, and this one's hash differs. */
+  /**
+   * All members are connected and at one revision (with an etcd, an uncompacted one), some of them run the checks, and
+   * this member's hash differs.
+   */
   #isVisible(diverged: SimMember): boolean {
     const { configuration, roster, network, leader } = this.#cluster;
     const ids = [...configuration.voters, ...configuration.learners];
@@ -195,6 +197,6 @@ export class CorruptionCheck {
   }
 }
 
-function broken(rule: string, sentence: string): RuleBroken {
+function violation(rule: string, sentence: string): RuleBroken {
   return new RuleBroken({ rule: `C15 ${rule}`, sentence, at: undefined, operations: [] });
 }

@@ -1,6 +1,6 @@
 /**
  * The fault `diskFull`, and rule C16: once disks, voters and its own role have been stable for a while, a member is in
- * the state that the full-disk policy promises. That no acknowledged write is lost meanwhile is rule C1.
+ * the state that the full-disk policy prescribes. Rule C1 checks that no acknowledged write is lost meanwhile.
  */
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import type { DiskWorld, ProcessDisk } from "../member/process-disk.ts";
@@ -74,7 +74,7 @@ export class FullDiskCheck {
         const { running } = member;
         const disk = running?.server.disk;
         if (running === undefined || disk === undefined) continue;
-        // A write of the log that finds no space waits for it.
+        // A WAL write waits while the disk has no space.
         if (this.#freeBytes(member.id) === 0) running.log.stall(POLL_MS);
         this.#check(member, running, disk);
       }
@@ -94,7 +94,7 @@ export class FullDiskCheck {
     }
     if (nowMs - inputs.sinceMs < SETTLE_MS) return;
     const expected = this.#expected(member.id, voters, disk.silentPeers);
-    // A leader with space refuses for the others' sake, until its next poll for versions.
+    // A leader with space may refuse because other voters lacked it, until its next poll for versions.
     const refuses = disk.guard.refusesGrowth && !(raft.isLeader && expected === "enough");
     const actual = [
       disk.state,

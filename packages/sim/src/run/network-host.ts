@@ -1,4 +1,4 @@
-/** The members of a cluster as its network sees them. */
+/** Connects the simulated network to the members of a cluster. */
 import { assert } from "@quorate/base";
 import { MessageType } from "@quorate/proto";
 import type { SimHost } from "../member/process.ts";
@@ -10,7 +10,7 @@ import type { ClusterOps } from "./cluster-ops.ts";
 
 type Cluster = ClusterOps & { readonly lostDisks: LostDisks };
 
-/** @param onRemoved a peer has told a running member that it was removed. */
+/** @param onRemoved called when a peer notifies a running member that it was removed. */
 export function networkHostOf(cluster: Cluster, onRemoved: (member: SimMember) => void): NetworkHost<SimBackend> {
   const { roster } = cluster;
   const host = (id: bigint): SimHost | undefined => roster.byId(id)?.running?.host;

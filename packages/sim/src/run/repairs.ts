@@ -1,7 +1,7 @@
 /**
  * The fault `damageBackend`, the restarts around control's repair, and rule C25: a member does not copy from one that
  * has diverged while another has the right data, and it is repaired if the rest of the cluster is healthy. The raft
- * checker sees to it that a repair loses no vote and no entry.
+ * checker verifies that a repair loses no vote and no entry.
  */
 import { idToHex, messageOf } from "@quorate/base";
 import {
@@ -47,9 +47,9 @@ export class Repairs {
   readonly #settings: MemberSettings;
   readonly #deps: RepairsDeps;
   readonly #records = new Map<SimMember, RepairRecord>();
-  /** Of each repair process, the members that had diverged when it started, and those that have been damaged since. */
-  readonly #during = new WeakMap<RepairProcess, { diverged: SimMember[]; damaged: Set<SimMember> }>();
-  #calm: { readonly isCalm: boolean; readonly sinceMs: number } | undefined;
+  /** For each repair process, the members that had diverged when it started, and those damaged then or since. */
+  readonly #peersDuring = new WeakMap<RepairProcess, { diverged: SimMember[]; damaged: Set<SimMember> }>();
+  #health: { readonly isHealthy: boolean; readonly sinceMs: number } | undefined;
 
   constructor(cluster: Cluster, settings: MemberSettings, deps: RepairsDeps) {
     this.#cluster = cluster;
@@ -62,7 +62,7 @@ export class Repairs {
     return [...this.#records.values()].reduce((sum, { endedMs }) => sum + endedMs.length, 0);
   }
 
-  /** A member whose log may be damaged too is the operator's to replace. */
+  /** A member whose log may be damaged too must be replaced by the operator. */
   mayRepair({ id, isLost, isRemoved }: SimMember): boolean {
     return this.#settings.autoRepair === true && !isLost && !isRemoved && !this.#cluster.atlas.isDamaged(id);
   }
@@ -77,13 +77,13 @@ export class Repairs {
     if (member.backend.committed.term < 2) return false;
     cluster.tell(member, "damage", `its backend is damaged, which the next ${found} finds`, "backend");
     member.backend.damage = found;
-    for (const { repairing } of cluster.current) if (repairing) this.#during.get(repairing)?.damaged.add(member);
+    for (const { repairing } of cluster.current) if (repairing) this.#peersDuring.get(repairing)?.damaged.add(member);
     if (found === "scan") this.#scan(member);
     else if (found === "start" && member.isUp) this.#restart(member);
     return true;
   }
 
-  /** The member stops for a repair. @param isServing It has been started completely, and so may have to hand over. */
+  /** Stops the member for a repair. @param isServing it has started fully, so it may have to transfer leadership. */
   begin(member: SimMember, request: RepairRequest, isServing: boolean): void {
     const { queue } = this.#cluster;
     const { running } = member;
@@ -96,7 +96,7 @@ export class Repairs {
     });
   }
 
-  /** Called for a start. Returns true if a repair comes first. */
+  /** Called before each start. Returns true if a repair must run first. */
   intercept(member: SimMember): boolean {
     if (!this.mayRepair(member)) this.#restore(member);
     if (!this.needsRepair(member)) return false;
@@ -104,8 +104,8 @@ export class Repairs {
     return true;
   }
 
-  /** Takes a snapshot for a repair to its recipient. One that comes after the repair goes to raft. */
-  carry(from: SimMember, message: Message, image: SimBackend): void {
+  /** Delivers the snapshot for a repair. If the repair is already over, raft gets it. */
+  deliverSnapshot(from: SimMember, message: Message, image: SimBackend): void {
     const cluster = this.#cluster;
     cluster.queue.after(cluster.randomOf("repair transfer").below(MAX_TRANSFER_MS), () => {
       const to = cluster.roster.byId(message.to);
@@ -121,11 +121,12 @@ export class Repairs {
     const waiting = current.filter((member) => this.needsRepair(member));
     if (waiting.length === 0) return true;
     for (const member of waiting) this.#scan(member);
-    const isCalm = this.#isCalm(waiting);
-    if (this.#calm?.isCalm !== isCalm) this.#calm = { isCalm, sinceMs: queue.nowMs };
-    const limitMs = isCalm ? REPAIR_MS + 64 * this.#electionMs : OPERATOR_MS;
-    if (queue.nowMs - this.#calm.sinceMs < limitMs) return false;
-    if (isCalm) violate(this.#cluster, "C25 missed repair", `${waiting[0]?.lane} is not repaired in a healthy cluster`);
+    const isHealthy = this.#isHealthy(waiting);
+    if (this.#health?.isHealthy !== isHealthy) this.#health = { isHealthy, sinceMs: queue.nowMs };
+    const limitMs = isHealthy ? REPAIR_MS + 64 * this.#electionMs : OPERATOR_MS;
+    if (queue.nowMs - this.#health.sinceMs < limitMs) return false;
+    if (isHealthy)
+      violate(this.#cluster, "C25 missed repair", `${waiting[0]?.lane} is not repaired in a healthy cluster`);
     for (const member of waiting) {
       this.#restore(member);
       this.#restart(member);
@@ -150,7 +151,7 @@ export class Repairs {
     this.#cluster.startLater(member, RESTART_MS);
   }
 
-  /** The operator puts good data in place, where no member can supply it. */
+  /** Models an operator who restores good data, because no member can supply it. */
   #restore(member: SimMember): void {
     if (!this.needsRepair(member)) return;
     this.#halt(member, "kill");
@@ -183,7 +184,7 @@ export class Repairs {
       clock: new MemberClock(queue, { rate: 1 }),
       random: cluster.randomOf("repair"),
       get: peerGetOf(cluster.roster.clusterId, () => cluster.current.flatMap(listedBy), {
-        requestPeer: (to, asked, done) => this.#deps.requests.ask({ from: member.id, to, request: asked }, done),
+        requestPeer: (to, sent, done) => this.#deps.requests.ask({ from: member.id, to, request: sent }, done),
         isEtcd: () => false,
       }),
       backoffMs: backoffMs(record, queue.nowMs, this.#electionMs),
@@ -192,7 +193,7 @@ export class Repairs {
       ended: (end) => later(() => this.#ended(member, end)),
     });
     member.repairing = process;
-    this.#during.set(process, {
+    this.#peersDuring.set(process, {
       diverged: current.filter(({ backend }) => backend.alteredKey !== undefined),
       damaged: new Set(current.filter((other) => this.needsRepair(other))),
     });
@@ -222,7 +223,7 @@ export class Repairs {
 
   #checkSource(member: SimMember, process: RepairProcess, source: SimMember): void {
     this.#cluster.histories.checkCopy(member, source);
-    const { diverged = [], damaged } = this.#during.get(process) ?? {};
+    const { diverged = [], damaged } = this.#peersDuring.get(process) ?? {};
     if (!diverged.includes(source) || !hasOtherHash(source)) return;
     const good = listedBy(source).find(({ id, clientUrls }) => {
       const other = this.#cluster.roster.byId(id);
@@ -234,7 +235,7 @@ export class Repairs {
   }
 
   /** All others run, are connected and have the right data, and one that can be a source leads them. */
-  #isCalm(waiting: readonly SimMember[]): boolean {
+  #isHealthy(waiting: readonly SimMember[]): boolean {
     const { configuration, roster, network, leader, isChanging } = this.#cluster;
     const ids = [...configuration.voters, ...configuration.learners];
     const isSound = (member: SimMember | undefined): boolean =>

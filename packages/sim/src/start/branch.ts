@@ -1,14 +1,14 @@
-/** What the faults share that try a recovery on copies of the disks, in a cluster and on a timeline of their own. */
+/** Branches: separate clusters with their own timeline, in which a fault tries a recovery on copies of the disks. */
 import type { SimMember } from "../member/sim-member.ts";
 import type { Cluster } from "../run/cluster.ts";
 import type { MemberObserver } from "../run/member-observer.ts";
 import { silentTraceSink } from "../trace/trace-event.ts";
 import { EventQueue } from "../world/event-queue.ts";
 
-/** For each step of a recovery. */
+/** The time limit for each step of a recovery. */
 export const MAX_WAIT_MS = 60_000;
 
-/** Returns a cluster with the founders of `cluster`, or else only `survivor`, which have not started. It has no faults. */
+/** Returns a fault-free cluster with the initial members of `cluster`, or only `survivor`. None has started. */
 export function branchOf(
   cluster: Cluster,
   label: string,

@@ -1,4 +1,4 @@
-/** What the checkers of this folder share: who can be reached, and how a violation ends the run. */
+/** Shared by the checkers of this folder: which peers are reachable, and how a violation ends the run. */
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import type { Running, SimMember } from "../member/sim-member.ts";
 import type { ClusterOps } from "../run/cluster-ops.ts";

@@ -12,23 +12,23 @@ import { shuffled } from "../run/draw.ts";
 import { OLD_VERSION } from "../run/plan.ts";
 import { branchOf, isSettled, MAX_WAIT_MS, runUntil } from "./branch.ts";
 
-/** No message of a process is under way for longer. */
+/** Longer than any message stays in flight. */
 const DOWN_MS = 2_000;
 const MAX_GAP_MS = 3_000;
 /** How often a supervisor starts a member that has exited. */
 const RESTART_MS = 1_000;
 
-/** Returns false if the cluster is not fit for it. @throws RuleBroken */
+/** Returns false if the cluster's state does not allow the fault. @throws RuleBroken */
 export function tryEmptyStart(cluster: Cluster, hasIds: boolean): boolean {
   const { current } = cluster;
   const leader = cluster.leader?.running?.host.machine.parts;
-  if (leader === undefined || !hasItsFounders(cluster) || !current.every((member) => isFit(cluster, member)))
+  if (leader === undefined || !hasItsFounders(cluster) || !current.every((member) => canBeCopied(cluster, member)))
     return false;
   const copies = current.map((member) => ({ ...member.copyOfDisk(), ...(hasIds ? {} : { history: UNMARKED }) }));
   const { currentRev } = leader.store;
   cluster.tell(current[0]!, "member", "the members start empty, and copies of their directories return");
   const branch = branchOf(cluster, "empty start", ({ lane }, error) => {
-    if (!hasCode(error, "OtherHistory")) broke(`${lane} fails: ${messageOf(error)}`);
+    if (!hasCode(error, "OtherHistory")) throwViolation(`${lane} fails: ${messageOf(error)}`);
   });
   for (const member of branch.current) member.advertiseVersion = current[member.slot]?.advertiseVersion;
   startEmpty(branch, hasIds);
@@ -45,7 +45,7 @@ function hasItsFounders({ current, roster, configuration, isChanging }: Cluster)
 }
 
 /** A copy includes neither the image of a snapshot that is being installed nor a pending repair. */
-function isFit(cluster: Cluster, member: SimMember): boolean {
+function canBeCopied(cluster: Cluster, member: SimMember): boolean {
   const { running, history, version, disk, backend } = member;
   if (running === undefined || history.kind !== "known" || version === OLD_VERSION || !disk.hasPower) return false;
   if (cluster.atlas.isDamaged(member.id) || cluster.repairs.needsRepair(member)) return false;
@@ -59,7 +59,7 @@ function startEmpty(branch: Cluster, hasIds: boolean): void {
   for (const member of started) branch.start(member);
   const knowsAll = ({ history }: SimMember): boolean =>
     history.kind === "known" && history.holders.length === started.length - 1;
-  if (!runUntil(branch, () => started.every(knowsAll))) broke("a new cluster does not agree on an ID");
+  if (!runUntil(branch, () => started.every(knowsAll))) throwViolation("a new cluster does not agree on an ID");
 }
 
 function putBack(branch: Cluster, member: SimMember, copy: DiskCopy): void {
@@ -73,18 +73,18 @@ function putBack(branch: Cluster, member: SimMember, copy: DiskCopy): void {
   if (isFirst && branch.current.length >= 3 && random.chance(0.3)) branch.repairs.damage(member, { found: "start" });
   for (const returned of branch.histories.returned) branch.start(returned);
   runUntil(branch, () => false, random.below(MAX_GAP_MS));
-  awaitStrays(branch);
+  awaitNewHistoryExit(branch);
 }
 
 /** Members of the new history exit once most members run on disks with the old ID. */
-function awaitStrays(branch: Cluster): void {
+function awaitNewHistoryExit(branch: Cluster): void {
   const { current, histories } = branch;
   const isOld = (member: SimMember): boolean => histories.returned.has(member);
   const oldRuns = (): boolean =>
     2 * current.filter((member) => isOld(member) && member.isUp && member.history.kind === "known").length >
     current.length;
   if (!runUntil(branch, () => !oldRuns() || current.every((member) => isOld(member) || !member.isUp)))
-    broke("a member of the new history keeps running without a possible quorum");
+    throwViolation("a member of the new history keeps running without a possible quorum");
 }
 
 function awaitOldHistory(branch: Cluster, revision: number): void {
@@ -101,9 +101,9 @@ function awaitOldHistory(branch: Cluster, revision: number): void {
     for (const member of branch.current) branch.start(member);
     if (runUntil(branch, () => branch.current.every(hasOldData), RESTART_MS)) return;
   }
-  broke(`the old disks do not reach revision ${revision} within ${MAX_WAIT_MS / 1_000} s`);
+  throwViolation(`the old disks do not reach revision ${revision} within ${MAX_WAIT_MS / 1_000} s`);
 }
 
-function broke(sentence: string): never {
+function throwViolation(sentence: string): never {
   throw new RuleBroken({ rule: "C26 old history", sentence, at: undefined, operations: [] });
 }

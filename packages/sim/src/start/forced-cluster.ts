@@ -2,8 +2,8 @@
  * The fault `forceNewCluster`: a copy of one member's disk is started with control's --force-new-cluster, in a cluster
  * and on a timeline of its own, so the run continues undisturbed. Checks that the survivor leads alone, has the effects
  * of its whole log, and can be joined by a new member that ends with the same data. The survivor is the one that
- * `quorate status` would choose of the target and the next member, and must have all that the other has applied.
- * The copy ignores the quorum; without that, it must be refused if a quorum responds, and must not be refused if nobody
+ * `quorate status` would choose of the target and the next member, and must have all that the other has applied. The
+ * copy ignores the quorum; without that, it must be refused if a quorum responds, and must not be refused if no peer
  * does.
  */
 import { idToHex, messageOf, silentLogger } from "@quorate/base";
@@ -49,7 +49,7 @@ export function tryForcedCluster(cluster: Cluster, target: SimMember | undefined
   const forced = branchOf(
     cluster,
     "forced cluster",
-    ({ lane }, error) => broke(`${lane} fails: ${messageOf(error)}`),
+    ({ lane }, error) => throwViolation(`${lane} fails: ${messageOf(error)}`),
     member,
   );
   const survivor = forced.current[0]!;
@@ -72,10 +72,11 @@ function checkChoice(best: SimMember, other: SimMember, forced: SimMember): void
   // A still later leader may have committed the other's older entries, and no survivor can tell.
   if (theirs.lastStoredEntryId.term < term && term < theirs.term) return;
   const [kept, applied] = [forced, other].map(({ running }) => running!.host.machine.parts.store.currentRev);
-  if (kept! < applied!) broke(`the best survivor is at revision ${kept}, and ${other.lane} had applied ${applied}`);
+  if (kept! < applied!)
+    throwViolation(`the best survivor is at revision ${kept}, and ${other.lane} had applied ${applied}`);
 }
 
-/** Rewrites the log as a server does. Returns the last index before that, or undefined if the copy is of no use. */
+/** Rewrites the log as a server does. Returns the last index before that, or undefined if the copy is unusable. */
 function forceOnDisk(cluster: Cluster, member: SimMember, { disk, backend }: DiskCopy): number | undefined {
   const { id, options } = member;
   const storage = new MemberStorage(disk.files, {
@@ -136,9 +137,10 @@ function checkGuard(cluster: Cluster, member: SimMember, log: Restored, knownVot
   );
   const label = { clusterId: roster.clusterId, memberId: member.id, history: UNMARKED };
   checkForcedStart({ label, log, otherUrls: [], forcedIndex: undefined }, get, (refusal) => {
-    if (refusal !== undefined && peers.length === 0) broke(`nobody responds, but ${refusal.message}`);
+    if (refusal !== undefined && peers.length === 0) throwViolation(`nobody responds, but ${refusal.message}`);
     const evictsQuorum = 2 * votersUp.length > configuration.voters.size && votersUp.some(({ id }) => id !== member.id);
-    if (refusal === undefined && isInformed && evictsQuorum) broke("it is not refused, although a quorum responds");
+    if (refusal === undefined && isInformed && evictsQuorum)
+      throwViolation("it is not refused, although a quorum responds");
   });
 }
 
@@ -146,14 +148,14 @@ function checkAlone(forced: Cluster, survivor: SimMember, expected: MemberDump):
   expect(forced, "the survivor does not lead", () => forced.leader === survivor && isSettled(survivor));
   const { cluster, store } = survivor.running!.host.machine.parts;
   const urls = cluster.list().flatMap(({ peerUrls }) => peerUrls);
-  if (urls.join() !== NEW_URL) broke(`the members of the new cluster are at ${urls.join(", ")}`);
+  if (urls.join() !== NEW_URL) throwViolation(`the members of the new cluster are at ${urls.join(", ")}`);
   const { revision, compactRevision, hash } = expected.hashKv;
   if (store.currentRev < revision)
-    broke(`the survivor is at revision ${store.currentRev}, and its log had ${revision}`);
+    throwViolation(`the survivor is at revision ${store.currentRev}, and its log had ${revision}`);
   // As the leader it may have compacted since, which changes the hash.
   const isComparable = store.hashKv(0).finish().compactRevision === compactRevision && revision > compactRevision;
   if (isComparable && store.hashKv(revision).finish().hash !== hash) {
-    broke(`the survivor's keys at revision ${revision} are not those of its log`);
+    throwViolation(`the survivor's keys at revision ${revision} are not those of its log`);
   }
 }
 
@@ -171,13 +173,13 @@ function checkJoin(forced: Cluster, survivor: SimMember): void {
     member.running.host.member.appliedIndex === forced.configuration.index;
   expect(forced, "a new member does not catch up", () => both.every(isReady));
   const [difference] = checkConvergence(both.map(liveDump));
-  if (difference !== undefined) broke(difference.sentence);
+  if (difference !== undefined) throwViolation(difference.sentence);
 }
 
 function expect(forced: Cluster, problem: string, isDone: () => boolean): void {
-  if (!runUntil(forced, isDone)) broke(`${problem} within ${MAX_WAIT_MS / 1_000} s`);
+  if (!runUntil(forced, isDone)) throwViolation(`${problem} within ${MAX_WAIT_MS / 1_000} s`);
 }
 
-function broke(sentence: string): never {
+function throwViolation(sentence: string): never {
   throw new RuleBroken({ rule: "C23 forced cluster", sentence, at: undefined, operations: [] });
 }

@@ -1,6 +1,6 @@
 /**
- * The fault `restart`: a member stops as a server does on SIGTERM, through control's hand-over, and starts again. Checks
- * that a leader tries connected voters only, longest log first, and gives up only after it has tried them all.
+ * The fault `restart`: a member stops as a server does on SIGTERM, through control's `handOver`, and starts again.
+ * Checks that a leader tries connected voters only, longest log first, and gives up only after it has tried them all.
  */
 import { silentLogger } from "@quorate/base";
 import { handOver, type StoppingMember } from "@quorate/control";
@@ -23,7 +23,7 @@ export function restartGracefully(
   const { server, clock } = running;
   const untried = candidatesOf(running);
   let isTransferred = false;
-  const watched: StoppingMember = {
+  const checked: StoppingMember = {
     raft: server.raft,
     now: () => server.now(),
     activeSince: (id) => server.activeSince(id),
@@ -50,7 +50,7 @@ export function restartGracefully(
     logger: silentLogger,
   };
   server.leadership?.stop();
-  handOver(watched, deps, () => {
+  handOver(checked, deps, () => {
     if (server.raft.isLeader && !isTransferred && untried.size > 0) {
       violate(cluster, RULE, `${member.lane} stops as the leader, and has not tried ${untried.size} connected voters`);
     }

@@ -18,7 +18,7 @@ export class Histories {
   readonly returned: Set<SimMember> = new Set();
   readonly #cluster: ClusterOps;
   readonly #isOn: boolean;
-  /** The labels of each receiver and sender that passed last, so that not every message parses one. */
+  /** For each receiver and sender, the last labels that were accepted, so that not every message is parsed. */
   readonly #admitted = new Map<SimMember, Map<bigint, readonly [string, string | undefined]>>();
 
   constructor(cluster: ClusterOps, isOn: boolean) {
@@ -73,7 +73,7 @@ export class Histories {
       this.#admitted.set(receiver, admitted.set(from, [keeper.header, header]));
       return true;
     }
-    if (this.#areAlike(receiver, sender) && this.#isIntact(receiver) && this.#isIntact(sender))
+    if (this.#shareHistory(receiver, sender) && this.#isIntact(receiver) && this.#isIntact(sender))
       this.#refusedOwn(`${receiver.lane} at ${keeper.header} refuses ${sender.lane} at ${header}`);
     return false;
   }
@@ -82,17 +82,17 @@ export class Histories {
     if (!this.#isOn) return true;
     if (!this.admits(receiver.id, from)) return false;
     const sender = this.#cluster.roster.byId(from);
-    if (sender === undefined || this.#areAlike(receiver, sender)) return true;
+    if (sender === undefined || this.#shareHistory(receiver, sender)) return true;
     violate(this.#cluster, "C26 histories mix", `${receiver.lane} accepts a message of ${sender.lane}`);
     return false;
   }
 
   checkCopy(member: SimMember, source: SimMember): void {
-    if (!this.#areAlike(member, source))
+    if (!this.#shareHistory(member, source))
       violate(this.#cluster, "C26 histories mix", `${member.lane} repairs itself from ${source.lane}`);
   }
 
-  #areAlike(a: SimMember, b: SimMember): boolean {
+  #shareHistory(a: SimMember, b: SimMember): boolean {
     return this.returned.has(a) === this.returned.has(b);
   }
 

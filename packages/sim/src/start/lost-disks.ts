@@ -51,7 +51,7 @@ export class LostDisks {
   readonly isOn: boolean;
   readonly #cluster: Cluster;
   readonly #requests: PeerRequests;
-  /** Of each member's latest process. */
+  /** For each member's latest process. */
   readonly #inboxes = new Map<bigint, Inbox>();
 
   constructor(cluster: Cluster, isOn: boolean, requests: PeerRequests) {
@@ -101,9 +101,9 @@ export class LostDisks {
     const barred = new Set(peers);
     let gate: BlankLogGate | undefined;
     if (this.isOn) {
-      // The gate is for members that reach nobody at the start, which chance alone would rarely bring about.
+      // The gate is for members that reach no peer at the start, which would otherwise be rare.
       const isTooEarly = member.isLost && isFirst && this.#cluster.randomOf("lost disk").chance(0.5);
-      this.#askAtStart(member, start, isFirst, isTooEarly ? [] : peers);
+      this.#queryPeersAtStart(member, start, isFirst, isTooEarly ? [] : peers);
       gate = this.#gateOf(member, start, barred);
     }
     if (member.isLost && gate === undefined) throw new Error("no responding peer knows that its disk is old");
@@ -142,7 +142,7 @@ export class LostDisks {
     return (stored.length > 0 ? stored : given).filter((peer) => peer !== id);
   }
 
-  #askAtStart(member: SimMember, start: MemberStart, isFirst: boolean, peers: readonly bigint[]): void {
+  #queryPeersAtStart(member: SimMember, start: MemberStart, isFirst: boolean, peers: readonly bigint[]): void {
     const deps = depsOf(member, peers, ({ id }, path, done) => {
       const running = this.#responder(member, id, isFirst);
       if (running === undefined) done(undefined);

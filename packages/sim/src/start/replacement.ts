@@ -1,8 +1,8 @@
 /**
- * Runs control's --join --replace for a process that has a member's name and no data, and kills it at random steps. It
- * checks that the process never bootstraps a cluster that has run, never removes a member that responds or that is not
- * its business, and never takes an id that was used before. A process that is not to be killed is abandoned instead,
- * once it is added, and another one starts at a new URL.
+ * Runs control's --join --replace for a process that has a member's name and no data, and kills it at random steps.
+ * Checks that the process never bootstraps a cluster that has run, never removes a responding or unrelated member, and
+ * never reuses an id. If the fault has no kills, the process is abandoned once it is added, and another one starts at a
+ * new URL.
  */
 import { messageOf, type Prng, type Timers } from "@quorate/base";
 import { classify } from "@quorate/client";
@@ -21,9 +21,9 @@ type ReplaceFault = Extract<Fault, { readonly kind: "replace" }>;
 const CALL_TIMEOUT_MS = 3_000;
 const PEER_REQUEST_MS = 5;
 const MAX_DOWN_MS = 1_000;
-/** How often a new process of the learner is looked for. */
+/** How often to check for a new process of the learner. */
 const POLL_MS = 100;
-/** Of a kill after each request, while kills are left. */
+/** The chance of a kill after each request, while kills are left. */
 const KILL_CHANCE = 0.3;
 const LEARNER_TIMEOUT_MS = 3_000;
 const CHANGES = [
@@ -33,7 +33,7 @@ const CHANGES = [
   LeaseService.leaseGrant,
 ];
 
-/** Returns false if the member cannot be spared now. */
+/** Returns false if the cluster cannot afford to lose the member now. */
 export function replaceByJoin(
   cluster: Cluster,
   operator: Operator,
@@ -82,7 +82,7 @@ class Replacement {
     this.#isToBeAbandoned = fault.kills === 0;
   }
 
-  /** Starts a process without data. The healing ends it, and starts the learner that it may have added. */
+  /** Starts a process without data. The healing phase stops it, and starts the learner that it may have added. */
   start(): void {
     const cluster = this.#cluster;
     let isKilled = false;
@@ -199,7 +199,7 @@ class Replacement {
             done({ error: { reason: classify(method.path, end.status).code, message: end.status.message } });
           }),
         );
-        // The request is on its way, and nobody will see the response.
+        // The request is in flight, and its response will be lost.
         if (CHANGES.some(({ path }) => path === method.path) && this.#drawKill()) after(0, kill);
       },
     };

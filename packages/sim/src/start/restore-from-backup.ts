@@ -1,7 +1,7 @@
-/** A backup location for the fault `restoreFrom`: histories that grow, lose their old snapshots, and can be unreachable. */
+/** A backup location for the fault `restoreFrom`. Its histories grow and lose old snapshots. It can be unreachable. */
 import type { BackupPoint, RestorePlan } from "@quorate/control";
 
-/** Of one cluster. The retention keeps only the latest snapshot. */
+/** The backup of one cluster. The retention keeps only the latest snapshot. */
 export type SavedHistory = { readonly name: string; revision: number; snapshot: number | undefined };
 
 export class BackupLocation {

@@ -1,6 +1,6 @@
 /**
- * A cluster as the fault `restoreFrom` needs it, without raft: it has a leader and takes writes whenever most of its
- * members run. It produces the responses that a member without data can get from it.
+ * A model of a cluster for the fault `restoreFrom`, without raft: it has a leader and accepts writes whenever most of
+ * its members run. It produces the responses that a member without data can get from it.
  */
 import { formatProgressReport, type PeerResponse, PROGRESS_REPORT_PATH, type RestorePlan } from "@quorate/control";
 import { type ClusterMember, formatMember, newMember } from "@quorate/machine";

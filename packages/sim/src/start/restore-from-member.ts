@@ -1,4 +1,4 @@
-/** A member of the fault `restoreFrom`: its volume, and a process that runs control's agreement while it has no data. */
+/** A member of the fault `restoreFrom`: its volume, and a process that runs `RestoreAgreement` if it has no data. */
 import { type Prng, silentLogger } from "@quorate/base";
 import {
   type JoinRuntime,
@@ -22,7 +22,7 @@ export type Site = {
   readonly members: readonly RestoringMember[];
   readonly backup: BackupLocation;
   readonly hasJoin: boolean;
-  /** The one that has data on some volume. */
+  /** The cluster that has data on some volume. */
   readonly cluster: ModelCluster | undefined;
   /** Whether a request is lost, or a process is killed at a step. */
   readonly drawsFault: () => boolean;

@@ -1,6 +1,6 @@
 /**
- * The fault `restoreFrom`: on a timeline of its own, members with --restore-from start for the first time, and then lose
- * all their volumes several times, under crashes, lost requests, wrong flags and a backup that changes or is
+ * The fault `restoreFrom`: on a timeline of its own, members with --restore-from start for the first time, and then
+ * lose all their volumes several times, under crashes, lost requests, wrong flags and a backup that changes or is
  * unreachable. Checks rule C32: they form one cluster each time, with the backup's data and with new revisions.
  */
 import type { Prng } from "@quorate/base";
@@ -15,10 +15,10 @@ import { memberIdOf, RestoringMember, type Site } from "./restore-from-member.ts
 
 const TICK_MS = 500;
 const MAX_WRITES_PER_TICK = 50_000;
-const MAX_TROUBLE_MS = 25_000;
+const MAX_FAULTS_MS = 25_000;
 /** Without faults. It includes the longest pauses after failures. */
 const MAX_RECOVERY_MS = 180_000;
-/** More than the clocks differ. */
+/** Longer than the largest clock skew. */
 const MIN_LIFE_MS = 2_000;
 const MAX_LIFE_MS = 5_000;
 /** Between the losses of two volumes. */
@@ -56,7 +56,7 @@ class DisasterSite implements Site {
   #saves: "nothing" | "changes" | "all" = "nothing";
   /** What the location had when the last volume was lost. */
   #promised: BackupPoint | undefined;
-  /** Of any earlier cluster since the last empty one. */
+  /** The highest revision that any cluster has served since the last empty one. */
   #highestServed = 0;
 
   constructor(random: Prng, size: number) {
@@ -69,17 +69,18 @@ class DisasterSite implements Site {
   readonly drawsFault = (): boolean => this.random.chance(this.#faultChance);
 
   readonly enter = ({ slot }: RestoringMember, plan: RestorePlan | undefined): ModelCluster => {
-    this.cluster ??= this.#found(plan);
+    this.cluster ??= this.#createCluster(plan);
     const { members, plan: running } = this.cluster;
-    if (running?.id !== plan?.id) broke("second cluster", `m${slot} starts ${said(plan)}, beside ${said(running)}`);
-    if (members[slot]!.name !== "") broke("second cluster", `m${slot} starts under an id that has served`);
+    if (running?.id !== plan?.id)
+      throwViolation("second cluster", `m${slot} starts ${describePlan(plan)}, beside ${describePlan(running)}`);
+    if (members[slot]!.name !== "") throwViolation("second cluster", `m${slot} starts under an id that has served`);
     return this.cluster;
   };
 
   /** Runs until the members serve, except for one that may stay down with a staged directory. */
   recover(): RestorePlan | undefined {
     const { random, members } = this;
-    this.#makeTrouble();
+    this.#runWithFaults();
     this.#faultChance = 0;
     this.backup.isReachable = true;
     for (const member of members) {
@@ -88,7 +89,7 @@ class DisasterSite implements Site {
     }
     const isUp = ({ data, slot, isHeldDown }: RestoringMember): boolean => isHeldDown || !!data?.running.has(slot);
     if (!this.#run(MAX_RECOVERY_MS, () => members.every(isUp) && this.cluster?.hasLed === true))
-      broke("restore stalls", `the members do not serve after ${MAX_RECOVERY_MS / 1_000} s without faults`);
+      throwViolation("restore stalls", `the members do not serve after ${MAX_RECOVERY_MS / 1_000} s without faults`);
     this.#run(between(random, MIN_LIFE_MS, MAX_LIFE_MS));
     return this.cluster!.plan;
   }
@@ -109,13 +110,20 @@ class DisasterSite implements Site {
     for (const member of members.filter(({ isHeldDown }) => isHeldDown)) member.isHeldDown = false;
   }
 
-  #found(plan: RestorePlan | undefined): ModelCluster {
+  #createCluster(plan: RestorePlan | undefined): ModelCluster {
     const promised = this.#promised;
-    if (promised !== undefined && plan === undefined) broke("empty cluster", `the backup has ${promised.revision}`);
+    if (promised !== undefined && plan === undefined)
+      throwViolation("empty cluster", `the backup has ${promised.revision}`);
     if (plan !== undefined && plan.revision < (promised?.revision ?? 0))
-      broke("older data", `${said(plan)} starts, although the backup had revision ${promised?.revision}`);
+      throwViolation(
+        "older data",
+        `${describePlan(plan)} starts, although the backup had revision ${promised?.revision}`,
+      );
     if (plan !== undefined && plan.startRevision <= this.#highestServed)
-      broke("revision repeats", `${said(plan)} starts at ${plan.startRevision}, after ${this.#highestServed}`);
+      throwViolation(
+        "revision repeats",
+        `${describePlan(plan)} starts at ${plan.startRevision}, after ${this.#highestServed}`,
+      );
     const hasBackup = this.backup.latest !== undefined;
     this.#saves = this.random.pick(hasBackup ? (["nothing", "changes", "all"] as const) : (["all"] as const));
     const ids = this.members.map(({ slot }) => memberIdOf(slot, plan));
@@ -131,17 +139,17 @@ class DisasterSite implements Site {
     member.crash();
   }
 
-  #makeTrouble(): void {
+  #runWithFaults(): void {
     const { random, members, backup } = this;
     this.#faultChance = random.pick([0, 0.1, 0.3]);
     backup.isReachable = random.chance(0.7);
-    const odd = random.pick(members);
+    const misconfigured = random.pick(members);
     if (members.length > 1 && random.chance(0.2)) {
-      odd.flag = random.pick(["other", "none"] as const);
-      odd.crash();
+      misconfigured.flag = random.pick(["other", "none"] as const);
+      misconfigured.crash();
     }
     for (const member of members) member.start();
-    const untilMs = this.queue.nowMs + random.below(MAX_TROUBLE_MS);
+    const untilMs = this.queue.nowMs + random.below(MAX_FAULTS_MS);
     while (this.queue.nowMs < untilMs) {
       this.#run(TICK_MS);
       if (random.chance(0.03)) backup.isReachable = !backup.isReachable;
@@ -179,10 +187,10 @@ class DisasterSite implements Site {
   }
 }
 
-function said(plan: RestorePlan | undefined): string {
+function describePlan(plan: RestorePlan | undefined): string {
   return plan === undefined ? "an empty cluster" : `plan ${plan.id} for revision ${plan.revision}`;
 }
 
-function broke(rule: string, sentence: string): never {
+function throwViolation(rule: string, sentence: string): never {
   throw new RuleBroken({ rule: `C32 ${rule}`, sentence, at: undefined, operations: [] });
 }

@@ -30,7 +30,10 @@ import { type Backup, restoredDisk, withoutMembers } from "./restored-disk.ts";
 
 const MAX_STEPS = 5;
 const KEYS = 4;
-/** More than the contenders and registrations can write, so that the revision is still lower when a watch without an ID resumes. */
+/**
+ * More than the contenders and registrations can write, so that the revision is still lower when a watch without an ID
+ * resumes.
+ */
 const LOST_PUTS = 12;
 const QUEUE = newRangeRequest({
   ...prefixed(`${LOCK_NAME}/`),
@@ -42,7 +45,9 @@ const RELEASED = new ClientError("Closed", "the lock was released");
 /** @param bump as `--bump-revision`. @throws RuleBroken */
 export function tryRestore(cluster: Cluster, bump: number): void {
   cluster.tell(cluster.current[0]!, "member", "a cluster like this one is restored under running clients");
-  new Restore(branchOf(cluster, "restore", ({ lane }, error) => broke(`${lane} fails: ${messageOf(error)}`))).run(bump);
+  new Restore(
+    branchOf(cluster, "restore", ({ lane }, error) => throwViolation(`${lane} fails: ${messageOf(error)}`)),
+  ).run(bump);
 }
 
 class Restore {
@@ -80,7 +85,8 @@ class Restore {
     clients.world = this.#side;
     this.#expect("a watch continues in another history", () => clients.watchError !== undefined);
     const code = clients.watchError?.code;
-    if (code !== (bump > 0 && !this.#hasIds ? "Compacted" : "ClusterChanged")) broke(`a watch fails with ${code}`);
+    if (code !== (bump > 0 && !this.#hasIds ? "Compacted" : "ClusterChanged"))
+      throwViolation(`a watch fails with ${code}`);
     this.#checkView();
     this.#checkLock();
     this.#checkRegistrations();
@@ -218,10 +224,10 @@ class Restore {
   }
 
   #expect(problem: string, isDone: () => boolean): void {
-    if (!runUntil(this.#cluster, isDone)) broke(`${problem}, after ${MAX_WAIT_MS / 1_000} s`);
+    if (!runUntil(this.#cluster, isDone)) throwViolation(`${problem}, after ${MAX_WAIT_MS / 1_000} s`);
   }
 }
 
-function broke(sentence: string): never {
+function throwViolation(sentence: string): never {
   throw new RuleBroken({ rule: "C27 restore", sentence, at: undefined, operations: [] });
 }

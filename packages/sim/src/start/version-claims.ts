@@ -26,7 +26,8 @@ export class VersionClaims {
   /** Returns the version that a starting member claims. If it is refused, the operator removes the flag and retries. */
   claim(member: SimMember, start: MemberStart, isFirst: boolean): string {
     const isFounder = member.options.bootstrap !== undefined;
-    const known = start.machine.parts.cluster.version ?? (isFirst && isFounder ? undefined : this.#ask(member));
+    const known =
+      start.machine.parts.cluster.version ?? (isFirst && isFounder ? undefined : this.#peersClusterVersion(member));
     const given = member.advertiseVersion;
     let claimed: string | undefined;
     try {
@@ -48,7 +49,7 @@ export class VersionClaims {
     return claimed;
   }
 
-  /** For the healing: describes a cluster version that still has to rise. One that is too high is a violation. */
+  /** For the healing phase: describes a cluster version that has yet to rise. One that is too high is a violation. */
   waitsFor(leader: SimMember, core: readonly SimMember[]): string | undefined {
     const { version = "3.0.0", members } = leader.running!.host.machine.parts.cluster;
     // A founder was a member at every decision. Others may have joined, or restarted with a lower claim, during one.
@@ -66,7 +67,7 @@ export class VersionClaims {
       : undefined;
   }
 
-  #ask(member: SimMember): string | undefined {
+  #peersClusterVersion(member: SimMember): string | undefined {
     const peers = this.#cluster.current.flatMap(({ id }) => responder(this.#cluster, member, id)?.server ?? []);
     return runningClusterVersion(
       peers.map(({ version, machine }) => ({
