@@ -85,7 +85,7 @@ export class OrderedMap<V> {
   #from = "";
   #to: string | undefined = undefined;
 
-  /** @param weigh where `weight` is asked for; a value that comes to weigh something else is told to `reweigh`. */
+  /** @param weigh needed for `weight`. Call `reweigh` when the weight of a stored value changes. */
   constructor(weigh: Weigh<V> = weightless) {
     this.#weigh = weigh;
   }

@@ -8,7 +8,7 @@ import { Router } from "./router.ts";
 
 const BODY = new TextEncoder().encode("quorate\n");
 const GRACE_MS = 1_000;
-/** h2spec opens one more than it is told. */
+/** h2spec opens one stream more than the advertised limit. */
 const MAX_STREAMS = 100;
 
 /** Runs h2spec to its end; undefined when there is no such program. */

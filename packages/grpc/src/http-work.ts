@@ -50,7 +50,7 @@ export class HttpWork implements Waiting, RunningWork {
     return true;
   }
 
-  /** Nobody waits for the response any more. A handler that is at work still has to call `finish`. */
+  /** The client no longer waits for the response. A running handler must still call `finish`. */
   cancel(): void {
     const wasDeferred = this.#context.workload.forget(this);
     if (wasDeferred || this.#state === "waiting") this.finish();

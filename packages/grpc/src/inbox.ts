@@ -27,7 +27,7 @@ export class Inbox {
   readonly #recipient: Recipient;
   readonly #options: InboxOptions;
   readonly #reader: MessageReader;
-  /** Bytes that nobody read, in order. The window of the stream bounds them. */
+  /** Unread bytes, in order. The window of the stream bounds them. */
   #unread: Uint8Array[] = [];
   #heldBytes = 0;
   #isPaused = false;

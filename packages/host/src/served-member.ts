@@ -25,7 +25,7 @@ const PROPOSAL_BLOCK_BYTES = 256 * 1024;
 
 export class ServedMember<B extends HostBackend, I> {
   readonly host: MemberHost<B, I>;
-  /** Where raft stands. */
+  /** The member's raft state. */
   readonly raft: Member<Waiter>;
   readonly watchable: WatchableStore;
   readonly memberId: bigint;

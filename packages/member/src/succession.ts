@@ -16,7 +16,7 @@ export class Succession {
     this.#ticksLeft = voters.includes(id) ? 1 + TICKS_APART * place : Number.POSITIVE_INFINITY;
   }
 
-  /** Somebody leads. */
+  /** Called once there is a leader. */
   end(): void {
     this.#ticksLeft = Number.POSITIVE_INFINITY;
   }

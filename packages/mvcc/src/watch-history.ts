@@ -42,7 +42,7 @@ export class WatchHistory {
     return page;
   }
 
-  /** Nobody needs the pages, or they are no longer what the store has. */
+  /** Drops the pages, because no watcher needs them or they are stale. */
   forget(): void {
     if (this.#pages.length > 0) this.#pages = [];
   }

@@ -43,7 +43,7 @@ export class Refusals {
     return true;
   }
 
-  /** Somebody answers. */
+  /** Called when the peer responds. */
   clear(): void {
     this.#refused.clear();
     this.#isTold = false;

@@ -5,7 +5,6 @@ import { TLSSocket } from "node:tls";
 import { Admission } from "./admission.ts";
 import { type DescriptorShares, descriptorShares } from "./descriptor-shares.ts";
 
-/** Who connects to a port. */
 export type PortKind = "client" | "peer";
 
 /** A port with up to this many connections may use the spare descriptors. */

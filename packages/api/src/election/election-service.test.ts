@@ -43,7 +43,7 @@ async function elected(call: Campaign): Promise<LeaderKey> {
   return response.leader;
 }
 
-/** Somebody leads, and another one waits now. */
+/** Campaigns while there is a leader, and returns once the call waits. */
 async function queued(lab: LockLab, lease: bigint, value: string): Promise<Campaign> {
   const before = lab.server.watchable.counts.synced;
   const call = campaign(lab, lease, value);

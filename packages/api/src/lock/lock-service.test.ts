@@ -33,7 +33,7 @@ async function held(call: LockCall): Promise<string> {
   return response === undefined ? `${call.status?.code} ${call.status?.message}` : latin1FromBytes(response.key);
 }
 
-/** Somebody asks while the lock is held, and waits now. */
+/** Requests the lock while it is held, and returns once the call waits. */
 async function queued(lab: LockLab, lease: bigint, wantsLeader = false): Promise<LockCall> {
   const before = lab.server.watchable.counts.synced;
   const call = lock(lab, lease, wantsLeader);

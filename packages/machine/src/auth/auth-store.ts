@@ -186,7 +186,7 @@ export function isNameTooLong(name: string): boolean {
   return name.length > MAX_NAME_BYTES / 3 && encodeUtf8(name).length > MAX_NAME_BYTES;
 }
 
-/** The name of a user or role. etcd 3.5 takes any bytes for one; those that are no text are shown byte by byte. */
+/** The name of a user or role. etcd 3.5 accepts any bytes; a name that is not UTF-8 is shown byte by byte. */
 export function nameOf({ name }: User | Role): string {
   return decodeUtf8(name) ?? latin1FromBytes(name);
 }

@@ -14,9 +14,9 @@ import type {
 import { MachineError } from "../errors.ts";
 import type { Access, AuthStore } from "./auth-store.ts";
 
-/** Who asks. */
+/** The caller of a request. */
 export type Requester = {
-  /** "" for nobody. */
+  /** "" if anonymous. */
   readonly user: string;
   /** The auth revision under which the requester was admitted; 0 if anonymous. */
   readonly authRevision: number;
