@@ -31,12 +31,12 @@ export interface ClusterOps {
   readonly isHealing: boolean;
   readonly onLost: (member: SimMember) => void;
   randomOf(label: string): Prng;
-  tell(member: SimMember, kind: TraceKind, text: string, what?: string): void;
+  trace(member: SimMember, kind: TraceKind, text: string, what?: string): void;
   start(member: SimMember): void;
   startLater(member: SimMember, ms: number): void;
   crash(member: SimMember, loss: Loss): void;
   stop(member: SimMember): void;
   resetClients(member: SimMember): void;
   mayDamage(member: SimMember): boolean;
-  lose(member: SimMember): void;
+  markLost(member: SimMember): void;
 }

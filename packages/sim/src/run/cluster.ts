@@ -87,7 +87,7 @@ export class Cluster implements ClusterOps {
   readonly #injectedBefore = new Map<bigint, number>();
   /** How long each member stays down after a disk fault. */
   readonly #downMs = new Map<bigint, number>();
-  readonly #setBack = new Set<bigint>();
+  readonly #rolledBack = new Set<bigint>();
   #leaderTerm = 0;
 
   constructor(plan: Plan, deps: ClusterDeps) {
@@ -154,7 +154,7 @@ export class Cluster implements ClusterOps {
     return slots.flatMap((slot) => this.roster.inSlot(slot)?.id ?? []);
   }
 
-  tell(member: SimMember, kind: TraceKind, text: string, what?: string): void {
+  trace(member: SimMember, kind: TraceKind, text: string, what?: string): void {
     const { trace } = this.#deps;
     if (!trace.active) return;
     const event = { ms: this.queue.nowMs, lane: member.lane, kind, text };
@@ -164,7 +164,7 @@ export class Cluster implements ClusterOps {
   start(member: SimMember): void {
     if (member.isUp || this.repairs.intercept(member) || member.isRemoved) return;
     this.counts.starts++;
-    this.tell(
+    this.trace(
       member,
       "start",
       `starts for the ${ordinal(member.starts + 1)} time, id ${idToHex(member.id)}`,
@@ -174,7 +174,7 @@ export class Cluster implements ClusterOps {
       member.start();
       this.#deps.observer.started(member);
     } catch (error) {
-      this.tell(member, "stop", `does not start: ${messageOf(error)}`);
+      this.trace(member, "stop", `does not start: ${messageOf(error)}`);
       if (!member.disk.hasPower) this.#powerLost(member);
       else this.#failed(member, error);
     }
@@ -187,13 +187,13 @@ export class Cluster implements ClusterOps {
   }
 
   crash(member: SimMember, loss: Loss): void {
-    this.tell(member, "crash", loss === "kill" ? "is killed" : "loses its power", loss);
+    this.trace(member, "crash", loss === "kill" ? "is killed" : "loses its power", loss);
     this.#end(member, () => member.crash(loss));
   }
 
   /** Stops the member gracefully. */
   stop(member: SimMember): void {
-    this.tell(member, "stop", "stops");
+    this.trace(member, "stop", "stops");
     this.#end(member, () => member.stop());
   }
 
@@ -203,13 +203,13 @@ export class Cluster implements ClusterOps {
   }
 
   /** Announces a disk fault, which may crash the process without that being a violation. */
-  forgiveFailure(member: SimMember, downMs: number): void {
+  expectDiskFailure(member: SimMember, downMs: number): void {
     this.#injectedBefore.set(member.id, member.disk.injected);
     this.#downMs.set(member.id, downMs);
   }
 
   /** Partitions the network. Returns a function that heals the partition. */
-  part(side: ReadonlySet<bigint>, oneWay: boolean): () => void {
+  partition(side: ReadonlySet<bigint>, oneWay: boolean): () => void {
     return this.network.partition(
       side,
       this.current.map(({ id }) => id),
@@ -219,7 +219,7 @@ export class Cluster implements ClusterOps {
 
   /** Breaks the connections of its clients. */
   resetClients(member: SimMember): void {
-    this.tell(member, "reset", "its clients lose their connections");
+    this.trace(member, "reset", "its clients lose their connections");
     this.#deps.onClientsReset(member.id);
   }
 
@@ -231,26 +231,26 @@ export class Cluster implements ClusterOps {
   }
 
   damaged(member: SimMember, text: string): void {
-    this.tell(member, "damage", text, "damage");
+    this.trace(member, "damage", text, "damage");
     this.atlas.damaged(member.id);
     this.onLost(member);
   }
 
   /** Its data is gone, so this id never runs again. */
-  lose(member: SimMember): void {
+  markLost(member: SimMember): void {
     member.isLost = true;
   }
 
   /** Its directory was rolled back, losing later votes and acknowledgements. It may detect that and exit. */
-  setBack(member: SimMember): void {
-    this.tell(member, "damage", "an old copy of its directory is put back", "old copy");
-    this.#setBack.add(member.id);
+  markRolledBack(member: SimMember): void {
+    this.trace(member, "damage", "an old copy of its directory is put back", "old copy");
+    this.#rolledBack.add(member.id);
     this.atlas.damaged(member.id);
     this.onLost(member);
   }
 
-  isSetBack(member: SimMember): boolean {
-    return this.#setBack.has(member.id);
+  isRolledBack(member: SimMember): boolean {
+    return this.#rolledBack.has(member.id);
   }
 
   isLearner({ id }: SimMember): boolean {
@@ -342,7 +342,7 @@ export class Cluster implements ClusterOps {
 
   #transferring(leader: SimMember, to: bigint): void {
     const target = this.roster.byId(to) ?? fail("a target has sent a report");
-    this.tell(leader, "member", `the leader policy transfers to ${target.lane}`, "transfer");
+    this.trace(leader, "member", `the leader policy transfers to ${target.lane}`, "transfer");
     this.onTransfer(leader, target);
   }
 
@@ -366,10 +366,10 @@ export class Cluster implements ClusterOps {
 
   /** Its process had a fatal error, or failed to start. */
   #failed(member: SimMember, error: unknown): void {
-    this.tell(member, "stop", `cannot go on: ${messageOf(error)}`);
+    this.trace(member, "stop", `cannot go on: ${messageOf(error)}`);
     const { isUp } = member;
     if (isUp) this.crash(member, "kill");
-    if (this.atlas.isDamaged(member.id)) return this.lose(member);
+    if (this.atlas.isDamaged(member.id)) return this.markLost(member);
     if (isUp && member.backend.damage !== undefined && isDamage(error)) return this.startLater(member, LINGER_MS);
     const injected = this.#injectedBefore.get(member.id);
     if (injected === undefined || injected === member.disk.injected) return this.#deps.observer.failed(member, error);
@@ -397,7 +397,7 @@ export class Cluster implements ClusterOps {
       imageOf: (index) => member.imageOf(index),
       installed: (backend) => {
         this.counts.installs++;
-        this.tell(member, "install", `a snapshot at index ${backend.committed.index} is in place`);
+        this.trace(member, "install", `a snapshot at index ${backend.committed.index} is in place`);
         member.installed(backend);
       },
       durable: (append) => observer.durable(member, append),
@@ -438,7 +438,7 @@ export class Cluster implements ClusterOps {
     for (const { change, member: changed } of membership) {
       this.counts.membershipChanges++;
       const lane = this.roster.byId(changed.id)?.lane ?? changed.id.toString(16);
-      this.tell(member, "member", `${change} ${lane}: ${this.#configuration.voters.size} voters`, change);
+      this.trace(member, "member", `${change} ${lane}: ${this.#configuration.voters.size} voters`, change);
     }
   }
 

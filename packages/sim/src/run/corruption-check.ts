@@ -70,7 +70,7 @@ export class CorruptionCheck {
     // A change that is under way counts as one after the fault.
     const membershipChanges = this.#cluster.isChanging ? -1 : counts.membershipChanges;
     this.#divergence = { member, state: "hidden", memberCount, membershipChanges };
-    this.#cluster.tell(member, "damage", `its row at revision ${revision} changes silently`, "divergence");
+    this.#cluster.trace(member, "damage", `its row at revision ${revision} changes silently`, "divergence");
     return true;
   }
 
@@ -131,7 +131,7 @@ export class CorruptionCheck {
     if (request.cause === "divergence") {
       if (divergence === undefined || !this.#mayBlame(member.id, divergence))
         return violate(cluster, "C15 false repair", `${member.lane} begins a repair, but has not diverged`);
-      cluster.tell(member, "damage", "it finds that its data differs", "detected");
+      cluster.trace(member, "damage", "it finds that its data differs", "detected");
     }
     cluster.repairs.begin(member, request, isServing);
   }
@@ -152,7 +152,7 @@ export class CorruptionCheck {
   #detected(divergence: Divergence, how: string): void {
     if (divergence.state !== "hidden") return;
     divergence.state = "detected";
-    this.#cluster.tell(divergence.member, "damage", how, "detected");
+    this.#cluster.trace(divergence.member, "damage", how, "detected");
     this.#cluster.queue.after(OPERATOR_MS, () => this.#restore());
   }
 

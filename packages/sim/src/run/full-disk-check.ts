@@ -44,7 +44,8 @@ export class FullDiskCheck {
     const { current, queue } = this.#cluster;
     const at = current.indexOf(first);
     const fill = { members: [...current.slice(at), ...current.slice(0, at)].slice(0, count), level };
-    for (const member of fill.members) this.#cluster.tell(member, "damage", `its disk is ${level} for ${ms} ms`, level);
+    for (const member of fill.members)
+      this.#cluster.trace(member, "damage", `its disk is ${level} for ${ms} ms`, level);
     this.#fills.add(fill);
     this.#fillEvents++;
     queue.after(ms, () => this.#free(fill));

@@ -75,7 +75,7 @@ export class Repairs {
     const cluster = this.#cluster;
     if (!this.mayRepair(member) || member.version === OLD_VERSION || this.needsRepair(member)) return false;
     if (member.backend.committed.term < 2) return false;
-    cluster.tell(member, "damage", `its backend is damaged, which the next ${found} finds`, "backend");
+    cluster.trace(member, "damage", `its backend is damaged, which the next ${found} finds`, "backend");
     member.backend.damage = found;
     for (const { repairing } of cluster.current) if (repairing) this.#peersDuring.get(repairing)?.damaged.add(member);
     if (found === "scan") this.#scan(member);
@@ -88,7 +88,7 @@ export class Repairs {
     const { queue } = this.#cluster;
     const { running } = member;
     this.#records.set(member, withPending(this.#recordOf(member), request, queue.nowMs));
-    this.#cluster.tell(member, "stop", `needs a repair: ${request.reason}`);
+    this.#cluster.trace(member, "stop", `needs a repair: ${request.reason}`);
     queue.after(0, () => {
       if (member.running !== running) return;
       if (isServing) restartGracefully(this.#cluster, member, { claim: "same", downMs: 0 });
@@ -171,12 +171,12 @@ export class Repairs {
     const request = { cause: "damage", reason: messageOf(damageError()) } as const;
     const record = withPending(this.#recordOf(member), request, queue.nowMs);
     this.#records.set(member, record);
-    cluster.tell(member, "start", "repairs its backend");
+    cluster.trace(member, "start", "repairs its backend");
     // Not from inside the operation that has failed.
     const later = (run: () => void): void => void queue.after(0, () => member.repairing === process && run());
     const crashed = (loss: Loss): void =>
       later(() => {
-        cluster.tell(member, "crash", "crashes during its repair", loss);
+        cluster.trace(member, "crash", "crashes during its repair", loss);
         this.#halt(member, loss);
         this.#restart(member);
       });
@@ -212,10 +212,10 @@ export class Repairs {
     this.#halt(member, "kill");
     if (end === undefined) this.#restore(member);
     else if (end.kind === "failed") {
-      cluster.tell(member, "stop", `its repair fails: ${end.why}`);
+      cluster.trace(member, "stop", `its repair fails: ${end.why}`);
       if (end.isLogLost && this.mayRepair(member)) violate(cluster, "C20 intact disk refused", end.why);
     } else {
-      cluster.tell(member, "install", `is repaired from ${idToHex(end.source)} at index ${end.index}`);
+      cluster.trace(member, "install", `is repaired from ${idToHex(end.source)} at index ${end.index}`);
       this.#records.set(member, withFinished(record, record.pending?.cause ?? "damage", cluster.queue.nowMs));
     }
     this.#restart(member);

@@ -26,7 +26,7 @@ export function tryEmptyStart(cluster: Cluster, hasIds: boolean): boolean {
     return false;
   const copies = current.map((member) => ({ ...member.copyOfDisk(), ...(hasIds ? {} : { history: UNMARKED }) }));
   const { currentRev } = leader.store;
-  cluster.tell(current[0]!, "member", "the members start empty, and copies of their directories return");
+  cluster.trace(current[0]!, "member", "the members start empty, and copies of their directories return");
   const branch = branchOf(cluster, "empty start", ({ lane }, error) => {
     if (!hasCode(error, "OtherHistory")) throwViolation(`${lane} fails: ${messageOf(error)}`);
   });

@@ -45,7 +45,7 @@ export function tryForcedCluster(cluster: Cluster, target: SimMember | undefined
   const copy = member.copyOfDisk();
   const lastIndex = forceOnDisk(cluster, member, copy);
   if (lastIndex === undefined) return false;
-  cluster.tell(member, "member", `a copy of its directory, with entries up to ${lastIndex}, forces a new cluster`);
+  cluster.trace(member, "member", `a copy of its directory, with entries up to ${lastIndex}, forces a new cluster`);
   const forced = branchOf(
     cluster,
     "forced cluster",

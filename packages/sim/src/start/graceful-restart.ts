@@ -34,7 +34,7 @@ export function restartGracefully(
       if (match === undefined) violate(cluster, RULE, `${transfer}, which is not a connected voter`);
       else if (match < best) violate(cluster, RULE, `${transfer} at index ${match}, and another voter is at ${best}`);
       untried.delete(target);
-      cluster.tell(member, "stop", transfer);
+      cluster.trace(member, "stop", transfer);
       server.moveLeader(target, (failure) => {
         isTransferred = failure === undefined;
         done(failure);

@@ -112,10 +112,10 @@ export class Histories {
     const cluster = this.#cluster;
     const { running } = member;
     this.#checkRefusal(member, refusal);
-    if (!this.#isIntact(member)) cluster.lose(member);
+    if (!this.#isIntact(member)) cluster.markLost(member);
     cluster.queue.after(0, () => {
       if (member.running !== running) return;
-      cluster.tell(member, "stop", refusal.message);
+      cluster.trace(member, "stop", refusal.message);
       cluster.crash(member, "kill");
     });
   }

@@ -68,14 +68,14 @@ export class LostDisks {
   restartOn(member: SimMember, copy: DiskCopy | undefined, downMs: number): true {
     const cluster = this.#cluster;
     if (member.isUp) cluster.crash(member, "kill");
-    cluster.tell(
+    cluster.trace(
       member,
       "damage",
       copy ? "an old copy of its directory is put back" : "its directory is gone",
       "damage",
     );
     cluster.atlas.damaged(member.id);
-    cluster.lose(member);
+    cluster.markLost(member);
     if (copy === undefined) member.wipe();
     else member.replaceDisk(copy);
     cluster.queue.after(downMs, () => cluster.start(member));
@@ -199,10 +199,10 @@ export class LostDisks {
 
   #stop(member: SimMember, reason: string): void {
     const cluster = this.#cluster;
-    cluster.lose(member);
+    cluster.markLost(member);
     cluster.queue.after(0, () => {
       if (!member.isUp) return;
-      cluster.tell(member, "stop", reason);
+      cluster.trace(member, "stop", reason);
       cluster.crash(member, "kill");
     });
   }

@@ -45,9 +45,9 @@ export function replaceByJoin(
   if (old === undefined || listed === undefined || listed.name === "" || !cluster.mayDamage(old)) return false;
   if (fault.what !== "duplicate") {
     cluster.crash(old, "kill");
-    cluster.tell(old, "damage", "its directory is gone", "damage");
+    cluster.trace(old, "damage", "its directory is gone", "damage");
     cluster.atlas.damaged(old.id);
-    cluster.lose(old);
+    cluster.markLost(old);
     old.wipe();
   }
   const peerUrls = fault.what === "sameUrl" ? listed.peerUrls : [cluster.roster.peerUrl(old.slot)];
@@ -88,7 +88,7 @@ class Replacement {
     let isKilled = false;
     const kill = (): void => {
       isKilled = true;
-      cluster.tell(this.#old, "crash", "its replacement is killed", "kill");
+      cluster.trace(this.#old, "crash", "its replacement is killed", "kill");
       cluster.queue.after(this.#random.below(MAX_DOWN_MS), () => this.start());
     };
     const runtime = this.#runtime(cluster.queue, () => !isKilled && !cluster.isHealing, kill);
@@ -122,7 +122,7 @@ class Replacement {
         done(peer && { server: peer.server.version, cluster });
       });
     const refused = (error: unknown): void => {
-      this.#cluster.tell(this.#old, "stop", `its replacement exits: ${messageOf(error)}`);
+      this.#cluster.trace(this.#old, "stop", `its replacement exits: ${messageOf(error)}`);
       if (this.#old.isLost) violate(this.#cluster, "C24 join refused", `${this.#old.lane}: ${messageOf(error)}`);
       this.#finish();
     };
@@ -139,7 +139,7 @@ class Replacement {
   }
 
   #abandon(id: bigint): void {
-    this.#cluster.tell(this.#old, "crash", "its replacement is abandoned", "kill");
+    this.#cluster.trace(this.#old, "crash", "its replacement is abandoned", "kill");
     this.#isToBeAbandoned = false;
     this.#abandonedId = id;
     this.#peerUrls = [this.#cluster.roster.peerUrl(this.#old.slot)];
@@ -177,7 +177,7 @@ class Replacement {
     const cluster = this.#cluster;
     const after: Timers["after"] = (ms, wake) => clock.after(ms, () => void (isAlive() && wake()));
     const log = (line: string, fields: object = {}): void =>
-      cluster.tell(this.#old, "member", `--join: ${[line, ...Object.values(fields)].join(", ")}`, "join");
+      cluster.trace(this.#old, "member", `--join: ${[line, ...Object.values(fields)].join(", ")}`, "join");
     return {
       now: () => cluster.queue.nowMs,
       timers: { after },

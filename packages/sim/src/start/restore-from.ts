@@ -28,7 +28,7 @@ const MAX_UPLOAD_MS = 10_000;
 
 /** @throws RuleBroken */
 export function tryRestoreFrom(cluster: Cluster, disasters: number): true {
-  cluster.tell(cluster.current[0]!, "member", `a cluster with --restore-from loses all volumes ${disasters} times`);
+  cluster.trace(cluster.current[0]!, "member", `a cluster with --restore-from loses all volumes ${disasters} times`);
   runDisasters(cluster.randomOf("restore from"), cluster.roster.founders.length, disasters);
   return true;
 }

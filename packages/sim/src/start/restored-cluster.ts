@@ -44,7 +44,7 @@ const RELEASED = new ClientError("Closed", "the lock was released");
 
 /** @param bump as `--bump-revision`. @throws RuleBroken */
 export function tryRestore(cluster: Cluster, bump: number): void {
-  cluster.tell(cluster.current[0]!, "member", "a cluster like this one is restored under running clients");
+  cluster.trace(cluster.current[0]!, "member", "a cluster like this one is restored under running clients");
   new Restore(
     branchOf(cluster, "restore", ({ lane }, error) => throwViolation(`${lane} fails: ${messageOf(error)}`)),
   ).run(bump);

@@ -34,7 +34,7 @@ export class VersionClaims {
       claimed = claimVersion(given, known === undefined ? undefined : { version: known, by: "the cluster" });
     } catch (error) {
       if (!hasCode(error, "Incompatible") || given === undefined) throw error;
-      this.#cluster.tell(member, "stop", `is refused, and starts again without its flag: ${messageOf(error)}`);
+      this.#cluster.trace(member, "stop", `is refused, and starts again without its flag: ${messageOf(error)}`);
     }
     if ((claimed && minorOf(claimed)) !== expectedMinor(given, known)) {
       const outcome = claimed === undefined ? "is refused" : `claims ${claimed}`;
