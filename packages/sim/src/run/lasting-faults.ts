@@ -85,12 +85,12 @@ export class LastingFaults {
     if (cause === "cpu") member.slowness.starve(delayMs, cluster.queue.nowMs - cluster.randomOf("cpu").below(delayMs));
     else member.slowness.diskMs = delayMs;
     const text = cause === "cpu" ? `is starved for ${delayMs} ms at a time` : `its syncs take ${delayMs} ms longer`;
-    cluster.tell(member, "slow", text, cause);
+    cluster.trace(member, "slow", text, cause);
   }
 
   #recover(member: SimMember): void {
     if (!member.slowness.isSlow) return;
     member.slowness.recover();
-    this.#cluster.tell(member, "fast", "is no longer slow");
+    this.#cluster.trace(member, "fast", "is no longer slow");
   }
 }

@@ -72,7 +72,7 @@ export class Nemesis {
         return this.#pause(fault);
       case "clockJump":
         return this.#onRunning(fault.target, (member) => {
-          cluster.tell(member, "clock", `its clock jumps ahead by ${fault.jumpMs} ms`);
+          cluster.trace(member, "clock", `its clock jumps ahead by ${fault.jumpMs} ms`);
           member.running?.clock.jump(fault.jumpMs);
         });
       case "partition":
@@ -92,7 +92,7 @@ export class Nemesis {
         return this.#stall(fault);
       case "diskError":
         return this.#onRunning(fault.target, (member) => {
-          cluster.forgiveFailure(member, RESTART_AFTER_ERROR_MS);
+          cluster.expectDiskFailure(member, RESTART_AFTER_ERROR_MS);
           member.disk.armError(fault.what, fault.operations);
         });
       case "diskFull":
@@ -162,10 +162,10 @@ export class Nemesis {
     return this.#onRunning(target, (member) => {
       const { running } = member;
       running?.clock.pause();
-      this.#cluster.tell(member, "pause", `stands still for ${ms} ms`);
+      this.#cluster.trace(member, "pause", `stands still for ${ms} ms`);
       this.#cluster.queue.after(ms, () => {
         if (member.running !== running) return;
-        this.#cluster.tell(member, "resume", "goes on");
+        this.#cluster.trace(member, "resume", "goes on");
         running?.clock.resume();
       });
     });
@@ -176,7 +176,7 @@ export class Nemesis {
     return this.#onRunning(target, (member) => {
       const { running } = member;
       const space = DISK_SPACES[ms % DISK_SPACES.length]!;
-      this.#cluster.tell(member, "damage", `its disk stalls for ${ms} ms, and has room: ${space}`, "stall");
+      this.#cluster.trace(member, "damage", `its disk stalls for ${ms} ms, and has room: ${space}`, "stall");
       running?.log.stall(ms);
       // Where the full-disk policy runs, only it sets the member's state.
       if (running?.server.disk !== undefined) return;
@@ -187,7 +187,7 @@ export class Nemesis {
 
   #part(side: ReadonlySet<bigint>, { oneWay, ms }: { readonly oneWay: boolean; readonly ms: number }): boolean {
     if (side.size === 0) return false;
-    const undo = this.#cluster.part(side, oneWay);
+    const undo = this.#cluster.partition(side, oneWay);
     this.#cluster.queue.after(ms, undo);
     return true;
   }
@@ -232,7 +232,7 @@ export class Nemesis {
     if (member.isUp) cluster.crash(member, "kill");
     cluster.damaged(member, "its directory is gone");
     member.wipe();
-    cluster.lose(member);
+    cluster.markLost(member);
     return true;
   }
 
@@ -248,7 +248,7 @@ export class Nemesis {
       if (cluster.isHealing || cluster.isChanging || !cluster.isLearner(member) || member.isLost) return;
       if (member.isUp) cluster.crash(member, "kill");
       member.replaceDisk(copy);
-      cluster.setBack(member);
+      cluster.markRolledBack(member);
       cluster.startLater(member, RESTART_AFTER_ERROR_MS);
     });
     return true;

@@ -86,7 +86,7 @@ export class Operator {
   /** A learner whose directory nobody has touched. */
   someLearner(nth: number): SimMember | undefined {
     const cluster = this.#cluster;
-    const learners = cluster.current.filter((m) => cluster.isLearner(m) && !m.isLost && !cluster.isSetBack(m));
+    const learners = cluster.current.filter((m) => cluster.isLearner(m) && !m.isLost && !cluster.isRolledBack(m));
     return learners[nth % Math.max(1, learners.length)];
   }
 

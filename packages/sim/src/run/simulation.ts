@@ -57,7 +57,7 @@ class Simulation {
     this.#raft = observeRaft({
       now: () => this.#recorder.now(),
       trace,
-      isExcused: (member) => member.isLost || this.#cluster.isSetBack(member),
+      isExcused: (member) => member.isLost || this.#cluster.isRolledBack(member),
     });
     this.#cluster = new Cluster(plan, {
       queue: this.#queue,
